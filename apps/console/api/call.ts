@@ -1,8 +1,7 @@
 import type { BodyOf, ParamsOf, QueryOf, ResponseOf } from '@skep/contract';
 
 import { address, request } from './http.ts';
-import { OPERATIONS } from './operations.ts';
-import type { UsedOperation } from './operations.ts';
+import { OPERATIONS, type UsedOperation } from './operations.ts';
 
 export interface CallOptions<O extends UsedOperation> {
   readonly params?: ParamsOf<O>;

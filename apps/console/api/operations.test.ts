@@ -1,5 +1,6 @@
-import { ENDPOINTS, API_PREFIX } from '@skep/contract';
 import { expect, test } from 'vitest';
+
+import { API_PREFIX, ENDPOINTS } from '@skep/contract';
 
 import { OPERATIONS } from './operations.ts';
 

@@ -1,7 +1,8 @@
 'use client';
 
-import type { BackupJobView, BodyOf } from '@skep/contract';
 import { useEffect, useState } from 'react';
+
+import type { BackupJobView, BodyOf } from '@skep/contract';
 
 import { call } from './call.ts';
 import { ApiError } from './http.ts';

@@ -1,13 +1,13 @@
 'use client';
 
-import type { ResponseOf } from '@skep/contract';
 import { useEffect } from 'react';
+
+import type { ResponseOf } from '@skep/contract';
 
 import { useLive } from '../live/live.tsx';
 import type { EventRow } from '../live/rows.ts';
 import { call } from './call.ts';
-import { useAsk } from './use-call.ts';
-import type { Asked } from './use-call.ts';
+import { useAsk, type Asked } from './use-call.ts';
 
 const REFRESH_MS = 2_000;
 

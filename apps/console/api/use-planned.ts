@@ -1,7 +1,6 @@
 'use client';
 
-import { useAsk } from './use-call.ts';
-import type { Asked } from './use-call.ts';
+import { useAsk, type Asked } from './use-call.ts';
 
 /**
  * Asks for the plan of a change a moment after it stopped changing. The plan before stays in sight meanwhile; beside a

@@ -1,7 +1,8 @@
 'use client';
 
-import type { QueryOf, UsageTrend } from '@skep/contract';
 import { useMemo } from 'react';
+
+import type { QueryOf, UsageTrend } from '@skep/contract';
 
 import { call } from './call.ts';
 import { usePolled } from './use-polled.ts';

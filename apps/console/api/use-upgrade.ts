@@ -3,8 +3,7 @@
 import type { UpgradeView } from '@skep/contract';
 
 import { call } from './call.ts';
-import { usePolled } from './use-polled.ts';
-import type { Polled } from './use-polled.ts';
+import { usePolled, type Polled } from './use-polled.ts';
 
 const PACE_MS = 10_000;
 const RUNNING_PACE_MS = 1_500;

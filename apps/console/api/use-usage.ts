@@ -1,7 +1,8 @@
 'use client';
 
-import type { NodeUsage, ServiceUsage, TaskUsage } from '@skep/contract';
 import { useMemo } from 'react';
+
+import type { NodeUsage, ServiceUsage, TaskUsage } from '@skep/contract';
 
 import { call } from './call.ts';
 import { usePolled } from './use-polled.ts';

@@ -1,12 +1,12 @@
 'use client';
 
-import type { ResponseOf, VolumeTransferView } from '@skep/contract';
 import { useEffect, useRef } from 'react';
+
+import type { ResponseOf, VolumeTransferView } from '@skep/contract';
 
 import { useRows } from '../live/live.tsx';
 import { call } from './call.ts';
-import { usePolled } from './use-polled.ts';
-import type { Polled } from './use-polled.ts';
+import { usePolled, type Polled } from './use-polled.ts';
 
 export type Placements = Polled<ResponseOf<'listVolumePlacements'>>;
 export type Transfers = Polled<ResponseOf<'listVolumeTransfers'>>;

@@ -1,13 +1,11 @@
 'use client';
 
-import { createContext, useContext, useEffect, useState } from 'react';
-import type { ReactNode } from 'react';
+import { createContext, useContext, useEffect, useState, type ReactNode } from 'react';
 import { IntlProvider } from 'use-intl';
 
 import type { Texts } from '@skep/reasons';
 
-import { resolveLocale, usePreferences } from '../ui/browser/preferences.ts';
-import type { Locale } from '../ui/browser/preferences.ts';
+import { resolveLocale, usePreferences, type Locale } from '../ui/browser/preferences.ts';
 import type { Messages } from './messages.ts';
 
 interface Catalogue {

@@ -1,5 +1,6 @@
-import type { VolumePlacementView } from '@skep/contract';
 import { expect, test } from 'vitest';
+
+import type { VolumePlacementView } from '@skep/contract';
 
 import { drainImpact } from './drain.ts';
 import type { NodeRow, ServiceRow, TaskRow } from './rows.ts';

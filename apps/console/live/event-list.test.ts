@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { EVENTS_MAX, NO_EVENTS, withNewest, withOlder } from './event-list.ts';
-import type { EventList } from './event-list.ts';
+import { EVENTS_MAX, NO_EVENTS, withNewest, withOlder, type EventList } from './event-list.ts';
 import type { EventRow } from './rows.ts';
 
 /** Events from one place in the history down to another, as `next` when there are older ones. */

@@ -1,17 +1,15 @@
 'use client';
 
-import { createContext, useCallback, useContext, useMemo, useSyncExternalStore } from 'react';
-import type { ReactNode } from 'react';
+import { createContext, useCallback, useContext, useMemo, useSyncExternalStore, type ReactNode } from 'react';
 
-import { summarise } from '@skep/reasons';
-import type { Cluster, ServiceSummary, SummarisedService } from '@skep/reasons';
+import { summarise, type Cluster, type ServiceSummary, type SummarisedService } from '@skep/reasons';
 
+import { useNow } from './clock.ts';
 import type { Topic } from './protocol.ts';
 import type { NodeRow, RowTypes, TaskRow } from './rows.ts';
 import type { LiveStore } from './store.ts';
 import type { Connection, StreamClient } from './stream-client.ts';
 import { nodeLookup, summariesOf } from './summaries.ts';
-import { useNow } from './clock.ts';
 
 export interface Live {
   readonly store: LiveStore;

@@ -1,5 +1,6 @@
-import { effectiveUpdateConfig } from '@skep/model/defaults';
 import { expect, test } from 'vitest';
+
+import { effectiveUpdateConfig } from '@skep/model/defaults';
 
 import { leastPlanMs, leastRolloutMs } from './rollout-time.ts';
 

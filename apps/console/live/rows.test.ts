@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { findNode, nodeRef } from './rows.ts';
-import type { NodeRow } from './rows.ts';
+import { findNode, nodeRef, type NodeRow } from './rows.ts';
 
 const node = (id: string, state: NodeRow['status']['state'], name = 'h1'): NodeRow => ({
   id,

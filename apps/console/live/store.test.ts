@@ -1,8 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
-import { TOPICS, topicsFor, TOPIC_PERMISSIONS } from './protocol.ts';
-import type { DeltaFrame, Op, Row, SnapFrame, Topic, WelcomeFrame } from './protocol.ts';
+import {
+  TOPICS,
+  TOPIC_PERMISSIONS,
+  topicsFor,
+  type DeltaFrame,
+  type Op,
+  type Row,
+  type SnapFrame,
+  type Topic,
+  type WelcomeFrame,
+} from './protocol.ts';
 import { LiveStore, REMOVED_ROWS_MAX } from './store.ts';
 
 const ALL = Object.values(TOPIC_PERMISSIONS);

@@ -1,5 +1,13 @@
-import { TOPICS, topicsFor } from './protocol.ts';
-import type { DeltaFrame, Op, Row, SnapFrame, Topic, WelcomeFrame } from './protocol.ts';
+import {
+  TOPICS,
+  topicsFor,
+  type DeltaFrame,
+  type Op,
+  type Row,
+  type SnapFrame,
+  type Topic,
+  type WelcomeFrame,
+} from './protocol.ts';
 
 /** What `ingest` found. `resync`: the frame does not follow from what is here; ask for a resume. */
 export type Ingest = 'applied' | 'resync';

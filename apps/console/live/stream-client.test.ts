@@ -2,8 +2,13 @@ import { beforeEach, describe, expect, test } from 'vitest';
 
 import { TOPICS, TOPIC_PERMISSIONS } from './protocol.ts';
 import { LiveStore } from './store.ts';
-import { OFFLINE_AFTER_MS, RECONNECTING_AFTER_MS, SILENCE_MS, StreamClient } from './stream-client.ts';
-import type { SocketHandlers } from './stream-client.ts';
+import {
+  OFFLINE_AFTER_MS,
+  RECONNECTING_AFTER_MS,
+  SILENCE_MS,
+  StreamClient,
+  type SocketHandlers,
+} from './stream-client.ts';
 
 /** Time, timers and sockets by hand. */
 class Bench {

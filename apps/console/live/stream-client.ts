@@ -1,5 +1,13 @@
-import { parseServerFrame, STREAM_SUBPROTOCOL, TOPICS } from './protocol.ts';
-import type { ClientFrame, Dependencies, ManagerAddress, ServerFrame, WelcomeFrame } from './protocol.ts';
+import {
+  STREAM_SUBPROTOCOL,
+  TOPICS,
+  parseServerFrame,
+  type ClientFrame,
+  type Dependencies,
+  type ManagerAddress,
+  type ServerFrame,
+  type WelcomeFrame,
+} from './protocol.ts';
 import type { LiveStore } from './store.ts';
 
 /** How far what is on screen may be trusted. */

@@ -1,5 +1,4 @@
-import { summarise } from '@skep/reasons';
-import type { SummarisedService } from '@skep/reasons';
+import { summarise, type SummarisedService } from '@skep/reasons';
 
 import type { NodeRow, ServiceRow, TaskRow } from './rows.ts';
 

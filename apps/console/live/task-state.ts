@@ -1,7 +1,6 @@
 import { useCallback } from 'react';
 
-import { taskStateAt } from '@skep/reasons';
-import type { ViewState } from '@skep/reasons';
+import { taskStateAt, type ViewState } from '@skep/reasons';
 
 import { useNow } from './clock.ts';
 import type { NodeRow, TaskRow } from './rows.ts';

@@ -1,5 +1,6 @@
-import type { NodeUsage } from '@skep/contract';
 import { expect, test } from 'vitest';
+
+import type { NodeUsage } from '@skep/contract';
 
 import { barOf, usedOfAll } from './use.ts';
 

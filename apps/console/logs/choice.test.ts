@@ -1,8 +1,9 @@
-import type { LogsTask } from '@skep/contract';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
-import { choiceOf, filterOf, FIRST_CHOICE, namesOf, queryOf, roomOf } from './choice.ts';
+import type { LogsTask } from '@skep/contract';
+
+import { FIRST_CHOICE, choiceOf, filterOf, namesOf, queryOf, roomOf } from './choice.ts';
 
 const task = (index: number, service: string, slot: number, node = 'worker-1'): LogsTask => [
   index,

@@ -1,7 +1,6 @@
 import type { LogsTask } from '@skep/contract';
 
-import { LEVELS } from './histogram.ts';
-import type { Cut } from './histogram.ts';
+import { LEVELS, type Cut } from './histogram.ts';
 import type { LogFilter } from './matcher.ts';
 
 /** How somebody reads logs, in terms that outlive the connection: tasks by name, times as times. */

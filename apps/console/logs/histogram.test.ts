@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
-import { cutOf, edgesOf, LevelCounts, moveEdge } from './histogram.ts';
-import type { Histogram } from './histogram.ts';
+import { LevelCounts, cutOf, edgesOf, moveEdge, type Histogram } from './histogram.ts';
 
 const at = (ms: number) => `${String(ms)}000000`;
 

@@ -1,5 +1,5 @@
-import { millisecondsOf } from './time.ts';
 import type { ShownLine } from './ring.ts';
+import { millisecondsOf } from './time.ts';
 
 /** The levels in the order of their counts, the gravest first. */
 export const LEVELS = ['E', 'W', 'I', 'D'] as const;

@@ -1,5 +1,6 @@
-import type { LogsTask } from '@skep/contract';
 import { expect, test } from 'vitest';
+
+import type { LogsTask } from '@skep/contract';
 
 import { TaskNumbers } from './task-numbers.ts';
 

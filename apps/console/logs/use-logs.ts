@@ -1,12 +1,12 @@
 'use client';
 
-import type { LogsSelect, LogsTask } from '@skep/contract';
 import { startTransition, useCallback, useEffect, useRef, useState } from 'react';
 
-import type { FromWorker, LogRange, Refusal, SourceNote, ToWorker } from './messages.ts';
-import { NO_FILTER } from './matcher.ts';
+import type { LogsSelect, LogsTask } from '@skep/contract';
+
 import type { Histogram } from './histogram.ts';
-import type { LogFilter } from './matcher.ts';
+import { NO_FILTER, type LogFilter } from './matcher.ts';
+import type { FromWorker, LogRange, Refusal, SourceNote, ToWorker } from './messages.ts';
 import type { ShownLine } from './ring.ts';
 import type { Counts } from './view.ts';
 

@@ -1,9 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
-import { createMatcher, NO_FILTER } from './matcher.ts';
-import { LogRing } from './ring.ts';
-import type { ShownLine } from './ring.ts';
+import { NO_FILTER, createMatcher } from './matcher.ts';
+import { LogRing, type ShownLine } from './ring.ts';
 import { isoTime, millisecondsOf } from './time.ts';
 import { LogView } from './view.ts';
 

@@ -1,9 +1,6 @@
-import { createMatcher } from './matcher.ts';
-import type { LogFilter, Matcher } from './matcher.ts';
-import { LevelCounts } from './histogram.ts';
-import type { Histogram } from './histogram.ts';
-import { LogRing } from './ring.ts';
-import type { ShownLine, RingLimits } from './ring.ts';
+import { LevelCounts, type Histogram } from './histogram.ts';
+import { createMatcher, type LogFilter, type Matcher } from './matcher.ts';
+import { LogRing, type RingLimits, type ShownLine } from './ring.ts';
 import { isoTime, millisecondsOf } from './time.ts';
 
 const ALL: Matcher = { matches: () => true, isInCut: () => true, marksIn: () => [] };

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { ExecSession, retryDelayMs } from './exec-session.ts';
-import type { ExecSocketHandlers, ShellState } from './exec-session.ts';
+import { ExecSession, retryDelayMs, type ExecSocketHandlers, type ShellState } from './exec-session.ts';
 
 function open(command: readonly string[] = [], resume?: string) {
   const sent: (string | Uint8Array)[] = [];

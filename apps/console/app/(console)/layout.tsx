@@ -1,5 +1,4 @@
-import { Suspense } from 'react';
-import type { ReactNode } from 'react';
+import { Suspense, type ReactNode } from 'react';
 
 import { Boot } from '../../features/shell/boot.tsx';
 import { Frame } from '../../features/shell/frame.tsx';

@@ -1,11 +1,12 @@
 'use client';
 
-import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
 import clsx from 'clsx';
 import { useTranslations } from 'use-intl';
 
-import { ChangeLine } from './change-line.tsx';
+import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
+
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { ChangeLine } from './change-line.tsx';
 
 const SIGNS: Readonly<Record<PlanAction['op'], { readonly sign: string; readonly tone: string }>> = {
   create: { sign: '+', tone: 'text-ok' },

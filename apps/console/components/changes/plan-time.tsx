@@ -1,7 +1,8 @@
 'use client';
 
-import type { Plan } from '@skep/contract';
 import { useTranslations } from 'use-intl';
+
+import type { Plan } from '@skep/contract';
 
 import { useRows } from '../../live/live.tsx';
 import { leastPlanMs } from '../../live/rollout-time.ts';

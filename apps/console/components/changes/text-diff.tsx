@@ -4,8 +4,7 @@ import clsx from 'clsx';
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { diffParts, lineDiff } from '../../edit/changes/line-diff.ts';
-import type { DiffLine, DiffPart } from '../../edit/changes/line-diff.ts';
+import { diffParts, lineDiff, type DiffLine, type DiffPart } from '../../edit/changes/line-diff.ts';
 
 const LOOKS = {
   same: { sign: ' ', ground: '', tone: 'text-muted' },

@@ -1,12 +1,10 @@
 'use client';
 
-import { useEffect, useImperativeHandle, useRef, useState } from 'react';
-import type { Ref } from 'react';
+import { useEffect, useImperativeHandle, useRef, useState, type Ref } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
 import type { Editor, Remark } from '../../edit/yaml/code-mirror.ts';
-import { NO_NAMES } from '../../edit/yaml/live-names.ts';
-import type { LiveNames } from '../../edit/yaml/live-names.ts';
+import { NO_NAMES, type LiveNames } from '../../edit/yaml/live-names.ts';
 import type { OutlineItem } from '../../edit/yaml/yaml-spot.ts';
 import { Select } from '../../ui/controls/field.tsx';
 

@@ -4,10 +4,9 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
 
-import type { ServiceRow } from '../../live/rows.ts';
-import { splitImage } from '../../live/rows.ts';
-import { SlotBar } from '../../ui/status/slot-bar.tsx';
+import { splitImage, type ServiceRow } from '../../live/rows.ts';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
+import { SlotBar } from '../../ui/status/slot-bar.tsx';
 
 type Port = NonNullable<NonNullable<ServiceRow['endpoint']>['ports']>[number];
 

@@ -3,9 +3,9 @@
 import { useTranslations } from 'use-intl';
 
 import type { ServiceRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
 import { MaskedValue } from '../../ui/controls/masked-value.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Fact } from '../../ui/layout/screens.tsx';
 
 type Container = ServiceRow['spec']['task']['container'];

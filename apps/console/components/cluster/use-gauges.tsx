@@ -1,14 +1,15 @@
 'use client';
 
-import type { ServiceUsage } from '@skep/contract';
 import { useFormatter, useTranslations } from 'use-intl';
+
+import type { ServiceUsage } from '@skep/contract';
 
 import type { Fill } from '../../live/fill.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { barOf } from '../../live/use.ts';
 import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
-import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
+import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
 
 type Kind = 'cpu' | 'memory';
 

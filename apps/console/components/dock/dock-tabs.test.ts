@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 
 import {
+  EMPTY_DOCK,
+  TABS_MAX,
   answerRequest,
   closeTab,
-  EMPTY_DOCK,
   isFull,
   isNew,
   noteShell,
   readDock,
   renameTab,
-  TABS_MAX,
   tabBeside,
 } from './dock-tabs.ts';
 

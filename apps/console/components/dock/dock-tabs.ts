@@ -1,8 +1,7 @@
 import type { LogsSelect } from '@skep/contract';
 
 import type { ShellTarget } from '../../terminal/browser-socket.ts';
-import { isShellOver } from '../../terminal/exec-session.ts';
-import type { ShellState } from '../../terminal/exec-session.ts';
+import { isShellOver, type ShellState } from '../../terminal/exec-session.ts';
 import type { DockRequest, PinnedView } from './dock-door.ts';
 
 export type DockTab = {

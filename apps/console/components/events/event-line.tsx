@@ -1,14 +1,12 @@
 'use client';
 
-import { Fragment, useMemo, useState } from 'react';
-import type { ReactNode } from 'react';
+import { Fragment, useMemo, useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { Family } from '@skep/reasons';
 
 import { useNow } from '../../live/clock.ts';
-import { foldEvents } from '../../live/fold-events.ts';
-import type { FoldedEvent } from '../../live/fold-events.ts';
+import { foldEvents, type FoldedEvent } from '../../live/fold-events.ts';
 import type { EventRow } from '../../live/rows.ts';
 import { Clock } from '../../ui/format/quantity.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';

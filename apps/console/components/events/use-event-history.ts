@@ -2,13 +2,10 @@
 
 import { useState } from 'react';
 
-import { NO_EVENTS, withNewest, withOlder } from '../../live/event-list.ts';
-import type { EventList } from '../../live/event-list.ts';
+import { useAction, type Action, type Asked } from '../../api/use-call.ts';
+import { askEvents, useEventRows, type EventPage, type EventQuery } from '../../api/use-event-rows.ts';
+import { NO_EVENTS, withNewest, withOlder, type EventList } from '../../live/event-list.ts';
 import type { EventRow } from '../../live/rows.ts';
-import { useAction } from '../../api/use-call.ts';
-import type { Action, Asked } from '../../api/use-call.ts';
-import { askEvents, useEventRows } from '../../api/use-event-rows.ts';
-import type { EventPage, EventQuery } from '../../api/use-event-rows.ts';
 import { useTold } from './use-events.ts';
 
 /** The most that managers give at once: in a crash loop that is a quarter of an hour. */

@@ -1,16 +1,15 @@
 'use client';
 
-import type { ResponseOf } from '@skep/contract';
 import { useMemo } from 'react';
 
+import type { ResponseOf } from '@skep/contract';
+
+import type { Asked } from '../../api/use-call.ts';
+import { useEventRows, type EventQuery } from '../../api/use-event-rows.ts';
 import { useRows } from '../../live/live.tsx';
-import { nodeName } from '../../live/rows.ts';
-import type { EventRow } from '../../live/rows.ts';
+import { nodeName, type EventRow } from '../../live/rows.ts';
 import { tellOrSay } from '../../live/say-event.ts';
 import { useReader } from '../cluster/why.tsx';
-import type { Asked } from '../../api/use-call.ts';
-import { useEventRows } from '../../api/use-event-rows.ts';
-import type { EventQuery } from '../../api/use-event-rows.ts';
 
 /** The newest events of the cluster, in the reader's language. */
 export function useEvents(query: EventQuery): Asked<ResponseOf<'listEvents'>> {

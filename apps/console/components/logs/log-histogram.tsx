@@ -1,12 +1,19 @@
 'use client';
 
 import clsx from 'clsx';
-import { useRef, useState } from 'react';
-import type { KeyboardEvent, PointerEvent } from 'react';
+import { useRef, useState, type KeyboardEvent, type PointerEvent } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
-import { cutOf, edgesOf, LEVELS, moveEdge } from '../../logs/histogram.ts';
-import type { Cut, Edges, Histogram, Level } from '../../logs/histogram.ts';
+import {
+  LEVELS,
+  cutOf,
+  edgesOf,
+  moveEdge,
+  type Cut,
+  type Edges,
+  type Histogram,
+  type Level,
+} from '../../logs/histogram.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Clock } from '../../ui/format/quantity.tsx';
 

@@ -1,8 +1,7 @@
 'use client';
 
 import clsx from 'clsx';
-import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'react';
-import type { CSSProperties } from 'react';
+import { useCallback, useEffect, useLayoutEffect, useRef, useState, type CSSProperties } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { roomOf } from '../../logs/choice.ts';
@@ -10,9 +9,9 @@ import type { Level } from '../../logs/histogram.ts';
 import type { ShownLine } from '../../logs/ring.ts';
 import { isoTime, millisecondsOf } from '../../logs/time.ts';
 import type { LogsHandle } from '../../logs/use-logs.ts';
-import { Ansi } from './ansi.tsx';
-import { useClock } from '../../ui/format/quantity.tsx';
 import { seriesStyle } from '../../ui/charts/series.tsx';
+import { useClock } from '../../ui/format/quantity.tsx';
+import { Ansi } from './ansi.tsx';
 
 const ROW_PX = 20;
 const OVERSCAN_ROWS = 30;

@@ -3,13 +3,12 @@
 import clsx from 'clsx';
 import { useFormatter, useTranslations } from 'use-intl';
 
-import { LEVELS } from '../../logs/histogram.ts';
-import type { Level } from '../../logs/histogram.ts';
+import { LEVELS, type Level } from '../../logs/histogram.ts';
 import type { LogsHandle } from '../../logs/use-logs.ts';
-import { IconButton } from '../../ui/controls/button.tsx';
-import { LEVEL_TEXT } from './log-lines.tsx';
 import { seriesPattern, seriesStyle } from '../../ui/charts/series.tsx';
+import { IconButton } from '../../ui/controls/button.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { LEVEL_TEXT } from './log-lines.tsx';
 
 interface ToggleProps {
   readonly label: string;

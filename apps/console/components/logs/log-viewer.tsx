@@ -1,26 +1,26 @@
 'use client';
 
-import type { LogsSelect } from '@skep/contract';
 import { ArrowDownToLine, CaseSensitive, Download, PanelBottom, Regex, WrapText } from 'lucide-react';
 import { useCallback, useEffect, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { LogsSelect } from '@skep/contract';
+import { isEnded } from '@skep/reasons';
+
 import { useLive } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
-import { isEnded } from '@skep/reasons';
-import { filterOf, FIRST_CHOICE, namesOf } from '../../logs/choice.ts';
-import type { LogChoice } from '../../logs/choice.ts';
+import { FIRST_CHOICE, filterOf, namesOf, type LogChoice } from '../../logs/choice.ts';
 import type { LogRange } from '../../logs/messages.ts';
 import { useLogs } from '../../logs/use-logs.ts';
-import { IconButton } from '../../ui/controls/button.tsx';
-import { askDock } from '../dock/dock-door.ts';
 import { download } from '../../ui/browser/download.ts';
-import { FilterBox } from '../../ui/lists/filter-box.tsx';
+import { useIsPhone } from '../../ui/browser/media.ts';
+import { IconButton } from '../../ui/controls/button.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { FilterBox } from '../../ui/lists/filter-box.tsx';
+import { askDock } from '../dock/dock-door.ts';
 import { LogHistogram } from './log-histogram.tsx';
 import { Lines } from './log-lines.tsx';
 import { LevelToggles, Notices, SocketState, TaskToggles, Toggle } from './log-toggles.tsx';
-import { useIsPhone } from '../../ui/browser/media.ts';
 
 const LAST_LINES: LogRange = { tail: 500 };
 const NO_KEYS: Readonly<Record<string, () => void>> = {};

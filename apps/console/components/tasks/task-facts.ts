@@ -1,8 +1,8 @@
-import type { Facts } from '../../ui/lists/filter.ts';
-import { nodeName, stackOf, taskName } from '../../live/rows.ts';
-import type { NodeRow, TaskRow } from '../../live/rows.ts';
-import { stateFacts } from '../cluster/state-facts.ts';
 import type { ViewState } from '@skep/reasons';
+
+import { nodeName, stackOf, taskName, type NodeRow, type TaskRow } from '../../live/rows.ts';
+import type { Facts } from '../../ui/lists/filter.ts';
+import { stateFacts } from '../cluster/state-facts.ts';
 
 /** What a list or the map of tasks can be asked about; `word` is the state in the reader's language. */
 export function taskFacts(

@@ -5,11 +5,10 @@ import { useRouter } from 'next/navigation';
 import { useTranslations } from 'use-intl';
 
 import { useRow } from '../../live/live.tsx';
-import { shellName } from '../../live/rows.ts';
-import type { TaskRow } from '../../live/rows.ts';
+import { shellName, type TaskRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { askDock } from '../dock/dock-door.ts';
-import { routes } from '../../navigation/routes.ts';
 
 /** Logs and shell of a task, beside its row. */
 export function TaskVerbs({ task, name }: { readonly task: TaskRow; readonly name: string }) {

@@ -5,29 +5,26 @@ import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { TaskUsage } from '@skep/contract';
-import { isEnded } from '@skep/reasons';
-import type { ViewState } from '@skep/reasons';
+import { isEnded, type ViewState } from '@skep/reasons';
 
 import type { Usage } from '../../api/use-usage.ts';
 import { useNodeOf } from '../../live/live.tsx';
-import { nodeName, shellName, taskName } from '../../live/rows.ts';
-import type { NodeRow, TaskRow } from '../../live/rows.ts';
-import { taskFacts } from './task-facts.ts';
+import { nodeName, shellName, taskName, type NodeRow, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { askDock } from '../dock/dock-door.ts';
-import { FilterBar } from '../../ui/lists/filter-bar.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { NoMatch } from '../../ui/layout/screens.tsx';
-import { ImageName } from '../cluster/service-cells.tsx';
-import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
-import { TaskVerbs } from './task-verbs.tsx';
+import { FilterBar } from '../../ui/lists/filter-bar.tsx';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
+import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { ImageName } from '../cluster/service-cells.tsx';
 import { UsedCpus, UsedMemory } from '../cluster/use-gauges.tsx';
 import { useWhy } from '../cluster/why.tsx';
+import { askDock } from '../dock/dock-door.ts';
+import { taskFacts } from './task-facts.ts';
+import { TaskVerbs } from './task-verbs.tsx';
 
 interface Line {
   readonly task: TaskRow;

@@ -1,5 +1,6 @@
-import type { ServiceSpec } from '@skep/model';
 import { expect, test } from 'vitest';
+
+import type { ServiceSpec } from '@skep/model';
 
 import { FIELD_WORDS, nameField } from './field-words.ts';
 import { isRecord } from './patch.ts';

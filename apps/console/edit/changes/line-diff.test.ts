@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
-import { diffParts, lineDiff } from './line-diff.ts';
-import type { DiffLine } from './line-diff.ts';
+import { diffParts, lineDiff, type DiffLine } from './line-diff.ts';
 
 const SIGNS = { same: ' ', added: '+', removed: '-' } as const;
 

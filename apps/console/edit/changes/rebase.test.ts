@@ -1,11 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
+import { fromSpec } from '../service/form-from-spec.ts';
+import { EMPTY_FORM, toSpec, type ServiceForm } from '../service/service-form.ts';
 import { applyPatch, diffPatch, isEqual } from './patch.ts';
 import { rebase } from './rebase.ts';
-import { fromSpec } from '../service/form-from-spec.ts';
-import { EMPTY_FORM, toSpec } from '../service/service-form.ts';
-import type { ServiceForm } from '../service/service-form.ts';
 
 const record = fc.record({
   a: fc.nat(2),

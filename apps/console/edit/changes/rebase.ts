@@ -1,5 +1,5 @@
-import { isEqual } from './patch.ts';
 import type { MergedList } from './merge-list.ts';
+import { isEqual } from './patch.ts';
 
 /** A field that both sides changed, and not to the same. */
 export interface Conflict<T> {

@@ -1,5 +1,4 @@
-import { mergeList } from './merge-list.ts';
-import type { MergedList } from './merge-list.ts';
+import { mergeList, type MergedList } from './merge-list.ts';
 import { identityOf, isEqual, isRecord } from './patch.ts';
 
 /** One change of a value, by what it was before and after. */

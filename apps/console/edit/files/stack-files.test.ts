@@ -1,5 +1,6 @@
-import { ENDPOINTS, STACK_SOURCE_BYTES_MAX } from '@skep/contract';
 import { describe, expect, test } from 'vitest';
+
+import { ENDPOINTS, STACK_SOURCE_BYTES_MAX } from '@skep/contract';
 
 import {
   FILE_BYTES_MAX,
@@ -13,8 +14,8 @@ import {
   suggestedName,
   textOf,
   usedVariables,
+  type GivenFile,
 } from './stack-files.ts';
-import type { GivenFile } from './stack-files.ts';
 
 function file(path: string, text = ''): GivenFile {
   return { path, bytes: new TextEncoder().encode(text) };

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
-import { parseBytes, parseDurationNs, splitWords } from './command-line.ts';
 import { textOfBase64, toBase64 } from '../files/base64.ts';
 import { variablesOf } from '../files/variables.ts';
+import { parseBytes, parseDurationNs, splitWords } from './command-line.ts';
 
 test.each([
   ['', []],

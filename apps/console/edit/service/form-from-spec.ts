@@ -1,9 +1,8 @@
 import type { ServiceSpec } from '@skep/model';
 
 import { isEqual } from '../changes/patch.ts';
-import { UPDATE_PRESETS } from './service-form.ts';
-import type { PayloadLine, ServiceForm } from './service-form.ts';
 import { bytesText, cpusText, durationText } from '../changes/value-text.ts';
+import { UPDATE_PRESETS, type PayloadLine, type ServiceForm } from './service-form.ts';
 
 function quoteWord(word: string): string {
   return word !== '' && /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`;

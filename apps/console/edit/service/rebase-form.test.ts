@@ -3,8 +3,7 @@ import { describe, expect, test } from 'vitest';
 
 import { mergeList } from '../changes/merge-list.ts';
 import { rebaseForm } from './rebase-form.ts';
-import { EMPTY_FORM } from './service-form.ts';
-import type { ServiceForm } from './service-form.ts';
+import { EMPTY_FORM, type ServiceForm } from './service-form.ts';
 
 const port = (target: string, published: string) =>
   ({ target, published, protocol: 'tcp', mode: 'ingress' }) as const;

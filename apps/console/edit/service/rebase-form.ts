@@ -1,7 +1,5 @@
-import { mergeList } from '../changes/merge-list.ts';
-import type { MergedList } from '../changes/merge-list.ts';
-import { rebase } from '../changes/rebase.ts';
-import type { Mergers, Rebased } from '../changes/rebase.ts';
+import { mergeList, type MergedList } from '../changes/merge-list.ts';
+import { rebase, type Mergers, type Rebased } from '../changes/rebase.ts';
 import type { ServiceForm } from './service-form.ts';
 
 /** Entries of a text with one per line; `NAME=value` lines are one entry by their name. */

@@ -1,8 +1,8 @@
-import { ServiceSpec } from '@skep/model';
 import { describe, expect, test } from 'vitest';
 
-import { EMPTY_FORM, fieldOfPath, nameFromImage, toSpec } from './service-form.ts';
-import type { ServiceForm } from './service-form.ts';
+import { ServiceSpec } from '@skep/model';
+
+import { EMPTY_FORM, fieldOfPath, nameFromImage, toSpec, type ServiceForm } from './service-form.ts';
 
 const form = (part: Partial<ServiceForm>): ServiceForm => ({ ...EMPTY_FORM, image: 'nginx:alpine', ...part });
 

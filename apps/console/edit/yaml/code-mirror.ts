@@ -2,20 +2,19 @@ import { closeBrackets } from '@codemirror/autocomplete';
 import { defaultKeymap, history, historyKeymap, indentWithTab, redo, undo } from '@codemirror/commands';
 import { yaml } from '@codemirror/lang-yaml';
 import {
+  HighlightStyle,
   bracketMatching,
   foldGutter,
   foldKeymap,
-  HighlightStyle,
   indentUnit,
   syntaxHighlighting,
 } from '@codemirror/language';
-import { lintGutter, lintKeymap, setDiagnostics } from '@codemirror/lint';
-import type { Diagnostic } from '@codemirror/lint';
+import { lintGutter, lintKeymap, setDiagnostics, type Diagnostic } from '@codemirror/lint';
 import { highlightSelectionMatches, searchKeymap } from '@codemirror/search';
 import { EditorState } from '@codemirror/state';
 import {
-  drawSelection,
   EditorView,
+  drawSelection,
   highlightActiveLine,
   highlightActiveLineGutter,
   keymap,
@@ -25,8 +24,7 @@ import { tags } from '@lezer/highlight';
 
 import type { LiveNames } from './live-names.ts';
 import { applyFix, fixesAt, yamlHelp } from './yaml-help.ts';
-import { outlineOf } from './yaml-spot.ts';
-import type { OutlineItem } from './yaml-spot.ts';
+import { outlineOf, type OutlineItem } from './yaml-spot.ts';
 
 /** Something to say about a place in the text. Lines and columns count from 1. */
 export interface Remark {

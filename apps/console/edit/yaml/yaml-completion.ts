@@ -1,10 +1,8 @@
-import { viewAt } from '@skep/compose/keys';
-import type { KeyView } from '@skep/compose/keys';
+import { viewAt, type KeyView } from '@skep/compose/keys';
 
-import type { LiveNames } from './live-names.ts';
 import { isEqual } from '../changes/patch.ts';
-import { keysIn, outlineOf, spotAt } from './yaml-spot.ts';
-import type { Section, Spot } from './yaml-spot.ts';
+import type { LiveNames } from './live-names.ts';
+import { keysIn, outlineOf, spotAt, type Section, type Spot } from './yaml-spot.ts';
 
 export interface Proposal {
   readonly label: string;

@@ -1,17 +1,12 @@
-import { autocompletion } from '@codemirror/autocomplete';
-import type { Completion, CompletionResult } from '@codemirror/autocomplete';
-import { forEachDiagnostic } from '@codemirror/lint';
-import type { Action } from '@codemirror/lint';
-import { EditorView, hoverTooltip } from '@codemirror/view';
-import type { Command } from '@codemirror/view';
+import { autocompletion, type Completion, type CompletionResult } from '@codemirror/autocomplete';
+import { forEachDiagnostic, type Action } from '@codemirror/lint';
 import type { Extension } from '@codemirror/state';
+import { EditorView, hoverTooltip, type Command } from '@codemirror/view';
 
-import { helpOn, keyAt, meantKeys } from '@skep/compose/keys';
-import type { KeyHelp } from '@skep/compose/keys';
+import { helpOn, keyAt, meantKeys, type KeyHelp } from '@skep/compose/keys';
 
 import type { LiveNames } from './live-names.ts';
-import { declaration, proposalsAt } from './yaml-completion.ts';
-import type { Proposal } from './yaml-completion.ts';
+import { declaration, proposalsAt, type Proposal } from './yaml-completion.ts';
 import { keySpotAt } from './yaml-spot.ts';
 
 const HELP: Readonly<Record<'en' | 'fr', () => Promise<{ readonly keyHelp: KeyHelp }>>> = {

@@ -1,5 +1,4 @@
-import { isAlias, isMap, isNode, isScalar, isSeq, parseAllDocuments } from 'yaml';
-import type { Node, Pair } from 'yaml';
+import { isAlias, isMap, isNode, isScalar, isSeq, parseAllDocuments, type Node, type Pair } from 'yaml';
 
 type YamlPath = readonly (string | number)[];
 

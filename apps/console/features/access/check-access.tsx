@@ -9,8 +9,7 @@ import { Choice } from '../../ui/controls/choice.tsx';
 import { Field, Select } from '../../ui/controls/field.tsx';
 import { Banner, Panel } from '../../ui/layout/screens.tsx';
 import { useCan, useMe } from '../session/session.tsx';
-import { HOST_RIGHTS, byKind, mayDo } from './may-do.ts';
-import type { Deed, Role, Rules } from './may-do.ts';
+import { HOST_RIGHTS, byKind, mayDo, type Deed, type Role, type Rules } from './may-do.ts';
 
 interface Person {
   readonly id: string;

@@ -9,14 +9,13 @@ import { useRows } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Field, Select, TextInput } from '../../ui/controls/field.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Banner } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useMe } from '../session/session.tsx';
 import { curlCommand, saveAuthority } from './curl.ts';
-import { ROLES } from './may-do.ts';
-import type { Role } from './may-do.ts';
+import { ROLES, type Role } from './may-do.ts';
 
 const DAYS = [7, 30, 90, 365] as const;
 

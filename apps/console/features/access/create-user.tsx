@@ -6,12 +6,11 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import type { UserRole } from './may-do.ts';
-import { LinkToSend, makeLink, usePasswordWay } from './password-way.tsx';
-import type { MadeLink } from './password-way.tsx';
+import { LinkToSend, makeLink, usePasswordWay, type MadeLink } from './password-way.tsx';
 import { RoleField } from './role-field.tsx';
 
 /** A new person: name, role, and how they get their password. */

@@ -1,6 +1,7 @@
+import { expect, test } from 'vitest';
+
 import { PERMISSIONS, ROLE_PERMISSIONS, holdsHostRight, roleHolds } from '@skep/contract';
 import { HostRight, Role } from '@skep/model';
-import { expect, test } from 'vitest';
 
 import { messages } from '../../messages/en/index.ts';
 import { HOST_RIGHTS, ROLES, byKind, givenRights, mayDo } from './may-do.ts';

@@ -1,5 +1,6 @@
-import type { UserView } from '@skep/contract';
 import { expect, test } from 'vitest';
+
+import type { UserView } from '@skep/contract';
 
 import { isLastAdministrator, personState, welcomeLink } from './people.ts';
 

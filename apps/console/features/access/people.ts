@@ -1,6 +1,6 @@
 import type { UserView } from '@skep/contract';
-
 import type { ViewState } from '@skep/reasons';
+
 import { routes } from '../../navigation/routes.ts';
 
 const isAdministrator = ({ role, disabled }: UserView): boolean => role === 'admin' && disabled !== true;

@@ -8,11 +8,10 @@ import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { HOST_RIGHTS, givenRights } from './may-do.ts';
-import type { Rules } from './may-do.ts';
+import { HOST_RIGHTS, givenRights, type Rules } from './may-do.ts';
 
 interface RightsDialogProps {
   readonly rights: Rules['deployerPermissions'];

@@ -3,8 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { Choice } from '../../ui/controls/choice.tsx';
-import { USER_ROLES } from './may-do.ts';
-import type { UserRole } from './may-do.ts';
+import { USER_ROLES, type UserRole } from './may-do.ts';
 
 interface RoleFieldProps {
   readonly value: UserRole;

@@ -1,22 +1,22 @@
 'use client';
 
-import type { Permission } from '@skep/contract';
 import { Check } from 'lucide-react';
-import { lazy, Suspense, useState } from 'react';
+import { Suspense, lazy, useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { Permission } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
 import { Banner, ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { AccessPage } from './access-page.tsx';
 import { CheckAccess } from './check-access.tsx';
-import { HOST_RIGHTS, ROLES, byKind, givenRights, holds } from './may-do.ts';
-import type { Rules } from './may-do.ts';
+import { HOST_RIGHTS, ROLES, byKind, givenRights, holds, type Rules } from './may-do.ts';
 
 const RightsDialog = lazy(() =>
   import('./rights-dialog.tsx').then((module) => ({ default: module.RightsDialog })),

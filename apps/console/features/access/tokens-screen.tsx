@@ -1,18 +1,18 @@
 'use client';
 
-import type { ResponseOf } from '@skep/contract';
 import { Plus, Trash2 } from 'lucide-react';
-import { lazy, Suspense, useMemo, useState } from 'react';
+import { Suspense, lazy, useMemo, useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
+
+import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { AccessPage } from './access-page.tsx';
 import { curlCommand } from './curl.ts';

@@ -1,8 +1,9 @@
 'use client';
 
-import type { LOGIN_TOKEN_PREFIX, UserView } from '@skep/contract';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { LOGIN_TOKEN_PREFIX, UserView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
@@ -11,8 +12,7 @@ import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useMe } from '../session/session.tsx';
-import { LinkToSend, makeLink, usePasswordWay } from './password-way.tsx';
-import type { MadeLink } from './password-way.tsx';
+import { LinkToSend, makeLink, usePasswordWay, type MadeLink } from './password-way.tsx';
 import { RoleField } from './role-field.tsx';
 
 interface UserDialogProps {

@@ -1,8 +1,9 @@
 'use client';
 
-import type { UserView } from '@skep/contract';
 import { Ellipsis } from 'lucide-react';
 import { useTranslations } from 'use-intl';
+
+import type { UserView } from '@skep/contract';
 
 import { IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';

@@ -1,27 +1,25 @@
 'use client';
 
-import type { UserView } from '@skep/contract';
 import { Plus } from 'lucide-react';
-import { lazy, Suspense, useMemo, useState } from 'react';
-import type { ReactNode } from 'react';
+import { Suspense, lazy, useMemo, useState, type ReactNode } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
+
+import type { UserView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { Allowed } from '../session/allowed.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
 import { AccessPage } from './access-page.tsx';
 import { isLastAdministrator, personState } from './people.ts';
-import { UserMenu } from './user-menu.tsx';
-import type { UserVerb } from './user-menu.tsx';
+import { UserMenu, type UserVerb } from './user-menu.tsx';
 
 const CreateUser = lazy(() => import('./create-user.tsx').then((module) => ({ default: module.CreateUser })));
 const UserDialog = lazy(() => import('./user-dialog.tsx').then((module) => ({ default: module.UserDialog })));

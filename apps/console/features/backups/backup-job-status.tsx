@@ -1,14 +1,14 @@
 'use client';
 
-import type { BackupJobView } from '@skep/contract';
 import { useFormatter, useTranslations } from 'use-intl';
 
+import type { BackupJobView } from '@skep/contract';
+
 import type { BackupJob } from '../../api/use-backup-job.ts';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBytesText } from '../../ui/format/quantity.tsx';
 import { Banner } from '../../ui/layout/screens.tsx';
-import { contentsOf, failedParts } from './backup-state.ts';
-import type { Backup } from './backup-state.ts';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { contentsOf, failedParts, type Backup } from './backup-state.ts';
 
 /** The progress or result of the job that was started last. */
 export function BackupJobStatus({ job: { job, error, isLost } }: { readonly job: BackupJob }) {

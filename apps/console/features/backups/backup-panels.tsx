@@ -1,14 +1,14 @@
 'use client';
 
-import type { BackupScheduleView } from '@skep/contract';
 import { ShieldCheck } from 'lucide-react';
 import { useFormatter, useTranslations } from 'use-intl';
+
+import type { BackupScheduleView } from '@skep/contract';
 
 import { Button } from '../../ui/controls/button.tsx';
 import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
-import { contentsOf } from './backup-state.ts';
-import type { Backup } from './backup-state.ts';
+import { contentsOf, type Backup } from './backup-state.ts';
 import { RULES } from './schedule-form.ts';
 
 interface SchedulePanelProps {

@@ -1,29 +1,27 @@
 'use client';
 
-import type { BackupScheduleView } from '@skep/contract';
 import { Archive, CalendarClock, ShieldCheck, Trash2 } from 'lucide-react';
-import { lazy, Suspense, useMemo, useState } from 'react';
+import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { useBackupJob } from '../../api/use-backup-job.ts';
-import type { BackupJob } from '../../api/use-backup-job.ts';
+import type { BackupScheduleView } from '@skep/contract';
+
 import { call } from '../../api/call.ts';
+import { useBackupJob, type BackupJob } from '../../api/use-backup-job.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
 import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
 import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { BackupJobStatus, Incomplete } from './backup-job-status.tsx';
-import { backupState, bytesOf, failedParts, isGood } from './backup-state.ts';
-import type { Backup } from './backup-state.ts';
-import { DrillPanel, SchedulePanel } from './backup-panels.tsx';
 import { SettingsPage } from '../settings/settings-page.tsx';
+import { BackupJobStatus, Incomplete } from './backup-job-status.tsx';
+import { DrillPanel, SchedulePanel } from './backup-panels.tsx';
+import { backupState, bytesOf, failedParts, isGood, type Backup } from './backup-state.ts';
 
 const ConfirmRemoval = lazy(() =>
   import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),

@@ -4,8 +4,8 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
+import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 
 interface RemoveBackupProps {
   readonly name: string;

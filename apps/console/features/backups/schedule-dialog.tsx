@@ -1,19 +1,26 @@
 'use client';
 
-import type { BackupScheduleView } from '@skep/contract';
-import { useState } from 'react';
-import type { ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { BackupScheduleView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Checkbox, Field, Select, TextArea, TextInput } from '../../ui/controls/field.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { RULES, UNITS, VOLUME_CHOICES, bodyOf, formOf, missingIn } from './schedule-form.ts';
-import type { ScheduleForm } from './schedule-form.ts';
+import {
+  RULES,
+  UNITS,
+  VOLUME_CHOICES,
+  bodyOf,
+  formOf,
+  missingIn,
+  type ScheduleForm,
+} from './schedule-form.ts';
 
 interface ScheduleDialogProps {
   readonly schedule: BackupScheduleView | undefined;

@@ -1,6 +1,6 @@
-import type { BackupScheduleView } from '@skep/contract';
-import { ENDPOINTS } from '@skep/contract';
 import { expect, test } from 'vitest';
+
+import { ENDPOINTS, type BackupScheduleView } from '@skep/contract';
 
 import { bodyOf, formOf, missingIn } from './schedule-form.ts';
 

@@ -1,18 +1,18 @@
 'use client';
 
-import type { ClusterView } from '@skep/contract';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { ClusterView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { LIMITS, clusterPatch, formOfCluster, wrongFields } from './cluster-form.ts';
-import type { ClusterField } from './cluster-form.ts';
+import { LIMITS, clusterPatch, formOfCluster, wrongFields, type ClusterField } from './cluster-form.ts';
 
 const FIELDS: readonly ClusterField[] = ['name', 'history', 'certificateDays', 'heartbeatSeconds'];
 

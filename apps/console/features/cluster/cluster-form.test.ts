@@ -1,5 +1,6 @@
-import { ClusterSpec, defaultClusterSpec } from '@skep/model';
 import { expect, test } from 'vitest';
+
+import { ClusterSpec, defaultClusterSpec } from '@skep/model';
 
 import { clusterPatch, formOfCluster, wrongFields } from './cluster-form.ts';
 

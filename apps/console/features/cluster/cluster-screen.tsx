@@ -1,15 +1,15 @@
 'use client';
 
-import type { ClusterView } from '@skep/contract';
-import { lazy, Suspense, useState } from 'react';
-import type { ReactNode } from 'react';
+import { Suspense, lazy, useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
+import type { ClusterView } from '@skep/contract';
+
 import { useRows } from '../../live/live.tsx';
+import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';

@@ -6,12 +6,12 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Banner } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 
 /** Characters of the key that are typed again, to prove that it was kept. */
 const PROOF_LENGTH = 6;

@@ -1,8 +1,9 @@
 'use client';
 
-import type { ClusterView } from '@skep/contract';
-import { lazy, Suspense, useState } from 'react';
+import { Suspense, lazy, useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { ClusterView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useSettled } from '../../live/live.tsx';

@@ -1,15 +1,15 @@
 'use client';
 
-import type { ContainerView } from '@skep/contract';
 import { Ellipsis, Play, RotateCw, Square, SquareTerminal, Trash2 } from 'lucide-react';
-import { createContext, lazy, Suspense, useContext, useMemo, useState } from 'react';
-import type { ReactNode } from 'react';
+import { Suspense, createContext, lazy, useContext, useMemo, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { ContainerView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
-import { IconButton } from '../../ui/controls/button.tsx';
 import { askDock } from '../../components/dock/dock-door.ts';
+import { IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';

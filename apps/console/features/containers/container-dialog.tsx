@@ -1,7 +1,8 @@
 'use client';
 
-import type { ContainerView } from '@skep/contract';
 import { useTranslations } from 'use-intl';
+
+import type { ContainerView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';

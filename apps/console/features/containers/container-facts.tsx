@@ -1,12 +1,13 @@
 'use client';
 
-import type { ContainerView } from '@skep/contract';
 import { useTranslations } from 'use-intl';
 
-import { CopyButton } from '../../ui/controls/copy.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { Bytes, RelTime, useDuration } from '../../ui/format/quantity.tsx';
+import type { ContainerView } from '@skep/contract';
+
 import { routes } from '../../navigation/routes.ts';
+import { CopyButton } from '../../ui/controls/copy.tsx';
+import { Bytes, RelTime, useDuration } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { Banner, Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
 import { ContainerOwner } from './container-owner.tsx';
 

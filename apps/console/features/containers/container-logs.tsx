@@ -1,7 +1,8 @@
 'use client';
 
-import type { ContainerView } from '@skep/contract';
 import { useTranslations } from 'use-intl';
+
+import type { ContainerView } from '@skep/contract';
 
 import { LogViewer } from '../../components/logs/log-viewer.tsx';
 import { PageRest } from '../../ui/layout/page.tsx';

@@ -1,10 +1,11 @@
 'use client';
 
-import type { ContainerView } from '@skep/contract';
 import { useTranslations } from 'use-intl';
 
-import { EntityLink } from '../../ui/layout/page.tsx';
+import type { ContainerView } from '@skep/contract';
+
 import { routes } from '../../navigation/routes.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
 
 /** Whose a container is, with the way there. */
 export function ContainerOwner({ container }: { readonly container: ContainerView }) {

@@ -1,26 +1,27 @@
 'use client';
 
-import type { ContainerView, MissingNode, ResponseOf } from '@skep/contract';
 import { useRouter, useSearchParams } from 'next/navigation';
-import { lazy, Suspense } from 'react';
+import { Suspense, lazy } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { ContainerView, MissingNode, ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import type { Asked } from '../../api/use-call.ts';
 import { usePolled } from '../../api/use-polled.ts';
+import { routes } from '../../navigation/routes.ts';
+import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { useLastKnown } from '../../ui/browser/use-last-known.ts';
+import { MissingNodes } from '../hosts/host-list.tsx';
 import { Allowed } from '../session/allowed.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { ContainerActions, ContainerMenu } from './container-actions.tsx';
 import { ContainerFacts } from './container-facts.tsx';
 import { containerState } from './container-state.ts';
-import { MissingNodes } from '../hosts/host-list.tsx';
 
 const ContainerLogs = lazy(() =>
   import('./container-logs.tsx').then((module) => ({ default: module.ContainerLogs })),

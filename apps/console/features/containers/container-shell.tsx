@@ -1,8 +1,9 @@
 'use client';
 
-import type { ContainerView } from '@skep/contract';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { ContainerView } from '@skep/contract';
 
 import { PageRest } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/screens.tsx';

@@ -1,25 +1,26 @@
 'use client';
 
-import type { ContainerView, ResponseOf } from '@skep/contract';
 import { useRouter } from 'next/navigation';
 import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { ContainerView, ResponseOf } from '@skep/contract';
+
 import { call } from '../../api/call.ts';
-import { usePolled } from '../../api/use-polled.ts';
-import type { Polled } from '../../api/use-polled.ts';
-import type { Facts } from '../../ui/lists/filter.ts';
-import { stateFacts } from '../../components/cluster/state-facts.ts';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { EntityLink, Page } from '../../ui/layout/page.tsx';
-import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
-import { Empty } from '../../ui/layout/screens.tsx';
+import { usePolled, type Polled } from '../../api/use-polled.ts';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
+import { stateFacts } from '../../components/cluster/state-facts.ts';
+import { routes } from '../../navigation/routes.ts';
+import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink, Page } from '../../ui/layout/page.tsx';
+import { Empty } from '../../ui/layout/screens.tsx';
+import type { Facts } from '../../ui/lists/filter.ts';
+import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
-import { useFiltered } from '../../ui/lists/use-filtered.ts';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { HostList, PACE_MS } from '../hosts/host-list.tsx';
+import { PruneButton } from '../hosts/prune-button.tsx';
 import {
   ContainerActions,
   ContainerMenu,
@@ -29,8 +30,6 @@ import {
 } from './container-actions.tsx';
 import { ContainerOwner } from './container-owner.tsx';
 import { containerState, kindOf } from './container-state.ts';
-import { HostList, PACE_MS } from '../hosts/host-list.tsx';
-import { PruneButton } from '../hosts/prune-button.tsx';
 
 const CHOSEN_BY = ['state', 'kind', 'node'];
 const NONE: readonly ContainerView[] = [];

@@ -5,8 +5,7 @@ import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { isEqual } from '../../edit/changes/patch.ts';
-import { nameFromImage } from '../../edit/service/service-form.ts';
-import type { ServiceForm } from '../../edit/service/service-form.ts';
+import { nameFromImage, type ServiceForm } from '../../edit/service/service-form.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { Field, Stepper, TextArea, TextInput } from '../../ui/controls/field.tsx';
 import { Panel } from '../../ui/layout/screens.tsx';

@@ -1,24 +1,24 @@
 'use client';
 
 import { useSearchParams } from 'next/navigation';
-import { lazy, Suspense, useEffect, useMemo, useRef, useState } from 'react';
+import { Suspense, lazy, useEffect, useMemo, useRef, useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { FieldProblem, Plan } from '@skep/contract';
+
 import { call } from '../../api/call.ts';
 import { answerOf, useAction } from '../../api/use-call.ts';
 import { usePlanned } from '../../api/use-planned.ts';
-import { EMPTY_FORM, toSpec } from '../../edit/service/service-form.ts';
-import type { ServiceForm } from '../../edit/service/service-form.ts';
+import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
+import { EMPTY_FORM, toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
+import { routes } from '../../navigation/routes.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Banner, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
 import { cliOf } from './cli.ts';

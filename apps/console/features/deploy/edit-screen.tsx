@@ -1,38 +1,36 @@
 'use client';
 
-import type { FieldProblem, Plan } from '@skep/contract';
-import type { ServiceSpec } from '@skep/model';
 import { useRouter, useSearchParams } from 'next/navigation';
 import { useMemo, useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
+import type { FieldProblem, Plan } from '@skep/contract';
+import type { ServiceSpec } from '@skep/model';
+
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { usePlanned } from '../../api/use-planned.ts';
-import { applyPatch, diffPatch } from '../../edit/changes/patch.ts';
-import type { Patch } from '../../edit/changes/patch.ts';
-import { filledIn } from '../../edit/service/filled-in.ts';
-import { rebaseForm } from '../../edit/service/rebase-form.ts';
-import { fromSpec } from '../../edit/service/form-from-spec.ts';
-import { toSpec } from '../../edit/service/service-form.ts';
-import type { ServiceForm } from '../../edit/service/service-form.ts';
+import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { PlanTime } from '../../components/changes/plan-time.tsx';
+import { applyPatch, diffPatch, type Patch } from '../../edit/changes/patch.ts';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
+import { filledIn } from '../../edit/service/filled-in.ts';
+import { fromSpec } from '../../edit/service/form-from-spec.ts';
+import { rebaseForm } from '../../edit/service/rebase-form.ts';
+import { toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
 import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { PlanTime } from '../../components/changes/plan-time.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Banner, Empty, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
 import { DeployFields } from './deploy-fields.tsx';
 import { fieldErrorsOf, focusFirstError } from './field-errors.ts';
-import { Meanwhile } from './meanwhile.tsx';
-import type { Editing } from './meanwhile.tsx';
+import { Meanwhile, type Editing } from './meanwhile.tsx';
 
 const PLAN_AFTER_MS = 400;
 

@@ -1,7 +1,6 @@
 import type { FieldProblem } from '@skep/contract';
 
-import { fieldOfPath } from '../../edit/service/service-form.ts';
-import type { FormError, FormField } from '../../edit/service/service-form.ts';
+import { fieldOfPath, type FormError, type FormField } from '../../edit/service/service-form.ts';
 
 /** One sentence per field of the form. */
 export type FieldErrors = Partial<Record<FormField, string>>;

@@ -6,15 +6,15 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { useWritten } from '../../api/use-written.ts';
-import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import type { Conflict } from '../../edit/changes/rebase.ts';
-import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { shortChange } from '../../edit/changes/short-change.ts';
+import { rebaseForm } from '../../edit/service/rebase-form.ts';
+import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { personName } from '../../live/person-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Banner } from '../../ui/layout/screens.tsx';
 import { MergeFields } from './merge-fields.tsx';
 

@@ -2,14 +2,13 @@
 
 import { ChevronRight } from 'lucide-react';
 import { useSearchParams } from 'next/navigation';
-import { useEffect, useRef, useState } from 'react';
-import type { ReactNode } from 'react';
+import { useEffect, useRef, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { useRows } from '../../live/live.tsx';
-import { Field, Select, TextArea } from '../../ui/controls/field.tsx';
 import type { FormPart } from '../../navigation/routes.ts';
+import { Field, Select, TextArea } from '../../ui/controls/field.tsx';
 import { Panel } from '../../ui/layout/screens.tsx';
 import type { ChangeMark, TextKey } from './deploy-fields.tsx';
 import type { FieldErrors } from './field-errors.ts';

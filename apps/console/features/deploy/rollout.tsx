@@ -2,15 +2,15 @@
 
 import { useTranslations } from 'use-intl';
 
-import { useRows, useSummary } from '../../live/live.tsx';
-import { Button, LinkButton } from '../../ui/controls/button.tsx';
-import { routes } from '../../navigation/routes.ts';
-import { Banner, Panel } from '../../ui/layout/screens.tsx';
 import { PortsCell } from '../../components/cluster/service-cells.tsx';
+import { useCause } from '../../components/cluster/why.tsx';
+import { useRows, useSummary } from '../../live/live.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { Banner, Panel } from '../../ui/layout/screens.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { Spoken } from '../../ui/status/spoken.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { useCause } from '../../components/cluster/why.tsx';
 
 /** Where the plan was: the service as it comes up. */
 export function Rollout({ name, onAnother }: { readonly name: string; readonly onAnother: () => void }) {

@@ -5,9 +5,8 @@ import { ScrollText, SquareTerminal } from 'lucide-react';
 import { useEffect, useRef } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { tabBeside, type DockTabs } from '../../components/dock/dock-tabs.ts';
 import { TextInput } from '../../ui/controls/field.tsx';
-import { tabBeside } from '../../components/dock/dock-tabs.ts';
-import type { DockTabs } from '../../components/dock/dock-tabs.ts';
 
 interface DockTabListProps {
   readonly dock: DockTabs;

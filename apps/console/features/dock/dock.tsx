@@ -2,18 +2,10 @@
 
 import clsx from 'clsx';
 import { ChevronDown, Pencil, X } from 'lucide-react';
-import { lazy, Suspense, useLayoutEffect, useRef, useState } from 'react';
+import { Suspense, lazy, useLayoutEffect, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { ShellState } from '../../terminal/exec-session.ts';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { DOCK_KEY, onDockRequest, takeDockRequests } from '../../components/dock/dock-door.ts';
-import { Loading } from '../../ui/layout/screens.tsx';
-import { useBlocked } from '../session/blocked.ts';
-import type { ShellHandle } from '../task/use-shell.ts';
-import { DockHandle } from './dock-handle.tsx';
-import { DockTabList } from './dock-tab-list.tsx';
 import {
   answerRequest,
   closeTab,
@@ -21,8 +13,17 @@ import {
   noteShell,
   readDock,
   renameTab,
+  type DockTab,
+  type DockTabs,
 } from '../../components/dock/dock-tabs.ts';
-import type { DockTab, DockTabs } from '../../components/dock/dock-tabs.ts';
+import type { ShellState } from '../../terminal/exec-session.ts';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Loading } from '../../ui/layout/screens.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import type { ShellHandle } from '../task/use-shell.ts';
+import { DockHandle } from './dock-handle.tsx';
+import { DockTabList } from './dock-tab-list.tsx';
 import { EarlyShell } from './early-shell.tsx';
 import { FullNotice } from './full-notice.tsx';
 import { useDockFocus } from './use-dock-focus.ts';

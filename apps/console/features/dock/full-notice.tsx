@@ -2,9 +2,9 @@
 
 import { useTranslations } from 'use-intl';
 
+import { TABS_MAX } from '../../components/dock/dock-tabs.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { TABS_MAX } from '../../components/dock/dock-tabs.ts';
 
 interface FullNoticeProps {
   /** Of what was not opened. */

@@ -1,10 +1,9 @@
 'use client';
 
-import { useEffect, useLayoutEffect, useRef } from 'react';
-import type { RefObject } from 'react';
+import { useEffect, useLayoutEffect, useRef, type RefObject } from 'react';
 
-import { focusFirst, lastingPlace } from '../../ui/keyboard/return-focus.ts';
 import type { DockTabs } from '../../components/dock/dock-tabs.ts';
+import { focusFirst, lastingPlace } from '../../ui/keyboard/return-focus.ts';
 
 /** The terminal has the focus when the dock comes forward. When it is hidden, the focus goes back to the page. */
 export function useDockFocus(frame: RefObject<HTMLElement | null>, { isOpen, refused }: DockTabs): void {

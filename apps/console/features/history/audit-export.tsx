@@ -6,14 +6,13 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
-import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
-import { Button } from '../../ui/controls/button.tsx';
 import { download } from '../../ui/browser/download.ts';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Button } from '../../ui/controls/button.tsx';
 import { Moment } from '../../ui/format/quantity.tsx';
+import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useTeller } from './audit-entry.ts';
-import { auditFile, PAGES_MAX } from './audit-file.ts';
-import type { AuditRest } from './audit-file.ts';
+import { PAGES_MAX, auditFile, type AuditRest } from './audit-file.ts';
 
 const PAGE_SIZE = 1_000;
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { auditFile, PAGES_MAX } from './audit-file.ts';
+import { PAGES_MAX, auditFile } from './audit-file.ts';
 import type { AuditEntry } from './revertible.ts';
 
 /** An audit of so many entries, the newest first, one on each page. The cursor is the time of the one before. */

@@ -1,34 +1,31 @@
 'use client';
 
-import type { ResponseOf } from '@skep/contract';
 import { Undo2 } from 'lucide-react';
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { ResponseOf } from '@skep/contract';
 import type { ViewState } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
-import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
 import { useConnection } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
-import { Button, LinkButton } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { ListScreen } from '../../ui/lists/list-screen.tsx';
-import { Page } from '../../ui/layout/page.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
-import { useQueryState } from '../../ui/browser/query-state.ts';
 import { routes } from '../../navigation/routes.ts';
+import { useQueryState } from '../../ui/browser/query-state.ts';
+import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { Page } from '../../ui/layout/page.tsx';
 import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
+import { ListScreen } from '../../ui/lists/list-screen.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { useTeller } from './audit-entry.ts';
-import type { Teller } from './audit-entry.ts';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { useTeller, type Teller } from './audit-entry.ts';
 import { AuditExport } from './audit-export.tsx';
 import { RevertDialog } from './revert-dialog.tsx';
-import { revertibleOf } from './revertible.ts';
-import type { AuditEntry } from './revertible.ts';
+import { revertibleOf, type AuditEntry } from './revertible.ts';
 
 const PAGE_SIZE = 200;
 

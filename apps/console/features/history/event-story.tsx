@@ -2,11 +2,11 @@
 
 import { useTranslations } from 'use-intl';
 
-import { useEventHistory } from '../../components/events/use-event-history.ts';
 import type { EventsWanted } from '../../api/use-event-rows.ts';
 import { EventLines } from '../../components/events/event-line.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { useEventHistory } from '../../components/events/use-event-history.ts';
 import { ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
 import { OlderEvents } from './older-events.tsx';
 
 const PAGE = 200;

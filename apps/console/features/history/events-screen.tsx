@@ -3,18 +3,17 @@
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { useEventHistory } from '../../components/events/use-event-history.ts';
-import type { EventHistory } from '../../components/events/use-event-history.ts';
-import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
-import type { EventRow } from '../../live/rows.ts';
-import { Toolbar } from '../../ui/table/data-table.tsx';
 import { EventLines } from '../../components/events/event-line.tsx';
-import { FilterBox } from '../../ui/lists/filter-box.tsx';
-import { Page } from '../../ui/layout/page.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { useEventHistory, type EventHistory } from '../../components/events/use-event-history.ts';
+import type { EventRow } from '../../live/rows.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
-import { Banner, Empty, ErrorState, Loading, NoMatch } from '../../ui/layout/screens.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
+import { Page } from '../../ui/layout/page.tsx';
+import { Banner, Empty, ErrorState, Loading, NoMatch } from '../../ui/layout/screens.tsx';
+import { FilterBox } from '../../ui/lists/filter-box.tsx';
+import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
+import { toProblem } from '../../ui/status/problem.tsx';
+import { Toolbar } from '../../ui/table/data-table.tsx';
 import { OlderEvents } from './older-events.tsx';
 
 const PAGE = 500;

@@ -1,23 +1,22 @@
 'use client';
 
-import type { Plan, ServiceRevisionView } from '@skep/contract';
-import type { ServiceSpec } from '@skep/model';
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { Plan, ServiceRevisionView } from '@skep/contract';
+import type { ServiceSpec } from '@skep/model';
+
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
+import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { diffPatch } from '../../edit/changes/patch.ts';
-import { takeBack } from '../../edit/changes/take-back.ts';
-import type { Change } from '../../edit/changes/take-back.ts';
+import { takeBack, type Change } from '../../edit/changes/take-back.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
-import { nodeName } from '../../live/rows.ts';
-import type { ServiceRow } from '../../live/rows.ts';
+import { nodeName, type ServiceRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 import { Loading } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { inverseOf } from '../undo/inverse.ts';
 import type { Revertible } from './revertible.ts';

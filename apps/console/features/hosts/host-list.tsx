@@ -1,15 +1,16 @@
 'use client';
 
-import type { MissingNode } from '@skep/contract';
 import type { ComponentProps } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { MissingNode } from '@skep/contract';
+
 import type { Polled } from '../../api/use-polled.ts';
-import { ListScreen } from '../../ui/lists/list-screen.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { Banner, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { ListScreen } from '../../ui/lists/list-screen.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 
 /** Hosts are asked by each request, and the stream does not tell when something changes on them. */
 export const PACE_MS = 10_000;

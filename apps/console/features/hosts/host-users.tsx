@@ -1,10 +1,11 @@
 'use client';
 
-import type { HostUserView } from '@skep/contract';
 import { useTranslations } from 'use-intl';
 
-import { EntityLink } from '../../ui/layout/page.tsx';
+import type { HostUserView } from '@skep/contract';
+
 import { routes } from '../../navigation/routes.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { groupUsers } from './group-users.ts';
 
 const SHOWN_MAX = 3;

@@ -1,7 +1,8 @@
 'use client';
 
-import type { NodeResult } from '@skep/contract';
 import { useTranslations } from 'use-intl';
+
+import type { NodeResult } from '@skep/contract';
 
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 

@@ -1,9 +1,10 @@
 'use client';
 
-import type { PruneItem } from '@skep/contract';
 import { Eraser } from 'lucide-react';
-import { lazy, Suspense, useState } from 'react';
+import { Suspense, lazy, useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { PruneItem } from '@skep/contract';
 
 import { Button } from '../../ui/controls/button.tsx';
 

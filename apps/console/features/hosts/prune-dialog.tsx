@@ -1,22 +1,22 @@
 'use client';
 
-import type { PruneItem } from '@skep/contract';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { PruneItem } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 import { Loading } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { MissingBanner } from './host-list.tsx';
 import { NodeFailures } from './node-results.tsx';
-import { groupPlan, KINDS, toRequests } from './prune-parts.ts';
-import type { PruneGroup } from './prune-parts.ts';
+import { KINDS, groupPlan, toRequests, type PruneGroup } from './prune-parts.ts';
 
 type Kind = PruneItem['kind'];
 type Results = Parameters<typeof NodeFailures>[0]['results'];

@@ -1,5 +1,6 @@
-import type { PruneItem } from '@skep/contract';
 import { expect, test } from 'vitest';
+
+import type { PruneItem } from '@skep/contract';
 
 import { groupPlan, toRequests } from './prune-parts.ts';
 

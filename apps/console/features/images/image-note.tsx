@@ -1,7 +1,8 @@
 'use client';
 
-import type { ImageView } from '@skep/contract';
 import { useTranslations } from 'use-intl';
+
+import type { ImageView } from '@skep/contract';
 
 type Note =
   | { readonly is: 'onlyHere'; readonly node: string }

@@ -1,28 +1,28 @@
 'use client';
 
-import type { ImageView } from '@skep/contract';
 import { Download, Forward, Trash2 } from 'lucide-react';
-import { lazy, Suspense, useCallback, useMemo, useState } from 'react';
+import { Suspense, lazy, useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { ImageView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { usePolled } from '../../api/use-polled.ts';
-import type { Facts } from '../../ui/lists/filter.ts';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { Page } from '../../ui/layout/page.tsx';
-import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
-import { Empty } from '../../ui/layout/screens.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
+import { Page } from '../../ui/layout/page.tsx';
+import { Empty } from '../../ui/layout/screens.tsx';
+import type { Facts } from '../../ui/lists/filter.ts';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
-import { useBlocked } from '../session/blocked.ts';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { HostList, PACE_MS } from '../hosts/host-list.tsx';
 import { HostUsers } from '../hosts/host-users.tsx';
+import { PruneButton } from '../hosts/prune-button.tsx';
+import { useBlocked } from '../session/blocked.ts';
 import { ImageNote, imageNotes } from './image-note.tsx';
 import { imageTitle, shortImageId } from './image-title.ts';
 import { Presence } from './presence.tsx';
-import { PruneButton } from '../hosts/prune-button.tsx';
 import type { Source } from './pull-dialog.tsx';
 
 const PullDialog = lazy(() => import('./pull-dialog.tsx').then((module) => ({ default: module.PullDialog })));

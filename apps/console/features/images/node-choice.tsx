@@ -2,8 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { nodeName } from '../../live/rows.ts';
-import type { NodeRow } from '../../live/rows.ts';
+import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 

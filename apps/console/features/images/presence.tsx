@@ -1,15 +1,16 @@
 'use client';
 
-import type { ImageView } from '@skep/contract';
 import clsx from 'clsx';
 import { useRouter } from 'next/navigation';
 import { useTranslations } from 'use-intl';
 
+import type { ImageView } from '@skep/contract';
+
 import { useRows } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { imageTitle } from './image-title.ts';
 
 const SQUARES_MAX = 24;

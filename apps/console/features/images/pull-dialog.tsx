@@ -1,19 +1,20 @@
 'use client';
 
-import type { ResponseOf } from '@skep/contract';
 import { useEffect, useMemo, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Field, TextInput } from '../../ui/controls/field.tsx';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { NodeChoice } from './node-choice.tsx';
 

@@ -1,16 +1,17 @@
 'use client';
 
-import type { ImageView } from '@skep/contract';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { ImageView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { imageTitle } from './image-title.ts';
 import { NodeFailures } from '../hosts/node-results.tsx';
+import { imageTitle } from './image-title.ts';
 
 type Results = Parameters<typeof NodeFailures>[0]['results'];
 

@@ -1,22 +1,20 @@
 'use client';
 
 import { useSearchParams } from 'next/navigation';
-import { lazy, Suspense, useMemo, useState } from 'react';
+import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useIsLoaded } from '../../live/live.tsx';
-import { choiceOf, listOf, queryOf } from '../../logs/choice.ts';
-import type { LogChoice } from '../../logs/choice.ts';
+import { choiceOf, listOf, queryOf, type LogChoice } from '../../logs/choice.ts';
 import type { Cut } from '../../logs/histogram.ts';
+import { replaceQuery, useQueryState } from '../../ui/browser/query-state.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { Page, PageRest } from '../../ui/layout/page.tsx';
-import { replaceQuery, useQueryState } from '../../ui/browser/query-state.ts';
 import { Empty, Loading } from '../../ui/layout/screens.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { SourcePicker } from './source-picker.tsx';
-import { ALL, isCut, isSpan, NAMES_MAX, rangeOf } from './sources.ts';
-import type { Chosen, Kind } from './sources.ts';
+import { ALL, NAMES_MAX, isCut, isSpan, rangeOf, type Chosen, type Kind } from './sources.ts';
 import { TimePicker } from './time-picker.tsx';
 import { useKnown, useSelection } from './use-selection.ts';
 

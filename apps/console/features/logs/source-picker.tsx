@@ -2,13 +2,11 @@
 
 import clsx from 'clsx';
 import { X } from 'lucide-react';
-import { useId, useRef, useState } from 'react';
-import type { KeyboardEvent, RefObject } from 'react';
+import { useId, useRef, useState, type KeyboardEvent, type RefObject } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { fuzzyBest } from '../../ui/lists/fuzzy.ts';
-import { ALL, KINDS, NAMES_MAX } from './sources.ts';
-import type { Chosen, Kind } from './sources.ts';
+import { ALL, KINDS, NAMES_MAX, type Chosen, type Kind } from './sources.ts';
 
 const SHOWN_MAX = 10;
 

@@ -1,8 +1,8 @@
-import { LogsSelect } from '@skep/contract';
 import { expect, test } from 'vitest';
 
-import { isCut, isSpan, rangeOf, selectOf } from './sources.ts';
-import type { Chosen } from './sources.ts';
+import { LogsSelect } from '@skep/contract';
+
+import { isCut, isSpan, rangeOf, selectOf, type Chosen } from './sources.ts';
 
 const known: Chosen = { services: ['shop_web', 'clock'], stacks: ['shop'], nodes: ['worker-1'] };
 const none: Chosen = { services: [], stacks: [], nodes: [] };

@@ -4,11 +4,10 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Cut } from '../../logs/histogram.ts';
-import { Select } from '../../ui/controls/field.tsx';
 import { usePreferences } from '../../ui/browser/preferences.ts';
+import { Select } from '../../ui/controls/field.tsx';
 import { fromWallTime, wallTime } from '../../ui/format/wall-time.ts';
-import { isSpan, SPANS } from './sources.ts';
-import type { Span } from './sources.ts';
+import { SPANS, isSpan, type Span } from './sources.ts';
 
 const BETWEEN = 'between';
 const HOUR_MS = 3_600_000;

@@ -1,12 +1,12 @@
 'use client';
 
-import type { LogsSelect } from '@skep/contract';
 import { useMemo, useState } from 'react';
+
+import type { LogsSelect } from '@skep/contract';
 
 import { useRows } from '../../live/live.tsx';
 import { nodeRef } from '../../live/rows.ts';
-import { selectOf, toText } from './sources.ts';
-import type { Chosen, Question } from './sources.ts';
+import { selectOf, toText, type Chosen, type Question } from './sources.ts';
 
 /** Names in order, as text, so that what is made of them changes only with them. */
 export function useKnown(): Chosen {

@@ -1,8 +1,8 @@
-import type { RaftView } from '@skep/contract';
 import { expect, test } from 'vitest';
 
-import { adviceOf, lagOf, logsOf, memberState, strengthOf } from './manager-state.ts';
-import type { Member } from './manager-state.ts';
+import type { RaftView } from '@skep/contract';
+
+import { adviceOf, lagOf, logsOf, memberState, strengthOf, type Member } from './manager-state.ts';
 
 const member = (raftId: number, more: Partial<Member> = {}): Member => ({
   raftId,

@@ -1,5 +1,4 @@
 import type { RaftView } from '@skep/contract';
-
 import type { ViewState } from '@skep/reasons';
 
 export type Member = RaftView['members'][number];

@@ -1,26 +1,33 @@
 'use client';
 
-import type { RaftView } from '@skep/contract';
 import { Crown, Trash2 } from 'lucide-react';
-import { lazy, Suspense, useMemo, useState } from 'react';
+import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { RaftView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { usePolled } from '../../api/use-polled.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
-import { useDuration } from '../../ui/format/quantity.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { useDuration } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { Banner, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { adviceOf, lagOf, logsOf, memberState, strengthOf } from './manager-state.ts';
-import type { LogFacts, Member } from './manager-state.ts';
 import { SettingsPage } from '../settings/settings-page.tsx';
+import {
+  adviceOf,
+  lagOf,
+  logsOf,
+  memberState,
+  strengthOf,
+  type LogFacts,
+  type Member,
+} from './manager-state.ts';
 
 const ConfirmRemoval = lazy(() =>
   import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),

@@ -1,8 +1,9 @@
 'use client';
 
-import type { RaftView } from '@skep/contract';
 import type { ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
+
+import type { RaftView } from '@skep/contract';
 
 import { useConnection } from '../../live/live.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import type { NodeRow, TaskRow } from '../../live/rows.ts';
-import { groupingsOf, groupNodes, groupUnplaced, isUnplaced, keepSame, moveBy } from './layout.ts';
+import { groupNodes, groupUnplaced, groupingsOf, isUnplaced, keepSame, moveBy } from './layout.ts';
 
 const node = (name: string, role = 'worker', labels: Readonly<Record<string, string>> = {}) =>
   ({ id: `id-${name}`, spec: { name, role, labels } }) as unknown as NodeRow;

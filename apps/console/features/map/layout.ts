@@ -2,6 +2,8 @@ import { nodeName } from '../../live/rows.ts';
 import type { NodeRow, TaskRow } from '../../live/rows.ts';
 import { isEnded, isActive } from '@skep/reasons';
 
+import { nodeName, type NodeRow, type TaskRow } from '../../live/rows.ts';
+
 /** By what nodes can stand together: their role, or the value of a label, as `label.zone`. */
 const LABEL = 'label.';
 const GROUPINGS_MAX = 30;

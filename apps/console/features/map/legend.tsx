@@ -6,8 +6,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import { useBytesText } from '../../ui/format/quantity.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { STEP_FILL } from './task-tile.tsx';
-import { LEGEND, OFF_VERSION, ON_VERSION, SCALES } from './tiles.ts';
-import type { ColourBy, Step } from './tiles.ts';
+import { LEGEND, OFF_VERSION, ON_VERSION, SCALES, type ColourBy, type Step } from './tiles.ts';
 
 function Sample({ step, children }: { readonly step: Step; readonly children: ReactNode }) {
   return (

@@ -1,6 +1,6 @@
 'use client';
 
-import { lazy, Suspense, useDeferredValue, useMemo } from 'react';
+import { Suspense, lazy, useDeferredValue, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { isActive, occupiesNode, taskStateAt } from '@skep/reasons';
@@ -8,20 +8,19 @@ import { isActive, occupiesNode, taskStateAt } from '@skep/reasons';
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { useIsLoaded, useLive, useRows, useTasksBySecond } from '../../live/live.tsx';
 import type { NodeRow, TaskRow } from '../../live/rows.ts';
-import { Toolbar } from '../../ui/table/data-table.tsx';
+import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Select } from '../../ui/controls/field.tsx';
-import { FilterBox } from '../../ui/lists/filter-box.tsx';
+import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { Page } from '../../ui/layout/page.tsx';
-import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Loading } from '../../ui/layout/screens.tsx';
-import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
-import { groupingsOf, groupNodes } from './layout.ts';
+import { FilterBox } from '../../ui/lists/filter-box.tsx';
+import { Toolbar } from '../../ui/table/data-table.tsx';
+import { groupNodes, groupingsOf } from './layout.ts';
 import { Legend } from './legend.tsx';
 import { NodeCard } from './node-card.tsx';
 import { Pointing } from './pointing.tsx';
-import { COLOURS, isAskedFor, isColourBy } from './tiles.ts';
-import type { Lens } from './tiles.ts';
+import { COLOURS, isAskedFor, isColourBy, type Lens } from './tiles.ts';
 import { UnplacedTray } from './unplaced-tray.tsx';
 import { useLens } from './use-lens.ts';
 

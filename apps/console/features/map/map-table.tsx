@@ -6,8 +6,8 @@ import { useTranslations } from 'use-intl';
 import { occupiesNode } from '@skep/reasons';
 
 import { useAllTaskUsage } from '../../api/use-usage.ts';
-import { useTasksBySecond } from '../../live/live.tsx';
 import { TasksTable } from '../../components/tasks/tasks-table.tsx';
+import { useTasksBySecond } from '../../live/live.tsx';
 
 /** The tasks of the map in rows. */
 export function MapTable() {

@@ -1,6 +1,5 @@
 'use client';
 
-import type { NodeUsage } from '@skep/contract';
 import Link from 'next/link';
 import { memo, useMemo } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
@@ -13,13 +12,16 @@ import type { NodeRow, ServiceRow } from '../../live/rows.ts';
 import { nodeState, occupiesNode } from '@skep/reasons';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
-import { fieldHeight, useNearView } from '../../ui/browser/near-view.ts';
-import { useBytesText } from '../../ui/format/quantity.tsx';
+import { clusterFill, type Fill } from '../../live/fill.ts';
+import { useIsCrowded, useLive, useTasksOf } from '../../live/live.tsx';
+import { nodeName, type NodeRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
+import { fieldHeight, useNearView } from '../../ui/browser/near-view.ts';
+import { ShareBar } from '../../ui/charts/gauge.tsx';
+import { useBytesText } from '../../ui/format/quantity.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { TileField } from './tile-field.tsx';
-import { tilesOf } from './tiles.ts';
-import type { Lens } from './tiles.ts';
+import { tilesOf, type Lens } from './tiles.ts';
 
 /** More are told by their number: a field that fills the window says nothing any more. */
 const TILES_MAX = 240;

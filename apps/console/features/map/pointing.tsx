@@ -2,20 +2,18 @@
 
 import clsx from 'clsx';
 import { useRouter } from 'next/navigation';
-import { useEffect, useState } from 'react';
-import type { MouseEvent, ReactNode, SyntheticEvent } from 'react';
+import { useEffect, useState, type MouseEvent, type ReactNode, type SyntheticEvent } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useTaskUsage } from '../../api/use-usage.ts';
-import { useLive, useRow } from '../../live/live.tsx';
-import { nodeName, taskName } from '../../live/rows.ts';
-import type { TaskRow } from '../../live/rows.ts';
-import { useTaskState } from '../../live/task-state.ts';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
-import { RelTime } from '../../ui/format/quantity.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { UsedCpus, UsedMemory } from '../../components/cluster/use-gauges.tsx';
 import { useWhy } from '../../components/cluster/why.tsx';
+import { useLive, useRow } from '../../live/live.tsx';
+import { nodeName, taskName, type TaskRow } from '../../live/rows.ts';
+import { useTaskState } from '../../live/task-state.ts';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
 
 /** Who passes over a tile does not ask for its use; who stays does. */
 const REST_MS = 250;

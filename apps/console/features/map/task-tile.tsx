@@ -4,8 +4,7 @@ import { memo } from 'react';
 import { routes } from '../../navigation/routes.ts';
 import { seriesStyle } from '../../ui/charts/series.tsx';
 import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { isSameTile } from './tiles.ts';
-import type { Step, Tile } from './tiles.ts';
+import { isSameTile, type Step, type Tile } from './tiles.ts';
 
 /** From hardly anything to a lot, in one colour. */
 export const STEP_FILL: Readonly<Record<Step, string>> = {

@@ -1,7 +1,6 @@
 'use client';
 
-import { useRef, useState } from 'react';
-import type { KeyboardEvent, ReactNode } from 'react';
+import { useRef, useState, type KeyboardEvent, type ReactNode } from 'react';
 
 import { moveBy } from './layout.ts';
 import { TaskTile } from './task-tile.tsx';

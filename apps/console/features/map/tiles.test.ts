@@ -1,15 +1,14 @@
-import { TaskState } from '@skep/model';
 import { expect, test } from 'vitest';
 
-import { countFacts } from '../../ui/lists/chips.ts';
-import { parseFilter } from '../../ui/lists/filter.ts';
+import { TaskState } from '@skep/model';
+
 import { INDEXES } from '../../live/live.tsx';
-import { TOPICS, TOPIC_PERMISSIONS } from '../../live/protocol.ts';
-import type { Op, Row } from '../../live/protocol.ts';
+import { TOPICS, TOPIC_PERMISSIONS, type Op, type Row } from '../../live/protocol.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../live/rows.ts';
 import { LiveStore } from '../../live/store.ts';
-import { isSameTile, LEGEND, SCALES, stepOf, tilesOf } from './tiles.ts';
-import type { Lens, Tile } from './tiles.ts';
+import { countFacts } from '../../ui/lists/chips.ts';
+import { parseFilter } from '../../ui/lists/filter.ts';
+import { LEGEND, SCALES, isSameTile, stepOf, tilesOf, type Lens, type Tile } from './tiles.ts';
 
 const LENS: Lens = {
   by: 'state',

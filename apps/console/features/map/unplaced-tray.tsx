@@ -3,14 +3,13 @@
 import { useCallback, useRef, useSyncExternalStore } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { useWhy } from '../../components/cluster/why.tsx';
 import { useLive } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { useWhy } from '../../components/cluster/why.tsx';
 import { groupUnplaced, isUnplaced, keepSame } from './layout.ts';
 import { TileField } from './tile-field.tsx';
-import { tilesOf } from './tiles.ts';
-import type { Lens } from './tiles.ts';
+import { tilesOf, type Lens } from './tiles.ts';
 
 const NONE: readonly TaskRow[] = [];
 const TILES_MAX = 120;

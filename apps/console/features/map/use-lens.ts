@@ -3,11 +3,11 @@
 import { useMemo } from 'react';
 
 import { useAllTaskUsage } from '../../api/use-usage.ts';
-import { countFacts } from '../../ui/lists/chips.ts';
-import { parseFilter } from '../../ui/lists/filter.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { useLoopsNow } from '../../live/task-state.ts';
+import { countFacts } from '../../ui/lists/chips.ts';
+import { parseFilter } from '../../ui/lists/filter.ts';
 import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import type { ColourBy, Lens } from './tiles.ts';
 

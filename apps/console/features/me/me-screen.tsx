@@ -5,14 +5,20 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
+import {
+  setPreferences,
+  usePreferences,
+  type Density,
+  type LocaleChoice,
+  type ThemeChoice,
+  type TimeStyle,
+} from '../../ui/browser/preferences.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
-import type { Density, LocaleChoice, ThemeChoice, TimeStyle } from '../../ui/browser/preferences.ts';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 import { Banner, Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
 import { useMe } from '../session/session.tsx';
 import { KEY_GROUPS } from './key-groups.ts';

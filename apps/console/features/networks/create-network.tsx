@@ -7,8 +7,8 @@ import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
 /** Asks what a new network is called, and who may reach it. */

@@ -3,10 +3,9 @@
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import type { Member } from './network-members.ts';
 
 /** Services of a network, the names that lead to them, and whom each reaches besides. */

@@ -5,8 +5,8 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import type { NetworkRow } from '../../live/rows.ts';
-import { EntityLink } from '../../ui/layout/page.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/screens.tsx';
 
 const PACE_MS = 5_000;

@@ -5,19 +5,17 @@ import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useIsLoaded, useNodeOf, useRows, useTasksBySecond } from '../../live/live.tsx';
-import { nodeName, taskName } from '../../live/rows.ts';
-import type { NetworkRow } from '../../live/rows.ts';
+import { nodeName, taskName, type NetworkRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
+import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
-import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
+import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Banner, Empty, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { MembersTable } from './members-table.tsx';
 import { NetworkContainers } from './network-containers.tsx';
-import { addressesOn, membersOf, publishedPorts } from './network-members.ts';
-import type { PublishedPort } from './network-members.ts';
+import { addressesOn, membersOf, publishedPorts, type PublishedPort } from './network-members.ts';
 
 /** One network: who is on it, by which names and addresses, and how it is reached from outside. */
 export function NetworkScreen() {

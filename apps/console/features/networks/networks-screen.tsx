@@ -1,23 +1,21 @@
 'use client';
 
 import { Plus, Trash2 } from 'lucide-react';
-import { lazy, Suspense, useMemo, useState } from 'react';
+import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
 import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
-import { stackOf } from '../../live/rows.ts';
-import type { NetworkRow, ServiceRow } from '../../live/rows.ts';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { ListScreen } from '../../ui/lists/list-screen.tsx';
-import { EntityLink, Page } from '../../ui/layout/page.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
-import { useQueryState } from '../../ui/browser/query-state.ts';
+import { stackOf, type NetworkRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
+import { useQueryState } from '../../ui/browser/query-state.ts';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/screens.tsx';
+import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
+import { ListScreen } from '../../ui/lists/list-screen.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isOn } from './network-members.ts';
 

@@ -8,13 +8,12 @@ import { faultTolerance, faultToleranceWith } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
-import { Page } from '../../ui/layout/page.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { Page } from '../../ui/layout/page.tsx';
 import { ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
 import { Arrivals } from './arrivals.tsx';
-import { JoinWays } from './join-ways.tsx';
-import type { Role } from './join-ways.tsx';
+import { JoinWays, type Role } from './join-ways.tsx';
 
 /** The command that joins a host, and the hosts that arrive while the page is open. */
 export function AddNodeScreen() {

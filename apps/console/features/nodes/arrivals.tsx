@@ -1,19 +1,17 @@
 'use client';
 
-import { useEffect, useState } from 'react';
-import type { ReactNode } from 'react';
+import { useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { nodeState } from '@skep/reasons';
 
 import { useRows } from '../../live/live.tsx';
-import { nodeName } from '../../live/rows.ts';
-import type { NodeRow } from '../../live/rows.ts';
+import { nodeName, type NodeRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
 import { Bytes, Cpus, RelTime } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/screens.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';

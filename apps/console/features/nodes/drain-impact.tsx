@@ -1,11 +1,11 @@
 'use client';
 
-import type { ResponseOf } from '@skep/contract';
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { drainImpact } from '../../live/drain.ts';
-import type { DrainedService } from '../../live/drain.ts';
+import type { ResponseOf } from '@skep/contract';
+
+import { drainImpact, type DrainedService } from '../../live/drain.ts';
 import { useRows } from '../../live/live.tsx';
 import type { NodeRow } from '../../live/rows.ts';
 import { Banner } from '../../ui/layout/screens.tsx';

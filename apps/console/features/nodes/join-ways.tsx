@@ -1,7 +1,6 @@
 'use client';
 
-import { useState } from 'react';
-import type { ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
@@ -10,12 +9,11 @@ import { useRows } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
+import { Panel } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { cloudConfig, installedBy, isDownload, joinCommand } from './join-command.ts';
-import type { Installed } from './join-command.ts';
+import { cloudConfig, installedBy, isDownload, joinCommand, type Installed } from './join-command.ts';
 
 export type Role = 'worker' | 'manager';
 

@@ -5,15 +5,13 @@ import { useTranslations } from 'use-intl';
 
 import type { Action } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
-import { nodeName, nodeRef } from '../../live/rows.ts';
-import type { NodeRow } from '../../live/rows.ts';
+import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import type { LabelChange } from '../undo/inverse.ts';
-import { labelCommand, labelEffect } from './label-effect.ts';
-import type { TouchedService } from './label-effect.ts';
+import { labelCommand, labelEffect, type TouchedService } from './label-effect.ts';
 
 interface LabelDialogProps {
   readonly node: NodeRow;

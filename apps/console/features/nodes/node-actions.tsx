@@ -1,12 +1,10 @@
 'use client';
 
 import { ArrowDown, ArrowUp, Crown, Ellipsis, PauseCircle, PlayCircle, Trash2, Waves } from 'lucide-react';
-import { createContext, lazy, Suspense, useContext, useMemo, useState } from 'react';
-import type { ReactNode } from 'react';
+import { Suspense, createContext, lazy, useContext, useMemo, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { nodeName } from '../../live/rows.ts';
-import type { NodeRow } from '../../live/rows.ts';
+import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { useBlocked } from '../session/blocked.ts';

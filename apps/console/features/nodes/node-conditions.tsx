@@ -2,10 +2,10 @@
 
 import { conditionFindings } from '@skep/reasons';
 
-import type { NodeRow } from '../../live/rows.ts';
-import { Banner } from '../../ui/layout/screens.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { useSay } from '../../components/cluster/why.tsx';
+import type { NodeRow } from '../../live/rows.ts';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { Banner } from '../../ui/layout/screens.tsx';
 
 /** One banner per condition of a node, with the remedy. */
 export function NodeConditions({ node }: { readonly node: NodeRow }) {

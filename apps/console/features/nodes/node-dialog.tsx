@@ -8,12 +8,11 @@ import { faultTolerance, faultToleranceWith, faultToleranceWithout, isEnded } fr
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useRows, useSettled, useTasksOf } from '../../live/live.tsx';
-import { nodeName, nodeRef } from '../../live/rows.ts';
-import type { NodeRow } from '../../live/rows.ts';
+import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { offerUndo } from '../undo/offer.ts';
 import { DrainDialog } from './drain-dialog.tsx';

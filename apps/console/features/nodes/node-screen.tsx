@@ -1,27 +1,26 @@
 'use client';
 
 import { useSearchParams } from 'next/navigation';
-import { lazy, Suspense, useMemo } from 'react';
+import { Suspense, lazy, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { isEnded, nodeState } from '@skep/reasons';
 
 import { useIsLoaded, useRows, useTasksOf } from '../../live/live.tsx';
-import { findNode, nodeName, nodeRef } from '../../live/rows.ts';
-import type { NodeRow } from '../../live/rows.ts';
+import { findNode, nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
+import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
-import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
 import { Bytes, Cpus, RelTime } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
+import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
 import { Banner, Empty, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { useLastKnown } from '../../ui/browser/use-last-known.ts';
-import { NodeConditions } from './node-conditions.tsx';
 import { CertificateEnd } from './certificate-end.tsx';
 import { NodeActions, NodeMenu, NodeVerbButton, RoleName } from './node-actions.tsx';
-import { NodeUse } from './node-use.tsx';
+import { NodeConditions } from './node-conditions.tsx';
 import { NodeLabels } from './node-labels.tsx';
+import { NodeUse } from './node-use.tsx';
 
 const NodeTasks = lazy(() => import('./node-tasks.tsx').then((module) => ({ default: module.NodeTasks })));
 const NodeEvents = lazy(() => import('./node-events.tsx').then((module) => ({ default: module.NodeEvents })));

@@ -2,13 +2,13 @@
 
 import { useFormatter, useTranslations } from 'use-intl';
 
-import { clusterFill } from '../../live/fill.ts';
 import { useNodeUsage } from '../../api/use-usage.ts';
+import { CapacityGauge } from '../../components/cluster/use-gauges.tsx';
+import { clusterFill } from '../../live/fill.ts';
 import { useLive, useTasksOf } from '../../live/live.tsx';
 import type { NodeRow, ServiceRow } from '../../live/rows.ts';
 import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
-import { CapacityGauge } from '../../components/cluster/use-gauges.tsx';
 
 /** How much of the node is in use, and how much of it its tasks reserve. */
 export function NodeUse({ node }: { readonly node: NodeRow }) {

@@ -3,8 +3,8 @@
 import { useTranslations } from 'use-intl';
 
 import { usePlacements } from '../../api/use-volumes.ts';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 import { Banner } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { boundServices, isNodeLocal } from '../volumes/copies.ts';
 
 /** Explains what the removal of a node means for its volumes. */

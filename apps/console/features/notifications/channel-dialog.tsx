@@ -1,18 +1,18 @@
 'use client';
 
-import type { NotificationChannelView } from '@skep/contract';
 import { useState } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
+
+import type { NotificationChannelView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { FORMS, KINDS, LEASTS, bodyOf, formOf, missingOf } from './channel-form.ts';
-import type { ChannelForm } from './channel-form.ts';
+import { FORMS, KINDS, LEASTS, bodyOf, formOf, missingOf, type ChannelForm } from './channel-form.ts';
 import { MailFields, WebhookFields } from './channel-place.tsx';
 
 interface ChannelDialogProps {

@@ -1,12 +1,12 @@
 'use client';
 
-import type { NotificationChannelView } from '@skep/contract';
 import { useTranslations } from 'use-intl';
+
+import type { NotificationChannelView } from '@skep/contract';
 
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { SECURITIES, withSecurity } from './channel-form.ts';
-import type { ChannelForm } from './channel-form.ts';
+import { SECURITIES, withSecurity, type ChannelForm } from './channel-form.ts';
 
 interface PlaceProps {
   readonly form: ChannelForm;

@@ -1,19 +1,19 @@
 'use client';
 
-import type { NotificationChannelView } from '@skep/contract';
 import { Pencil, Plus, Trash2 } from 'lucide-react';
-import { lazy, Suspense, useMemo, useState } from 'react';
+import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { NotificationChannelView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { SettingsPage } from '../settings/settings-page.tsx';
 

@@ -2,17 +2,16 @@
 
 import { useTranslations } from 'use-intl';
 
-import { nodeState } from '@skep/reasons';
-import type { Problem } from '@skep/reasons';
+import { nodeState, type Problem } from '@skep/reasons';
 
+import { useCause, useSay } from '../../components/cluster/why.tsx';
 import { nodeName } from '../../live/rows.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { useCause, useSay } from '../../components/cluster/why.tsx';
 
 const SHOWN_MAX = 8;
 

@@ -5,14 +5,14 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import type { Cluster } from '@skep/reasons';
 
-import { clusterFill } from '../../live/fill.ts';
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage } from '../../api/use-usage.ts';
+import { CapacityGauge } from '../../components/cluster/use-gauges.tsx';
+import { clusterFill } from '../../live/fill.ts';
 import { useRows } from '../../live/live.tsx';
+import { usedOfAll } from '../../live/use.ts';
 import { Gauge, Gauges } from '../../ui/charts/gauge.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
-import { CapacityGauge } from '../../components/cluster/use-gauges.tsx';
-import { usedOfAll } from '../../live/use.ts';
 import { useCan } from '../session/session.tsx';
 
 interface FiguresProps {

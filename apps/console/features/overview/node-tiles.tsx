@@ -5,14 +5,13 @@ import { useTranslations } from 'use-intl';
 
 import { nodeState, occupiesNode } from '@skep/reasons';
 
-import { useIsCrowded, useTasksOf } from '../../live/live.tsx';
-import { nodeName } from '../../live/rows.ts';
-import type { NodeRow } from '../../live/rows.ts';
-import { useTaskState } from '../../live/task-state.ts';
 import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
+import { useIsCrowded, useTasksOf } from '../../live/live.tsx';
+import { nodeName, type NodeRow } from '../../live/rows.ts';
+import { useTaskState } from '../../live/task-state.ts';
+import { routes } from '../../navigation/routes.ts';
 import { fieldHeight, useNearView } from '../../ui/browser/near-view.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { FAMILY_FILL } from '../../ui/status/state-glyph.tsx';
 

@@ -1,15 +1,15 @@
 'use client';
 
 import { Plus, ServerCog } from 'lucide-react';
-import { lazy, Suspense } from 'react';
+import { Suspense, lazy } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { faultTolerance, problemsOf, verdictOf } from '@skep/reasons';
 
 import { useCluster, useIsLoaded } from '../../live/live.tsx';
+import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Empty, Loading, Panel } from '../../ui/layout/screens.tsx';
 import { useCan } from '../session/session.tsx';
 import { Attention } from './attention.tsx';

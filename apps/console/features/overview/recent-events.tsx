@@ -2,11 +2,11 @@
 
 import { useTranslations } from 'use-intl';
 
-import { useEvents } from '../../components/events/use-events.ts';
 import { EventLines } from '../../components/events/event-line.tsx';
+import { useEvents } from '../../components/events/use-events.ts';
+import { routes } from '../../navigation/routes.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { routes } from '../../navigation/routes.ts';
 
 /** Far more than is shown: a crash loop takes one line, but would be all that there is among the last hundred. */
 const ASKED = 300;

@@ -1,14 +1,14 @@
 'use client';
 
-import type { UpgradeView } from '@skep/contract';
 import { useTranslations } from 'use-intl';
 
+import type { UpgradeView } from '@skep/contract';
 import type { SummarisedService } from '@skep/reasons';
 
 import { useUpgrade } from '../../api/use-upgrade.ts';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { isOpen, stepState, upgradeState } from '../upgrade/upgrade-state.ts';

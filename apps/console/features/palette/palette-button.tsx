@@ -1,7 +1,7 @@
 'use client';
 
 import { Search } from 'lucide-react';
-import { lazy, Suspense, useCallback, useEffect, useState } from 'react';
+import { Suspense, lazy, useCallback, useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { Kbd } from '../../ui/keyboard/kbd.tsx';

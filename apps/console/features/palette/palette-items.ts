@@ -4,17 +4,15 @@ import { usePathname, useRouter, useSearchParams } from 'next/navigation';
 import { useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { nodeState } from '@skep/reasons';
-import type { ViewState } from '@skep/reasons';
+import { nodeState, type ViewState } from '@skep/reasons';
 
 import { useRows, useSummaries } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
-import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { routes } from '../../navigation/routes.ts';
+import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useCan } from '../session/session.tsx';
-import { useEntries } from '../shell/navigation.tsx';
-import type { EntryKey } from '../shell/navigation.tsx';
+import { useEntries, type EntryKey } from '../shell/navigation.tsx';
 import type { Sort } from './palette-query.ts';
 import type { PaletteWish } from './palette-wish.tsx';
 import { recentChoices, recentFirst } from './recent-choices.ts';

@@ -2,17 +2,15 @@
 
 import clsx from 'clsx';
 import { Dialog as Primitive } from 'radix-ui';
-import { useId, useMemo, useRef, useState } from 'react';
-import type { KeyboardEvent } from 'react';
+import { useId, useMemo, useRef, useState, type KeyboardEvent } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { fuzzyBest } from '../../ui/lists/fuzzy.ts';
 import { focusContent } from '../../ui/keyboard/first-focus.ts';
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import { useReturnFocus } from '../../ui/keyboard/return-focus.ts';
+import { fuzzyBest } from '../../ui/lists/fuzzy.ts';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { usePaletteItems } from './palette-items.ts';
-import type { PaletteItem } from './palette-items.ts';
+import { usePaletteItems, type PaletteItem } from './palette-items.ts';
 import { PREFIXES, readQuery } from './palette-query.ts';
 import type { PaletteWish } from './palette-wish.tsx';
 import { noteChoice } from './recent-choices.ts';

@@ -8,8 +8,8 @@ import { useAction } from '../../api/use-call.ts';
 import { toBase64 } from '../../edit/files/base64.ts';
 import { useSettled } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
 

@@ -1,17 +1,14 @@
 'use client';
 
-import { useMemo } from 'react';
-import type { ReactNode } from 'react';
+import { useMemo, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { stackOf } from '../../live/rows.ts';
-import type { ConfigRow, ServiceRow } from '../../live/rows.ts';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
+import { stackOf, type ConfigRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { allUsers } from './versions.ts';
-import type { Payload, PayloadKind, PayloadLine } from './versions.ts';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { allUsers, type Payload, type PayloadKind, type PayloadLine } from './versions.ts';
 
 /** What a table says of secrets or configs. */
 export function usePayloadColumns(

@@ -3,9 +3,9 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox, Field, TextArea } from '../../ui/controls/field.tsx';
-import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
 import { Bytes } from '../../ui/format/quantity.tsx';
 
 export interface PayloadValue {

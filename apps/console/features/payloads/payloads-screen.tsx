@@ -1,25 +1,23 @@
 'use client';
 
 import { Layers, Plus, RefreshCw, Trash2 } from 'lucide-react';
-import { lazy, Suspense, useMemo, useState } from 'react';
+import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
 import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
-import { stackOf } from '../../live/rows.ts';
-import type { ConfigRow } from '../../live/rows.ts';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import { ListScreen } from '../../ui/lists/list-screen.tsx';
-import { Page, Tabs } from '../../ui/layout/page.tsx';
-import { useQueryState } from '../../ui/browser/query-state.ts';
+import { stackOf, type ConfigRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
+import { useQueryState } from '../../ui/browser/query-state.ts';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { Page, Tabs } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/screens.tsx';
+import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
+import { ListScreen } from '../../ui/lists/list-screen.tsx';
+import { DataTable } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { PayloadCard, usePayloadColumns } from './payload-cells.tsx';
-import { allUsers, groupVersions } from './versions.ts';
-import type { Payload, PayloadKind, PayloadLine } from './versions.ts';
+import { allUsers, groupVersions, type Payload, type PayloadKind, type PayloadLine } from './versions.ts';
 
 const ConfirmRemoval = lazy(() =>
   import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),

@@ -5,20 +5,19 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
+import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { isSameData, textOfBase64, toBase64 } from '../../edit/files/base64.ts';
 import { useSettled, useSummaries } from '../../live/live.tsx';
 import { stackOf } from '../../live/rows.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Loading } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
 import { CloseRotation, RotationSteps, useRotation } from './rotation-steps.tsx';
-import { allUsers, planRotation } from './versions.ts';
-import type { PayloadKind, PayloadLine } from './versions.ts';
+import { allUsers, planRotation, type PayloadKind, type PayloadLine } from './versions.ts';
 
 interface RotateDialogProps {
   readonly kind: PayloadKind;

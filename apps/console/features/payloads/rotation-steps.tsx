@@ -6,14 +6,13 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
-import { Button } from '../../ui/controls/button.tsx';
+import { routes } from '../../navigation/routes.ts';
 import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
+import { Button } from '../../ui/controls/button.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { isUnderWay, nextInTurn, stepOf } from './versions.ts';
-import type { PayloadKind, StepState } from './versions.ts';
+import { isUnderWay, nextInTurn, stepOf, type PayloadKind, type StepState } from './versions.ts';
 
 const LOOKS = {
   waiting: { glyph: 'pending', family: 'wait' },

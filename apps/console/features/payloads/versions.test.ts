@@ -1,8 +1,15 @@
 import { expect, test } from 'vitest';
 
 import type { SecretRow, ServiceRow } from '../../live/rows.ts';
-import { allUsers, groupVersions, isUnderWay, nextInTurn, planRotation, stepOf } from './versions.ts';
-import type { StepState } from './versions.ts';
+import {
+  allUsers,
+  groupVersions,
+  isUnderWay,
+  nextInTurn,
+  planRotation,
+  stepOf,
+  type StepState,
+} from './versions.ts';
 
 const secret = (name: string, createdAtMs: number, former?: string) =>
   ({

@@ -1,26 +1,26 @@
 'use client';
 
-import type { RegistryLoginView } from '@skep/contract';
 import { KeyRound, Pencil, Plus, Trash2 } from 'lucide-react';
-import { lazy, Suspense, useMemo, useState } from 'react';
+import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { RegistryLoginView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
-import { useQueryState } from '../../ui/browser/query-state.ts';
 import { routes } from '../../navigation/routes.ts';
+import { useQueryState } from '../../ui/browser/query-state.ts';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { placeTitle } from './registry-place.ts';
 import { SettingsPage } from '../settings/settings-page.tsx';
+import { placeTitle } from './registry-place.ts';
 
 const ConfirmRemoval = lazy(() =>
   import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),

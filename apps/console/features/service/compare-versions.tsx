@@ -1,12 +1,13 @@
 'use client';
 
-import type { ServiceRevisionView } from '@skep/contract';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { ServiceRevisionView } from '@skep/contract';
+
+import { ChangeLine } from '../../components/changes/change-line.tsx';
 import { specChanges } from '../../edit/changes/patch.ts';
 import { splitImage } from '../../live/rows.ts';
-import { ChangeLine } from '../../components/changes/change-line.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { numberOf } from './version-number.ts';

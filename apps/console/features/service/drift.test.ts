@@ -1,5 +1,6 @@
-import type { Plan, PlanAction } from '@skep/contract';
 import { expect, test } from 'vitest';
+
+import type { Plan, PlanAction } from '@skep/contract';
 
 import { driftOf } from './drift.ts';
 

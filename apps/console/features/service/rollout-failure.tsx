@@ -4,12 +4,12 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
 
+import { useWhy } from '../../components/cluster/why.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Banner } from '../../ui/layout/screens.tsx';
-import { useWhy } from '../../components/cluster/why.tsx';
 import { LastLines } from '../task/last-lines.tsx';
 import type { RolloutFailure, RolloutReport } from './rollout-report.ts';
 

@@ -7,8 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { ViewState } from '@skep/reasons';
 
 import { useNodeOf } from '../../live/live.tsx';
-import { nodeName } from '../../live/rows.ts';
-import type { TaskRow } from '../../live/rows.ts';
+import { nodeName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { routes } from '../../navigation/routes.ts';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';

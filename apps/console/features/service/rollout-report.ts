@@ -7,12 +7,12 @@ import {
   pausedBy,
   slotsOf,
   taskStateAt,
+  type NodeLookup,
+  type Slot,
 } from '@skep/reasons';
-import type { NodeLookup, Slot } from '@skep/reasons';
 
+import { leastRolloutMs, paceMs, type RolloutPolicy } from '../../live/rollout-time.ts';
 import type { ServiceRow, TaskRow } from '../../live/rows.ts';
-import { leastRolloutMs, paceMs } from '../../live/rollout-time.ts';
-import type { RolloutPolicy } from '../../live/rollout-time.ts';
 
 /** What a rollout waits for now. */
 export type RolloutWait =

@@ -15,8 +15,7 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { RolloutControls } from './rollout-controls.tsx';
 import { RolloutFailing, WentBack } from './rollout-failure.tsx';
 import { RolloutLanes } from './rollout-lanes.tsx';
-import { rolloutReport } from './rollout-report.ts';
-import type { RolloutReport } from './rollout-report.ts';
+import { rolloutReport, type RolloutReport } from './rollout-report.ts';
 import { RolloutWords } from './rollout-words.tsx';
 
 /** A finished rollout stays on the page this long. */

@@ -4,11 +4,11 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
+import { Changes } from '../../components/changes/plan-panel.tsx';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
-import { Changes } from '../../components/changes/plan-panel.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
 import { Banner } from '../../ui/layout/screens.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { driftOf } from './drift.ts';

@@ -1,30 +1,28 @@
 'use client';
 
 import clsx from 'clsx';
-import { lazy, Suspense } from 'react';
+import { Suspense, lazy } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { taskState } from '@skep/reasons';
-import type { ServiceSummary, Slot } from '@skep/reasons';
+import { taskState, type ServiceSummary, type Slot } from '@skep/reasons';
 
 import { useServiceUsage } from '../../api/use-usage.ts';
-import { useNodeOf } from '../../live/live.tsx';
-import { nodeName, taskName } from '../../live/rows.ts';
-import type { ServiceRow, TaskRow } from '../../live/rows.ts';
-import { useTaskState } from '../../live/task-state.ts';
-import { CopyButton } from '../../ui/controls/copy.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { Bytes, Cpus, RelTime, useDuration } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
-import { Banner, Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
+import { ContainerGauges } from '../../components/cluster/use-gauges.tsx';
+import { useCauseWhy, useWhy } from '../../components/cluster/why.tsx';
+import { TaskVerbs } from '../../components/tasks/task-verbs.tsx';
+import { useNodeOf } from '../../live/live.tsx';
+import { nodeName, taskName, type ServiceRow, type TaskRow } from '../../live/rows.ts';
+import { useTaskState } from '../../live/task-state.ts';
+import { routes } from '../../navigation/routes.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { CopyButton } from '../../ui/controls/copy.tsx';
+import { Bytes, Cpus, RelTime, useDuration } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { Banner, Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { TaskVerbs } from '../../components/tasks/task-verbs.tsx';
-import { ContainerGauges } from '../../components/cluster/use-gauges.tsx';
-import { useCauseWhy, useWhy } from '../../components/cluster/why.tsx';
-import { LinkButton } from '../../ui/controls/button.tsx';
 import { Remedies } from '../task/remedies.tsx';
 import { WhyDetails } from '../task/why-card.tsx';
 import { RolloutStrip } from './rollout-strip.tsx';

@@ -12,25 +12,25 @@ import {
   Trash2,
 } from 'lucide-react';
 import { useRouter, useSearchParams } from 'next/navigation';
-import { lazy, Suspense, useEffect, useMemo, useRef } from 'react';
+import { Suspense, lazy, useEffect, useMemo, useRef } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
 
+import { PortsCell } from '../../components/cluster/service-cells.tsx';
 import { useConnection, useIsLoaded, useRows, useSummary } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
+import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { Button, IconButton, LinkButton } from '../../ui/controls/button.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
-import { Menu } from '../../ui/popups/menu.tsx';
 import { Page, PageRest, Tabs } from '../../ui/layout/page.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Banner, Empty, Loading } from '../../ui/layout/screens.tsx';
-import { PortsCell } from '../../components/cluster/service-cells.tsx';
+import { Menu } from '../../ui/popups/menu.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { useLastKnown } from '../../ui/browser/use-last-known.ts';
-import { useBlocked } from '../session/blocked.ts';
 import { ServiceActions, useServiceVerb } from '../services/service-actions.tsx';
 import { useServiceShell } from '../services/service-shell.ts';
+import { useBlocked } from '../session/blocked.ts';
 import { ServiceOverview } from './service-overview.tsx';
 
 const LogViewer = lazy(() =>

@@ -3,9 +3,9 @@
 import { useTranslations } from 'use-intl';
 
 import { useTaskUsage } from '../../api/use-usage.ts';
+import { TasksTable } from '../../components/tasks/tasks-table.tsx';
 import { useTasksOf } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { TasksTable } from '../../components/tasks/tasks-table.tsx';
 
 export function ServiceTasks({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service');

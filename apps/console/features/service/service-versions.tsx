@@ -1,27 +1,28 @@
 'use client';
 
-import type { Plan, ServiceRevisionView } from '@skep/contract';
 import { GitCompare, History } from 'lucide-react';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { Plan, ServiceRevisionView } from '@skep/contract';
+
 import { call } from '../../api/call.ts';
 import { answerOf, useAction, useAsk } from '../../api/use-call.ts';
 import { useWritten } from '../../api/use-written.ts';
+import { ChangeLine } from '../../components/changes/change-line.tsx';
+import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { PlanTime } from '../../components/changes/plan-time.tsx';
+import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { specChanges } from '../../edit/changes/patch.ts';
 import { useConnection, useSettled } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { ChangeLine } from '../../components/changes/change-line.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { PlanTime } from '../../components/changes/plan-time.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Banner, ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { ImageName } from '../../components/cluster/service-cells.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { CompareVersions } from './compare-versions.tsx';

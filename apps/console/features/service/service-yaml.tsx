@@ -6,21 +6,19 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
+import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { useRows } from '../../live/live.tsx';
-import { stackOf } from '../../live/rows.ts';
-import type { ServiceRow } from '../../live/rows.ts';
+import { stackOf, type ServiceRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
+import { download } from '../../ui/browser/download.ts';
 import { Button, IconButton, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
-import { download } from '../../ui/browser/download.ts';
-import { toProblem } from '../../ui/status/problem.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Banner, ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
-import { TextEditor } from './text-editor.tsx';
-import type { TextDraft } from './text-editor.tsx';
+import { TextEditor, type TextDraft } from './text-editor.tsx';
 
 /** The compose file that makes the service as it is. Whoever may change the service can do it here. */
 export function ServiceYaml({ service }: { readonly service: ServiceRow }) {

@@ -1,23 +1,22 @@
 'use client';
 
-import type { ResponseOf } from '@skep/contract';
 import { useRouter } from 'next/navigation';
-import { useMemo, useRef } from 'react';
-import type { ReactNode } from 'react';
+import { useMemo, useRef, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { usePlanned } from '../../api/use-planned.ts';
+import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { YamlEditor, type YamlEditorHandle } from '../../components/changes/yaml-editor.tsx';
 import { useSettled } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { Button } from '../../ui/controls/button.tsx';
 import { Panel } from '../../ui/layout/screens.tsx';
-import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
-import type { YamlEditorHandle } from '../../components/changes/yaml-editor.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useLiveNames } from '../stacks/use-live-names.ts';
 import { remarksOf } from '../stacks/use-stack-plan.ts';

@@ -8,17 +8,16 @@ import type { SummarisedService } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { usePlanned } from '../../api/use-planned.ts';
+import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { useSettled } from '../../live/live.tsx';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Field, Stepper } from '../../ui/controls/field.tsx';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem, toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import type { BulkVerb } from './bulk-bar.tsx';
-import { doWithEach, mergePlans, planOfAll } from './bulk.ts';
-import type { Failure } from './bulk.ts';
+import { doWithEach, mergePlans, planOfAll, type Failure } from './bulk.ts';
 
 const PLAN_AFTER_MS = 250;
 

@@ -1,7 +1,8 @@
 'use client';
 
-import type { BodyOf, Plan } from '@skep/contract';
 import { useTranslations } from 'use-intl';
+
+import type { BodyOf, Plan } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import type { Asked } from '../../api/use-call.ts';

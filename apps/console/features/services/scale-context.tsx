@@ -1,14 +1,12 @@
 'use client';
 
-import { createContext, useContext, useMemo, useSyncExternalStore } from 'react';
-import type { ReactNode } from 'react';
+import { createContext, useContext, useMemo, useSyncExternalStore, type ReactNode } from 'react';
 
 import { useLive, useSettled } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { offerScaleBack, sendScale } from './scale.ts';
 import type { Present } from './scale-decision.ts';
-import { ScaleSteps } from './scale-steps.ts';
-import type { Scaling } from './scale-steps.ts';
+import { ScaleSteps, type Scaling } from './scale-steps.ts';
+import { offerScaleBack, sendScale } from './scale.ts';
 
 /** Clicks that follow each other within this time are one change. */
 const PAUSE_MS = 600;

@@ -1,7 +1,6 @@
 import { ApiError } from '../../api/http.ts';
+import { decide, stepped, type Present, type Steps } from './scale-decision.ts';
 import type { ScaleChange } from './scale.ts';
-import { decide, stepped } from './scale-decision.ts';
-import type { Present, Steps } from './scale-decision.ts';
 
 /** Steps from the first click until the service has the number that they lead to. */
 export interface Scaling extends Steps {

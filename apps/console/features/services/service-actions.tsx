@@ -1,7 +1,6 @@
 'use client';
 
-import { createContext, lazy, Suspense, useContext, useMemo, useState } from 'react';
-import type { ReactNode } from 'react';
+import { Suspense, createContext, lazy, useContext, useMemo, useState, type ReactNode } from 'react';
 
 import type { ServiceRow } from '../../live/rows.ts';
 

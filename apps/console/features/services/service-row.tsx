@@ -13,19 +13,19 @@ import {
   Trash2,
 } from 'lucide-react';
 import { useRouter } from 'next/navigation';
-import { lazy, memo, Suspense } from 'react';
+import { Suspense, lazy, memo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { SummarisedService } from '@skep/reasons';
 
-import type { ServiceRow } from '../../live/rows.ts';
-import { IconButton } from '../../ui/controls/button.tsx';
-import { Menu } from '../../ui/popups/menu.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useCause } from '../../components/cluster/why.tsx';
+import type { ServiceRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
+import { IconButton } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { Menu } from '../../ui/popups/menu.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useTold } from './scale-context.tsx';
 import { TasksStepper } from './scale-stepper.tsx';

@@ -4,9 +4,9 @@ import { useCallback } from 'react';
 
 import type { ServiceSummary, Slot } from '@skep/reasons';
 
+import { askDock } from '../../components/dock/dock-door.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { shellName } from '../../live/rows.ts';
-import { askDock } from '../../components/dock/dock-door.ts';
 
 /** The first task of a service that a shell can be opened in. */
 export function runningTask({ slots }: ServiceSummary): Slot['current'] {

@@ -1,7 +1,8 @@
 'use client';
 
-import type { Permission } from '@skep/contract';
 import { useTranslations } from 'use-intl';
+
+import type { Permission } from '@skep/contract';
 
 import { useConnection } from '../../live/live.tsx';
 import { useMe } from './session.tsx';

@@ -4,9 +4,9 @@ import { useTranslations } from 'use-intl';
 
 import { Button } from '../../ui/controls/button.tsx';
 import { Mark } from '../../ui/status/slot-bar.tsx';
-import { useSession } from './session.tsx';
 import { ManagerLinks } from './manager-links.tsx';
 import { rememberedManagers } from './managers.ts';
+import { useSession } from './session.tsx';
 
 /** The manager that served the page does not answer its first question: say so, keep trying, offer the others. */
 export function Unreachable() {

@@ -3,8 +3,8 @@
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { Page, Tabs } from '../../ui/layout/page.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { Page, Tabs } from '../../ui/layout/page.tsx';
 
 const PARTS = ['cluster', 'managers', 'registries', 'backups', 'notifications', 'upgrade'] as const;
 

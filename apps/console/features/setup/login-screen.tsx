@@ -5,8 +5,8 @@ import { useEffect } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { routes } from '../../navigation/routes.ts';
-import { SignInForm } from '../session/sign-in-form.tsx';
 import { useSession } from '../session/session.tsx';
+import { SignInForm } from '../session/sign-in-form.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
 import { Entry } from './entry.tsx';
 

@@ -6,13 +6,13 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
+import { routes } from '../../navigation/routes.ts';
+import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
-import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
-import { routes } from '../../navigation/routes.ts';
 import { Banner } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
 import { Entry } from './entry.tsx';

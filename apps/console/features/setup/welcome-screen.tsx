@@ -6,11 +6,11 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
+import { Button } from '../../ui/controls/button.tsx';
 import { Banner } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
 import { Entry } from './entry.tsx';

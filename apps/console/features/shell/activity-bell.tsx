@@ -2,14 +2,14 @@
 
 import clsx from 'clsx';
 import { Bell } from 'lucide-react';
-import { lazy, Suspense, useEffect, useState } from 'react';
+import { Suspense, lazy, useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useEventRows } from '../../api/use-event-rows.ts';
 import { ACTIVITY, unseenCount } from '../../live/activity.ts';
+import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
-import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useRolloutNews } from './rollout-news.ts';
 
 const loadDrawer = () =>

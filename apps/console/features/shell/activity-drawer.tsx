@@ -4,18 +4,18 @@ import Link from 'next/link';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { EventLines } from '../../components/events/event-line.tsx';
 import { useEvents } from '../../components/events/use-events.ts';
 import { ACTIVITY } from '../../live/activity.ts';
 import type { EventRow } from '../../live/rows.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { Drawer } from '../../ui/dialogs/drawer.tsx';
-import { EventLines } from '../../components/events/event-line.tsx';
-import { Checkbox } from '../../ui/controls/field.tsx';
-import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
-import { toProblem } from '../../ui/status/problem.tsx';
 import { routes } from '../../navigation/routes.ts';
-import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { Checkbox } from '../../ui/controls/field.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
+import { Drawer } from '../../ui/dialogs/drawer.tsx';
+import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
 
 const PAGE = 50;
 const ASKED_MAX = 500;

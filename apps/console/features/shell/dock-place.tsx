@@ -1,8 +1,8 @@
 'use client';
 
-import { lazy, Suspense, useEffect, useState } from 'react';
+import { Suspense, lazy, useEffect, useState } from 'react';
 
-import { askDock, DOCK_KEY, onDockRequest } from '../../components/dock/dock-door.ts';
+import { DOCK_KEY, askDock, onDockRequest } from '../../components/dock/dock-door.ts';
 import { EarlyShell } from '../dock/early-shell.tsx';
 
 const Dock = lazy(() => import('../dock/dock.tsx').then((module) => ({ default: module.Dock })));

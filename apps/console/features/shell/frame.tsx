@@ -1,24 +1,23 @@
 'use client';
 
 import { usePathname, useRouter } from 'next/navigation';
-import { lazy, Suspense, useEffect, useState } from 'react';
-import type { ReactNode } from 'react';
+import { Suspense, lazy, useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useConnection } from '../../live/live.tsx';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
-import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { routes } from '../../navigation/routes.ts';
+import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
+import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { rememberManagers } from '../session/managers.ts';
 import { useSession } from '../session/session.tsx';
+import { Unreachable } from '../session/unreachable.tsx';
 import { UndoBar } from '../undo/undo-bar.tsx';
 import { Boot } from './boot.tsx';
 import { DockPlace } from './dock-place.tsx';
 import { Header } from './header.tsx';
-import { rememberManagers } from '../session/managers.ts';
 import { Navigation } from './navigation.tsx';
 import { BottomBar } from './phone-bar.tsx';
 import { SystemBars } from './system-bars.tsx';
-import { Unreachable } from '../session/unreachable.tsx';
 
 const SignInDialog = lazy(() =>
   import('../session/sign-in.tsx').then((module) => ({ default: module.SignInDialog })),

@@ -6,17 +6,17 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useConnection, useRows } from '../../live/live.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { useIsPhone } from '../../ui/browser/media.ts';
-import { Menu } from '../../ui/popups/menu.tsx';
-import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { routes } from '../../navigation/routes.ts';
+import { useIsPhone } from '../../ui/browser/media.ts';
+import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { Menu } from '../../ui/popups/menu.tsx';
 import { Overlays } from '../../ui/popups/overlays.tsx';
 import { Mark } from '../../ui/status/slot-bar.tsx';
+import { PaletteButton } from '../palette/palette-button.tsx';
 import { useMe, useSession } from '../session/session.tsx';
 import { ActivityBell } from './activity-bell.tsx';
 import { FreshnessPill } from './freshness-pill.tsx';
-import { PaletteButton } from '../palette/palette-button.tsx';
 
 /** Which cluster, through which manager, how fresh, and who is looking. */
 export function Header() {

@@ -19,24 +19,23 @@ import {
   ScrollText,
   ShieldCheck,
   SlidersHorizontal,
+  type LucideIcon,
 } from 'lucide-react';
-import type { LucideIcon } from 'lucide-react';
 import Link from 'next/link';
 import { usePathname } from 'next/navigation';
 import { memo, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Permission } from '@skep/contract';
-import { verdictOf } from '@skep/reasons';
-import type { Family } from '@skep/reasons';
+import { verdictOf, type Family } from '@skep/reasons';
 
 import { useCluster } from '../../live/live.tsx';
-import { IconButton } from '../../ui/controls/button.tsx';
+import { routes } from '../../navigation/routes.ts';
 import { useHasRoom } from '../../ui/browser/media.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
-import { routes } from '../../navigation/routes.ts';
-import { Mark } from '../../ui/status/slot-bar.tsx';
+import { IconButton } from '../../ui/controls/button.tsx';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
+import { Mark } from '../../ui/status/slot-bar.tsx';
 import { useMe } from '../session/session.tsx';
 
 export type EntryKey =

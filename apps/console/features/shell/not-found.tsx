@@ -2,8 +2,8 @@
 
 import { useTranslations } from 'use-intl';
 
-import { LinkButton } from '../../ui/controls/button.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
 import { Mark } from '../../ui/status/slot-bar.tsx';
 
 export function NotFound() {

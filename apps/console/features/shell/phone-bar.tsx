@@ -10,8 +10,7 @@ import { useTranslations } from 'use-intl';
 import { useIsPhone } from '../../ui/browser/media.ts';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { ActivityBell } from './activity-bell.tsx';
-import { isHere, useBadges, useEntries } from './navigation.tsx';
-import type { Badge, Badges, EntryKey } from './navigation.tsx';
+import { isHere, useBadges, useEntries, type Badge, type Badges, type EntryKey } from './navigation.tsx';
 
 /** What somebody who is called at night looks at first. */
 const PHONE_KEYS: readonly EntryKey[] = ['overview', 'services', 'logs'];

@@ -1,16 +1,13 @@
 'use client';
 
-import { useEffect, useState } from 'react';
-import type { ReactNode } from 'react';
+import { useEffect, useState, type ReactNode } from 'react';
 
 import { call } from '../../api/call.ts';
 import { Localised } from '../../i18n/provider.tsx';
 import { setClockSkew } from '../../live/clock.ts';
-import { INDEXES, LiveProvider } from '../../live/live.tsx';
-import type { Live } from '../../live/live.tsx';
+import { INDEXES, LiveProvider, type Live } from '../../live/live.tsx';
 import { LiveStore } from '../../live/store.ts';
-import { StreamClient } from '../../live/stream-client.ts';
-import type { Socket, SocketHandlers } from '../../live/stream-client.ts';
+import { StreamClient, type Socket, type SocketHandlers } from '../../live/stream-client.ts';
 import { useClickCapture } from '../../ui/browser/click-capture.ts';
 import { paintPreferences, preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { Boot } from './boot.tsx';

@@ -8,12 +8,11 @@ import type { Reader } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { HISTORY_LAG_MS } from '../../api/use-written.ts';
 import { useReasonTexts } from '../../i18n/provider.tsx';
-import { endedRollouts, endingOf, rolloutsOf } from '../../live/activity.ts';
-import type { EndedRollout } from '../../live/activity.ts';
+import { endedRollouts, endingOf, rolloutsOf, type EndedRollout } from '../../live/activity.ts';
 import { useRows } from '../../live/live.tsx';
 import type { EventRow } from '../../live/rows.ts';
-import { usePreferences } from '../../ui/browser/preferences.ts';
 import { routes } from '../../navigation/routes.ts';
+import { usePreferences } from '../../ui/browser/preferences.ts';
 
 /** The newest that are looked through for how rollouts ended. */
 const EVENTS_ASKED = 500;

@@ -6,9 +6,9 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import { useNow } from '../../live/clock.ts';
 import { useConnection } from '../../live/live.tsx';
+import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { ManagerLinks } from '../session/manager-links.tsx';
 

@@ -1,19 +1,20 @@
 'use client';
 
-import type { Plan } from '@skep/contract';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { Plan } from '@skep/contract';
+
 import { call } from '../../api/call.ts';
 import { answerOf, useAction, useAsk } from '../../api/use-call.ts';
+import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
-import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Banner } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 
 interface DeployRevisionProps {
   readonly name: string;

@@ -5,8 +5,7 @@ import { useTranslations } from 'use-intl';
 import { useRows } from '../../live/live.tsx';
 import { Checkbox, Field, Select, TextArea, TextInput } from '../../ui/controls/field.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
-import { PERIODS_MS } from './git-form.ts';
-import type { GitForm } from './git-form.ts';
+import { PERIODS_MS, type GitForm } from './git-form.ts';
 
 interface GitFieldsProps {
   readonly form: GitForm;

@@ -1,5 +1,6 @@
-import type { StackGitView } from '@skep/contract';
 import { expect, test } from 'vitest';
+
+import type { StackGitView } from '@skep/contract';
 
 import { gitFormOf, toChange, toDeployBody } from './git-form.ts';
 

@@ -1,5 +1,5 @@
-import type { BodyOf, StackGitView } from '@skep/contract';
 import { parseEnvFile } from '@skep/compose/env-file';
+import type { BodyOf, StackGitView } from '@skep/contract';
 
 /** How a stack is to follow a repository, as it is typed. */
 export interface GitForm {

@@ -1,21 +1,20 @@
 'use client';
 
-import type { Plan, StackGitView } from '@skep/contract';
-import { useState } from 'react';
-import type { ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { Plan, StackGitView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { answerOf, useAction, useAsk } from '../../api/use-call.ts';
+import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { useSettled } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { Panel } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { GitFields } from './git-fields.tsx';
-import { gitFormOf, sourceOf, toChange, toDeployBody } from './git-form.ts';
-import type { GitForm } from './git-form.ts';
+import { gitFormOf, sourceOf, toChange, toDeployBody, type GitForm } from './git-form.ts';
 
 interface GitSetupProps {
   /** Of the stack; empty while it has none. */

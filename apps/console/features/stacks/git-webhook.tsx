@@ -1,16 +1,17 @@
 'use client';
 
-import type { ResponseOf } from '@skep/contract';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 import { Banner, Panel } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
 interface GitWebhookProps {

@@ -4,8 +4,8 @@ import { useRouter } from 'next/navigation';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { Field, TextInput } from '../../ui/controls/field.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { Field, TextInput } from '../../ui/controls/field.tsx';
 import { GitSetup } from './git-setup.tsx';
 
 /** A new stack whose files are in a git repository, and stay there. */

@@ -1,20 +1,21 @@
 'use client';
 
-import type { StackSourceView } from '@skep/contract';
 import { useSearchParams } from 'next/navigation';
-import { lazy, Suspense, useMemo, useState } from 'react';
+import { Suspense, lazy, useMemo, useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
+
+import type { StackSourceView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { useRows } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
+import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Page, Tabs } from '../../ui/layout/page.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Banner, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
 import { useMe } from '../session/session.tsx';
 import { StackEditor } from './stack-editor.tsx';
 import type { StackDraft } from './use-stack-plan.ts';

@@ -5,8 +5,8 @@ import { useLocale, useTranslations } from 'use-intl';
 
 import { TEMPLATES } from '@skep/templates';
 
-import { LinkButton } from '../../ui/controls/button.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
 import { Panel } from '../../ui/layout/screens.tsx';
 import { TemplateStack } from './template-stack.tsx';
 

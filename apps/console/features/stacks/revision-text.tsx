@@ -1,17 +1,18 @@
 'use client';
 
-import type { StackSourceView } from '@skep/contract';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { StackSourceView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { answerOf, useAsk } from '../../api/use-call.ts';
 import { ChangeLine } from '../../components/changes/change-line.tsx';
-import { CopyButton } from '../../ui/controls/copy.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
-import { Loading } from '../../ui/layout/screens.tsx';
-import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
 import { TextDiff } from '../../components/changes/text-diff.tsx';
+import { CopyButton } from '../../ui/controls/copy.tsx';
+import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
+import { Loading } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 
 interface RevisionTextProps {
   readonly name: string;

@@ -1,15 +1,16 @@
 'use client';
 
-import type { Plan, PlanAction } from '@skep/contract';
-import { lazy, Suspense, useState } from 'react';
+import { Suspense, lazy, useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { Plan, PlanAction } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
-import { Button } from '../../ui/controls/button.tsx';
 import { Changes } from '../../components/changes/plan-panel.tsx';
-import { useProblemText, toProblem } from '../../ui/status/problem.tsx';
+import { Button } from '../../ui/controls/button.tsx';
 import { Banner } from '../../ui/layout/screens.tsx';
+import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
 const DeployRevision = lazy(() =>

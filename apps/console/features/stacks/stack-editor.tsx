@@ -2,29 +2,26 @@
 
 import { FolderOpen } from 'lucide-react';
 import { useRouter } from 'next/navigation';
-import { useEffect, useRef, useState } from 'react';
-import type { DragEvent, ReactNode } from 'react';
+import { useEffect, useRef, useState, type DragEvent, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
-import { useSettled } from '../../live/live.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
-import { pickFiles } from '../../ui/browser/pick-files.ts';
 import { PlanPanel, Remarks, isDrifted } from '../../components/changes/plan-panel.tsx';
 import { PlanTime } from '../../components/changes/plan-time.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { YamlEditor, type YamlEditorHandle } from '../../components/changes/yaml-editor.tsx';
+import { useSettled } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { pickFiles } from '../../ui/browser/pick-files.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
 import { Panel } from '../../ui/layout/screens.tsx';
-import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
-import type { YamlEditorHandle } from '../../components/changes/yaml-editor.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { StackFilesPanel } from './stack-files-panel.tsx';
 import { StackVariables } from './stack-variables.tsx';
 import { useLiveNames } from './use-live-names.ts';
-import { useStackPlan } from './use-stack-plan.ts';
-import type { StackDraft, StackPlan } from './use-stack-plan.ts';
+import { useStackPlan, type StackDraft, type StackPlan } from './use-stack-plan.ts';
 
 /** Answers that are missing, without which there is no plan. */
 interface Wait {

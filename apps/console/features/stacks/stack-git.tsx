@@ -1,9 +1,10 @@
 'use client';
 
-import type { StackGitView } from '@skep/contract';
 import { FolderGit2, RefreshCw } from 'lucide-react';
-import { lazy, Suspense, useState } from 'react';
+import { Suspense, lazy, useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { StackGitView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
@@ -11,13 +12,13 @@ import { usePolled } from '../../api/use-polled.ts';
 import { useSettled } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import type { StackRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { Banner, Empty, ErrorState, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { GitWebhook } from './git-webhook.tsx';
 

@@ -1,20 +1,21 @@
 'use client';
 
-import type { StackRevisionView } from '@skep/contract';
 import { ChevronRight, History } from 'lucide-react';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { StackRevisionView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { useWritten } from '../../api/use-written.ts';
 import { useConnection } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { useQueryState } from '../../ui/browser/query-state.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
 import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { DeployRevision } from './deploy-revision.tsx';

@@ -2,26 +2,25 @@
 
 import { FilePen, Trash2 } from 'lucide-react';
 import { useRouter, useSearchParams } from 'next/navigation';
-import { lazy, Suspense, useState } from 'react';
+import { Suspense, lazy, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { SummarisedService } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
+import { ImageName, PortsCell, TasksCell } from '../../components/cluster/service-cells.tsx';
+import { useCause } from '../../components/cluster/why.tsx';
 import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import { stackOf } from '../../live/rows.ts';
-import { Button, LinkButton } from '../../ui/controls/button.tsx';
-import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
 import { Empty, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { ImageName, PortsCell, TasksCell } from '../../components/cluster/service-cells.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { useCause } from '../../components/cluster/why.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { useStacks } from './stacks-screen.tsx';
-import type { StackLine } from './stacks-screen.tsx';
+import { useStacks, type StackLine } from './stacks-screen.tsx';
 
 const ConfirmRemoval = lazy(() =>
   import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),

@@ -7,14 +7,14 @@ import type { SummarisedService } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
+import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { download } from '../../ui/browser/download.ts';
 import { IconButton, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
-import { download } from '../../ui/browser/download.ts';
 import { MaskedValue } from '../../ui/controls/masked-value.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Empty, ErrorState, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { StackDrift } from './stack-drift.tsx';
 

@@ -5,26 +5,24 @@ import { useRouter } from 'next/navigation';
 import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { stackState } from '@skep/reasons';
-import type { SummarisedService, ViewState } from '@skep/reasons';
+import { stackState, type SummarisedService, type ViewState } from '@skep/reasons';
 
-import type { Facts } from '../../ui/lists/filter.ts';
+import { stateFacts } from '../../components/cluster/state-facts.ts';
 import { useIsLoaded, useRows, useSummaries } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import type { StackRow } from '../../live/rows.ts';
-import { stateFacts } from '../../components/cluster/state-facts.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { useKeys } from '../../ui/keyboard/keyboard.ts';
-import { ListScreen } from '../../ui/lists/list-screen.tsx';
-import { EntityLink, Page } from '../../ui/layout/page.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/screens.tsx';
+import type { Facts } from '../../ui/lists/filter.ts';
+import { ListScreen } from '../../ui/lists/list-screen.tsx';
+import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
-import { useFiltered } from '../../ui/lists/use-filtered.ts';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 
 export interface StackLine {
   readonly name: string;

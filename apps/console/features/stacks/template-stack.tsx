@@ -13,8 +13,8 @@ import {
 import type { Template } from '@skep/templates';
 
 import { useRows } from '../../live/live.tsx';
-import { LinkButton } from '../../ui/controls/button.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
 import { Banner } from '../../ui/layout/screens.tsx';
 import { StackEditor } from './stack-editor.tsx';
 import { TemplateQuestions } from './template-questions.tsx';

@@ -12,8 +12,8 @@ import {
   sortFiles,
   suggestedName,
   textOf,
+  type GivenFile,
 } from '../../edit/files/stack-files.ts';
-import type { GivenFile } from '../../edit/files/stack-files.ts';
 
 type Values = Readonly<Record<string, string>>;
 

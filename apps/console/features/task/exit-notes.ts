@@ -2,8 +2,8 @@
 
 import { useTranslations } from 'use-intl';
 
-import type { TaskRow } from '../../live/rows.ts';
 import { useExitMeaning } from '../../components/cluster/why.tsx';
+import type { TaskRow } from '../../live/rows.ts';
 
 /** What is to be known beside an exit code: what it means, and that memory ran out where the reason does not say so. */
 export function useExitNotes(): (task: TaskRow) => readonly string[] {

@@ -1,7 +1,7 @@
 'use client';
 
-import { useTranslations } from 'use-intl';
 import { useEffect } from 'react';
+import { useTranslations } from 'use-intl';
 
 import type { ResponseOf } from '@skep/contract';
 

@@ -3,15 +3,14 @@
 import clsx from 'clsx';
 import { useTranslations } from 'use-intl';
 
-import { isEnded } from '@skep/reasons';
-import type { ViewState } from '@skep/reasons';
+import { isEnded, type ViewState } from '@skep/reasons';
 
 import { useNow } from '../../live/clock.ts';
 import type { TaskRow } from '../../live/rows.ts';
 import { Clock, RelTime, useDuration } from '../../ui/format/quantity.tsx';
-import { FAMILY_FILL, FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useStateLabel } from '../../ui/status/state-badge.tsx';
-import { lifeOf, STEPS } from './life.ts';
+import { FAMILY_FILL, FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { STEPS, lifeOf } from './life.ts';
 
 /**
  * The life of a task as a ribbon: what is behind it, where it stands, where it ended, and how long it ran. Phones name the

@@ -3,8 +3,8 @@
 import { useTranslations } from 'use-intl';
 
 import type { TaskRow } from '../../live/rows.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
 import { LoginLink } from '../registries/login-link.tsx';
 
 type Remedy =

@@ -4,11 +4,11 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
-import type { TaskRow } from '../../live/rows.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
-import { routes } from '../../navigation/routes.ts';
-import { Facts, Panel } from '../../ui/layout/screens.tsx';
 import { EnvironmentFacts, MountFacts } from '../../components/cluster/spec-facts.tsx';
+import type { TaskRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { Facts, Panel } from '../../ui/layout/screens.tsx';
 
 /**
  * The variables and mounts that a task was made with. Its service may have others by now, and has the rest of its

@@ -1,25 +1,23 @@
 'use client';
 
-import { lazy, Suspense } from 'react';
+import { Suspense, lazy } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { isEnded, slotKeyOf, slotsOf, taskState } from '@skep/reasons';
-import type { Slot } from '@skep/reasons';
+import { isEnded, slotKeyOf, slotsOf, taskState, type Slot } from '@skep/reasons';
 
 import { useTaskUsage } from '../../api/use-usage.ts';
-import { useNodeOf, useRow, useRows, useTasksOf } from '../../live/live.tsx';
-import { useTaskState } from '../../live/task-state.ts';
-import { nodeName } from '../../live/rows.ts';
-import type { TaskRow } from '../../live/rows.ts';
-import { CopyButton } from '../../ui/controls/copy.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
-import { Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { ContainerGauges } from '../../components/cluster/use-gauges.tsx';
 import { useWhy } from '../../components/cluster/why.tsx';
+import { useNodeOf, useRow, useRows, useTasksOf } from '../../live/live.tsx';
+import { nodeName, type TaskRow } from '../../live/rows.ts';
+import { useTaskState } from '../../live/task-state.ts';
+import { routes } from '../../navigation/routes.ts';
+import { CopyButton } from '../../ui/controls/copy.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useExitNotes } from './exit-notes.ts';
 import { Lifecycle } from './lifecycle.tsx';
 import { LoopCard, WhyCard } from './why-card.tsx';

@@ -7,9 +7,9 @@ import { isEnded } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import type { TaskRow } from '../../live/rows.ts';
-import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { Panel } from '../../ui/layout/screens.tsx';
+import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 
 const PACE_MS = 10_000;

@@ -2,23 +2,22 @@
 
 import { LayoutGrid } from 'lucide-react';
 import { useSearchParams } from 'next/navigation';
-import { lazy, Suspense, useState } from 'react';
+import { Suspense, lazy, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { isEnded } from '@skep/reasons';
 
-import { useIsLoaded, useRemovedRow, useRow, useTasksOf } from '../../live/live.tsx';
-import { shellName, taskName } from '../../live/rows.ts';
-import type { TaskRow } from '../../live/rows.ts';
-import { useTaskState } from '../../live/task-state.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
 import { askDock } from '../../components/dock/dock-door.ts';
+import { useIsLoaded, useRemovedRow, useRow, useTasksOf } from '../../live/live.tsx';
+import { shellName, taskName, type TaskRow } from '../../live/rows.ts';
+import { useTaskState } from '../../live/task-state.ts';
+import { routes } from '../../navigation/routes.ts';
+import { useLastKnown } from '../../ui/browser/use-last-known.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { Page, PageRest, Tabs } from '../../ui/layout/page.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Banner, Empty, Loading } from '../../ui/layout/screens.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { useBlocked } from '../session/blocked.ts';
 import { TaskOverview } from './task-overview.tsx';
 

@@ -4,22 +4,19 @@ import { PanelBottom, Play, SquareX } from 'lucide-react';
 import { useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { ShellTarget } from '../../terminal/browser-socket.ts';
-import { isShellOver } from '../../terminal/exec-session.ts';
-import type { ShellState } from '../../terminal/exec-session.ts';
-import { TerminalView } from '../../terminal/terminal-view.tsx';
-import type { TerminalHandle } from '../../terminal/terminal-view.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { askDock, DOCK_KEY, takeForShell } from '../../components/dock/dock-door.ts';
-import { TextInput } from '../../ui/controls/field.tsx';
-import { useProblemText } from '../../ui/status/problem.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
-import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { DOCK_KEY, askDock, takeForShell } from '../../components/dock/dock-door.ts';
 import { isFull, readDock } from '../../components/dock/dock-tabs.ts';
+import type { ShellTarget } from '../../terminal/browser-socket.ts';
+import { isShellOver, type ShellState } from '../../terminal/exec-session.ts';
+import { TerminalView, type TerminalHandle } from '../../terminal/terminal-view.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { TextInput } from '../../ui/controls/field.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Banner } from '../../ui/layout/screens.tsx';
+import { useProblemText } from '../../ui/status/problem.tsx';
+import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { KeyBar } from './key-bar.tsx';
-import { hasNone, useShell } from './use-shell.ts';
-import type { Docked } from './use-shell.ts';
+import { hasNone, useShell, type Docked } from './use-shell.ts';
 
 interface TaskShellProps {
   readonly target: ShellTarget;

@@ -1,12 +1,17 @@
 'use client';
 
-import { useCallback, useEffect, useImperativeHandle, useRef, useState } from 'react';
-import type { Ref, RefObject } from 'react';
+import {
+  useCallback,
+  useEffect,
+  useImperativeHandle,
+  useRef,
+  useState,
+  type Ref,
+  type RefObject,
+} from 'react';
 
-import { connectExec } from '../../terminal/browser-socket.ts';
-import type { ShellTarget } from '../../terminal/browser-socket.ts';
-import { ExecSession, isShellOver } from '../../terminal/exec-session.ts';
-import type { ShellState } from '../../terminal/exec-session.ts';
+import { connectExec, type ShellTarget } from '../../terminal/browser-socket.ts';
+import { ExecSession, isShellOver, type ShellState } from '../../terminal/exec-session.ts';
 import type { TerminalHandle } from '../../terminal/terminal-view.tsx';
 
 export interface ShellHandle {

@@ -2,16 +2,15 @@
 
 import { useTranslations } from 'use-intl';
 
-import { crashLoopOf, isEnded } from '@skep/reasons';
-import type { Why } from '@skep/reasons';
+import { crashLoopOf, isEnded, type Why } from '@skep/reasons';
 
+import { useLoopWhy, useTaskWhy } from '../../components/cluster/why.tsx';
 import { useNow } from '../../live/clock.ts';
 import type { TaskRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Banner } from '../../ui/layout/screens.tsx';
-import { useLoopWhy, useTaskWhy } from '../../components/cluster/why.tsx';
 import { useExitNotes } from './exit-notes.ts';
 import { LastLines } from './last-lines.tsx';
 import { CommandLine, Placement } from './placement.tsx';

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { inverseOf } from './inverse.ts';
-import type { Done, Inverse, Now } from './inverse.ts';
+import { inverseOf, type Done, type Inverse, type Now } from './inverse.ts';
 
 function now(changes: {
   readonly replicas?: number;

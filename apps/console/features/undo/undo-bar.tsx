@@ -11,10 +11,8 @@ import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { inverseOf } from './inverse.ts';
-import type { Done, Inverse } from './inverse.ts';
-import { currentOffer, offerUndo, subscribeOffers } from './offer.ts';
-import type { Offer } from './offer.ts';
+import { inverseOf, type Done, type Inverse } from './inverse.ts';
+import { currentOffer, offerUndo, subscribeOffers, type Offer } from './offer.ts';
 
 /** How long a change can be taken back from where it was made. Longer while the pointer or the focus is there. */
 const OFFER_MS = 10_000;

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 
-import { UPLOAD_PART_BYTES } from '@skep/contract';
 import { expect, test } from 'vitest';
+
+import { UPLOAD_PART_BYTES } from '@skep/contract';
 
 import type { CallOptions } from '../../api/call.ts';
 import { PART_BYTES, sendPackage } from './send-package.ts';

@@ -1,21 +1,21 @@
 'use client';
 
-import type { UpgradePlanView } from '@skep/contract';
 import { useEffect, useRef, useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
+import type { UpgradePlanView } from '@skep/contract';
+
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Checkbox, Field, Stepper, TextInput } from '../../ui/controls/field.tsx';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Checkbox, Field, Stepper, TextInput } from '../../ui/controls/field.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 import { Banner } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { canDigest, sendPackage } from './send-package.ts';
-import type { UpgradePackage } from './send-package.ts';
+import { canDigest, sendPackage, type UpgradePackage } from './send-package.ts';
 
 interface Sending {
   readonly file: File;

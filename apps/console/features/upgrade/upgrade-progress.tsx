@@ -1,7 +1,8 @@
 'use client';
 
-import type { UpgradeView } from '@skep/contract';
 import { useFormatter, useTranslations } from 'use-intl';
+
+import type { UpgradeView } from '@skep/contract';
 
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Banner } from '../../ui/layout/screens.tsx';

@@ -1,29 +1,28 @@
 'use client';
 
-import type { UpgradeView } from '@skep/contract';
 import { CircleFadingArrowUp, Play } from 'lucide-react';
-import { lazy, Suspense, useMemo, useState } from 'react';
+import { Suspense, lazy, useMemo, useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
+
+import type { UpgradeView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useUpgrade } from '../../api/use-upgrade.ts';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { RoleName } from '../nodes/node-actions.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { SettingsPage } from '../settings/settings-page.tsx';
 import { Progress } from './upgrade-progress.tsx';
-import { nodeLines, isOpen, versionsOf } from './upgrade-state.ts';
-import type { NodeLine } from './upgrade-state.ts';
+import { isOpen, nodeLines, versionsOf, type NodeLine } from './upgrade-state.ts';
 
 const ConfirmRemoval = lazy(() =>
   import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),

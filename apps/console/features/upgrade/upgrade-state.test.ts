@@ -1,5 +1,6 @@
-import type { UpgradeView } from '@skep/contract';
 import { expect, test } from 'vitest';
+
+import type { UpgradeView } from '@skep/contract';
 
 import type { NodeRow } from '../../live/rows.ts';
 import { nodeLines, versionsOf } from './upgrade-state.ts';

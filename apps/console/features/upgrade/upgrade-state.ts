@@ -1,9 +1,7 @@
 import type { UpgradeView } from '@skep/contract';
-import { nodeState } from '@skep/reasons';
-import type { Family, Glyph, ViewState } from '@skep/reasons';
+import { nodeState, type Family, type Glyph, type ViewState } from '@skep/reasons';
 
-import { nodeName } from '../../live/rows.ts';
-import type { NodeRow } from '../../live/rows.ts';
+import { nodeName, type NodeRow } from '../../live/rows.ts';
 
 type UpgradeNode = UpgradeView['nodes'][number];
 

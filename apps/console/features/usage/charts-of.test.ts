@@ -1,5 +1,6 @@
-import type { UsageHistoryView } from '@skep/contract';
 import { expect, test } from 'vitest';
+
+import type { UsageHistoryView } from '@skep/contract';
 
 import { chartsOf, markOf } from './charts-of.ts';
 

@@ -1,7 +1,7 @@
 import type { UsageHistoryFigure, UsageHistoryView, UsageMark } from '@skep/contract';
 
-import type { ChartData, ChartMark, ChartUnit } from '../../ui/charts/chart-model.ts';
 import { routes } from '../../navigation/routes.ts';
+import type { ChartData, ChartMark, ChartUnit } from '../../ui/charts/chart-model.ts';
 
 type ChartName = 'cpu' | 'memory' | 'network' | 'diskTraffic' | 'disk';
 

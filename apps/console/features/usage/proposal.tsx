@@ -1,13 +1,14 @@
 'use client';
 
-import type { ResourceProposal, UsageProposal } from '@skep/contract';
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { ResourceProposal, UsageProposal } from '@skep/contract';
+
 import { bytesText, cpusText } from '../../edit/changes/value-text.ts';
+import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { Banner } from '../../ui/layout/screens.tsx';
 
 type Amount = (value: number) => ReactNode;

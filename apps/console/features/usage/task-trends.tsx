@@ -5,12 +5,12 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { usePolled } from '../../api/use-polled.ts';
-import { highestOf } from '../../ui/charts/chart-model.ts';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
 import { routes } from '../../navigation/routes.ts';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { highestOf } from '../../ui/charts/chart-model.ts';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
+import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { Panel } from '../../ui/layout/screens.tsx';
 
 /** A new value comes every minute. */
 const PACE_MS = 60_000;

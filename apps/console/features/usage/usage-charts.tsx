@@ -1,21 +1,22 @@
 'use client';
 
-import type { QueryOf, UsageHistoryFigure, UsageHistoryView } from '@skep/contract';
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { QueryOf, UsageHistoryFigure, UsageHistoryView } from '@skep/contract';
+
 import { call } from '../../api/call.ts';
 import { usePolled } from '../../api/use-polled.ts';
+import { useReader } from '../../components/cluster/why.tsx';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { tellOrSay } from '../../live/say-event.ts';
+import { useQueryState } from '../../ui/browser/query-state.ts';
 import type { ChartMark } from '../../ui/charts/chart-model.ts';
 import { Chart } from '../../ui/charts/chart.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
-import { useQueryState } from '../../ui/browser/query-state.ts';
-import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
-import { useReader } from '../../components/cluster/why.tsx';
+import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { chartsOf, markOf } from './charts-of.ts';
 import { Proposal } from './proposal.tsx';
 import { TaskTrends } from './task-trends.tsx';

@@ -1,8 +1,8 @@
-import type { VolumePlacementView, VolumeView } from '@skep/contract';
 import { expect, test } from 'vitest';
 
-import { copyStateName, isOnlyCopy, mergeCopies, restorePoints } from './copies.ts';
-import type { VolumeCopy } from './copies.ts';
+import type { VolumePlacementView, VolumeView } from '@skep/contract';
+
+import { copyStateName, isOnlyCopy, mergeCopies, restorePoints, type VolumeCopy } from './copies.ts';
 
 const record = (node: string, part: Partial<VolumePlacementView> = {}): VolumePlacementView => ({
   name: 'data',

@@ -1,14 +1,13 @@
 'use client';
 
-import type { VolumePlacementView } from '@skep/contract';
-import { lazy, Suspense, useState } from 'react';
-import type { ReactNode } from 'react';
+import { Suspense, lazy, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { VolumePlacementView } from '@skep/contract';
 
 import { Button } from '../../ui/controls/button.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { isForgettable, isNodeLocal, isNodeLost, otherCopies } from './copies.ts';
-import type { VolumeCopy } from './copies.ts';
+import { isForgettable, isNodeLocal, isNodeLost, otherCopies, type VolumeCopy } from './copies.ts';
 
 const CopyDialog = lazy(() =>
   import('./copy-dialogs.tsx').then((module) => ({ default: module.CopyDialog })),

@@ -2,17 +2,15 @@
 
 import { useTranslations } from 'use-intl';
 
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { VolumeSize } from './volume-size.tsx';
-import { copyKey, copyState } from './copies.ts';
-import type { VolumeCopy } from './copies.ts';
-import { CopyButtons } from './copy-actions.tsx';
-import type { CopyAction } from './copy-actions.tsx';
+import { copyKey, copyState, type VolumeCopy } from './copies.ts';
+import { CopyButtons, type CopyAction } from './copy-actions.tsx';
 import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
+import { VolumeSize } from './volume-size.tsx';
 
 interface CopyCardsProps {
   readonly copies: readonly VolumeCopy[];

@@ -2,12 +2,11 @@
 
 import { useTranslations } from 'use-intl';
 
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { HostUsers } from '../hosts/host-users.tsx';
-import { isNodeLost } from './copies.ts';
-import type { VolumeCopy } from './copies.ts';
+import { isNodeLost, type VolumeCopy } from './copies.ts';
 
 interface CellProps {
   readonly copy: VolumeCopy;

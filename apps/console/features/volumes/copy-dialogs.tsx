@@ -1,9 +1,9 @@
 'use client';
 
-import type { VolumePlacementView } from '@skep/contract';
-import { useState } from 'react';
-import type { ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
+
+import type { VolumePlacementView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
@@ -11,14 +11,20 @@ import { useRows } from '../../live/live.tsx';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
+import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBytesText } from '../../ui/format/quantity.tsx';
 import { Banner, Loading } from '../../ui/layout/screens.tsx';
-import { boundServices, isNodeLocal, isOnlyCopy, restorePoints } from './copies.ts';
-import type { RestorePoint, VolumeCopy } from './copies.ts';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import {
+  boundServices,
+  isNodeLocal,
+  isOnlyCopy,
+  restorePoints,
+  type RestorePoint,
+  type VolumeCopy,
+} from './copies.ts';
 import type { CopyVerb } from './copy-actions.tsx';
 import { Passphrase, TargetNode, withFlags } from './transfer-fields.tsx';
 

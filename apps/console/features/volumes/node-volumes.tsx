@@ -1,6 +1,6 @@
 'use client';
 
-import { usePlacements, useTransfers, isActive } from '../../api/use-volumes.ts';
+import { isActive, usePlacements, useTransfers } from '../../api/use-volumes.ts';
 import { RecoveryBanner } from './recovery-notice.tsx';
 import { TransferList } from './transfer-list.tsx';
 

@@ -1,11 +1,12 @@
 'use client';
 
-import type { ResponseOf } from '@skep/contract';
 import { useTranslations } from 'use-intl';
 
+import type { ResponseOf } from '@skep/contract';
+
 import { usePlacements } from '../../api/use-volumes.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
 import { Banner } from '../../ui/layout/screens.tsx';
 
 const NAMES_MAX = 5;

@@ -1,19 +1,20 @@
 'use client';
 
-import type { ResponseOf, VolumePlacementView } from '@skep/contract';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { ResponseOf, VolumePlacementView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { answerOf, useAction, useAsk } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
+import { routes } from '../../navigation/routes.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { Banner, Panel } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { copyKey } from './copies.ts';
 import { CopyNode, CopyUsers } from './copy-cells.tsx';

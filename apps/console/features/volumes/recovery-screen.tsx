@@ -1,22 +1,22 @@
 'use client';
 
 import { useSearchParams } from 'next/navigation';
-import { lazy, Suspense, useState } from 'react';
+import { Suspense, lazy, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { useBackupJob } from '../../api/use-backup-job.ts';
 import { call } from '../../api/call.ts';
+import { useBackupJob } from '../../api/use-backup-job.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
-import { Button, LinkButton } from '../../ui/controls/button.tsx';
-import { Page } from '../../ui/layout/page.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { Page } from '../../ui/layout/page.tsx';
 import { Banner, ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { BackupJobStatus } from '../backups/backup-job-status.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useCan } from '../session/session.tsx';
-import { BackupJobStatus } from '../backups/backup-job-status.tsx';
 import { RecoveryPlan } from './recovery-plan.tsx';
 import { TransferList } from './transfer-list.tsx';
 

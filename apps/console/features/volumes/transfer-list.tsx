@@ -1,21 +1,21 @@
 'use client';
 
-import type { VolumeTransferView } from '@skep/contract';
-import type { ViewState } from '@skep/reasons';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { VolumeTransferView } from '@skep/contract';
+import type { ViewState } from '@skep/reasons';
+
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
-import { isActive } from '../../api/use-volumes.ts';
-import type { Transfers } from '../../api/use-volumes.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { ShareBar } from '../../ui/charts/gauge.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
-import { RelTime, useBytesText } from '../../ui/format/quantity.tsx';
+import { isActive, type Transfers } from '../../api/use-volumes.ts';
 import { routes } from '../../navigation/routes.ts';
+import { ShareBar } from '../../ui/charts/gauge.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { RelTime, useBytesText } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/screens.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 

@@ -4,10 +4,10 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
+import { routes } from '../../navigation/routes.ts';
+import { Bytes, Moment, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { Bytes, Moment, RelTime } from '../../ui/format/quantity.tsx';
-import { routes } from '../../navigation/routes.ts';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { volumeBackup } from './volume-backup.ts';

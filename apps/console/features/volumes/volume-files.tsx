@@ -1,20 +1,20 @@
 'use client';
 
-import type { VolumeFileView, VolumeView } from '@skep/contract';
 import { Download, FileText, Folder, Link2, Upload } from 'lucide-react';
-import { lazy, Suspense, useEffect, useMemo, useRef, useState } from 'react';
+import { Suspense, lazy, useEffect, useMemo, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { VolumeFileView, VolumeView } from '@skep/contract';
 
 import { call, linkTo } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
 import { pickFiles } from '../../ui/browser/pick-files.ts';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
-import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
 import { useQueryState } from '../../ui/browser/query-state.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
 import { Banner, ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { Allowed } from '../session/allowed.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { joinPath, modeText, trailOf } from './volume-paths.ts';

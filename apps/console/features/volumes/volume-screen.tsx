@@ -1,28 +1,26 @@
 'use client';
 
 import { useRouter, useSearchParams } from 'next/navigation';
-import { useCallback, useMemo } from 'react';
-import type { ReactNode } from 'react';
+import { useCallback, useMemo, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
-import { Page } from '../../ui/layout/page.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { routes } from '../../navigation/routes.ts';
-import { Banner, Empty, ErrorState, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
-import { copyKey, copyState, isNodeLost, mergeCopies } from './copies.ts';
-import type { VolumeCopy } from './copies.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { Page } from '../../ui/layout/page.tsx';
+import { Banner, Empty, ErrorState, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { MissingNodes, PACE_MS } from '../hosts/host-list.tsx';
+import { copyKey, copyState, isNodeLost, mergeCopies, type VolumeCopy } from './copies.ts';
 import { CopyButtons, useCopyActions } from './copy-actions.tsx';
 import { CopyCards } from './copy-cards.tsx';
 import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
 import { TransferList } from './transfer-list.tsx';
-import { MissingNodes, PACE_MS } from '../hosts/host-list.tsx';
 import { VolumeBackupFacts } from './volume-backup-facts.tsx';
 import { VolumeFiles } from './volume-files.tsx';
 import { volumePlace } from './volume-place.ts';

@@ -1,7 +1,8 @@
 'use client';
 
-import type { VolumeView } from '@skep/contract';
 import { useTranslations } from 'use-intl';
+
+import type { VolumeView } from '@skep/contract';
 
 import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
 

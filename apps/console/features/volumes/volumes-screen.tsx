@@ -1,33 +1,32 @@
 'use client';
 
-import type { ResponseOf } from '@skep/contract';
 import { Ellipsis, Ruler } from 'lucide-react';
 import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
+
+import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
-import type { Facts } from '../../ui/lists/filter.ts';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
-import { Menu } from '../../ui/popups/menu.tsx';
-import { EntityLink, Page } from '../../ui/layout/page.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/screens.tsx';
-import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
+import type { Facts } from '../../ui/lists/filter.ts';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
-import { copyKey, copyState, copyStateName, mergeCopies } from './copies.ts';
-import type { VolumeCopy } from './copies.ts';
+import { Menu } from '../../ui/popups/menu.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { HostList, PACE_MS } from '../hosts/host-list.tsx';
+import { PruneButton } from '../hosts/prune-button.tsx';
+import { copyKey, copyState, copyStateName, mergeCopies, type VolumeCopy } from './copies.ts';
 import { useCopyActions } from './copy-actions.tsx';
 import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
 import { RecoveryBanner } from './recovery-notice.tsx';
 import { TransferList } from './transfer-list.tsx';
-import { HostList, PACE_MS } from '../hosts/host-list.tsx';
-import { PruneButton } from '../hosts/prune-button.tsx';
 import { volumePlace } from './volume-place.ts';
 import { VolumeSize } from './volume-size.tsx';
 

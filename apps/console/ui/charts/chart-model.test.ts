@@ -9,8 +9,9 @@ import {
   textOf,
   toCsv,
   topOf,
+  type ChartLine,
+  type ChartMark,
 } from './chart-model.ts';
-import type { ChartLine, ChartMark } from './chart-model.ts';
 
 const line: ChartLine = { key: 'cpusUsed', label: 'CPU', avg: [1, null, 3], max: [2, null, 8] };
 const mark = (atMs: number): ChartMark => ({ atMs, glyph: '▲', tone: 'go', text: String(atMs) });

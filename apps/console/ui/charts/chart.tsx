@@ -2,17 +2,24 @@
 
 import clsx from 'clsx';
 import Link from 'next/link';
-import { lazy, Suspense, useState } from 'react';
+import { Suspense, lazy, useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
-import { Button } from '../controls/button.tsx';
-import { placeMarks, summaryOf, textOf, toCsv } from './chart-model.ts';
-import type { ChartData, ChartMark, ChartUnit } from './chart-model.ts';
 import { download } from '../browser/download.ts';
+import { Button } from '../controls/button.tsx';
 import { scaleBytes } from '../format/quantity.tsx';
 import { Panel } from '../layout/screens.tsx';
-import { seriesStyle } from './series.tsx';
 import { Tooltip } from '../popups/tooltip.tsx';
+import {
+  placeMarks,
+  summaryOf,
+  textOf,
+  toCsv,
+  type ChartData,
+  type ChartMark,
+  type ChartUnit,
+} from './chart-model.ts';
+import { seriesStyle } from './series.tsx';
 
 /** uPlot comes with the first chart, never with the page. */
 const ChartCanvas = lazy(() =>

@@ -2,13 +2,14 @@
 
 import clsx from 'clsx';
 import { Minus, Plus } from 'lucide-react';
-import { useId, useState } from 'react';
-import type {
-  InputHTMLAttributes,
-  ReactNode,
-  Ref,
-  SelectHTMLAttributes,
-  TextareaHTMLAttributes,
+import {
+  useId,
+  useState,
+  type InputHTMLAttributes,
+  type ReactNode,
+  type Ref,
+  type SelectHTMLAttributes,
+  type TextareaHTMLAttributes,
 } from 'react';
 import { useTranslations } from 'use-intl';
 

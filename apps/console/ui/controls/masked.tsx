@@ -1,8 +1,9 @@
 'use client';
 
-import type { MASKED_VALUE } from '@skep/contract';
 import { Lock } from 'lucide-react';
 import { useTranslations } from 'use-intl';
+
+import type { MASKED_VALUE } from '@skep/contract';
 
 /** Repeated here so that the console imports only types from the contract. */
 export const MASK: typeof MASKED_VALUE = '<skep:masked>';

@@ -1,15 +1,14 @@
 'use client';
 
-import { useState } from 'react';
-import type { ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useAction } from '../../api/use-call.ts';
 import { AsCommand } from '../controls/as-command.tsx';
 import { Button } from '../controls/button.tsx';
-import { Dialog } from './dialog.tsx';
 import { Field, TextInput } from '../controls/field.tsx';
 import { InlineProblem } from '../status/problem.tsx';
+import { Dialog } from './dialog.tsx';
 
 interface ConfirmRemovalProps {
   readonly title: string;

@@ -1,5 +1,4 @@
-import { PLAIN, parseFilter, valuesOf } from './filter.ts';
-import type { Counted, Counts, Facts, Term } from './filter.ts';
+import { PLAIN, parseFilter, valuesOf, type Counted, type Counts, type Facts, type Term } from './filter.ts';
 
 /** What can be chosen by a click: a term of the filter, and how many rows it means. */
 export interface Chip {

@@ -2,11 +2,11 @@
 
 import { useTranslations } from 'use-intl';
 
-import type { Chip } from './chips.ts';
-import type { Facts } from './filter.ts';
 import { Toolbar } from '../table/data-table.tsx';
+import type { Chip } from './chips.ts';
 import { FilterBox } from './filter-box.tsx';
 import { FilterChips } from './filter-chips.tsx';
+import type { Facts } from './filter.ts';
 
 export interface FilterBarProps {
   readonly total: number;

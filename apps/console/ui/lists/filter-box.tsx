@@ -1,14 +1,14 @@
 'use client';
 
 import { Search, X } from 'lucide-react';
-import { lazy, Suspense, useLayoutEffect, useRef, useState } from 'react';
+import { Suspense, lazy, useLayoutEffect, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { Facts } from './filter.ts';
 import { IconButton } from '../controls/button.tsx';
-import type { FilterSuggestions as Suggestions } from './filter-suggestions.tsx';
-import { isTyping } from '../keyboard/keyboard.ts';
 import { Kbd } from '../keyboard/kbd.tsx';
+import { isTyping } from '../keyboard/keyboard.ts';
+import type { FilterSuggestions as Suggestions } from './filter-suggestions.tsx';
+import type { Facts } from './filter.ts';
 
 /** A help, and no more: without them, after an upgrade for one, typing goes on. */
 const FilterSuggestions = lazy<typeof Suggestions>(() =>

@@ -4,8 +4,7 @@ import clsx from 'clsx';
 import { memo, useCallback } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
-import { areSameChips } from './chips.ts';
-import type { Chip } from './chips.ts';
+import { areSameChips, type Chip } from './chips.ts';
 
 /** The filter has the same words in all languages; here is what they mean, where they are not names. */
 export function useValueName(): (key: string, value: string) => string {

@@ -4,9 +4,9 @@ import clsx from 'clsx';
 import { useEffect, useId, useLayoutEffect, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { useValueName } from './filter-chips.tsx';
 import type { Facts } from './filter.ts';
 import { suggest } from './suggest.ts';
-import { useValueName } from './filter-chips.tsx';
 
 interface FilterSuggestionsProps {
   /** Where somebody types; it keeps the focus, and the keys that are not for the list. */

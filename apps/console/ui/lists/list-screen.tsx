@@ -2,9 +2,8 @@
 
 import type { ReactNode } from 'react';
 
-import { FilterBar } from './filter-bar.tsx';
-import type { FilterBarProps } from './filter-bar.tsx';
 import { Loading, NoMatch } from '../layout/screens.tsx';
+import { FilterBar, type FilterBarProps } from './filter-bar.tsx';
 
 interface ListScreenProps extends FilterBarProps {
   readonly isLoaded?: boolean;

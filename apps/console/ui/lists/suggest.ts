@@ -1,5 +1,4 @@
-import { PLAIN, valuesOf } from './filter.ts';
-import type { Facts } from './filter.ts';
+import { PLAIN, valuesOf, type Facts } from './filter.ts';
 
 /** A way to go on with a filter. */
 interface Suggestion {

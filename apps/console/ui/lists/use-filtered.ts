@@ -2,11 +2,9 @@
 
 import { useMemo } from 'react';
 
-import { chipsOf, countFacts } from './chips.ts';
-import type { Chip } from './chips.ts';
-import { matchesFilter, parseFilter } from './filter.ts';
-import type { Facts } from './filter.ts';
 import { useQueryState } from '../browser/query-state.ts';
+import { chipsOf, countFacts, type Chip } from './chips.ts';
+import { matchesFilter, parseFilter, type Facts } from './filter.ts';
 
 export interface Filtered<T> {
   readonly shown: readonly T[];

@@ -1,7 +1,6 @@
 'use client';
 
-import { cloneElement, useId, useState } from 'react';
-import type { HTMLAttributes, ReactElement, ReactNode } from 'react';
+import { cloneElement, useId, useState, type HTMLAttributes, type ReactElement, type ReactNode } from 'react';
 
 import { inTurn } from './in-turn.ts';
 import type { MenuEntry, MenuList } from './menu-list.tsx';

@@ -1,7 +1,6 @@
 'use client';
 
-import { useImperativeHandle } from 'react';
-import type { Ref } from 'react';
+import { useImperativeHandle, type Ref } from 'react';
 
 interface StandInProps {
   readonly element: HTMLElement;

@@ -1,8 +1,7 @@
 'use client';
 
 import { Tooltip as Primitive } from 'radix-ui';
-import { useEffect } from 'react';
-import type { ReactNode } from 'react';
+import { useEffect, type ReactNode } from 'react';
 
 import { overlaysElement } from './overlays.tsx';
 import { StandIn } from './stand-in.tsx';

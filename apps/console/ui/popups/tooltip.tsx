@@ -1,7 +1,16 @@
 'use client';
 
-import { cloneElement, useCallback, useEffect, useId, useRef, useState } from 'react';
-import type { HTMLAttributes, ReactElement, ReactNode } from 'react';
+import {
+  cloneElement,
+  useCallback,
+  useEffect,
+  useId,
+  useRef,
+  useState,
+  type HTMLAttributes,
+  type ReactElement,
+  type ReactNode,
+} from 'react';
 
 import { inTurn } from './in-turn.ts';
 import { TipTurns } from './tip-turns.ts';

@@ -2,8 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { ApiError } from '../../api/http.ts';
-import type { Problem } from '../../api/http.ts';
+import { ApiError, type Problem } from '../../api/http.ts';
 import { StateGlyph } from './state-glyph.tsx';
 
 /** Anything thrown, as a problem. */

@@ -3,16 +3,15 @@
 import clsx from 'clsx';
 import { ArrowDown, ArrowUp } from 'lucide-react';
 import { useRouter } from 'next/navigation';
-import { Fragment, memo, useMemo, useRef, useState } from 'react';
-import type { KeyboardEvent, ReactNode } from 'react';
+import { Fragment, memo, useMemo, useRef, useState, type KeyboardEvent, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { isInSequence } from '../keyboard/keyboard.ts';
 import { useIsPhone } from '../browser/media.ts';
-import { PhoneList } from './phone-list.tsx';
 import { useQueryState } from '../browser/query-state.ts';
-import { useRowWindow } from './row-window.ts';
+import { isInSequence } from '../keyboard/keyboard.ts';
 import { useFrozenOrder } from './frozen-order.ts';
+import { PhoneList } from './phone-list.tsx';
+import { useRowWindow } from './row-window.ts';
 import { extended, toggled } from './selection.ts';
 
 export interface Column<T> {

@@ -1,12 +1,11 @@
 'use client';
 
-import { useEffect, useRef, useState } from 'react';
-import type { ReactNode, RefObject } from 'react';
+import { useEffect, useRef, useState, type ReactNode, type RefObject } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { watchView } from '../browser/near-view.ts';
 import { Button } from '../controls/button.tsx';
 import type { Selection } from './data-table.tsx';
-import { watchView } from '../browser/near-view.ts';
 import { toggled } from './selection.ts';
 
 interface PhoneListProps<T> {
