@@ -3,6 +3,8 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NextConfig } from 'next';
 
+import { endpointTable } from './tools/endpoint-table.ts';
+
 const SOURCE_FOLDERS = [
   'app',
   'api',
@@ -18,7 +20,7 @@ const SOURCE_FOLDERS = [
   'terminal',
   'ui',
 ];
-const SHARED_FOLDERS = ['kernel', 'model', 'compose', 'reasons', 'templates'].map(
+const SHARED_FOLDERS = ['kernel', 'model', 'contract', 'compose', 'reasons', 'templates'].map(
   (name) => `../../libs/${name}/src`,
 );
 
@@ -50,7 +52,7 @@ const config: NextConfig = {
   typescript: { ignoreBuildErrors: true },
   turbopack: { root: join(import.meta.dirname, '../..') },
   generateBuildId: () => build,
-  env: { CONSOLE_BUILD: build },
+  env: { CONSOLE_BUILD: build, CONSOLE_ENDPOINTS: endpointTable() },
   devIndicators: false,
   enablePrerenderSourceMaps: false,
   experimental: {

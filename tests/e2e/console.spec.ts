@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 
@@ -199,6 +198,11 @@ test.describe('services that do not do well', () => {
   });
 });
 
+// The console is a separate TypeScript project, so this module is loaded by path.
+const allScreens = (await import(
+  join(import.meta.dirname, '../../apps/console/test/browser/screens.ts')
+)) as { SCREENS: string[] };
+
 /** The console's own suite scans every screen. Here a few prove that the data of a real cluster renders. */
 const SCREENS = testSize({
   gate: [
@@ -208,9 +212,7 @@ const SCREENS = testSize({
     '/container?id={container}&node={host}',
     '/events',
   ],
-  soak: JSON.parse(
-    readFileSync(join(import.meta.dirname, '../../apps/console/test/browser/screens.json'), 'utf8'),
-  ) as string[],
+  soak: allScreens.SCREENS,
 });
 
 test('axe finds nothing on the screens of a real cluster', async () => {

@@ -1,9 +1,9 @@
-import type { BodyOf, ParamsOf, QueryOf, ResponseOf } from '@skep/contract';
+import type { BodyOf, Operation, ParamsOf, QueryOf, ResponseOf } from '@skep/contract';
 
 import { address, request } from './http.ts';
-import { OPERATIONS, type UsedOperation } from './operations.ts';
+import { endpointOf } from './operations.ts';
 
-export interface CallOptions<O extends UsedOperation> {
+export interface CallOptions<O extends Operation> {
   readonly params?: ParamsOf<O>;
   readonly query?: QueryOf<O>;
   readonly body?: BodyOf<O>;
@@ -17,11 +17,11 @@ function fillPath(path: string, params: Readonly<Record<string, unknown>>): stri
 }
 
 /** Calls one operation of the REST API with the types of the contract. Throws ApiError. */
-export async function call<O extends UsedOperation>(
+export async function call<O extends Operation>(
   operation: O,
   options: CallOptions<O> = {},
 ): Promise<ResponseOf<O>> {
-  const [method, path] = OPERATIONS[operation];
+  const [method, path] = endpointOf(operation);
   return request<ResponseOf<O>>(method, fillPath(path, options.params ?? {}), {
     ...(options.query === undefined ? {} : { query: options.query }),
     ...(options.body === undefined ? {} : { body: options.body }),
@@ -31,9 +31,9 @@ export async function call<O extends UsedOperation>(
 }
 
 /** Where a `GET` of the API is, for a link by which the browser saves the answer as a file. */
-export function linkTo<O extends UsedOperation>(
+export function linkTo<O extends Operation>(
   operation: O,
   { params, query }: { readonly params: ParamsOf<O>; readonly query?: QueryOf<O> },
 ): string {
-  return address(fillPath(OPERATIONS[operation][1], params), query);
+  return address(fillPath(endpointOf(operation)[1], params), query);
 }

@@ -1,13 +1,18 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 
-import { API_PREFIX, ENDPOINTS } from '@skep/contract';
+import { API_PREFIX, ENDPOINTS, type Operation } from '@skep/contract';
 
-import { OPERATIONS } from './operations.ts';
+import { endpointTable } from '../tools/endpoint-table.ts';
+import { endpointOf } from './operations.ts';
 
-test.each(Object.entries(OPERATIONS))('%s is where the contract has it', (name, [method, path]) => {
-  const endpoint = ENDPOINTS[name as keyof typeof ENDPOINTS];
-  expect([endpoint.method, endpoint.path]).toEqual([method, path]);
-});
+test.each(Object.entries(ENDPOINTS))(
+  '%s has the method and path of the contract',
+  (name, { method, path }) => {
+    vi.stubEnv('CONSOLE_ENDPOINTS', endpointTable());
+    expect(endpointOf(name as Operation)).toEqual([method, path]);
+    vi.unstubAllEnvs();
+  },
+);
 
 test('the prefix is that of the contract', () => {
   expect(API_PREFIX).toBe('/api/v1');

@@ -1,4 +1,4 @@
-import type { messages } from '../messages/en/index.ts';
+import type { messages } from './en.ts';
 
 type Widen<T> = { readonly [K in keyof T]: T[K] extends string ? string : Widen<T[K]> };
 

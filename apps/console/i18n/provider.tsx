@@ -14,8 +14,8 @@ interface Catalogue {
 }
 
 const LOADERS: Readonly<Record<Locale, () => Promise<Catalogue>>> = {
-  en: () => import('../messages/en/index.ts'),
-  fr: () => import('../messages/fr/index.ts'),
+  en: () => import('./en.ts'),
+  fr: () => import('./fr.ts'),
 };
 
 interface Loaded extends Catalogue {

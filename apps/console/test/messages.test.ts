@@ -3,8 +3,8 @@ import { join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
-import { messages as en } from '../messages/en/index.ts';
-import { messages as fr } from '../messages/fr/index.ts';
+import { messages as en } from '../i18n/en.ts';
+import { messages as fr } from '../i18n/fr.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 const FOLDERS = [
@@ -124,7 +124,7 @@ const COMPUTED = [
   'storage.stale.',
   'problems.',
   'shell.freshness.',
-  'shell.entries.',
+
   'shell.groups.',
   'shell.roles.',
   'shell.themes.',
@@ -176,7 +176,7 @@ test('every message is used', () => {
     const [area = '', ...rest] = key.split('.');
     const local = rest.join('.');
     const last = rest.at(-1) ?? '';
-    if (COMPUTED.some((prefix) => key.startsWith(prefix))) {
+    if (COMPUTED.some((prefix) => key.startsWith(prefix)) || all.includes(`'${key}'`)) {
       return false;
     }
     const isAreaUsed = all.includes(`useTranslations('${area}`);

@@ -4,8 +4,8 @@ import { routes } from '../../navigation/routes.ts';
 import { filledIn } from './filled-in.ts';
 
 test('the edit form opens with what an address proposes, and with nothing else of it', () => {
-  const address = routes.editService({
-    name: 'web',
+  const address = routes.deploy({
+    service: 'web',
     cpuReserved: '0.25',
     memoryReserved: '',
     memoryLimit: '384M',

@@ -1,6 +1,6 @@
 import type { ServiceForm } from './service-form.ts';
 
-/** What an address may fill in; `routes.editService` writes it. */
+/** What an address may fill in; `routes.deploy` writes it. */
 const FIELDS = ['cpuReserved', 'cpuLimit', 'memoryReserved', 'memoryLimit'] as const;
 
 /** The values that a proposal put into the address. They are checked as if they had been typed. */

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { PERMISSIONS, ROLE_PERMISSIONS, holdsHostRight, roleHolds } from '@skep/contract';
 import { HostRight, Role } from '@skep/model';
 
-import { messages } from '../../messages/en/index.ts';
+import { messages } from '../../i18n/en.ts';
 import { HOST_RIGHTS, ROLES, byKind, givenRights, mayDo } from './may-do.ts';
 
 const roles = Role.options.map((role) => ({ role, permissions: [...ROLE_PERMISSIONS[role]] }));

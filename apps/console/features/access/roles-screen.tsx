@@ -9,12 +9,12 @@ import type { Permission } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
+import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Banner, ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
 import { toProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { AccessPage } from './access-page.tsx';
 import { CheckAccess } from './check-access.tsx';
 import { HOST_RIGHTS, ROLES, byKind, givenRights, holds, type Rules } from './may-do.ts';
 
@@ -29,21 +29,21 @@ export function RolesScreen() {
   const asked = useAsk('roles', (signal) => call('listRoles', { signal }));
   if (asked.error !== undefined && asked.data === undefined) {
     return (
-      <AccessPage part="roles">
+      <SectionPage page="roles">
         <ErrorState title={t('failed')} problem={toProblem(asked.error)} onRetry={asked.reload} />
-      </AccessPage>
+      </SectionPage>
     );
   }
   if (asked.data === undefined || cluster === undefined) {
     return (
-      <AccessPage part="roles">
+      <SectionPage page="roles">
         <Loading />
-      </AccessPage>
+      </SectionPage>
     );
   }
   const rules: Rules = { roles: asked.data.items, deployerPermissions: cluster.deployerPermissions };
   return (
-    <AccessPage part="roles">
+    <SectionPage page="roles">
       <div className="grid items-start gap-4 px-4 py-4 sm:px-6 xl:grid-cols-[minmax(0,3fr)_minmax(320px,2fr)]">
         <Panel title={t('table')} isFlush className="max-xl:order-last">
           <RoleTable rules={rules} />
@@ -53,7 +53,7 @@ export function RolesScreen() {
           <HostRights rights={rules.deployerPermissions} />
         </div>
       </div>
-    </AccessPage>
+    </SectionPage>
   );
 }
 

@@ -8,13 +8,13 @@ import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
+import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
 import { toProblem } from '../../ui/status/problem.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { AccessPage } from './access-page.tsx';
 import { curlCommand } from './curl.ts';
 
 const ConfirmRemoval = lazy(() =>
@@ -37,8 +37,8 @@ export function TokensScreen() {
   const columns = useColumns();
   const tokens = asked.data?.items ?? [];
   return (
-    <AccessPage
-      part="tokens"
+    <SectionPage
+      page="tokens"
       actions={
         <Button tone="primary" icon={<Plus size={16} />} blocked={blocked} onClick={() => setCreating(true)}>
           {t('create')}
@@ -116,7 +116,7 @@ export function TokensScreen() {
           />
         )}
       </Suspense>
-    </AccessPage>
+    </SectionPage>
   );
 }
 

@@ -8,6 +8,7 @@ import type { UserView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
+import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
@@ -17,7 +18,6 @@ import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { Allowed } from '../session/allowed.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
-import { AccessPage } from './access-page.tsx';
 import { isLastAdministrator, personState } from './people.ts';
 import { UserMenu, type UserVerb } from './user-menu.tsx';
 
@@ -59,8 +59,8 @@ export function UsersScreen() {
     />
   );
   return (
-    <AccessPage
-      part="users"
+    <SectionPage
+      page="users"
       actions={
         <Button tone="primary" icon={<Plus size={16} />} blocked={blocked} onClick={() => setCreating(true)}>
           {t('create')}
@@ -114,7 +114,7 @@ export function UsersScreen() {
           />
         )}
       </Suspense>
-    </AccessPage>
+    </SectionPage>
   );
 }
 

@@ -11,6 +11,7 @@ import { useBackupJob, type BackupJob } from '../../api/use-backup-job.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
+import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
 import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
@@ -18,7 +19,6 @@ import { toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { SettingsPage } from '../settings/settings-page.tsx';
 import { BackupJobStatus, Incomplete } from './backup-job-status.tsx';
 import { DrillPanel, SchedulePanel } from './backup-panels.tsx';
 import { backupState, bytesOf, failedParts, isGood, type Backup } from './backup-state.ts';
@@ -74,8 +74,8 @@ export function BackupsScreen() {
   const needsPlace =
     blocked ?? (schedule === undefined ? t('needsSchedule') : job.isBusy ? t('jobBusy') : undefined);
   return (
-    <SettingsPage
-      part="backups"
+    <SectionPage
+      page="backups"
       actions={
         data === undefined ? null : (
           <MainVerb
@@ -148,7 +148,7 @@ export function BackupsScreen() {
           />
         ) : null}
       </Suspense>
-    </SettingsPage>
+    </SectionPage>
   );
 }
 

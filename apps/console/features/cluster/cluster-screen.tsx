@@ -7,13 +7,13 @@ import type { ClusterView } from '@skep/contract';
 
 import { useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { SettingsPage } from '../settings/settings-page.tsx';
 import { ValueMasking } from './value-masking.tsx';
 import { VolumeFailover } from './volume-failover.tsx';
 
@@ -29,7 +29,7 @@ const NS_PER_MS = 1e6;
 export function ClusterScreen() {
   const cluster = useRows('cluster')[0];
   return (
-    <SettingsPage part="cluster">
+    <SectionPage page="cluster">
       {cluster === undefined ? (
         <Loading />
       ) : (
@@ -46,7 +46,7 @@ export function ClusterScreen() {
           </div>
         </div>
       )}
-    </SettingsPage>
+    </SectionPage>
   );
 }
 

@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { useRows } from '../../live/live.tsx';
-import type { FormPart } from '../../navigation/routes.ts';
+import type { FormPart } from '../../navigation/pages.ts';
 import { Field, Select, TextArea } from '../../ui/controls/field.tsx';
 import { Panel } from '../../ui/layout/screens.tsx';
 import type { ChangeMark, TextKey } from './deploy-fields.tsx';

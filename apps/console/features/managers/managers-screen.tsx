@@ -10,6 +10,7 @@ import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { routes } from '../../navigation/routes.ts';
+import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
@@ -18,7 +19,6 @@ import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { SettingsPage } from '../settings/settings-page.tsx';
 import {
   adviceOf,
   lagOf,
@@ -58,18 +58,18 @@ export function ManagersScreen() {
   const { data: raft, error, reload } = usePolled('raft', askRaft, () => EVERY_MS);
   if (raft === undefined) {
     return (
-      <SettingsPage part="managers">
+      <SectionPage page="managers">
         {error === undefined ? (
           <Loading rows={3} />
         ) : (
           <ErrorState title={t('failed')} problem={toProblem(error)} onRetry={reload} />
         )}
-      </SettingsPage>
+      </SectionPage>
     );
   }
   const isLost = !raft.hasQuorum && raft.isStalled !== true;
   return (
-    <SettingsPage part="managers">
+    <SectionPage page="managers">
       <div className="space-y-4 py-4">
         <div className="space-y-3 px-4 sm:px-6">
           <Verdict raft={raft} />
@@ -87,7 +87,7 @@ export function ManagersScreen() {
         <Members raft={raft} onChanged={reload} />
         {isLost ? null : <IfLost raft={raft} />}
       </div>
-    </SettingsPage>
+    </SectionPage>
   );
 }
 

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
+import { PAGE_LIST } from '../../navigation/pages.ts';
 import { KEY_GROUPS, keysOn } from './key-groups.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -60,6 +61,15 @@ test('every key that a page takes is listed for it', () => {
     (PAGES[file] ?? []).filter((page) => !listedOn(page).includes(key)).map((page) => `${key} on ${page}`),
   );
   expect(missing).toEqual([]);
+});
+
+test('every shortcut of the page table is listed', () => {
+  const shortcuts = PAGE_LIST.flatMap(({ shortcut }) => shortcut ?? []);
+  expect(shortcuts.toSorted()).toEqual(
+    listedOn('/')
+      .filter((key) => key.startsWith('g '))
+      .toSorted(),
+  );
 });
 
 test('a key has one meaning on a page', () => {

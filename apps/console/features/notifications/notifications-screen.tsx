@@ -8,6 +8,7 @@ import type { NotificationChannelView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
+import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
@@ -15,7 +16,6 @@ import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { SettingsPage } from '../settings/settings-page.tsx';
 
 const ConfirmRemoval = lazy(() =>
   import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
@@ -78,8 +78,8 @@ export function NotificationsScreen() {
     </>
   );
   return (
-    <SettingsPage
-      part="notifications"
+    <SectionPage
+      page="notifications"
       actions={
         <Button tone="primary" icon={<Plus size={16} />} blocked={blocked} onClick={() => setAdding(true)}>
           {t('add')}
@@ -162,7 +162,7 @@ export function NotificationsScreen() {
           />
         )}
       </Suspense>
-    </SettingsPage>
+    </SectionPage>
   );
 }
 

@@ -9,10 +9,10 @@ import { nodeState, type ViewState } from '@skep/reasons';
 import { useRows, useSummaries } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
+import { visiblePages } from '../../navigation/sidebar.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
-import { useCan } from '../session/session.tsx';
-import { useEntries, type EntryKey } from '../shell/navigation.tsx';
+import { useMe } from '../session/session.tsx';
 import type { Sort } from './palette-query.ts';
 import type { PaletteWish } from './palette-wish.tsx';
 import { recentChoices, recentFirst } from './recent-choices.ts';
@@ -49,51 +49,19 @@ function useOpen(): (item: Opened, href: string) => PaletteItem {
   );
 }
 
-const SHORTCUTS: Partial<Record<EntryKey, string>> = {
-  overview: 'g o',
-  map: 'g m',
-  services: 'g s',
-  stacks: 'g t',
-  nodes: 'g n',
-  logs: 'g l',
-  secrets: 'g c',
-  events: 'g e',
-};
-
-/** The pages of the navigation, with the parts of those that have some. */
+/** The pages that the user may open. */
 function usePages(): readonly PaletteItem[] {
-  const shell = useTranslations('shell');
-  const settings = useTranslations('settings');
-  const access = useTranslations('access');
+  const t = useTranslations();
   const open = useOpen();
-  const groups = useEntries();
-  const canSeeUsers = useCan('user.read');
-  return useMemo(() => {
-    const page = (key: string, label: string, href: string) => open({ key, label, sort: 'page' }, href);
-    const setting = (key: string, label: string, href: string) => open({ key, label, sort: 'setting' }, href);
-    const entries = groups.flatMap((group) => group.entries);
-    return [
-      ...entries
-        .filter(({ key }) => key !== 'access' && key !== 'settings')
-        .map(({ key, href }) =>
-          open({ key, label: shell(`entries.${key}`), sort: 'page', shortcut: SHORTCUTS[key] }, href),
-        ),
-      ...(canSeeUsers ? [page('users', access('parts.users'), routes.users())] : []),
-      page('roles', access('parts.roles'), routes.roles()),
-      page('tokens', access('parts.tokens'), routes.tokens()),
-      ...(entries.some(({ key }) => key === 'settings')
-        ? [
-            setting('cluster', settings('parts.cluster'), routes.cluster()),
-            setting('managers', settings('parts.managers'), routes.managers()),
-            setting('registries', settings('parts.registries'), routes.registries()),
-            setting('backups', settings('parts.backups'), routes.backups()),
-            setting('notifications', settings('parts.notifications'), routes.notifications()),
-            setting('upgrade', settings('parts.upgrade'), routes.upgrade()),
-          ]
-        : []),
-      open({ key: 'me', label: shell('settings'), sort: 'setting', shortcut: 'g ,' }, routes.me()),
-    ];
-  }, [shell, settings, access, open, groups, canSeeUsers]);
+  const permissions = useMe()?.permissions;
+  return useMemo(
+    () =>
+      visiblePages(permissions ?? []).map(({ name, label, path, section, shortcut }) => {
+        const sort = section === 'settings' || name === 'me' ? 'setting' : 'page';
+        return open({ key: name, label: t(label), sort, shortcut }, path);
+      }),
+    [t, open, permissions],
+  );
 }
 
 /** What is begun from anywhere, with what was begun before first. */

@@ -54,7 +54,7 @@ export function useDrafts(): readonly OpenDraft[] {
               return [];
             }
             const isText = place.kind === 'text';
-            const href = isText ? routes.service({ name, tab: 'yaml' }) : routes.editService({ name });
+            const href = isText ? routes.service({ name, tab: 'yaml' }) : routes.deploy({ service: name });
             return [{ key, kind: 'service', name, href }];
           }
           case undefined:

@@ -11,6 +11,7 @@ import { useAsk } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
+import { SectionPage } from '../../navigation/section-page.tsx';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
@@ -19,7 +20,6 @@ import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
 import { toProblem } from '../../ui/status/problem.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { SettingsPage } from '../settings/settings-page.tsx';
 import { placeTitle } from './registry-place.ts';
 
 const ConfirmRemoval = lazy(() =>
@@ -85,8 +85,8 @@ export function RegistriesScreen() {
     </>
   );
   return (
-    <SettingsPage
-      part="registries"
+    <SectionPage
+      page="registries"
       actions={
         <Button tone="primary" icon={<Plus size={16} />} blocked={blocked} onClick={() => setAdding(true)}>
           {t('add')}
@@ -155,7 +155,7 @@ export function RegistriesScreen() {
           />
         )}
       </Suspense>
-    </SettingsPage>
+    </SectionPage>
   );
 }
 

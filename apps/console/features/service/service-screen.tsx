@@ -139,7 +139,7 @@ function Known({ service, summary, tab, isGone }: KnownProps) {
     '-': () => ask('scale', service),
     r: () => ask('restart', service),
     b: () => ask('rollback', service),
-    e: () => router.push(routes.editService({ name })),
+    e: () => router.push(routes.deploy({ service: name })),
     x: () => openShell(summary),
     ...Object.fromEntries(
       TABS.map((key, index) => [
@@ -255,7 +255,7 @@ function Verbs({ service }: { readonly service: ServiceRow }) {
             icon: <FilePen size={14} />,
             blocked: write,
             onSelect: () => {
-              router.push(routes.editService({ name: service.spec.name }));
+              router.push(routes.deploy({ service: service.spec.name }));
             },
           },
           {

@@ -108,7 +108,7 @@ export const RowVerbs = memo(function RowVerbs({ row }: { readonly row: Summaris
             shortcut: 'e',
             icon: <FilePen size={14} />,
             blocked: write,
-            onSelect: () => router.push(routes.editService({ name })),
+            onSelect: () => router.push(routes.deploy({ service: name })),
           },
           {
             key: 'restart',

@@ -283,7 +283,7 @@ function Services() {
             '-': step(-1),
             r: (row) => askFor('restart', row),
             b: ({ service }) => ask('rollback', service),
-            e: ({ service }) => router.push(routes.editService({ name: service.spec.name })),
+            e: ({ service }) => router.push(routes.deploy({ service: service.spec.name })),
           }}
           isDim={({ summary }) => summary.state.family === 'off'}
         />

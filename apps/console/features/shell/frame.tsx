@@ -5,6 +5,7 @@ import { Suspense, lazy, useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useConnection } from '../../live/live.tsx';
+import { PAGE_LIST } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
@@ -72,15 +73,11 @@ export function Frame({ children }: { readonly children: ReactNode }) {
   }, [managers]);
 
   useKeys({
-    'g o': () => router.push(routes.overview()),
-    'g m': () => router.push(routes.map()),
-    'g s': () => router.push(routes.services()),
-    'g t': () => router.push(routes.stacks()),
-    'g n': () => router.push(routes.nodes()),
-    'g l': () => router.push(routes.logs()),
-    'g e': () => router.push(routes.events()),
-    'g c': () => router.push(routes.secrets()),
-    'g ,': () => router.push(routes.me()),
+    ...Object.fromEntries(
+      PAGE_LIST.flatMap(({ shortcut, path }) =>
+        shortcut === undefined ? [] : [[shortcut, () => router.push(path)]],
+      ),
+    ),
     '[': () => setPreferences({ navigation: navigation === 'rail' ? 'wide' : 'rail' }),
     '?': () => setShowingKeys(true),
   });

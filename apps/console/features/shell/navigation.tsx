@@ -1,135 +1,24 @@
 'use client';
 
 import clsx from 'clsx';
-import {
-  Box,
-  Boxes,
-  CircleGauge,
-  Cpu,
-  Disc3,
-  FileLock2,
-  HardDrive,
-  KeyRound,
-  Layers,
-  LayoutGrid,
-  Logs,
-  Network,
-  PanelLeftClose,
-  PanelLeftOpen,
-  ScrollText,
-  ShieldCheck,
-  SlidersHorizontal,
-  type LucideIcon,
-} from 'lucide-react';
+import { PanelLeftClose, PanelLeftOpen } from 'lucide-react';
 import Link from 'next/link';
 import { usePathname } from 'next/navigation';
 import { memo, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { Permission } from '@skep/contract';
 import { verdictOf, type Family } from '@skep/reasons';
 
 import { useCluster } from '../../live/live.tsx';
+import { SIDEBAR_GROUPS } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
+import { sidebarEntries, type EntryKey, type SidebarEntry } from '../../navigation/sidebar.ts';
 import { useHasRoom } from '../../ui/browser/media.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
 import { Mark } from '../../ui/status/slot-bar.tsx';
 import { useMe } from '../session/session.tsx';
-
-export type EntryKey =
-  | 'overview'
-  | 'map'
-  | 'stacks'
-  | 'services'
-  | 'logs'
-  | 'nodes'
-  | 'containers'
-  | 'networks'
-  | 'volumes'
-  | 'images'
-  | 'secrets'
-  | 'events'
-  | 'audit'
-  | 'access'
-  | 'settings';
-
-interface Entry {
-  readonly key: EntryKey;
-  readonly href: string;
-  readonly icon: LucideIcon;
-  /** Paths of the pages below it, so that the entry stays marked there. */
-  readonly below: readonly string[];
-  readonly permission?: Permission;
-}
-
-const GROUPS: readonly {
-  readonly key: 'run' | 'cluster' | 'data' | 'control';
-  readonly entries: readonly Entry[];
-}[] = [
-  {
-    key: 'run',
-    entries: [
-      { key: 'overview', href: routes.overview(), icon: CircleGauge, below: [] },
-      { key: 'map', href: routes.map(), icon: LayoutGrid, below: [], permission: 'task.read' },
-      { key: 'stacks', href: routes.stacks(), icon: Layers, below: ['/stack', '/stacks/new'] },
-      { key: 'services', href: routes.services(), icon: Boxes, below: ['/service', '/task', '/deploy'] },
-      { key: 'logs', href: routes.logs(), icon: Logs, below: [], permission: 'task.logs' },
-    ],
-  },
-  {
-    key: 'cluster',
-    entries: [
-      { key: 'nodes', href: routes.nodes(), icon: Cpu, below: ['/node', '/nodes/add'] },
-      {
-        key: 'containers',
-        href: routes.containers(),
-        icon: Box,
-        below: ['/container'],
-        permission: 'node.read',
-      },
-      { key: 'networks', href: routes.networks(), icon: Network, below: ['/network'] },
-      {
-        key: 'volumes',
-        href: routes.volumes(),
-        icon: HardDrive,
-        below: ['/volume'],
-        permission: 'node.read',
-      },
-      { key: 'images', href: routes.images(), icon: Disc3, below: [], permission: 'node.read' },
-    ],
-  },
-  {
-    key: 'data',
-    entries: [{ key: 'secrets', href: routes.secrets(), icon: FileLock2, below: ['/configs'] }],
-  },
-  {
-    key: 'control',
-    entries: [
-      { key: 'events', href: routes.events(), icon: ScrollText, below: [] },
-      { key: 'audit', href: routes.audit(), icon: ShieldCheck, below: [], permission: 'audit.read' },
-      { key: 'access', href: routes.users(), icon: KeyRound, below: [routes.roles(), routes.tokens()] },
-      {
-        key: 'settings',
-        href: routes.cluster(),
-        icon: SlidersHorizontal,
-        below: [
-          routes.managers(),
-          routes.registries(),
-          routes.backups(),
-          routes.notifications(),
-          routes.upgrade(),
-        ],
-        permission: 'cluster.read',
-      },
-    ],
-  },
-];
-
-export function isHere(entry: Entry, pathname: string): boolean {
-  return pathname === entry.href || entry.below.includes(pathname);
-}
 
 export interface Badge {
   readonly count: number;
@@ -152,25 +41,9 @@ export function useBadges(): Badges {
   }, [servicesDown, servicesDegraded, nodesDown]);
 }
 
-export function useEntries(): readonly {
-  readonly key: (typeof GROUPS)[number]['key'];
-  readonly entries: readonly Entry[];
-}[] {
+export function useEntries(): readonly SidebarEntry[] {
   const permissions = useMe()?.permissions;
-  return useMemo(() => {
-    const may = (permission: Permission) => permissions?.includes(permission) ?? false;
-    return GROUPS.map((group) => ({
-      ...group,
-      entries: group.entries
-        .filter((entry) => entry.permission === undefined || may(entry.permission))
-        // Who may not see people begins at what is their own.
-        .map((entry) =>
-          entry.key === 'access' && !may('user.read')
-            ? { ...entry, href: routes.tokens(), below: [routes.users(), routes.roles()] }
-            : entry,
-        ),
-    }));
-  }, [permissions]);
+  return useMemo(() => sidebarEntries(permissions ?? []), [permissions]);
 }
 
 export function Navigation() {
@@ -181,7 +54,7 @@ export function Navigation() {
 const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
   const t = useTranslations('shell');
   const pathname = usePathname();
-  const groups = useEntries();
+  const entries = useEntries();
   const { navigation } = usePreferences();
   const hasRoom = useHasRoom();
   const isRail = !hasRoom || navigation === 'rail';
@@ -205,24 +78,26 @@ const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
         <span className={clsx('text-md font-semibold tracking-[-0.01em]', isRail && 'sr-only')}>Skep</span>
       </Link>
       <div className="flex-1 space-y-4 overflow-y-auto px-2 py-2">
-        {groups.map((group) => (
-          <section key={group.key} aria-labelledby={`nav-${group.key}`}>
+        {SIDEBAR_GROUPS.map((group) => (
+          <section key={group} aria-labelledby={`nav-${group}`}>
             <h2
-              id={`nav-${group.key}`}
+              id={`nav-${group}`}
               className={clsx('px-2 pb-1 text-2xs font-medium text-muted', isRail && 'sr-only')}
             >
-              {t(`groups.${group.key}`)}
+              {t(`groups.${group}`)}
             </h2>
             <ul className="space-y-px">
-              {group.entries.map((entry) => (
-                <NavigationEntry
-                  key={entry.key}
-                  entry={entry}
-                  isCurrent={isHere(entry, pathname)}
-                  isRail={isRail}
-                  badge={badges[entry.key]}
-                />
-              ))}
+              {entries
+                .filter((entry) => entry.group === group)
+                .map((entry) => (
+                  <NavigationEntry
+                    key={entry.key}
+                    entry={entry}
+                    isCurrent={entry.paths.includes(pathname)}
+                    isRail={isRail}
+                    badge={badges[entry.key]}
+                  />
+                ))}
             </ul>
           </section>
         ))}
@@ -246,16 +121,16 @@ const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
 });
 
 interface NavigationEntryProps {
-  readonly entry: Entry;
+  readonly entry: SidebarEntry;
   readonly isCurrent: boolean;
   readonly isRail: boolean;
   readonly badge: Badge | undefined;
 }
 
 function NavigationEntry({ entry, isCurrent, isRail, badge }: NavigationEntryProps) {
-  const t = useTranslations('shell');
+  const t = useTranslations();
   const Icon = entry.icon;
-  const label = t(`entries.${entry.key}`);
+  const label = t(entry.label);
   const link = (
     <Link
       href={entry.href}
@@ -279,7 +154,7 @@ function NavigationEntry({ entry, isCurrent, isRail, badge }: NavigationEntryPro
           )}
         >
           {badge.count}
-          <span className="sr-only"> {t('badge')}</span>
+          <span className="sr-only"> {t('shell.badge')}</span>
         </span>
       )}
     </Link>

@@ -7,10 +7,11 @@ import { usePathname, useRouter } from 'next/navigation';
 import { memo } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { EntryKey } from '../../navigation/sidebar.ts';
 import { useIsPhone } from '../../ui/browser/media.ts';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { ActivityBell } from './activity-bell.tsx';
-import { isHere, useBadges, useEntries, type Badge, type Badges, type EntryKey } from './navigation.tsx';
+import { useBadges, useEntries, type Badge, type Badges } from './navigation.tsx';
 
 /** What somebody who is called at night looks at first. */
 const PHONE_KEYS: readonly EntryKey[] = ['overview', 'services', 'logs'];
@@ -24,20 +25,20 @@ export function BottomBar() {
 }
 
 const PhoneBar = memo(function PhoneBar({ badges }: { readonly badges: Badges }) {
-  const t = useTranslations('shell');
+  const t = useTranslations();
   const router = useRouter();
   const pathname = usePathname();
   const isPhone = useIsPhone();
-  const entries = useEntries().flatMap((group) => group.entries);
+  const entries = useEntries();
   const rest = entries.filter((entry) => !PHONE_KEYS.includes(entry.key));
-  const isInRest = rest.some((entry) => isHere(entry, pathname));
+  const isInRest = rest.some((entry) => entry.paths.includes(pathname));
   return (
-    <nav aria-label={t('navigation')} className="flex border-t border-line bg-surface sm:hidden">
+    <nav aria-label={t('shell.navigation')} className="flex border-t border-line bg-surface sm:hidden">
       {entries
         .filter((entry) => PHONE_KEYS.includes(entry.key))
         .map((entry) => {
           const Icon = entry.icon;
-          const isCurrent = isHere(entry, pathname);
+          const isCurrent = entry.paths.includes(pathname);
           return (
             <Link
               key={entry.key}
@@ -46,7 +47,7 @@ const PhoneBar = memo(function PhoneBar({ badges }: { readonly badges: Badges })
               className={clsx(ITEM, isCurrent ? 'text-accent' : 'text-muted')}
             >
               <Icon size={20} strokeWidth={1.75} aria-hidden="true" />
-              {t(`entries.${entry.key}`)}
+              {t(entry.label)}
               <Count badge={badges[entry.key]} className="absolute top-1.5 left-1/2 ml-2" />
             </Link>
           );
@@ -60,7 +61,7 @@ const PhoneBar = memo(function PhoneBar({ badges }: { readonly badges: Badges })
             className={clsx(ITEM, isInRest ? 'text-accent' : 'text-muted')}
           >
             <Ellipsis size={20} strokeWidth={1.75} aria-hidden="true" />
-            {t('more')}
+            {t('shell.more')}
             <Count
               badge={sumOf(rest.map(({ key }) => badges[key]))}
               className="absolute top-1.5 left-1/2 ml-2"
@@ -71,11 +72,11 @@ const PhoneBar = memo(function PhoneBar({ badges }: { readonly badges: Badges })
           key: entry.key,
           label: (
             <>
-              {t(`entries.${entry.key}`)} <Count badge={badges[entry.key]} />
+              {t(entry.label)} <Count badge={badges[entry.key]} />
             </>
           ),
           icon: <entry.icon size={16} strokeWidth={1.75} />,
-          isCurrent: isHere(entry, pathname),
+          isCurrent: entry.paths.includes(pathname),
           onSelect: () => {
             router.push(entry.href);
           },

@@ -50,9 +50,9 @@ function hrefOf(remedy: Remedy, { id, serviceName: name }: TaskRow): string {
       return routes.service({ name, tab: 'versions' });
     case 'image':
     case 'ports':
-      return routes.editService({ name });
+      return routes.deploy({ service: name });
     default:
-      return routes.editService({ name, part: remedy });
+      return routes.deploy({ service: name, part: remedy });
   }
 }
 

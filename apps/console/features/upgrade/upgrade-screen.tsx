@@ -11,6 +11,7 @@ import { useAction } from '../../api/use-call.ts';
 import { useUpgrade } from '../../api/use-upgrade.ts';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
@@ -20,7 +21,6 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { RoleName } from '../nodes/node-actions.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { SettingsPage } from '../settings/settings-page.tsx';
 import { Progress } from './upgrade-progress.tsx';
 import { isOpen, nodeLines, versionsOf, type NodeLine } from './upgrade-state.ts';
 
@@ -49,15 +49,15 @@ export function UpgradeScreen() {
   const columns = useColumns(isOpen(upgrade));
   if (!isLoaded || (data === undefined && error === undefined)) {
     return (
-      <SettingsPage part="upgrade">
+      <SectionPage page="upgrade">
         <Loading />
-      </SettingsPage>
+      </SectionPage>
     );
   }
   const isPaused = upgrade?.state === 'paused';
   return (
-    <SettingsPage
-      part="upgrade"
+    <SectionPage
+      page="upgrade"
       actions={
         <>
           {isOpen(upgrade) ? (
@@ -134,7 +134,7 @@ export function UpgradeScreen() {
           />
         ) : null}
       </Suspense>
-    </SettingsPage>
+    </SectionPage>
   );
 }
 

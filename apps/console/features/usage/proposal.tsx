@@ -26,8 +26,8 @@ export function Proposal({ name, proposal }: { readonly name: string; readonly p
       tone="go"
       actions={
         <LinkButton
-          href={routes.editService({
-            name,
+          href={routes.deploy({
+            service: name,
             part: 'resources',
             cpuReserved: cpuValue(cpus?.reservation?.recommended),
             cpuLimit: cpuValue(cpus?.limit?.recommended),

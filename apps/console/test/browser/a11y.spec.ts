@@ -1,5 +1,4 @@
-import { readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync } from 'node:fs';
 
 import type { Page } from '@playwright/test';
 
@@ -8,11 +7,9 @@ import { testSize } from '@skep/kernel/testing';
 import { startFakeManager } from '../fake-manager/server.ts';
 import { axeViolations } from './axe.ts';
 import { OUT, expect, openLive, signIn, test } from './fixture.ts';
+import { SCREENS } from './screens.ts';
 
 test.use({ scenario: 'trouble', hasPast: true });
-
-/** Every screen of the console; the soak run on a real cluster (tests/e2e) scans the same ones. */
-const SCREENS = JSON.parse(readFileSync(join(import.meta.dirname, 'screens.json'), 'utf8')) as string[];
 
 /** What only this manager shows: troubles, and pages that are not there. */
 const TROUBLES = ['/service?name=shop_search', '/service?name=nowhere', '/nothing-here'];

@@ -1,0 +1,257 @@
+import {
+  Box,
+  Boxes,
+  CircleGauge,
+  Cpu,
+  Disc3,
+  FileLock2,
+  HardDrive,
+  KeyRound,
+  Layers,
+  LayoutGrid,
+  Logs,
+  Network,
+  ScrollText,
+  ShieldCheck,
+  SlidersHorizontal,
+  type LucideIcon,
+} from 'lucide-react';
+
+import type { Permission } from '@skep/contract';
+
+export const SIDEBAR_GROUPS = ['run', 'cluster', 'data', 'control'] as const;
+
+interface SidebarPosition {
+  readonly group: (typeof SIDEBAR_GROUPS)[number];
+  readonly icon: LucideIcon;
+}
+
+interface SectionDefinition {
+  readonly label: string;
+  readonly sidebar: SidebarPosition;
+  readonly permission?: Permission;
+  /** The page to open for a user who may not see the first one. */
+  readonly fallback?: string;
+}
+
+/** A section shows its pages as tabs and has one sidebar entry, after those of the pages. */
+export const SECTIONS = {
+  access: {
+    label: 'shell.entries.access',
+    sidebar: { group: 'control', icon: KeyRound },
+    fallback: 'tokens',
+  },
+  settings: {
+    label: 'shell.entries.settings',
+    sidebar: { group: 'control', icon: SlidersHorizontal },
+    permission: 'cluster.read',
+  },
+} as const satisfies Record<string, SectionDefinition>;
+
+interface PageDefinition {
+  readonly path: string;
+  /** Declares the type of the query parameters. Pages are static, so the query identifies what they show. */
+  readonly query?: object;
+  /** Message key. A page with a label is listed in the command palette. */
+  readonly label?: string;
+  readonly sidebar?: SidebarPosition;
+  readonly section?: keyof typeof SECTIONS;
+  /** The page whose sidebar entry is highlighted while this one is open. */
+  readonly parent?: string;
+  /** Hides the page from the sidebar and the palette for users without this permission. */
+  readonly permission?: Permission;
+  readonly shortcut?: string;
+  /** The page is for users who are not signed in. */
+  readonly isPublic?: true;
+}
+
+/** Folded parts of the form of a service. */
+export type FormPart = 'resources' | 'storage' | 'placement' | 'health' | 'command';
+
+/** With `service`, the form edits that service. `part` opens a part of it, and the other values are filled in. */
+interface DeployQuery {
+  readonly service?: string;
+  readonly part?: FormPart;
+  readonly cpuReserved?: string;
+  readonly cpuLimit?: string;
+  readonly memoryReserved?: string;
+  readonly memoryLimit?: string;
+}
+
+/** With `from`, the editor opens the compose file of that stack, or with `running` an export of its current state. */
+interface NewStackQuery {
+  readonly from?: string;
+  readonly text?: 'running';
+  readonly way?: 'git' | 'template';
+  readonly template?: string;
+}
+
+const FILTER: { readonly q?: string } = {};
+const BY_NAME = {} as { readonly name: string; readonly tab?: string };
+
+/**
+ * Every page of the console, in display order. The routes, the sidebar, the tabs of the sections, the command palette,
+ * the shortcuts and the accessibility scan are derived from this table.
+ */
+export const PAGES = {
+  overview: {
+    path: '/',
+    label: 'shell.entries.overview',
+    sidebar: { group: 'run', icon: CircleGauge },
+    shortcut: 'g o',
+  },
+  map: {
+    path: '/map',
+    query: FILTER,
+    label: 'shell.entries.map',
+    sidebar: { group: 'run', icon: LayoutGrid },
+    permission: 'task.read',
+    shortcut: 'g m',
+  },
+  stacks: {
+    path: '/stacks',
+    label: 'shell.entries.stacks',
+    sidebar: { group: 'run', icon: Layers },
+    shortcut: 'g t',
+  },
+  stack: { path: '/stack', query: BY_NAME, parent: 'stacks' },
+  newStack: { path: '/stacks/new', query: {} as NewStackQuery, parent: 'stacks' },
+  services: {
+    path: '/services',
+    query: FILTER,
+    label: 'shell.entries.services',
+    sidebar: { group: 'run', icon: Boxes },
+    shortcut: 'g s',
+  },
+  service: { path: '/service', query: BY_NAME, parent: 'services' },
+  task: { path: '/task', query: {} as { id: string; tab?: string }, parent: 'services' },
+  deploy: { path: '/deploy', query: {} as DeployQuery, parent: 'services' },
+  logs: {
+    path: '/logs',
+    // Comma-separated names.
+    query: {} as { services?: string; stacks?: string; nodes?: string },
+    label: 'shell.entries.logs',
+    sidebar: { group: 'run', icon: Logs },
+    permission: 'task.logs',
+    shortcut: 'g l',
+  },
+  nodes: {
+    path: '/nodes',
+    label: 'shell.entries.nodes',
+    sidebar: { group: 'cluster', icon: Cpu },
+    shortcut: 'g n',
+  },
+  // A host that left and joined again is two nodes with one name, so the id is required.
+  node: { path: '/node', query: {} as { name: string; id: string; tab?: string }, parent: 'nodes' },
+  addNode: { path: '/nodes/add', parent: 'nodes' },
+  containers: {
+    path: '/containers',
+    query: FILTER,
+    label: 'shell.entries.containers',
+    sidebar: { group: 'cluster', icon: Box },
+    permission: 'node.read',
+  },
+  // `node` is an id or a name.
+  container: {
+    path: '/container',
+    query: {} as { id: string; node: string; tab?: string },
+    parent: 'containers',
+  },
+  networks: {
+    path: '/networks',
+    label: 'shell.entries.networks',
+    sidebar: { group: 'cluster', icon: Network },
+  },
+  network: { path: '/network', query: {} as { name: string }, parent: 'networks' },
+  volumes: {
+    path: '/volumes',
+    query: FILTER,
+    label: 'shell.entries.volumes',
+    sidebar: { group: 'cluster', icon: HardDrive },
+    permission: 'node.read',
+  },
+  // Without `node`, the page shows all copies of the volume.
+  volume: { path: '/volume', query: {} as { name: string; node?: string; path?: string }, parent: 'volumes' },
+  recovery: { path: '/volumes/recovery', query: {} as { node?: string | undefined } },
+  images: {
+    path: '/images',
+    query: FILTER,
+    label: 'shell.entries.images',
+    sidebar: { group: 'cluster', icon: Disc3 },
+    permission: 'node.read',
+  },
+  secrets: {
+    path: '/secrets',
+    label: 'shell.entries.secrets',
+    sidebar: { group: 'data', icon: FileLock2 },
+    shortcut: 'g c',
+  },
+  configs: { path: '/configs', parent: 'secrets' },
+  events: {
+    path: '/events',
+    query: FILTER,
+    label: 'shell.entries.events',
+    sidebar: { group: 'control', icon: ScrollText },
+    shortcut: 'g e',
+  },
+  audit: {
+    path: '/audit',
+    label: 'shell.entries.audit',
+    sidebar: { group: 'control', icon: ShieldCheck },
+    permission: 'audit.read',
+  },
+  users: { path: '/access/users', label: 'access.parts.users', section: 'access', permission: 'user.read' },
+  roles: { path: '/access/roles', label: 'access.parts.roles', section: 'access' },
+  tokens: { path: '/access/tokens', label: 'access.parts.tokens', section: 'access' },
+  cluster: { path: '/settings/cluster', label: 'settings.parts.cluster', section: 'settings' },
+  managers: { path: '/settings/managers', label: 'settings.parts.managers', section: 'settings' },
+  registries: {
+    path: '/settings/registries',
+    // Opens the login dialog for that registry.
+    query: {} as { login?: string },
+    label: 'settings.parts.registries',
+    section: 'settings',
+  },
+  backups: { path: '/settings/backups', label: 'settings.parts.backups', section: 'settings' },
+  notifications: {
+    path: '/settings/notifications',
+    label: 'settings.parts.notifications',
+    section: 'settings',
+  },
+  upgrade: { path: '/settings/upgrade', label: 'settings.parts.upgrade', section: 'settings' },
+  me: { path: '/me', label: 'shell.settings', shortcut: 'g ,' },
+  login: { path: '/login', query: {} as { next?: string }, isPublic: true },
+  setup: { path: '/setup', isPublic: true },
+  welcome: { path: '/welcome', isPublic: true },
+} as const satisfies Record<string, PageDefinition>;
+
+export type PageName = keyof typeof PAGES;
+export type SectionName = keyof typeof SECTIONS;
+
+/** The message keys in the tables. Translating one type-checks them all. */
+export type Label = Extract<
+  (typeof PAGES)[PageName] | (typeof SECTIONS)[SectionName],
+  { label: string }
+>['label'];
+
+export interface PageEntry extends PageDefinition {
+  readonly name: PageName;
+  readonly label?: Label;
+  readonly parent?: PageName;
+}
+
+export const PAGE_LIST: readonly PageEntry[] = (Object.keys(PAGES) as PageName[]).map((name) => ({
+  name,
+  ...PAGES[name],
+}));
+
+export interface SectionEntry extends SectionDefinition {
+  readonly name: SectionName;
+  readonly label: Label;
+  readonly fallback?: PageName;
+}
+
+export const SECTION_LIST: readonly SectionEntry[] = (Object.keys(SECTIONS) as SectionName[]).map((name) => ({
+  name,
+  ...SECTIONS[name],
+}));
