@@ -6,7 +6,7 @@ import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { MaskedValue } from '../../ui/controls/masked-value.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Fact } from '../../ui/layout/screens.tsx';
+import { Fact } from '../../ui/layout/panel.tsx';
 
 type Container = ServiceRow['spec']['task']['container'];
 

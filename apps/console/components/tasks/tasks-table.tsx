@@ -12,9 +12,9 @@ import { useNodeOf } from '../../live/live.tsx';
 import { nodeName, shellName, taskName, type NodeRow, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { routes } from '../../navigation/routes.ts';
-import { RelTime } from '../../ui/format/quantity.tsx';
+import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { NoMatch } from '../../ui/layout/screens.tsx';
+import { NoMatch } from '../../ui/layout/states.tsx';
 import { FilterBar } from '../../ui/lists/filter-bar.tsx';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
@@ -67,7 +67,8 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
     ({ task, node, state }: Line) => taskFacts(task, node, { state, word: stateLabel(state) }),
     [stateLabel],
   );
-  const { shown, filter, setFilter, chips, facts } = useFiltered(lines, factsOf, CHOSEN_BY);
+  const list = useFiltered(lines, factsOf, CHOSEN_BY);
+  const { shown, filter, setFilter } = list;
   const columns = useColumns(usage);
   const reason = ({ task, state }: Line) =>
     state.family === 'bad' || (state.family === 'wait' && task.status.reason !== undefined) ? (
@@ -81,16 +82,7 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
   return (
     <>
       <div className="pt-3">
-        <FilterBar
-          total={lines.length}
-          shown={shown.length}
-          filter={filter}
-          onFilter={setFilter}
-          label={t('filter')}
-          example={t('filterHint')}
-          chips={chips}
-          facts={facts}
-        />
+        <FilterBar list={list} label={t('filter')} example={t('filterHint')} />
       </div>
       {shown.length === 0 && filter !== '' ? (
         <NoMatch filter={filter} onClear={() => setFilter('')} />
@@ -197,11 +189,7 @@ function useColumns(usage: Usage<TaskUsage>): readonly Column<Line>[] {
         key: 'since',
         header: t('since'),
         width: '120px',
-        cell: ({ task }) => (
-          <span className="text-muted">
-            <RelTime atMs={task.status.atMs} />
-          </span>
-        ),
+        cell: ({ task }) => <MutedTime atMs={task.status.atMs} />,
         sort: ({ task }) => task.status.atMs,
       },
       {

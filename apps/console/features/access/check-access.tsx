@@ -7,7 +7,7 @@ import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Field, Select } from '../../ui/controls/field.tsx';
-import { Banner, Panel } from '../../ui/layout/screens.tsx';
+import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { useCan, useMe } from '../session/session.tsx';
 import { HOST_RIGHTS, byKind, mayDo, type Deed, type Role, type Rules } from './may-do.ts';
 

@@ -9,10 +9,10 @@ import { useRows } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { Field, Select, TextInput } from '../../ui/controls/field.tsx';
+import { Field, Select, TextField } from '../../ui/controls/field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { useMe } from '../session/session.tsx';
 import { curlCommand, saveAuthority } from './curl.ts';
 import { ROLES, type Role } from './may-do.ts';
@@ -70,64 +70,34 @@ export function CreateToken({ onClose }: { readonly onClose: () => void }) {
     );
   }
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
+      isForm
       title={t('create')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone="primary"
-            busy={action.isBusy}
-            blocked={name.trim() === '' ? t('nameMissing') : undefined}
-            onClick={() => void action.run()}
-          >
-            {c('create')}
-          </Button>
-        </>
-      }
+      confirm={c('create')}
+      blocked={name.trim() === '' ? t('nameMissing') : undefined}
+      action={action}
+      onClose={onClose}
     >
-      <form
-        className="space-y-4"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (name.trim() !== '') {
-            void action.run();
-          }
-        }}
-      >
-        <Field label={c('name')} hint={t('nameHint')}>
-          {(control) => (
-            <TextInput
-              {...control}
-              autoFocus
-              value={name}
-              onChange={(event) => setName(event.target.value)}
-            />
-          )}
-        </Field>
-        <Choice
-          label={t('role')}
-          hint={t(`roleText.${role}`)}
-          value={role}
-          values={allowed}
-          name={(each) => shell(`roles.${each}`)}
-          onChange={setRole}
-        />
-        <Field label={t('lifetime')}>
-          {(control) => (
-            <Select {...control} value={days} onChange={(event) => setDays(Number(event.target.value))}>
-              {DAYS.map((each) => (
-                <option key={each} value={each}>
-                  {t('days', { count: each })}
-                </option>
-              ))}
-            </Select>
-          )}
-        </Field>
-        <InlineProblem error={action.error} />
-      </form>
-    </Dialog>
+      <TextField label={c('name')} hint={t('nameHint')} autoFocus value={name} onChange={setName} />
+      <Choice
+        label={t('role')}
+        hint={t(`roleText.${role}`)}
+        value={role}
+        values={allowed}
+        name={(each) => shell(`roles.${each}`)}
+        onChange={setRole}
+      />
+      <Field label={t('lifetime')}>
+        {(control) => (
+          <Select {...control} value={days} onChange={(event) => setDays(Number(event.target.value))}>
+            {DAYS.map((each) => (
+              <option key={each} value={each}>
+                {t('days', { count: each })}
+              </option>
+            ))}
+          </Select>
+        )}
+      </Field>
+    </ActionDialog>
   );
 }

@@ -6,9 +6,9 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { TextField } from '../../ui/controls/field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 import type { UserRole } from './may-do.ts';
 import { LinkToSend, makeLink, usePasswordWay, type MadeLink } from './password-way.tsx';
 import { RoleField } from './role-field.tsx';
@@ -55,45 +55,25 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
     );
   }
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
+      isForm
       title={t('create')}
       isModal={way.password !== undefined && way.password !== ''}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button tone="primary" type="submit" form="create-user" busy={action.isBusy} blocked={missing}>
-            {c('create')}
-          </Button>
-        </>
-      }
+      confirm={c('create')}
+      blocked={missing}
+      action={action}
+      onClose={onClose}
     >
-      <form
-        id="create-user"
-        className="space-y-4"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (missing === undefined) {
-            void action.run();
-          }
-        }}
-      >
-        <Field label={c('name')} hint={t('nameHint')}>
-          {(control) => (
-            <TextInput
-              {...control}
-              autoFocus
-              autoCapitalize="none"
-              value={typedName}
-              onChange={(event) => setName(event.target.value)}
-            />
-          )}
-        </Field>
-        <RoleField value={role} onChange={setRole} />
-        {way.fields}
-        <InlineProblem error={action.error} />
-      </form>
-    </Dialog>
+      <TextField
+        label={c('name')}
+        hint={t('nameHint')}
+        autoFocus
+        autoCapitalize="none"
+        value={typedName}
+        onChange={setName}
+      />
+      <RoleField value={role} onChange={setRole} />
+      {way.fields}
+    </ActionDialog>
   );
 }

@@ -6,8 +6,8 @@ import { useFormatter, useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { TextField } from '../../ui/controls/field.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
 import { welcomeLink } from './people.ts';
 
@@ -41,18 +41,15 @@ export function usePasswordWay(): PasswordWay {
           onChange={setWay}
         />
         {isTyped ? (
-          <Field label={t('password')} hint={t('passwordShort')}>
-            {(control) => (
-              <TextInput
-                {...control}
-                type="password"
-                autoComplete="new-password"
-                autoFocus
-                value={typed}
-                onChange={(event) => setTyped(event.target.value)}
-              />
-            )}
-          </Field>
+          <TextField
+            label={t('password')}
+            hint={t('passwordShort')}
+            type="password"
+            autoComplete="new-password"
+            autoFocus
+            value={typed}
+            onChange={setTyped}
+          />
         ) : null}
       </>
     ),

@@ -6,11 +6,8 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
-import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { HOST_RIGHTS, givenRights, type Rules } from './may-do.ts';
 
 interface RightsDialogProps {
@@ -21,7 +18,6 @@ interface RightsDialogProps {
 /** Gives deployers rights on the hosts, or takes them. */
 export function RightsDialog({ rights, onClose }: RightsDialogProps) {
   const t = useTranslations('roles');
-  const c = useTranslations('common');
   const settled = useSettled();
   const [chosen, setChosen] = useState(givenRights(rights));
   const action = useAction(async () => {
@@ -30,37 +26,25 @@ export function RightsDialog({ rights, onClose }: RightsDialogProps) {
     onClose();
   });
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
       title={t('rights')}
       description={t('rightsKeep')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button tone="primary" busy={action.isBusy} onClick={() => void action.run()}>
-            {t('save')}
-          </Button>
-        </>
-      }
+      confirm={t('save')}
+      action={action}
+      command={`swarm update --deployer-permissions ${chosen.length === 0 ? 'none' : chosen.join(',')}`}
+      onClose={onClose}
     >
-      <div className="space-y-4">
-        {HOST_RIGHTS.map((right) => (
-          <Checkbox
-            key={right}
-            label={t(`may.${right}`)}
-            hint={t(`risk.${right}`)}
-            checked={chosen.includes(right)}
-            onChange={(isGiven) => {
-              setChosen(HOST_RIGHTS.filter((each) => (each === right ? isGiven : chosen.includes(each))));
-            }}
-          />
-        ))}
-        <InlineProblem error={action.error} />
-        <AsCommand
-          command={`swarm update --deployer-permissions ${chosen.length === 0 ? 'none' : chosen.join(',')}`}
+      {HOST_RIGHTS.map((right) => (
+        <Checkbox
+          key={right}
+          label={t(`may.${right}`)}
+          hint={t(`risk.${right}`)}
+          checked={chosen.includes(right)}
+          onChange={(isGiven) => {
+            setChosen(HOST_RIGHTS.filter((each) => (each === right ? isGiven : chosen.includes(each))));
+          }}
         />
-      </div>
-    </Dialog>
+      ))}
+    </ActionDialog>
   );
 }

@@ -11,8 +11,8 @@ import { useAsk } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Banner, ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { Banner, Panel } from '../../ui/layout/panel.tsx';
+import { Pending } from '../../ui/layout/states.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { CheckAccess } from './check-access.tsx';
@@ -27,17 +27,10 @@ export function RolesScreen() {
   const t = useTranslations('roles');
   const cluster = useRows('cluster')[0];
   const asked = useAsk('roles', (signal) => call('listRoles', { signal }));
-  if (asked.error !== undefined && asked.data === undefined) {
-    return (
-      <SectionPage page="roles">
-        <ErrorState title={t('failed')} problem={toProblem(asked.error)} onRetry={asked.reload} />
-      </SectionPage>
-    );
-  }
   if (asked.data === undefined || cluster === undefined) {
     return (
       <SectionPage page="roles">
-        <Loading />
+        <Pending query={asked} errorTitle={t('failed')} />
       </SectionPage>
     );
   }

@@ -1,6 +1,6 @@
 'use client';
 
-import { Plus, Trash2 } from 'lucide-react';
+import { Plus } from 'lucide-react';
 import { Suspense, lazy, useMemo, useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
@@ -9,17 +9,14 @@ import type { ResponseOf } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
-import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { Button, RemoveButton } from '../../ui/controls/button.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
+import { MutedTime } from '../../ui/format/quantity.tsx';
+import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { curlCommand } from './curl.ts';
 
-const ConfirmRemoval = lazy(() =>
-  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
-);
 const CreateToken = lazy(() =>
   import('./create-token.tsx').then((module) => ({ default: module.CreateToken })),
 );
@@ -33,9 +30,27 @@ export function TokensScreen() {
   const asked = useAsk('tokens', (signal) => call('listTokens', { signal }));
   const blocked = useBlocked('token.own');
   const [isCreating, setCreating] = useState(false);
-  const [removing, setRemoving] = useState<Token>();
   const columns = useColumns();
   const tokens = asked.data?.items ?? [];
+  const removal = useConfirmation((target: Token) => ({
+    title: t('removeTitle', { name: target.name }),
+    text: t('removeText'),
+    command: curlCommand(window.location.origin, `/tokens/${target.id}`, [
+      '-X DELETE',
+      '-H "Authorization: Bearer $TOKEN"',
+    ]),
+    act: async () => {
+      await call('removeToken', { params: { token: target.id } });
+      asked.reload();
+    },
+  }));
+  const verbs = (token: Token) => (
+    <RemoveButton
+      label={t('removeOf', { name: token.name })}
+      blocked={blocked}
+      onClick={() => removal.open(token)}
+    />
+  );
   return (
     <SectionPage
       page="tokens"
@@ -45,33 +60,26 @@ export function TokensScreen() {
         </Button>
       }
     >
-      {asked.error !== undefined && asked.data === undefined ? (
-        <ErrorState title={t('failed')} problem={toProblem(asked.error)} onRetry={asked.reload} />
-      ) : null}
-      {asked.data === undefined && asked.error === undefined ? <Loading rows={4} /> : null}
-      {asked.data !== undefined && tokens.length === 0 ? (
-        <Empty
-          title={t('empty')}
-          command={curlCommand(window.location.origin, '/services', ['-H "Authorization: Bearer $TOKEN"'])}
-        >
-          {t('emptyText')}
-        </Empty>
-      ) : null}
-      {tokens.length > 0 ? (
+      <QueryFrame
+        query={asked}
+        errorTitle={t('failed')}
+        rows={4}
+        isEmpty={tokens.length === 0}
+        empty={
+          <Empty
+            title={t('empty')}
+            command={curlCommand(window.location.origin, '/services', ['-H "Authorization: Bearer $TOKEN"'])}
+          >
+            {t('emptyText')}
+          </Empty>
+        }
+      >
         <DataTable
           label={t('title')}
           columns={columns}
           rows={tokens}
           rowKey={(token) => token.id}
-          verbs={(token) => (
-            <IconButton
-              label={t('removeOf', { name: token.name })}
-              blocked={blocked}
-              onClick={() => setRemoving(token)}
-            >
-              <Trash2 size={14} />
-            </IconButton>
-          )}
+          verbs={verbs}
           card={(token) => (
             <div className="flex items-center gap-2">
               <div className="min-w-0 flex-1">
@@ -80,17 +88,11 @@ export function TokensScreen() {
                   {shell(`roles.${token.role}`)} · {token.ownerName}
                 </p>
               </div>
-              <IconButton
-                label={t('removeOf', { name: token.name })}
-                blocked={blocked}
-                onClick={() => setRemoving(token)}
-              >
-                <Trash2 size={14} />
-              </IconButton>
+              {verbs(token)}
             </div>
           )}
         />
-      ) : null}
+      </QueryFrame>
       <Suspense>
         {isCreating ? (
           <CreateToken
@@ -100,21 +102,7 @@ export function TokensScreen() {
             }}
           />
         ) : null}
-        {removing === undefined ? null : (
-          <ConfirmRemoval
-            title={t('removeTitle', { name: removing.name })}
-            text={t('removeText')}
-            command={curlCommand(window.location.origin, `/tokens/${removing.id}`, [
-              '-X DELETE',
-              '-H "Authorization: Bearer $TOKEN"',
-            ])}
-            onClose={() => setRemoving(undefined)}
-            act={async () => {
-              await call('removeToken', { params: { token: removing.id } });
-              asked.reload();
-            }}
-          />
-        )}
+        {removal.dialog}
       </Suspense>
     </SectionPage>
   );
@@ -151,11 +139,7 @@ function useColumns(): readonly Column<Token>[] {
         header: t('created'),
         width: '140px',
         hideBelow: 'md',
-        cell: (token) => (
-          <span className="text-muted">
-            <RelTime atMs={token.createdAtMs} />
-          </span>
-        ),
+        cell: (token) => <MutedTime atMs={token.createdAtMs} />,
         sort: (token) => token.createdAtMs,
       },
       {

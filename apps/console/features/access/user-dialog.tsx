@@ -8,6 +8,7 @@ import type { LOGIN_TOKEN_PREFIX, UserView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -37,37 +38,22 @@ type Props = Omit<UserDialogProps, 'verb'>;
 
 function RoleDialog({ user, onClose }: Props) {
   const t = useTranslations('access');
-  const c = useTranslations('common');
   const [role, setRole] = useState(user.role);
   const action = useAction(async () => {
     await call('patchUser', { params: { user: user.id }, body: { role } });
     onClose();
   });
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
       title={t('roleTitle', { name: user.name })}
       description={t('roleText')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone="primary"
-            busy={action.isBusy}
-            blocked={role === user.role ? t('sameRole') : undefined}
-            onClick={() => void action.run()}
-          >
-            {t('verbs.role')}
-          </Button>
-        </>
-      }
+      confirm={t('verbs.role')}
+      blocked={role === user.role ? t('sameRole') : undefined}
+      action={action}
+      onClose={onClose}
     >
-      <div className="space-y-4">
-        <RoleField value={role} onChange={setRole} />
-        <InlineProblem error={action.error} />
-      </div>
-    </Dialog>
+      <RoleField value={role} onChange={setRole} />
+    </ActionDialog>
   );
 }
 
@@ -156,7 +142,6 @@ async function end(verb: End, user: string): Promise<void> {
 
 function EndDialog({ verb, user, onClose }: Props & { readonly verb: End }) {
   const t = useTranslations('access');
-  const c = useTranslations('common');
   const me = useMe();
   const isOwn = me?.userId === user.id;
   return (
@@ -164,7 +149,7 @@ function EndDialog({ verb, user, onClose }: Props & { readonly verb: End }) {
       title={t(`ends.${verb}`, { name: user.name })}
       text={isOwn ? t(`ownText.${verb}`) : t(`endText.${verb}`)}
       command={`${COMMANDS[verb]} ${user.name}`}
-      verbs={{ act: t(`verbs.${verb}`), keep: c('cancel') }}
+      confirm={t(`verbs.${verb}`)}
       onClose={onClose}
       act={() => end(verb, user.id)}
     >

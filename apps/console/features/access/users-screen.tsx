@@ -10,9 +10,9 @@ import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
-import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
+import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { Allowed } from '../session/allowed.tsx';
@@ -68,21 +68,23 @@ export function UsersScreen() {
       }
     >
       <Allowed title={t('hidden')} forbidden={forbidden}>
-        {asked.error !== undefined && asked.data === undefined ? (
-          <ErrorState title={t('failed')} problem={toProblem(asked.error)} onRetry={asked.reload} />
-        ) : null}
-        {asked.isLoading && asked.data === undefined ? <Loading rows={4} /> : null}
-        {asked.data !== undefined && users.length === 0 ? (
-          <Empty title={t('empty')} command="swarm user create --role deployer ada">
-            {t('emptyText')}
-          </Empty>
-        ) : null}
-        {enabling.error === undefined ? null : (
-          <div className="p-4 sm:px-6">
-            <InlineProblem error={enabling.error} />
-          </div>
-        )}
-        {users.length === 0 ? null : (
+        <QueryFrame
+          query={asked}
+          errorTitle={t('failed')}
+          rows={4}
+          isEmpty={users.length === 0}
+          empty={
+            <Empty title={t('empty')} command="swarm user create --role deployer ada">
+              {t('emptyText')}
+            </Empty>
+          }
+        >
+          {enabling.error === undefined ? null : (
+            <div className="p-4 sm:px-6">
+              <InlineProblem error={enabling.error} />
+            </div>
+          )}
+
           <DataTable
             label={t('parts.users')}
             columns={columns}
@@ -93,7 +95,7 @@ export function UsersScreen() {
             verbs={menu}
             card={(user) => <UserCard user={user} menu={menu(user)} />}
           />
-        )}
+        </QueryFrame>
       </Allowed>
       <Suspense>
         {isCreating ? (
@@ -197,11 +199,7 @@ function useColumns(): readonly Column<UserView>[] {
         key: 'signedIn',
         header: t('signedIn'),
         width: '150px',
-        cell: ({ signedInAtMs }) => (
-          <span className="text-muted">
-            <RelTime atMs={signedInAtMs ?? 0} />
-          </span>
-        ),
+        cell: ({ signedInAtMs }) => <MutedTime atMs={signedInAtMs ?? 0} />,
         sort: ({ signedInAtMs }) => signedInAtMs ?? 0,
       },
       {

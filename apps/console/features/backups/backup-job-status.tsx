@@ -6,7 +6,7 @@ import type { BackupJobView } from '@skep/contract';
 
 import type { BackupJob } from '../../api/use-backup-job.ts';
 import { useBytesText } from '../../ui/format/quantity.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { contentsOf, failedParts, type Backup } from './backup-state.ts';
 

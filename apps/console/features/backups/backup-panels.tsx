@@ -7,7 +7,7 @@ import type { BackupScheduleView } from '@skep/contract';
 
 import { Button } from '../../ui/controls/button.tsx';
 import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
-import { Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { contentsOf, type Backup } from './backup-state.ts';
 import { RULES } from './schedule-form.ts';
 

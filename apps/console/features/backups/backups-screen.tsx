@@ -1,6 +1,6 @@
 'use client';
 
-import { Archive, CalendarClock, ShieldCheck, Trash2 } from 'lucide-react';
+import { Archive, CalendarClock, ShieldCheck } from 'lucide-react';
 import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -12,10 +12,11 @@ import { usePolled } from '../../api/use-polled.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
-import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
+import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -23,9 +24,6 @@ import { BackupJobStatus, Incomplete } from './backup-job-status.tsx';
 import { DrillPanel, SchedulePanel } from './backup-panels.tsx';
 import { backupState, bytesOf, failedParts, isGood, type Backup } from './backup-state.ts';
 
-const ConfirmRemoval = lazy(() =>
-  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
-);
 const RemoveBackup = lazy(() =>
   import('./remove-backup.tsx').then((module) => ({ default: module.RemoveBackup })),
 );
@@ -60,11 +58,9 @@ async function ask(signal: AbortSignal): Promise<Backups> {
 /** Backups that the cluster makes by itself: when, where to, and whether they are good. */
 export function BackupsScreen() {
   const t = useTranslations('backups');
-  const c = useTranslations('common');
   const blocked = useBlocked('cluster.backup');
   const { data, error, reload } = usePolled('backups', ask, paceOf);
   const [isEditing, setEditing] = useState(false);
-  const [isEnding, setEnding] = useState(false);
   const [deleted, setDeleted] = useState<string>();
   const job = useBackupJob(reload);
   const check = (name: string) => job.start({ type: 'check', name });
@@ -73,6 +69,16 @@ export function BackupsScreen() {
   const newest = items.find(isGood);
   const needsPlace =
     blocked ?? (schedule === undefined ? t('needsSchedule') : job.isBusy ? t('jobBusy') : undefined);
+  const unscheduling = useConfirmation(() => ({
+    title: t('endTitle'),
+    text: t('endText'),
+    confirm: t('end'),
+    command: 'swarm backup unschedule',
+    act: async () => {
+      await call('removeBackupSchedule');
+      reload();
+    },
+  }));
   return (
     <SectionPage
       page="backups"
@@ -88,16 +94,17 @@ export function BackupsScreen() {
         )
       }
     >
-      {error !== undefined && data === undefined ? (
-        <ErrorState title={t('unread')} problem={toProblem(error)} onRetry={reload} />
-      ) : null}
-      {data === undefined && error === undefined ? <Loading rows={4} /> : null}
-      {data !== undefined && schedule === undefined && items.length === 0 ? (
-        <Empty title={t('empty')} command="swarm backup schedule --at 03:30 --directory /mnt/backups">
-          {t('emptyText')}
-        </Empty>
-      ) : null}
-      {schedule === undefined && items.length === 0 ? null : (
+      <QueryFrame
+        query={{ data, error, reload }}
+        errorTitle={t('unread')}
+        rows={4}
+        isEmpty={schedule === undefined && items.length === 0}
+        empty={
+          <Empty title={t('empty')} command="swarm backup schedule --at 03:30 --directory /mnt/backups">
+            {t('emptyText')}
+          </Empty>
+        }
+      >
         <div className="space-y-4 py-4">
           <div className="space-y-4 px-4 empty:hidden sm:px-6">
             <Trouble newest={items[0]} job={job} />
@@ -108,7 +115,7 @@ export function BackupsScreen() {
               schedule={schedule}
               blocked={blocked}
               onChange={() => setEditing(true)}
-              onEnd={() => setEnding(true)}
+              onEnd={() => unscheduling.open()}
             />
             <DrillPanel
               backup={newest}
@@ -119,7 +126,7 @@ export function BackupsScreen() {
           </div>
           <BackupsTable backups={items} blocked={needsPlace} onCheck={check} onDelete={setDeleted} />
         </div>
-      )}
+      </QueryFrame>
       <Suspense>
         {isEditing ? (
           <ScheduleDialog
@@ -134,19 +141,7 @@ export function BackupsScreen() {
         {deleted === undefined ? null : (
           <RemoveBackup name={deleted} onClose={() => setDeleted(undefined)} onDone={reload} />
         )}
-        {isEnding ? (
-          <ConfirmRemoval
-            title={t('endTitle')}
-            text={t('endText')}
-            verbs={{ act: t('end'), keep: c('cancel') }}
-            command="swarm backup unschedule"
-            onClose={() => setEnding(false)}
-            act={async () => {
-              await call('removeBackupSchedule');
-              reload();
-            }}
-          />
-        ) : null}
+        {unscheduling.dialog}
       </Suspense>
     </SectionPage>
   );
@@ -217,13 +212,11 @@ function BackupsTable({ backups, blocked, onCheck, onDelete }: BackupsTableProps
         >
           <ShieldCheck size={14} />
         </IconButton>
-        <IconButton
+        <RemoveButton
           label={t('deleteOf', { name: backup.name })}
           blocked={blocked}
           onClick={() => onDelete(backup.name)}
-        >
-          <Trash2 size={14} />
-        </IconButton>
+        />
       </>
     );
   const noteOf = (backup: Backup) => {

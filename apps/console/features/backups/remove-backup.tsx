@@ -15,13 +15,12 @@ interface RemoveBackupProps {
 
 export function RemoveBackup({ name, onClose, onDone }: RemoveBackupProps) {
   const t = useTranslations('backups');
-  const c = useTranslations('common');
   const [force, setForce] = useState(false);
   return (
     <ConfirmRemoval
       title={t('deleteOf', { name })}
       text={t('deleteText')}
-      verbs={{ act: t('delete'), keep: c('cancel') }}
+      confirm={t('delete')}
       command={`swarm backup rm ${name}${force ? ' --force' : ''}`}
       onClose={onClose}
       act={async () => {

@@ -9,7 +9,7 @@ import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
-import { Checkbox, Field, Select, TextArea, TextInput } from '../../ui/controls/field.tsx';
+import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/field.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import {
@@ -87,35 +87,24 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
         <Group title={t('keep')} hint={t('keepHint')}>
           <div className="grid grid-cols-2 gap-4 sm:grid-cols-4">
             {RULES.map((rule) => (
-              <Field key={rule} label={t(`rules.${rule}`)}>
-                {(control) => (
-                  <TextInput
-                    {...control}
-                    inputMode="numeric"
-                    value={form.keep[rule]}
-                    onChange={(event) =>
-                      change({ keep: { ...form.keep, [rule]: event.target.value.replace(/\D/g, '') } })
-                    }
-                  />
-                )}
-              </Field>
+              <TextField
+                key={rule}
+                label={t(`rules.${rule}`)}
+                inputMode="numeric"
+                value={form.keep[rule]}
+                onChange={(text) => change({ keep: { ...form.keep, [rule]: text.replace(/\D/g, '') } })}
+              />
             ))}
           </div>
         </Group>
-        <Field
+        <TextField
           label={t('passphrase')}
           hint={schedule === undefined ? t('passphraseHint') : t('passphraseStays')}
-        >
-          {(control) => (
-            <TextInput
-              {...control}
-              type="password"
-              autoComplete="new-password"
-              value={form.passphrase}
-              onChange={(event) => change({ passphrase: event.target.value })}
-            />
-          )}
-        </Field>
+          type="password"
+          autoComplete="new-password"
+          value={form.passphrase}
+          onChange={(text) => change({ passphrase: text })}
+        />
         <InlineProblem error={action.error} />
       </form>
     </Dialog>
@@ -144,19 +133,16 @@ function PlaceFields({ form, change, hasKey }: PartProps & { readonly hasKey: bo
     name: 'endpoint' | 'region' | 'bucket' | 'prefix' | 'accessKeyId' | 'secretAccessKey',
     part: { readonly example?: string; readonly hint?: string; readonly type?: 'password' } = {},
   ) => (
-    <Field label={t(`fields.${name}`)} {...(part.hint === undefined ? {} : { hint: part.hint })}>
-      {(control) => (
-        <TextInput
-          {...control}
-          mono={part.type === undefined}
-          type={part.type ?? 'text'}
-          autoComplete={part.type === undefined ? 'off' : 'new-password'}
-          example={part.example}
-          value={form[name]}
-          onChange={(event) => change({ [name]: event.target.value })}
-        />
-      )}
-    </Field>
+    <TextField
+      label={t(`fields.${name}`)}
+      {...(part.hint === undefined ? {} : { hint: part.hint })}
+      mono={part.type === undefined}
+      type={part.type ?? 'text'}
+      autoComplete={part.type === undefined ? 'off' : 'new-password'}
+      example={part.example}
+      value={form[name]}
+      onChange={(text) => change({ [name]: text })}
+    />
   );
   return (
     <Group title={t('place')}>
@@ -176,17 +162,14 @@ function PlaceFields({ form, change, hasKey }: PartProps & { readonly hasKey: bo
             )}
           </Field>
           {form.type === 'folder' ? (
-            <Field label={t('fields.path')} hint={t('pathHint')}>
-              {(control) => (
-                <TextInput
-                  {...control}
-                  mono
-                  example="/mnt/backups"
-                  value={form.path}
-                  onChange={(event) => change({ path: event.target.value })}
-                />
-              )}
-            </Field>
+            <TextField
+              label={t('fields.path')}
+              hint={t('pathHint')}
+              mono
+              example="/mnt/backups"
+              value={form.path}
+              onChange={(text) => change({ path: text })}
+            />
           ) : (
             text('endpoint', { example: 'https://s3.eu-west-1.amazonaws.com' })
           )}
@@ -248,17 +231,13 @@ function ContentFields({ form, change }: PartProps) {
             onChange={(volumes) => change({ volumes })}
           />
           {form.volumes === 'named' ? (
-            <Field label={t('volumeNames')}>
-              {(control) => (
-                <TextInput
-                  {...control}
-                  mono
-                  example="shop_pgdata, uploads"
-                  value={form.volumeNames}
-                  onChange={(event) => change({ volumeNames: event.target.value })}
-                />
-              )}
-            </Field>
+            <TextField
+              label={t('volumeNames')}
+              mono
+              example="shop_pgdata, uploads"
+              value={form.volumeNames}
+              onChange={(text) => change({ volumeNames: text })}
+            />
           ) : null}
         </div>
         <Checkbox
@@ -293,40 +272,28 @@ function TimingFields({ form, change }: PartProps) {
         </Field>
         {form.rhythm === 'daily' ? (
           <>
-            <Field label={t('fields.at')}>
-              {(control) => (
-                <TextInput
-                  {...control}
-                  type="time"
-                  required
-                  value={form.at}
-                  onChange={(event) => change({ at: event.target.value })}
-                />
-              )}
-            </Field>
-            <Field label={t('fields.timeZone')}>
-              {(control) => (
-                <TextInput
-                  {...control}
-                  example="Europe/Paris"
-                  value={form.timeZone}
-                  onChange={(event) => change({ timeZone: event.target.value })}
-                />
-              )}
-            </Field>
+            <TextField
+              label={t('fields.at')}
+              type="time"
+              required
+              value={form.at}
+              onChange={(text) => change({ at: text })}
+            />
+            <TextField
+              label={t('fields.timeZone')}
+              example="Europe/Paris"
+              value={form.timeZone}
+              onChange={(text) => change({ timeZone: text })}
+            />
           </>
         ) : (
           <>
-            <Field label={t('fields.every')}>
-              {(control) => (
-                <TextInput
-                  {...control}
-                  inputMode="numeric"
-                  value={form.every}
-                  onChange={(event) => change({ every: event.target.value.replace(/\D/g, '') })}
-                />
-              )}
-            </Field>
+            <TextField
+              label={t('fields.every')}
+              inputMode="numeric"
+              value={form.every}
+              onChange={(text) => change({ every: text.replace(/\D/g, '') })}
+            />
             <Field label={t('fields.unit')}>
               {(control) => (
                 <Select

@@ -8,10 +8,8 @@ import type { ClusterView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { TextField } from '../../ui/controls/field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { LIMITS, clusterPatch, formOfCluster, wrongFields, type ClusterField } from './cluster-form.ts';
 
 const FIELDS: readonly ClusterField[] = ['name', 'history', 'certificateDays', 'heartbeatSeconds'];
@@ -24,7 +22,6 @@ interface ClusterDialogProps {
 /** Changes settings of the cluster. What others change meanwhile stays: only what was typed here is sent. */
 export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
   const t = useTranslations('cluster');
-  const c = useTranslations('common');
   const settled = useSettled();
   const [base] = useState(() => formOfCluster(spec));
   const [form, setForm] = useState(base);
@@ -38,56 +35,33 @@ export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
   const blocked =
     patch === undefined ? t('unchanged') : wrong.length > 0 ? t('wrong', { count: wrong.length }) : undefined;
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
+      isForm
       title={t('settings')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button tone="primary" type="submit" form="cluster" busy={action.isBusy} blocked={blocked}>
-            {t('save')}
-          </Button>
-        </>
-      }
+      confirm={t('save')}
+      blocked={blocked}
+      action={action}
+      onClose={onClose}
     >
-      <form
-        id="cluster"
-        className="space-y-4"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (blocked === undefined) {
-            void action.run();
+      {FIELDS.map((field) => (
+        <TextField
+          key={field}
+          label={t(`typed.${field}`)}
+          hint={t(`texts.${field}`)}
+          isDirty={form[field] !== base[field]}
+          error={
+            !wrong.includes(field)
+              ? undefined
+              : field === 'name'
+                ? t('nameWrong')
+                : t(field === 'history' ? 'wholeBetween' : 'between', LIMITS[field])
           }
-        }}
-      >
-        {FIELDS.map((field) => (
-          <Field
-            key={field}
-            label={t(`typed.${field}`)}
-            hint={t(`texts.${field}`)}
-            isDirty={form[field] !== base[field]}
-            error={
-              !wrong.includes(field)
-                ? undefined
-                : field === 'name'
-                  ? t('nameWrong')
-                  : t(field === 'history' ? 'wholeBetween' : 'between', LIMITS[field])
-            }
-          >
-            {(control) => (
-              <TextInput
-                {...control}
-                inputMode={field === 'name' ? 'text' : 'decimal'}
-                className={field === 'name' ? '' : 'max-w-32'}
-                value={form[field]}
-                onChange={(event) => setForm({ ...form, [field]: event.target.value })}
-              />
-            )}
-          </Field>
-        ))}
-        <InlineProblem error={action.error} />
-      </form>
-    </Dialog>
+          inputMode={field === 'name' ? 'text' : 'decimal'}
+          className={field === 'name' ? '' : 'max-w-32'}
+          value={form[field]}
+          onChange={(text) => setForm({ ...form, [field]: text })}
+        />
+      ))}
+    </ActionDialog>
   );
 }

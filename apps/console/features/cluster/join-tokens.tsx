@@ -8,7 +8,7 @@ import { useRows } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Loading } from '../../ui/layout/screens.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { joinCommand } from '../nodes/join-command.ts';
 import { useBlocked } from '../session/blocked.ts';

@@ -7,10 +7,11 @@ import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { TextField } from '../../ui/controls/field.tsx';
+import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
 /** Characters of the key that are typed again, to prove that it was kept. */
@@ -23,7 +24,6 @@ interface LockDialogProps {
 
 export function LockDialog({ way, onClose }: LockDialogProps) {
   const t = useTranslations('cluster');
-  const c = useTranslations('common');
   if (way !== 'off') {
     return <KeyDialog way={way} onClose={onClose} />;
   }
@@ -32,7 +32,7 @@ export function LockDialog({ way, onClose }: LockDialogProps) {
       title={t('lockTitles.off')}
       text={t('lockTexts.off')}
       command="swarm update --autolock=false"
-      verbs={{ act: t('lockVerbs.off'), keep: c('cancel') }}
+      confirm={t('lockVerbs.off')}
       onClose={onClose}
       act={async () => {
         await call('patchCluster', { body: { autoLockManagers: false } });
@@ -58,7 +58,6 @@ function KeyDialog({
   readonly onClose: () => void;
 }) {
   const t = useTranslations('cluster');
-  const c = useTranslations('common');
   const [key, setKey] = useState<string>();
   const [proof, setProof] = useState('');
   const action = useAction(async () => {
@@ -66,22 +65,16 @@ function KeyDialog({
   });
   if (key === undefined) {
     return (
-      <Dialog
-        open
-        onOpenChange={onClose}
+      <ConfirmDialog
         title={t(`lockTitles.${way}`)}
         description={t(`lockTexts.${way}`)}
-        footer={
-          <>
-            <Button onClick={onClose}>{c('cancel')}</Button>
-            <Button tone="primary" busy={action.isBusy} onClick={() => void action.run()}>
-              {t(`lockVerbs.${way}`)}
-            </Button>
-          </>
-        }
+        confirm={t(`lockVerbs.${way}`)}
+        busy={action.isBusy}
+        onConfirm={() => void action.run()}
+        onClose={onClose}
       >
         <InlineProblem error={action.error} />
-      </Dialog>
+      </ConfirmDialog>
     );
   }
   const isKept = way === 'show' || proof.trim() === key.slice(-PROOF_LENGTH);
@@ -101,17 +94,14 @@ function KeyDialog({
         <Banner tone="warn">{t('keyText')}</Banner>
         <CopyField label={t('key')} text={key} />
         {way === 'show' ? null : (
-          <Field label={t('proof', { count: PROOF_LENGTH })} hint={t('proofHint')}>
-            {(control) => (
-              <TextInput
-                {...control}
-                mono
-                className="max-w-32"
-                value={proof}
-                onChange={(event) => setProof(event.target.value)}
-              />
-            )}
-          </Field>
+          <TextField
+            label={t('proof', { count: PROOF_LENGTH })}
+            hint={t('proofHint')}
+            mono
+            className="max-w-32"
+            value={proof}
+            onChange={setProof}
+          />
         )}
       </div>
     </Dialog>

@@ -13,14 +13,12 @@ import { IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
+import type { ContainerVerb } from './container-dialog.tsx';
 import { isUp, shellNameOf } from './container-state.ts';
 
 const ContainerDialog = lazy(() =>
   import('./container-dialog.tsx').then((module) => ({ default: module.ContainerDialog })),
 );
-
-/** Starting ends nothing, so it is the one that does not ask. */
-export type ContainerVerb = 'stop' | 'restart' | 'remove';
 
 interface Verbs {
   readonly ask: (verb: ContainerVerb, container: ContainerView) => void;

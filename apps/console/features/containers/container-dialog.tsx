@@ -6,8 +6,10 @@ import type { ContainerView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
-import type { ContainerVerb } from './container-actions.tsx';
 import { isUp } from './container-state.ts';
+
+/** Starting ends nothing, so it is the one that does not ask. */
+export type ContainerVerb = 'stop' | 'restart' | 'remove';
 
 interface ContainerDialogProps {
   readonly verb: ContainerVerb;
@@ -36,7 +38,6 @@ function commandOf(verb: ContainerVerb, container: ContainerView): string {
 /** Asks before a program ends, or is gone with all that it wrote outside of volumes. */
 export function ContainerDialog({ verb, container, onClose, onDone }: ContainerDialogProps) {
   const t = useTranslations('containers');
-  const c = useTranslations('common');
   const { name, node } = container;
   return (
     <ConfirmRemoval
@@ -44,7 +45,7 @@ export function ContainerDialog({ verb, container, onClose, onDone }: ContainerD
       text={verb === 'remove' && isUp(container) ? t('explain.removeRunning') : t(`explain.${verb}`)}
       // The commands are about the host that they are typed on.
       command={`${commandOf(verb, container)}   # ${node}`}
-      verbs={{ act: t(`verbs.${verb}`), keep: c('cancel') }}
+      confirm={t(`verbs.${verb}`)}
       onClose={onClose}
       act={async () => {
         await act(verb, container);

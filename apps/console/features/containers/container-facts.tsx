@@ -8,7 +8,7 @@ import { routes } from '../../navigation/routes.ts';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { Bytes, RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Banner, Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { ContainerOwner } from './container-owner.tsx';
 
 /** What a container is, what it may reach, and what it uses. */

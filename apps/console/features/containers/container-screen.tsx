@@ -9,12 +9,12 @@ import type { ContainerView, MissingNode, ResponseOf } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import type { Asked } from '../../api/use-call.ts';
 import { usePolled } from '../../api/use-polled.ts';
+import { RemovedBanner } from '../../components/cluster/absent.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
-import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { Empty, Loading, Pending } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { MissingNodes } from '../hosts/host-list.tsx';
 import { Allowed } from '../session/allowed.tsx';
@@ -98,10 +98,9 @@ function Absent({ asked: { data, error, reload }, isNamed }: AbsentProps) {
   return (
     <>
       <MissingNodes missing={missing} />
-      {error === undefined ? null : (
-        <ErrorState title={t('failed')} problem={toProblem(error)} onRetry={reload} />
-      )}
-      {data === undefined && error === undefined ? <Loading /> : null}
+      {data === undefined || error !== undefined ? (
+        <Pending query={{ error, reload }} errorTitle={t('failed')} />
+      ) : null}
     </>
   );
 }
@@ -115,7 +114,6 @@ interface KnownProps {
 
 function Known({ container, isGone, missing, tab }: KnownProps) {
   const t = useTranslations('containers');
-  const c = useTranslations('common');
   const forbidden = { logs: useForbidden('container.logs'), shell: useForbidden('container.exec') };
   const { id, name, node, nodeId } = container;
   return (
@@ -147,9 +145,7 @@ function Known({ container, isGone, missing, tab }: KnownProps) {
         <MissingNodes missing={missing} />
         {isGone ? (
           <div className="px-4 sm:px-6">
-            <Banner tone="off" role="status">
-              {c('gone', { name })}
-            </Banner>
+            <RemovedBanner name={name} />
           </div>
         ) : null}
       </div>

@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { ContainerView } from '@skep/contract';
 
 import { PageRest } from '../../ui/layout/page.tsx';
-import { Empty } from '../../ui/layout/screens.tsx';
+import { Empty } from '../../ui/layout/states.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { TaskShell } from '../task/task-shell.tsx';
 import { shellNameOf } from './container-state.ts';

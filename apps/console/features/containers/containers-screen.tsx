@@ -11,9 +11,9 @@ import { usePolled, type Polled } from '../../api/use-polled.ts';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { stateFacts } from '../../components/cluster/state-facts.ts';
 import { routes } from '../../navigation/routes.ts';
-import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
+import { Bytes, MutedTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
-import { Empty } from '../../ui/layout/screens.tsx';
+import { Empty } from '../../ui/layout/states.tsx';
 import type { Facts } from '../../ui/lists/filter.ts';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
@@ -79,20 +79,15 @@ function Containers({ asked }: { readonly asked: Polled<ResponseOf<'listContaine
     },
     [label],
   );
-  const { shown, filter, setFilter, chips, facts } = useFiltered(containers, factsOf, CHOSEN_BY);
+  const list = useFiltered(containers, factsOf, CHOSEN_BY);
   const columns = useColumns();
   return (
     <HostList
       asked={asked}
       failed={t('failed')}
-      total={containers.length}
-      shown={shown.length}
-      filter={filter}
-      onFilter={setFilter}
+      list={list}
       label={t('filter')}
       example={t('filterHint')}
-      chips={chips}
-      facts={facts}
       empty={
         <Empty title={t('empty')} command="docker run -d --name web nginx:1.27">
           {t('emptyText')}
@@ -102,7 +97,7 @@ function Containers({ asked }: { readonly asked: Polled<ResponseOf<'listContaine
       <DataTable
         label={t('title')}
         columns={columns}
-        rows={shown}
+        rows={list.shown}
         rowKey={({ id, nodeId }) => `${nodeId}/${id}`}
         rowHref={hrefOf}
         initialSort="name"
@@ -206,11 +201,7 @@ function useColumns(): readonly Column<ContainerView>[] {
         header: t('created'),
         width: '110px',
         hideBelow: 'xl',
-        cell: ({ createdAtMs }) => (
-          <span className="text-muted">
-            <RelTime atMs={createdAtMs} />
-          </span>
-        ),
+        cell: ({ createdAtMs }) => <MutedTime atMs={createdAtMs} />,
         sort: ({ createdAtMs }) => createdAtMs,
       },
     ],

@@ -1,16 +1,15 @@
 'use client';
 
 import { Undo2 } from 'lucide-react';
-import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { isEqual } from '../../edit/changes/patch.ts';
 import { nameFromImage, type ServiceForm } from '../../edit/service/service-form.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
-import { Field, Stepper, TextArea, TextInput } from '../../ui/controls/field.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Field, Stepper, TextArea, TextField } from '../../ui/controls/field.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import type { FieldErrors } from './field-errors.ts';
-import { More } from './more-fields.tsx';
+import { More, type ChangeMark, type TextKey } from './more-fields.tsx';
 import { PortRows } from './rows.tsx';
 
 interface FieldsProps {
@@ -19,17 +18,6 @@ interface FieldsProps {
   readonly errors: FieldErrors;
   /** What is edited, when it is not new: changed fields are marked, and the name is fixed. */
   readonly base?: ServiceForm;
-}
-
-/** Fields that are one line of text. */
-export type TextKey = {
-  [K in keyof ServiceForm]: ServiceForm[K] extends string ? K : never;
-}[keyof ServiceForm];
-
-/** On a field that differs from what it was: a sign, and the way back. */
-export interface ChangeMark {
-  readonly isDirty: boolean;
-  readonly aside: ReactNode;
 }
 
 export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
@@ -55,47 +43,31 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
       ) : undefined,
   });
   const text = (key: TextKey, extra: { readonly mono?: boolean; readonly example?: string } = {}) => (
-    <Field
+    <TextField
       label={t(`fields.${key}`)}
       {...mark(key)}
       hint={t.has(`hints.${key}` as 'hints.image') ? t(`hints.${key}` as 'hints.image') : undefined}
       error={errors[key]}
-    >
-      {(control) => (
-        <TextInput
-          {...control}
-          {...extra}
-          value={form[key]}
-          onChange={(event) => {
-            change({ [key]: event.target.value });
-          }}
-        />
-      )}
-    </Field>
+      {...extra}
+      value={form[key]}
+      onChange={(text) => change({ [key]: text })}
+    />
   );
   return (
     <>
       <Panel title={t('essentials')}>
         <div className="space-y-4">
           {text('image', { mono: true, example: 'nginx:alpine' })}
-          <Field
+          <TextField
             label={t('fields.name')}
             hint={base === undefined ? t('hints.name') : undefined}
             error={errors.name}
-          >
-            {(control) => (
-              <TextInput
-                {...control}
-                mono
-                readOnly={base !== undefined}
-                placeholder={nameFromImage(form.image)}
-                value={form.name}
-                onChange={(event) => {
-                  change({ name: event.target.value });
-                }}
-              />
-            )}
-          </Field>
+            mono
+            readOnly={base !== undefined}
+            placeholder={nameFromImage(form.image)}
+            value={form.name}
+            onChange={(text) => change({ name: text })}
+          />
           <div className="flex flex-wrap items-end gap-4">
             <fieldset>
               <legend className="mb-1 font-medium">{t('fields.mode')}</legend>

@@ -2,7 +2,7 @@
 
 import { useSearchParams } from 'next/navigation';
 import { Suspense, lazy, useEffect, useMemo, useRef, useState } from 'react';
-import { useFormatter, useTranslations } from 'use-intl';
+import { useTranslations } from 'use-intl';
 
 import type { FieldProblem, Plan } from '@skep/contract';
 
@@ -10,6 +10,7 @@ import { call } from '../../api/call.ts';
 import { answerOf, useAction } from '../../api/use-call.ts';
 import { usePlanned } from '../../api/use-planned.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { EMPTY_FORM, toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
@@ -17,7 +18,8 @@ import { routes } from '../../navigation/routes.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { Banner, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
@@ -46,7 +48,6 @@ export function DeployScreen() {
 function NewServiceScreen() {
   const t = useTranslations('deploy');
   const s = useTranslations('services');
-  const format = useFormatter();
   const me = useMe();
   const cluster = useRows('cluster')[0];
   const draft = useDraft<ServiceForm>(
@@ -58,15 +59,7 @@ function NewServiceScreen() {
     <Page title={t('title')} crumbs={[{ label: s('title'), href: routes.services() }]} width="reading">
       {draft.restoredAtMs === undefined ? null : (
         <div className="px-4 pb-4 sm:px-6">
-          <Banner tone="off" role="status" actions={<Button onClick={draft.discard}>{t('discard')}</Button>}>
-            {t('restored', {
-              time: format.dateTime(draft.restoredAtMs, {
-                timeStyle: 'short',
-                dateStyle: 'medium',
-                hourCycle: 'h23',
-              }),
-            })}
-          </Banner>
+          <RestoredDraft savedAtMs={draft.restoredAtMs} onDiscard={draft.discard} />
         </div>
       )}
       {draft.value === undefined ? (

@@ -2,7 +2,7 @@
 
 import { useRouter, useSearchParams } from 'next/navigation';
 import { useMemo, useState } from 'react';
-import { useFormatter, useTranslations } from 'use-intl';
+import { useTranslations } from 'use-intl';
 
 import type { FieldProblem, Plan } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
@@ -12,6 +12,7 @@ import { useAction } from '../../api/use-call.ts';
 import { usePlanned } from '../../api/use-planned.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { PlanTime } from '../../components/changes/plan-time.tsx';
+import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { applyPatch, diffPatch, type Patch } from '../../edit/changes/patch.ts';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { filledIn } from '../../edit/service/filled-in.ts';
@@ -24,7 +25,8 @@ import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { Banner, Empty, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
+import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
@@ -69,8 +71,6 @@ function useForm(service: ServiceRow): ServiceForm {
 }
 
 function Known({ service }: { readonly service: ServiceRow }) {
-  const t = useTranslations('deploy');
-  const format = useFormatter();
   const me = useMe();
   const cluster = useRows('cluster')[0];
   const live = useForm(service);
@@ -91,15 +91,7 @@ function Known({ service }: { readonly service: ServiceRow }) {
     <>
       {draft.restoredAtMs === undefined ? null : (
         <div className="px-4 pb-4 sm:px-6">
-          <Banner tone="off" role="status" actions={<Button onClick={draft.discard}>{t('discard')}</Button>}>
-            {t('restored', {
-              time: format.dateTime(draft.restoredAtMs, {
-                timeStyle: 'short',
-                dateStyle: 'medium',
-                hourCycle: 'h23',
-              }),
-            })}
-          </Banner>
+          <RestoredDraft savedAtMs={draft.restoredAtMs} onDiscard={draft.discard} />
         </div>
       )}
       {draft.value === undefined ? (

@@ -7,7 +7,7 @@ import { isEqual } from '../../edit/changes/patch.ts';
 import type { Conflict } from '../../edit/changes/rebase.ts';
 import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 
 const SIDES = ['base', 'theirs', 'mine'] as const;
 

@@ -9,10 +9,20 @@ import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { useRows } from '../../live/live.tsx';
 import type { FormPart } from '../../navigation/pages.ts';
 import { Field, Select, TextArea } from '../../ui/controls/field.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
-import type { ChangeMark, TextKey } from './deploy-fields.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import type { FieldErrors } from './field-errors.ts';
 import { MountRows, PayloadRows } from './rows.tsx';
+
+/** Fields that are one line of text. */
+export type TextKey = {
+  [K in keyof ServiceForm]: ServiceForm[K] extends string ? K : never;
+}[keyof ServiceForm];
+
+/** On a field that differs from what it was: a sign, and the way back. */
+export interface ChangeMark {
+  readonly isDirty: boolean;
+  readonly aside: ReactNode;
+}
 
 interface SectionProps {
   /** By which an address leads to it. */

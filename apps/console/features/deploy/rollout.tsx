@@ -7,7 +7,7 @@ import { useCause } from '../../components/cluster/why.tsx';
 import { useRows, useSummary } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
-import { Banner, Panel } from '../../ui/layout/screens.tsx';
+import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { Spoken } from '../../ui/status/spoken.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';

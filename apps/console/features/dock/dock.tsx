@@ -17,9 +17,9 @@ import {
   type DockTabs,
 } from '../../components/dock/dock-tabs.ts';
 import type { ShellState } from '../../terminal/exec-session.ts';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Loading } from '../../ui/layout/screens.tsx';
+import { IconButton } from '../../ui/controls/button.tsx';
+import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import type { ShellHandle } from '../task/use-shell.ts';
 import { DockHandle } from './dock-handle.tsx';
@@ -225,22 +225,15 @@ interface EndQuestionProps {
 
 function EndQuestion({ name, onEnd, onClose }: EndQuestionProps) {
   const t = useTranslations('terminal');
-  const c = useTranslations('common');
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ConfirmDialog
       title={t('dock.endTitle', { name })}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button tone="danger" onClick={onEnd}>
-            {t('dock.end')}
-          </Button>
-        </>
-      }
+      confirm={t('dock.end')}
+      tone="danger"
+      onConfirm={onEnd}
+      onClose={onClose}
     >
       {t('dock.endText')}
-    </Dialog>
+    </ConfirmDialog>
   );
 }

@@ -12,13 +12,13 @@ import { useAction, useAsk } from '../../api/use-call.ts';
 import { useConnection } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import { routes } from '../../navigation/routes.ts';
-import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
+import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
+import { Banner } from '../../ui/layout/panel.tsx';
+import { Empty, Pending } from '../../ui/layout/states.tsx';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
+import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
@@ -54,10 +54,9 @@ export function AuditScreen() {
           </Banner>
         </div>
       ) : null}
-      {!isDown && first.error !== undefined && first.data === undefined ? (
-        <ErrorState title={t('auditFailed')} problem={toProblem(first.error)} onRetry={first.reload} />
+      {first.data === undefined && !(isDown && first.error !== undefined) ? (
+        <Pending query={first} errorTitle={t('auditFailed')} />
       ) : null}
-      {first.data === undefined && first.error === undefined ? <Loading /> : null}
       {first.data === undefined ? null : (
         <>
           {isDown ? (
@@ -82,11 +81,7 @@ function useColumns(tell: Teller): readonly Column<AuditEntry>[] {
         key: 'at',
         header: t('when'),
         width: '130px',
-        cell: (entry) => (
-          <span className="text-muted">
-            <RelTime atMs={entry.atMs} />
-          </span>
-        ),
+        cell: (entry) => <MutedTime atMs={entry.atMs} />,
       },
       {
         key: 'outcome',
@@ -130,7 +125,7 @@ function useColumns(tell: Teller): readonly Column<AuditEntry>[] {
 function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
   const t = useTranslations('history');
   const tell = useTeller();
-  const [filter, setFilter] = useQueryState('q');
+
   const [reverted, setReverted] = useState<AuditEntry>();
   const [older, setOlder] = useState<readonly AuditEntry[]>([]);
   const [next, setNext] = useState(first.next);
@@ -143,18 +138,12 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
   });
   const columns = useColumns(tell);
   const all = useMemo(() => [...first.items, ...older], [first.items, older]);
-  const shown = useMemo(() => {
-    const terms = parseFilter(filter);
-    return all.filter((entry) => matchesFilter(terms, tell.facts(entry)));
-  }, [all, filter, tell]);
+  const list = useTextFilter(all, tell.facts);
   const wanted = reverted === undefined ? undefined : revertibleOf(reverted);
   return (
     <>
       <ListScreen
-        total={all.length}
-        shown={shown.length}
-        filter={filter}
-        onFilter={setFilter}
+        list={list}
         label={t('filterAudit')}
         example="outcome:denied, actor:admin"
         empty={<Empty title={t('noAudit')}>{t('noAuditText')}</Empty>}
@@ -162,7 +151,7 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
         <DataTable
           label={t('audit')}
           columns={columns}
-          rows={shown}
+          rows={list.shown}
           rowKey={(entry) => entry.id}
           note={(entry) => {
             const detail = tell.detail(entry);

@@ -5,8 +5,7 @@ import { useTranslations } from 'use-intl';
 import type { EventsWanted } from '../../api/use-event-rows.ts';
 import { EventLines } from '../../components/events/event-line.tsx';
 import { useEventHistory } from '../../components/events/use-event-history.ts';
-import { ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { Pending } from '../../ui/layout/states.tsx';
 import { OlderEvents } from './older-events.tsx';
 
 const PAGE = 200;
@@ -23,13 +22,9 @@ interface EventStoryProps {
 export function EventStory({ of, empty }: EventStoryProps) {
   const t = useTranslations('history');
   const history = useEventHistory({ ...of, limit: PAGE, refreshMs: REFRESH_MS });
-  const { events, error, reload } = history;
+  const { events } = history;
   if (events === undefined) {
-    return error === undefined ? (
-      <Loading />
-    ) : (
-      <ErrorState title={t('eventsFailed')} problem={toProblem(error)} onRetry={reload} />
-    );
+    return <Pending query={history} errorTitle={t('eventsFailed')} />;
   }
   return events.length === 0 ? (
     <p className="px-4 py-8 text-muted sm:px-6">{empty}</p>

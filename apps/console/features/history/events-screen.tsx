@@ -9,10 +9,10 @@ import type { EventRow } from '../../live/rows.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { Banner, Empty, ErrorState, Loading, NoMatch } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
+import { Empty, NoMatch, Pending } from '../../ui/layout/states.tsx';
 import { FilterBox } from '../../ui/lists/filter-box.tsx';
 import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
-import { toProblem } from '../../ui/status/problem.tsx';
 import { Toolbar } from '../../ui/table/data-table.tsx';
 import { OlderEvents } from './older-events.tsx';
 
@@ -107,13 +107,9 @@ interface FoundProps {
 
 function Found({ history, shown, none, filter, onClear }: FoundProps) {
   const t = useTranslations('history');
-  const { events, error, reload } = history;
+  const { events } = history;
   if (events === undefined) {
-    return error === undefined ? (
-      <Loading />
-    ) : (
-      <ErrorState title={t('eventsFailed')} problem={toProblem(error)} onRetry={reload} />
-    );
+    return <Pending query={history} errorTitle={t('eventsFailed')} />;
   }
   if (events.length === 0) {
     return <Empty title={none} />;

@@ -15,7 +15,7 @@ import { useRows, useSettled } from '../../live/live.tsx';
 import { nodeName, type ServiceRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Loading } from '../../ui/layout/screens.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { inverseOf } from '../undo/inverse.ts';

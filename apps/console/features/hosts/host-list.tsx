@@ -8,9 +8,10 @@ import type { MissingNode } from '@skep/contract';
 import type { Polled } from '../../api/use-polled.ts';
 import { routes } from '../../navigation/routes.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Banner, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
+import { Pending } from '../../ui/layout/states.tsx';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 
 /** Hosts are asked by each request, and the stream does not tell when something changes on them. */
 export const PACE_MS = 10_000;
@@ -61,15 +62,11 @@ interface HostListProps extends Omit<ComponentProps<typeof ListScreen>, 'isLoade
 }
 
 /** A list of what is on the hosts: of those that answered, and with the others named. */
-export function HostList({ asked, failed, ...list }: HostListProps) {
+export function HostList({ asked, failed, ...screen }: HostListProps) {
   const t = useTranslations('hosts');
-  const { data, error, reload } = asked;
+  const { data, error } = asked;
   if (data === undefined) {
-    return error === undefined ? (
-      <Loading />
-    ) : (
-      <ErrorState title={failed} problem={toProblem(error)} onRetry={reload} />
-    );
+    return <Pending query={asked} errorTitle={failed} />;
   }
   return (
     <>
@@ -80,10 +77,10 @@ export function HostList({ asked, failed, ...list }: HostListProps) {
       )}
       <MissingNodes missing={data.missing} />
       <ListScreen
-        {...list}
+        {...screen}
         note={
           data.next === undefined ? null : (
-            <p className="px-4 pb-3 text-muted sm:px-6">{t('cut', { count: list.total })}</p>
+            <p className="px-4 pb-3 text-muted sm:px-6">{t('cut', { count: screen.list.total })}</p>
           )
         }
       />

@@ -7,11 +7,10 @@ import type { PruneItem } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Checkbox, TextField } from '../../ui/controls/field.tsx';
+import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
-import { Loading } from '../../ui/layout/screens.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { MissingBanner } from './host-list.tsx';
@@ -72,25 +71,17 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
     }
   });
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ConfirmDialog
       width="wide"
       title={t('pruneTitle')}
       description={t('pruneText')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('close')}</Button>
-          <Button
-            tone="danger"
-            busy={action.isBusy}
-            blocked={blocked ?? (items.length === 0 ? t('nothingToPrune') : unproven)}
-            onClick={() => void action.run()}
-          >
-            {t('removeAll', { count: items.length })}
-          </Button>
-        </>
-      }
+      confirm={t('removeAll', { count: items.length })}
+      cancel={c('close')}
+      tone="danger"
+      blocked={blocked ?? (items.length === 0 ? t('nothingToPrune') : unproven)}
+      busy={action.isBusy}
+      onConfirm={() => void action.run()}
+      onClose={onClose}
     >
       <div className="space-y-4">
         <fieldset className="flex flex-wrap gap-x-6 gap-y-2">
@@ -123,7 +114,7 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
         ))}
         {namedCount === 0 ? null : <Proof count={namedCount} value={typed} onChange={setTyped} />}
       </div>
-    </Dialog>
+    </ConfirmDialog>
   );
 }
 
@@ -147,18 +138,15 @@ interface ProofProps {
 function Proof({ count, value, onChange }: ProofProps) {
   const t = useTranslations('hosts');
   return (
-    <Field label={t.rich('proof', { count, code: (chunks) => <code>{chunks}</code> })} hint={t('proofHint')}>
-      {(control) => (
-        <TextInput
-          {...control}
-          mono
-          inputMode="numeric"
-          className="max-w-32"
-          value={value}
-          onChange={(event) => onChange(event.target.value)}
-        />
-      )}
-    </Field>
+    <TextField
+      label={t.rich('proof', { count, code: (chunks) => <code>{chunks}</code> })}
+      hint={t('proofHint')}
+      mono
+      inputMode="numeric"
+      className="max-w-32"
+      value={value}
+      onChange={onChange}
+    />
   );
 }
 

@@ -1,6 +1,6 @@
 'use client';
 
-import { Download, Forward, Trash2 } from 'lucide-react';
+import { Download, Forward } from 'lucide-react';
 import { Suspense, lazy, useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -9,10 +9,10 @@ import type { ImageView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
+import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
+import { Bytes, MutedTime } from '../../ui/format/quantity.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { Empty } from '../../ui/layout/screens.tsx';
+import { Empty } from '../../ui/layout/states.tsx';
 import type { Facts } from '../../ui/lists/filter.ts';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
@@ -76,7 +76,7 @@ export function ImagesScreen() {
     }),
     [t],
   );
-  const { shown, filter, setFilter, chips, facts } = useFiltered(images, factsOf, CHOSEN_BY);
+  const list = useFiltered(images, factsOf, CHOSEN_BY);
   const columns = useColumns();
   const bringVerb = (image: ImageView) => {
     const source = sourceOf(image);
@@ -93,13 +93,11 @@ export function ImagesScreen() {
   const verbs = (image: ImageView) => (
     <>
       {bringVerb(image)}
-      <IconButton
+      <RemoveButton
         label={t('removeOf', { name: imageTitle(image) })}
         blocked={blocked ?? (image.isUnused ? undefined : t('inUse'))}
         onClick={() => setRemoved(image)}
-      >
-        <Trash2 size={14} />
-      </IconButton>
+      />
     </>
   );
   return (
@@ -122,14 +120,9 @@ export function ImagesScreen() {
       <HostList
         asked={asked}
         failed={t('failed')}
-        total={images.length}
-        shown={shown.length}
-        filter={filter}
-        onFilter={setFilter}
+        list={list}
         label={t('filter')}
         example={t('filterHint')}
-        chips={chips}
-        facts={facts}
         empty={
           <Empty title={t('empty')} command="swarm image pull nginx:1.27">
             {t('emptyText')}
@@ -139,7 +132,7 @@ export function ImagesScreen() {
         <DataTable
           label={t('title')}
           columns={columns}
-          rows={shown}
+          rows={list.shown}
           rowKey={({ id }) => id}
           initialSort="name"
           verbs={verbs}
@@ -231,11 +224,7 @@ function useColumns(): readonly Column<ImageView>[] {
         header: t('created'),
         width: '110px',
         hideBelow: 'lg',
-        cell: ({ createdAtMs }) => (
-          <span className="text-muted">
-            <RelTime atMs={createdAtMs} />
-          </span>
-        ),
+        cell: ({ createdAtMs }) => <MutedTime atMs={createdAtMs} />,
         sort: ({ createdAtMs }) => createdAtMs,
       },
     ],

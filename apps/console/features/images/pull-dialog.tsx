@@ -10,11 +10,9 @@ import { useAction } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { TextField } from '../../ui/controls/field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { NodeChoice } from './node-choice.tsx';
 
@@ -78,64 +76,44 @@ export function PullDialog({ image: given, source, onClose, onDone }: PullDialog
   const isOver = pulls.length > 0 && pulls.every(({ isDone }) => isDone);
   const missing = image.trim() === '' ? t('needsName') : chosen.size === 0 ? t('needsNode') : undefined;
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
+      isForm
       title={source === undefined ? t('pull') : t('bring')}
       description={source === undefined ? t('pullText') : t('bringText')}
-      footer={
-        <>
-          <Button onClick={onClose}>{action.isBusy || isOver ? c('close') : c('cancel')}</Button>
-          <Button tone="primary" busy={action.isBusy} blocked={missing} onClick={() => void action.run()}>
-            {source !== undefined ? t('bringNow') : isOver ? t('pullAgain') : t('pullNow')}
-          </Button>
-        </>
-      }
+      confirm={source !== undefined ? t('bringNow') : isOver ? t('pullAgain') : t('pullNow')}
+      cancel={action.isBusy || isOver ? c('close') : c('cancel')}
+      blocked={missing}
+      action={action}
+      onClose={onClose}
     >
-      <form
-        className="space-y-4"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (missing === undefined && !action.isBusy) {
-            void action.run();
-          }
-        }}
-      >
-        <Field label={t('image')}>
-          {(control) => (
-            <TextInput
-              {...control}
-              mono
-              example="nginx:1.27"
-              autoFocus={given === ''}
-              readOnly={action.isBusy || source !== undefined}
-              value={image}
-              onChange={(event) => setImage(event.target.value)}
-            />
-          )}
-        </Field>
-        {pulls.length === 0 && !action.isBusy ? (
-          <NodeChoice nodes={nodes} chosen={chosen} onChange={setChosen} />
-        ) : null}
-        {action.isBusy && pulls.length === 0 ? (
-          <p role="status" className="text-muted">
-            {t('pullBegins')}
-          </p>
-        ) : null}
-        {pulls.length === 0 ? null : (
-          <ul className="space-y-2">
-            {pulls
-              .toSorted((a, b) => (a.node < b.node ? -1 : 1))
-              .map((pull) => (
-                <PullLine key={pull.nodeId} pull={pull} />
-              ))}
-          </ul>
-        )}
-        {action.isBusy ? <p className="text-xs text-muted">{t('pullGoesOn')}</p> : null}
-        <InlineProblem error={action.error} />
-        <button type="submit" className="hidden" aria-hidden="true" tabIndex={-1} />
-      </form>
-    </Dialog>
+      <TextField
+        label={t('image')}
+        mono
+        example="nginx:1.27"
+        autoFocus={given === ''}
+        readOnly={action.isBusy || source !== undefined}
+        value={image}
+        onChange={setImage}
+      />
+      {pulls.length === 0 && !action.isBusy ? (
+        <NodeChoice nodes={nodes} chosen={chosen} onChange={setChosen} />
+      ) : null}
+      {action.isBusy && pulls.length === 0 ? (
+        <p role="status" className="text-muted">
+          {t('pullBegins')}
+        </p>
+      ) : null}
+      {pulls.length === 0 ? null : (
+        <ul className="space-y-2">
+          {pulls
+            .toSorted((a, b) => (a.node < b.node ? -1 : 1))
+            .map((pull) => (
+              <PullLine key={pull.nodeId} pull={pull} />
+            ))}
+        </ul>
+      )}
+      {action.isBusy ? <p className="text-xs text-muted">{t('pullGoesOn')}</p> : null}
+    </ActionDialog>
   );
 }
 

@@ -7,8 +7,7 @@ import type { ImageView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { NodeFailures } from '../hosts/node-results.tsx';
 import { imageTitle } from './image-title.ts';
@@ -38,22 +37,17 @@ export function RemoveImage({ image, onClose, onDone }: RemoveImageProps) {
     }
   });
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ConfirmDialog
       title={t('removeTitle', { name: imageTitle(image) })}
       description={t('removeText', {
         count: image.nodes.length,
         isInRegistry: image.isInRegistry === false ? 'no' : 'yes',
       })}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button tone="danger" busy={action.isBusy} onClick={() => void action.run()}>
-            {c('remove')}
-          </Button>
-        </>
-      }
+      confirm={c('remove')}
+      tone="danger"
+      busy={action.isBusy}
+      onConfirm={() => void action.run()}
+      onClose={onClose}
     >
       <div className="space-y-3">
         <ul className="mono break-all">
@@ -65,6 +59,6 @@ export function RemoveImage({ image, onClose, onDone }: RemoveImageProps) {
         <InlineProblem error={action.error} />
         <NodeFailures results={results} />
       </div>
-    </Dialog>
+    </ConfirmDialog>
   );
 }

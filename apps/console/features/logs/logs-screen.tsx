@@ -11,7 +11,7 @@ import { replaceQuery, useQueryState } from '../../ui/browser/query-state.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { Page, PageRest } from '../../ui/layout/page.tsx';
-import { Empty, Loading } from '../../ui/layout/screens.tsx';
+import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { SourcePicker } from './source-picker.tsx';
 import { ALL, NAMES_MAX, isCut, isSpan, rangeOf, type Chosen, type Kind } from './sources.ts';

@@ -12,10 +12,12 @@ import { usePolled } from '../../api/use-polled.ts';
 import { routes } from '../../navigation/routes.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Banner, ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
+import { Pending } from '../../ui/layout/states.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -29,9 +31,6 @@ import {
   type Member,
 } from './manager-state.ts';
 
-const ConfirmRemoval = lazy(() =>
-  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
-);
 const Recovery = lazy(() => import('./recovery.tsx').then((module) => ({ default: module.Recovery })));
 
 const EVERY_MS = 2_000;
@@ -59,11 +58,7 @@ export function ManagersScreen() {
   if (raft === undefined) {
     return (
       <SectionPage page="managers">
-        {error === undefined ? (
-          <Loading rows={3} />
-        ) : (
-          <ErrorState title={t('failed')} problem={toProblem(error)} onRetry={reload} />
-        )}
+        <Pending query={{ error, reload }} errorTitle={t('failed')} rows={3} />
       </SectionPage>
     );
   }
@@ -124,13 +119,28 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
   const n = useTranslations('nodes');
   const lead = useBlocked('cluster.write');
   const write = useBlocked('node.write');
-  const [removing, setRemoving] = useState<Member>();
   const handing = useAction(async (member: Member) => {
     await call('transferLeadership', { body: { node: member.nodeId } });
     onChanged();
   });
   const columns = useColumns(raft);
   const { managers, mayFail } = strengthOf(raft);
+  const removal = useConfirmation((target: Member) => ({
+    title: t('removeOf', { name: target.name }),
+    text: t('removeText', {
+      tolerance: n('tolerance', {
+        before: managers,
+        after: managers - 1,
+        mayBefore: mayFail,
+        mayAfter: strengthOf({ members: raft.members.filter((member) => member !== target) }).mayFail,
+      }),
+    }),
+    command: `swarm node rm --force ${target.name}`,
+    act: async () => {
+      await call('removeNode', { params: { node: target.nodeId }, query: { force: true } });
+      onChanged();
+    },
+  }));
   const verbs = (member: Member) =>
     member.reachability === 'unreachable' ? (
       <Button
@@ -138,7 +148,7 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
         aria-label={t('removeOf', { name: member.name })}
         blocked={write}
         icon={<Trash2 size={14} />}
-        onClick={() => setRemoving(member)}
+        onClick={() => removal.open(member)}
       >
         {t('remove')}
       </Button>
@@ -192,28 +202,7 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
           </div>
         )}
       />
-      {removing === undefined ? null : (
-        <Suspense>
-          <ConfirmRemoval
-            title={t('removeOf', { name: removing.name })}
-            text={t('removeText', {
-              tolerance: n('tolerance', {
-                before: managers,
-                after: managers - 1,
-                mayBefore: mayFail,
-                mayAfter: strengthOf({ members: raft.members.filter((member) => member !== removing) })
-                  .mayFail,
-              }),
-            })}
-            command={`swarm node rm --force ${removing.name}`}
-            onClose={() => setRemoving(undefined)}
-            act={async () => {
-              await call('removeNode', { params: { node: removing.nodeId }, query: { force: true } });
-              onChanged();
-            }}
-          />
-        </Suspense>
-      )}
+      {removal.dialog}
     </>
   );
 }

@@ -7,7 +7,7 @@ import type { RaftView } from '@skep/contract';
 
 import { useConnection } from '../../live/live.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { Banner, Panel } from '../../ui/layout/screens.tsx';
+import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { ManagerLinks } from '../session/manager-links.tsx';
 
 const COMMANDS = {

@@ -13,7 +13,7 @@ import { Select } from '../../ui/controls/field.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { Page } from '../../ui/layout/page.tsx';
-import { Loading } from '../../ui/layout/screens.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { FilterBox } from '../../ui/lists/filter-box.tsx';
 import { Toolbar } from '../../ui/table/data-table.tsx';
 import { groupNodes, groupingsOf } from './layout.ts';

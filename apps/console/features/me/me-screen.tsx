@@ -15,9 +15,9 @@ import {
 } from '../../ui/browser/preferences.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
-import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
+import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { Banner, Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
 import { useMe } from '../session/session.tsx';
@@ -126,30 +126,23 @@ function Password() {
           void action.run();
         }}
       >
-        <Field label={t('currentPassword')}>
-          {(control) => (
-            <TextInput
-              {...control}
-              type="password"
-              autoComplete="current-password"
-              className="max-w-64"
-              value={current}
-              onChange={(event) => setCurrent(event.target.value)}
-            />
-          )}
-        </Field>
-        <Field label={t('newPassword')} hint={t('newPasswordHint')}>
-          {(control) => (
-            <TextInput
-              {...control}
-              type="password"
-              autoComplete="new-password"
-              className="max-w-64"
-              value={wanted}
-              onChange={(event) => setWanted(event.target.value)}
-            />
-          )}
-        </Field>
+        <TextField
+          label={t('currentPassword')}
+          type="password"
+          autoComplete="current-password"
+          className="max-w-64"
+          value={current}
+          onChange={setCurrent}
+        />
+        <TextField
+          label={t('newPassword')}
+          hint={t('newPasswordHint')}
+          type="password"
+          autoComplete="new-password"
+          className="max-w-64"
+          value={wanted}
+          onChange={setWanted}
+        />
         <InlineProblem
           error={action.error}
           sentences={{ unauthenticated: t('wrongPassword'), permission_denied: t('wrongPassword') }}

@@ -7,7 +7,7 @@ import { usePolled } from '../../api/use-polled.ts';
 import type { NetworkRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 
 const PACE_MS = 5_000;
 

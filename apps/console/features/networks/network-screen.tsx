@@ -4,15 +4,15 @@ import { useSearchParams } from 'next/navigation';
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { useIsLoaded, useNodeOf, useRows, useTasksBySecond } from '../../live/live.tsx';
 import { nodeName, taskName, type NetworkRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
-import { Banner, Empty, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { MembersTable } from './members-table.tsx';
 import { NetworkContainers } from './network-containers.tsx';
 import { addressesOn, membersOf, publishedPorts, type PublishedPort } from './network-members.ts';
@@ -28,18 +28,13 @@ export function NetworkScreen() {
   const crumbs = [{ label: t('title'), href: routes.networks() }];
   if (!isLoaded || network === undefined) {
     return (
-      <Page title={name} crumbs={crumbs}>
-        {isLoaded ? (
-          <Empty
-            title={t('unknown', { name })}
-            action={<LinkButton href={routes.networks()}>{t('toList')}</LinkButton>}
-          >
-            {t('unknownText')}
-          </Empty>
-        ) : (
-          <Loading />
-        )}
-      </Page>
+      <AbsentPage
+        title={name}
+        crumbs={crumbs}
+        message={t('unknown', { name })}
+        hint={t('unknownText')}
+        back={{ label: t('toList'), href: routes.networks() }}
+      />
     );
   }
   return (
@@ -51,7 +46,6 @@ export function NetworkScreen() {
 
 function Known({ network, isGone }: { readonly network: NetworkRow; readonly isGone: boolean }) {
   const t = useTranslations('networks');
-  const c = useTranslations('common');
   const networks = useRows('networks');
   const services = useRows('services');
   const members = useMemo(() => membersOf(network, services, networks), [network, services, networks]);
@@ -65,11 +59,7 @@ function Known({ network, isGone }: { readonly network: NetworkRow; readonly isG
   );
   return (
     <div className="space-y-4 px-4 pb-4 sm:px-6">
-      {isGone ? (
-        <Banner tone="off" role="status">
-          {c('gone', { name: network.spec.name })}
-        </Banner>
-      ) : null}
+      {isGone ? <RemovedBanner name={network.spec.name} /> : null}
       <Panel title={t('members')} isFlush>
         {members.length === 0 ? (
           <p className="px-4 py-6 text-muted">{t('noMembers')}</p>

@@ -1,6 +1,6 @@
 'use client';
 
-import { Plus, Trash2 } from 'lucide-react';
+import { Plus } from 'lucide-react';
 import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -8,20 +8,18 @@ import { call } from '../../api/call.ts';
 import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
 import { stackOf, type NetworkRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { useQueryState } from '../../ui/browser/query-state.ts';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
+import { Button, RemoveButton } from '../../ui/controls/button.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
+import { MutedTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
-import { Empty } from '../../ui/layout/screens.tsx';
-import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
+import { Empty } from '../../ui/layout/states.tsx';
+import type { Facts } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
+import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isOn } from './network-members.ts';
 
-const ConfirmRemoval = lazy(() =>
-  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
-);
 const CreateNetwork = lazy(() =>
   import('./create-network.tsx').then((module) => ({ default: module.CreateNetwork })),
 );
@@ -31,39 +29,48 @@ interface Line {
   readonly users: readonly ServiceRow[];
 }
 
+function factsOf({ network, users }: Line): Facts {
+  return {
+    name: network.spec.name,
+    driver: network.spec.driver ?? 'overlay',
+    subnet: (network.ipam ?? []).map(({ subnet }) => subnet),
+    service: users.map((service) => service.spec.name),
+  };
+}
+
 export function NetworksScreen() {
   const t = useTranslations('networks');
   const isLoaded = useIsLoaded();
   const networks = useRows('networks');
   const services = useRows('services');
   const blocked = useBlocked('network.write');
-  const [filter, setFilter] = useQueryState('q');
+
   const [isCreating, setCreating] = useState(false);
-  const [removing, setRemoving] = useState<NetworkRow>();
   const settled = useSettled();
-  const lines = useMemo<readonly Line[]>(() => {
-    const terms = parseFilter(filter);
-    return networks
-      .map((network) => ({ network, users: services.filter((service) => isOn(service, network)) }))
-      .filter(({ network, users }) =>
-        matchesFilter(terms, {
-          name: network.spec.name,
-          driver: network.spec.driver ?? 'overlay',
-          subnet: (network.ipam ?? []).map(({ subnet }) => subnet),
-          service: users.map((service) => service.spec.name),
-        }),
-      )
-      .toSorted((a, b) => (a.network.spec.name < b.network.spec.name ? -1 : 1));
-  }, [networks, services, filter]);
+  const lines = useMemo<readonly Line[]>(
+    () =>
+      networks
+        .map((network) => ({ network, users: services.filter((service) => isOn(service, network)) }))
+        .toSorted((a, b) => (a.network.spec.name < b.network.spec.name ? -1 : 1)),
+    [networks, services],
+  );
+  const list = useTextFilter(lines, factsOf);
   const columns = useColumns();
+  const removal = useConfirmation((target: NetworkRow) => ({
+    title: t('removeTitle', { name: target.spec.name }),
+    text: t('removeText'),
+    command: `swarm network rm ${target.spec.name}`,
+    act: async () => {
+      const { rev } = await call('removeNetwork', { params: { network: target.id } });
+      await settled(rev);
+    },
+  }));
   const verbs = ({ network, users }: Line) => (
-    <IconButton
+    <RemoveButton
       label={t('removeOf', { name: network.spec.name })}
       blocked={blocked ?? (users.length > 0 ? t('inUse', { count: users.length }) : undefined)}
-      onClick={() => setRemoving(network)}
-    >
-      <Trash2 size={14} />
-    </IconButton>
+      onClick={() => removal.open(network)}
+    />
   );
   return (
     <Page
@@ -76,10 +83,7 @@ export function NetworksScreen() {
     >
       <ListScreen
         isLoaded={isLoaded}
-        total={networks.length}
-        shown={lines.length}
-        filter={filter}
-        onFilter={setFilter}
+        list={list}
         label={t('filter')}
         empty={
           <Empty title={t('empty')} command="swarm network create -d overlay front">
@@ -90,7 +94,7 @@ export function NetworksScreen() {
         <DataTable
           label={t('title')}
           columns={columns}
-          rows={lines}
+          rows={list.shown}
           rowKey={({ network }) => network.id}
           rowHref={({ network }) => routes.network({ name: network.spec.name })}
           verbs={verbs}
@@ -115,18 +119,7 @@ export function NetworksScreen() {
       </ListScreen>
       <Suspense>
         {isCreating ? <CreateNetwork onClose={() => setCreating(false)} /> : null}
-        {removing === undefined ? null : (
-          <ConfirmRemoval
-            title={t('removeTitle', { name: removing.spec.name })}
-            text={t('removeText')}
-            command={`swarm network rm ${removing.spec.name}`}
-            onClose={() => setRemoving(undefined)}
-            act={async () => {
-              const { rev } = await call('removeNetwork', { params: { network: removing.id } });
-              await settled(rev);
-            }}
-          />
-        )}
+        {removal.dialog}
       </Suspense>
     </Page>
   );
@@ -219,11 +212,7 @@ function useColumns(): readonly Column<Line>[] {
         header: t('created'),
         width: '110px',
         hideBelow: 'xl',
-        cell: ({ network }) => (
-          <span className="text-muted">
-            <RelTime atMs={network.createdAtMs} />
-          </span>
-        ),
+        cell: ({ network }) => <MutedTime atMs={network.createdAtMs} />,
         sort: ({ network }) => network.createdAtMs,
       },
     ],

@@ -10,8 +10,8 @@ import { useAsk } from '../../api/use-call.ts';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Page } from '../../ui/layout/page.tsx';
-import { ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
+import { Pending } from '../../ui/layout/states.tsx';
 import { Arrivals } from './arrivals.tsx';
 import { JoinWays, type Role } from './join-ways.tsx';
 
@@ -23,13 +23,8 @@ export function AddNodeScreen() {
   const asked = useAsk('join-tokens', (signal) => call('getJoinTokens', { signal }));
   return (
     <Page title={t('title')} crumbs={[{ label: n('title'), href: routes.nodes() }]} width="reading">
-      {asked.error !== undefined && asked.data === undefined ? (
-        <ErrorState title={t('failed')} problem={toProblem(asked.error)} onRetry={asked.reload} />
-      ) : null}
       {asked.data === undefined || !isLoaded ? (
-        asked.error === undefined ? (
-          <Loading />
-        ) : null
+        <Pending query={asked} errorTitle={t('failed')} />
       ) : (
         <Ready tokens={asked.data} onRotated={asked.reload} />
       )}

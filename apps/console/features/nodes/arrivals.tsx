@@ -12,7 +12,7 @@ import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { Bytes, Cpus, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { arrivalOf, isStuck } from './arrival.ts';

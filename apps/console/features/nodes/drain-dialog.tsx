@@ -13,7 +13,7 @@ import { routes } from '../../navigation/routes.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Loading } from '../../ui/layout/screens.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { offerUndo } from '../undo/offer.ts';

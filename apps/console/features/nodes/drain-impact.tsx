@@ -8,7 +8,7 @@ import type { ResponseOf } from '@skep/contract';
 import { drainImpact, type DrainedService } from '../../live/drain.ts';
 import { useRows } from '../../live/live.tsx';
 import type { NodeRow } from '../../live/rows.ts';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 
 interface DrainImpactProps {
   readonly node: NodeRow;

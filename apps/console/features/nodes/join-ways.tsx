@@ -8,9 +8,9 @@ import { useAction } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { TextField } from '../../ui/controls/field.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { cloudConfig, installedBy, isDownload, joinCommand, type Installed } from './join-command.ts';
@@ -164,23 +164,15 @@ function ByCloud({ command, shown, reveal }: ByCloudProps) {
     <Panel title={t('cloud')} actions={reveal}>
       <div className="space-y-3">
         <p className="text-muted">{t('cloudText')}</p>
-        <Field
+        <TextField
           label={t('packageUrl')}
           hint={t('packageUrlHint')}
           error={isWrong ? t('packageUrlWrong') : undefined}
-        >
-          {(control) => (
-            <TextInput
-              {...control}
-              mono
-              example="https://files.example.org/skep_amd64.deb"
-              value={url}
-              onChange={(event) => {
-                setUrl(event.target.value);
-              }}
-            />
-          )}
-        </Field>
+          mono
+          example="https://files.example.org/skep_amd64.deb"
+          value={url}
+          onChange={setUrl}
+        />
         {isWrong ? null : <CopyField label={t('cloud')} text={text} shown={shown(text)} />}
       </div>
     </Panel>

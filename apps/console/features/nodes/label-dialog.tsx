@@ -6,10 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { Action } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import type { LabelChange } from '../undo/inverse.ts';
 import { labelCommand, labelEffect, type TouchedService } from './label-effect.ts';
 
@@ -25,7 +22,6 @@ export function LabelDialog({ node, change, action, onClose }: LabelDialogProps)
   const t = useTranslations('nodes.effect');
   // It has the new labels a moment before this closes.
   const [asked] = useState(node);
-  const c = useTranslations('common');
   const nodes = useRows('nodes');
   const services = useRows('services');
   const tasks = useRows('tasks');
@@ -39,35 +35,22 @@ export function LabelDialog({ node, change, action, onClose }: LabelDialogProps)
     }
   };
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
       title={t('title', { name: nodeName(node) })}
       description={t('text')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone={ceases.some(({ tasks: count }) => count > 0) ? 'danger' : 'primary'}
-            busy={action.isBusy}
-            onClick={() => void apply()}
-          >
-            {t('apply')}
-          </Button>
-        </>
-      }
+      confirm={t('apply')}
+      tone={ceases.some(({ tasks: count }) => count > 0) ? 'danger' : 'primary'}
+      action={{ ...action, run: apply }}
+      command={labelCommand(nodeRef(node, nodes), change)}
+      onClose={onClose}
     >
-      <div className="space-y-4">
-        <Services
-          title={t('ceases')}
-          services={ceases}
-          fateOf={({ isGlobal, hasOthers }) => (isGlobal ? 'stops' : hasOthers ? 'moves' : 'strands')}
-        />
-        <Services title={t('begins')} services={begins} fateOf={() => 'starts'} />
-        <InlineProblem error={action.error} />
-        <AsCommand command={labelCommand(nodeRef(node, nodes), change)} />
-      </div>
-    </Dialog>
+      <Services
+        title={t('ceases')}
+        services={ceases}
+        fateOf={({ isGlobal, hasOthers }) => (isGlobal ? 'stops' : hasOthers ? 'moves' : 'strands')}
+      />
+      <Services title={t('begins')} services={begins} fateOf={() => 'starts'} />
+    </ActionDialog>
   );
 }
 

@@ -8,10 +8,9 @@ import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { useBlocked } from '../session/blocked.ts';
+import type { NodeVerb } from './node-dialog.tsx';
 
 const NodeDialog = lazy(() => import('./node-dialog.tsx').then((module) => ({ default: module.NodeDialog })));
-
-export type NodeVerb = 'drain' | 'pause' | 'active' | 'promote' | 'demote' | 'remove';
 
 interface Wanted {
   readonly verb: NodeVerb;

@@ -5,7 +5,7 @@ import { conditionFindings } from '@skep/reasons';
 import { useSay } from '../../components/cluster/why.tsx';
 import type { NodeRow } from '../../live/rows.ts';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 
 /** One banner per condition of a node, with the remedy. */
 export function NodeConditions({ node }: { readonly node: NodeRow }) {

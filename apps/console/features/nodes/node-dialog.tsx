@@ -9,15 +9,13 @@ import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useRows, useSettled, useTasksOf } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
-import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { offerUndo } from '../undo/offer.ts';
 import { DrainDialog } from './drain-dialog.tsx';
-import type { NodeVerb } from './node-actions.tsx';
 import { RemovedVolumes } from './removed-volumes.tsx';
+
+export type NodeVerb = 'drain' | 'pause' | 'active' | 'promote' | 'demote' | 'remove';
 
 type PlainVerb = Exclude<NodeVerb, 'drain'>;
 
@@ -57,7 +55,6 @@ export function NodeDialog({ verb, ...props }: NodeDialogProps) {
 
 function PlainDialog({ verb, node, onClose }: NodeDialogProps<PlainVerb>) {
   const t = useTranslations('nodes');
-  const c = useTranslations('common');
   const settled = useSettled();
   const nodes = useRows('nodes');
   const tasks = useTasksOf('node', node.id).filter((task) => !isEnded(task));
@@ -81,48 +78,35 @@ function PlainDialog({ verb, node, onClose }: NodeDialogProps<PlainVerb>) {
     }
   };
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
       title={t(`dialog.${verb}`, { name })}
       description={t(`explain.${verb}`)}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone={verb === 'remove' || verb === 'demote' ? 'danger' : 'primary'}
-            busy={action.isBusy}
-            blocked={verb === 'remove' && !isDown && !isForced ? t('removeNotDown') : undefined}
-            onClick={() => void submit()}
-          >
-            {t(`verbs.${verb}`)}
-          </Button>
-        </>
-      }
+      confirm={t(`verbs.${verb}`)}
+      tone={verb === 'remove' || verb === 'demote' ? 'danger' : 'primary'}
+      blocked={verb === 'remove' && !isDown && !isForced ? t('removeNotDown') : undefined}
+      action={{ ...action, run: submit }}
+      command={`${COMMANDS[verb](nodeRef(node, nodes))}${isForced ? ' --force' : ''}`}
+      onClose={onClose}
     >
-      <div className="space-y-4">
-        {verb === 'remove' ? (
-          <>
-            <p className="figures">{t('moving', { count: tasks.length })}</p>
-            <RemovedVolumes nodeId={node.id} />
-          </>
-        ) : null}
-        {verb === 'promote' || verb === 'demote' ? (
-          <p className="figures">
-            {t('tolerance', {
-              before: now.managers,
-              after: after.managers,
-              mayBefore: now.tolerance,
-              mayAfter: after.tolerance,
-            })}
-          </p>
-        ) : null}
-        {verb === 'remove' && !isDown ? (
-          <Checkbox label={t('force')} hint={t('forceHint')} checked={isForced} onChange={setForced} />
-        ) : null}
-        <InlineProblem error={action.error} />
-        <AsCommand command={`${COMMANDS[verb](nodeRef(node, nodes))}${isForced ? ' --force' : ''}`} />
-      </div>
-    </Dialog>
+      {verb === 'remove' ? (
+        <>
+          <p className="figures">{t('moving', { count: tasks.length })}</p>
+          <RemovedVolumes nodeId={node.id} />
+        </>
+      ) : null}
+      {verb === 'promote' || verb === 'demote' ? (
+        <p className="figures">
+          {t('tolerance', {
+            before: now.managers,
+            after: after.managers,
+            mayBefore: now.tolerance,
+            mayAfter: after.tolerance,
+          })}
+        </p>
+      ) : null}
+      {verb === 'remove' && !isDown ? (
+        <Checkbox label={t('force')} hint={t('forceHint')} checked={isForced} onChange={setForced} />
+      ) : null}
+    </ActionDialog>
   );
 }

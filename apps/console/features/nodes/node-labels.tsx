@@ -10,7 +10,7 @@ import { useRows, useSettled } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import type { LabelChange } from '../undo/inverse.ts';

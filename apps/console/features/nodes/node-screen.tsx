@@ -6,6 +6,7 @@ import { useTranslations } from 'use-intl';
 
 import { isEnded, nodeState } from '@skep/reasons';
 
+import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { useIsLoaded, useRows, useTasksOf } from '../../live/live.tsx';
 import { findNode, nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -14,7 +15,8 @@ import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { Bytes, Cpus, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
-import { Banner, Empty, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { CertificateEnd } from './certificate-end.tsx';
 import { NodeActions, NodeMenu, NodeVerbButton, RoleName } from './node-actions.tsx';
@@ -53,18 +55,13 @@ function Find() {
   const crumbs = [{ label: t('title'), href: routes.nodes() }];
   if (!isLoaded || node === undefined) {
     return (
-      <Page title={name} crumbs={crumbs}>
-        {isLoaded ? (
-          <Empty
-            title={t('unknown', { name })}
-            action={<LinkButton href={routes.nodes()}>{t('toList')}</LinkButton>}
-          >
-            {t('unknownText')}
-          </Empty>
-        ) : (
-          <Loading />
-        )}
-      </Page>
+      <AbsentPage
+        title={name}
+        crumbs={crumbs}
+        message={t('unknown', { name })}
+        hint={t('unknownText')}
+        back={{ label: t('toList'), href: routes.nodes() }}
+      />
     );
   }
   return (
@@ -84,7 +81,6 @@ interface KnownProps {
 
 function Known({ node, isGone, tab }: KnownProps) {
   const t = useTranslations('nodes');
-  const c = useTranslations('common');
   const shell = useTranslations('shell');
   const nodes = useRows('nodes');
   const name = nodeName(node);
@@ -141,9 +137,7 @@ function Known({ node, isGone, tab }: KnownProps) {
     >
       {isGone ? (
         <div className="px-4 pt-4 sm:px-6">
-          <Banner tone="off" role="status">
-            {c('gone', { name })}
-          </Banner>
+          <RemovedBanner name={name} />
         </div>
       ) : null}
       {tab === 'tasks' ? (

@@ -17,7 +17,7 @@ import { useTaskState } from '../../live/task-state.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
 import { LinkButton } from '../../ui/controls/button.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
+import { MutedTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import type { Facts } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
@@ -149,11 +149,7 @@ function useColumns(
         header: t('since'),
         width: '110px',
         hideBelow: 'xl',
-        cell: (node) => (
-          <span className="text-muted">
-            <RelTime atMs={node.status.sinceMs ?? node.createdAtMs} />
-          </span>
-        ),
+        cell: (node) => <MutedTime atMs={node.status.sinceMs ?? node.createdAtMs} />,
         sort: (node) => node.status.sinceMs ?? 0,
       },
     ],
@@ -199,14 +195,14 @@ function Nodes() {
     }),
     [label],
   );
-  const { shown: found, filter, setFilter, chips, facts } = useFiltered(nodes, factsOf, CHOSEN_BY);
+  const list = useFiltered(nodes, factsOf, CHOSEN_BY);
   const shown = useMemo(
     () =>
-      found.toSorted(
+      list.shown.toSorted(
         (a, b) =>
           compareSeverity(nodeState(a).family, nodeState(b).family) || (nodeName(a) < nodeName(b) ? -1 : 1),
       ),
-    [found],
+    [list.shown],
   );
   const whyOf = (node: NodeRow) => {
     const trouble = nodeProblem(node, nodes);
@@ -227,17 +223,7 @@ function Nodes() {
         ) : null
       }
     >
-      <ListScreen
-        isLoaded={isLoaded}
-        total={nodes.length}
-        shown={shown.length}
-        filter={filter}
-        onFilter={setFilter}
-        label={t('filter')}
-        example={t('filterHint')}
-        chips={chips}
-        facts={facts}
-      >
+      <ListScreen isLoaded={isLoaded} list={list} label={t('filter')} example={t('filterHint')}>
         <DataTable
           label={t('title')}
           columns={columns}

@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { usePlacements } from '../../api/use-volumes.ts';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { boundServices, isNodeLocal } from '../volumes/copies.ts';
 

@@ -7,11 +7,9 @@ import type { NotificationChannelView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
-import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
-import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Checkbox, TextField } from '../../ui/controls/field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { FORMS, KINDS, LEASTS, bodyOf, formOf, missingOf, type ChannelForm } from './channel-form.ts';
 import { MailFields, WebhookFields } from './channel-place.tsx';
 
@@ -26,7 +24,6 @@ interface ChannelDialogProps {
 /** Who is told, of what, and in which language. */
 export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialogProps) {
   const t = useTranslations('notifications');
-  const c = useTranslations('common');
   const locale = useLocale();
   const [form, setForm] = useState(() => formOf(channel, locale === 'fr' ? 'fr' : 'en'));
   const set = (change: Partial<ChannelForm>) => setForm((old) => ({ ...old, ...change }));
@@ -39,104 +36,81 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
   const isTaken = channel === undefined && names.includes(name);
   const blocked = missing === undefined ? (isTaken ? t('nameTaken') : undefined) : t(missing);
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
+      isForm
       title={channel === undefined ? t('add') : t('editTitle', { name: channel.name })}
       isModal={form.password !== '' || form.url !== ''}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button tone="primary" type="submit" form="channel" busy={action.isBusy} blocked={blocked}>
-            {t('save')}
-          </Button>
-        </>
-      }
+      confirm={t('save')}
+      blocked={blocked}
+      action={action}
+      onClose={onClose}
     >
-      <form
-        id="channel"
-        className="space-y-4"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (blocked === undefined) {
-            void action.run();
-          }
-        }}
-      >
-        <Field label={t('name')} hint={t('nameHint')}>
-          {(control) => (
-            <TextInput
-              {...control}
-              mono
-              autoFocus={channel === undefined}
-              example="team"
-              readOnly={channel !== undefined}
-              value={form.name}
-              onChange={(event) => set({ name: event.target.value })}
-            />
-          )}
-        </Field>
-        <Choice
-          label={t('form')}
-          value={form.form}
-          values={FORMS}
-          name={(each) => t(`forms.${each}`)}
-          onChange={(each) => set({ form: each })}
-        />
-        {form.form === 'email' ? (
-          <MailFields form={form} channel={channel} onChange={setForm} />
-        ) : (
-          <WebhookFields form={form} channel={channel} onChange={setForm} />
-        )}
-        <Choice
-          label={t('least')}
-          hint={t(`leastHints.${form.minSeverity}`)}
-          value={form.minSeverity}
-          values={LEASTS}
-          name={(each) => t(`leasts.${each}`)}
-          onChange={(minSeverity) => set({ minSeverity })}
-        />
-        <Choice
-          label={t('language')}
-          value={form.language}
-          values={['en', 'fr']}
-          name={(each) => (each === 'en' ? 'English' : 'Français')}
-          onChange={(language) => set({ language })}
-        />
-        <fieldset>
-          <legend className="mb-1 font-medium">{t('kinds')}</legend>
-          <div className="grid grid-cols-2 gap-x-4 gap-y-1.5">
+      <TextField
+        label={t('name')}
+        hint={t('nameHint')}
+        mono
+        autoFocus={channel === undefined}
+        example="team"
+        readOnly={channel !== undefined}
+        value={form.name}
+        onChange={(text) => set({ name: text })}
+      />
+      <Choice
+        label={t('form')}
+        value={form.form}
+        values={FORMS}
+        name={(each) => t(`forms.${each}`)}
+        onChange={(each) => set({ form: each })}
+      />
+      {form.form === 'email' ? (
+        <MailFields form={form} channel={channel} onChange={setForm} />
+      ) : (
+        <WebhookFields form={form} channel={channel} onChange={setForm} />
+      )}
+      <Choice
+        label={t('least')}
+        hint={t(`leastHints.${form.minSeverity}`)}
+        value={form.minSeverity}
+        values={LEASTS}
+        name={(each) => t(`leasts.${each}`)}
+        onChange={(minSeverity) => set({ minSeverity })}
+      />
+      <Choice
+        label={t('language')}
+        value={form.language}
+        values={['en', 'fr']}
+        name={(each) => (each === 'en' ? 'English' : 'Français')}
+        onChange={(language) => set({ language })}
+      />
+      <fieldset>
+        <legend className="mb-1 font-medium">{t('kinds')}</legend>
+        <div className="grid grid-cols-2 gap-x-4 gap-y-1.5">
+          <Checkbox
+            label={t('allKinds')}
+            checked={form.kinds.length === 0}
+            onChange={() => set({ kinds: [] })}
+          />
+          {KINDS.map((kind) => (
             <Checkbox
-              label={t('allKinds')}
-              checked={form.kinds.length === 0}
-              onChange={() => set({ kinds: [] })}
+              key={kind}
+              label={t(`kind.${kind}`)}
+              checked={form.kinds.includes(kind)}
+              onChange={(isWanted) =>
+                set({
+                  kinds: KINDS.filter((each) => (each === kind ? isWanted : form.kinds.includes(each))),
+                })
+              }
             />
-            {KINDS.map((kind) => (
-              <Checkbox
-                key={kind}
-                label={t(`kind.${kind}`)}
-                checked={form.kinds.includes(kind)}
-                onChange={(isWanted) =>
-                  set({
-                    kinds: KINDS.filter((each) => (each === kind ? isWanted : form.kinds.includes(each))),
-                  })
-                }
-              />
-            ))}
-          </div>
-        </fieldset>
-        <Field label={t('stacks')} hint={t('stacksHint')}>
-          {(control) => (
-            <TextInput
-              {...control}
-              example="shop, blog"
-              value={form.stacks}
-              onChange={(event) => set({ stacks: event.target.value })}
-            />
-          )}
-        </Field>
-        <InlineProblem error={action.error} />
-      </form>
-    </Dialog>
+          ))}
+        </div>
+      </fieldset>
+      <TextField
+        label={t('stacks')}
+        hint={t('stacksHint')}
+        example="shop, blog"
+        value={form.stacks}
+        onChange={(text) => set({ stacks: text })}
+      />
+    </ActionDialog>
   );
 }

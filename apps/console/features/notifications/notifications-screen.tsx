@@ -1,6 +1,6 @@
 'use client';
 
-import { Pencil, Plus, Trash2 } from 'lucide-react';
+import { Pencil, Plus } from 'lucide-react';
 import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -9,17 +9,16 @@ import type { NotificationChannelView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
+import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
-const ConfirmRemoval = lazy(() =>
-  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
-);
 const ChannelDialog = lazy(() =>
   import('./channel-dialog.tsx').then((module) => ({ default: module.ChannelDialog })),
 );
@@ -33,7 +32,6 @@ export function NotificationsScreen() {
   const blocked = useBlocked('cluster.write');
   const [isAdding, setAdding] = useState(false);
   const [changing, setChanging] = useState<NotificationChannelView>();
-  const [removing, setRemoving] = useState<NotificationChannelView>();
   const [tested, setTested] = useState<string>();
   const test = useAction(async (channel: string) => {
     setTested(undefined);
@@ -51,6 +49,15 @@ export function NotificationsScreen() {
     setAdding(false);
     setChanging(undefined);
   };
+  const removal = useConfirmation((target: NotificationChannelView) => ({
+    title: t('removeTitle', { name: target.name }),
+    text: t('removeText'),
+    command: `swarm notification rm ${target.name}`,
+    act: async () => {
+      await call('removeNotificationChannel', { params: { channel: target.name } });
+      asked.reload();
+    },
+  }));
   const verbs = (channel: NotificationChannelView) => (
     <>
       <Button
@@ -68,13 +75,11 @@ export function NotificationsScreen() {
       >
         <Pencil size={14} />
       </IconButton>
-      <IconButton
+      <RemoveButton
         label={t('removeOf', { name: channel.name })}
         blocked={blocked}
-        onClick={() => setRemoving(channel)}
-      >
-        <Trash2 size={14} />
-      </IconButton>
+        onClick={() => removal.open(channel)}
+      />
     </>
   );
   return (
@@ -86,57 +91,56 @@ export function NotificationsScreen() {
         </Button>
       }
     >
-      {asked.error !== undefined && asked.data === undefined ? (
-        <ErrorState title={t('failed')} problem={toProblem(asked.error)} onRetry={asked.reload} />
-      ) : null}
-      {asked.data === undefined && asked.error === undefined ? <Loading rows={3} /> : null}
-      {asked.data !== undefined && channels.length === 0 ? (
-        <Empty title={t('empty')} command="swarm notification set --webhook slack team">
-          {t('emptyText')}
-        </Empty>
-      ) : null}
-      {channels.length > 0 ? (
-        <>
-          <p className="px-4 py-3 text-muted sm:px-6">{t('text')}</p>
-          <div aria-live="polite" className="px-4 sm:px-6">
-            {test.error === undefined ? null : (
-              <div className="pb-3">
-                <InlineProblem error={test.error} />
+      <QueryFrame
+        query={asked}
+        errorTitle={t('failed')}
+        rows={3}
+        isEmpty={channels.length === 0}
+        empty={
+          <Empty title={t('empty')} command="swarm notification set --webhook slack team">
+            {t('emptyText')}
+          </Empty>
+        }
+      >
+        <p className="px-4 py-3 text-muted sm:px-6">{t('text')}</p>
+        <div aria-live="polite" className="px-4 sm:px-6">
+          {test.error === undefined ? null : (
+            <div className="pb-3">
+              <InlineProblem error={test.error} />
+            </div>
+          )}
+          {tested === undefined ? null : (
+            <div className="pb-3">
+              <Banner tone="ok">{t('tested', { name: tested })}</Banner>
+            </div>
+          )}
+        </div>
+        <DataTable
+          label={t('title')}
+          columns={columns}
+          rows={channels}
+          rowKey={({ name }) => name}
+          verbs={verbs}
+          note={({ error }) => (error === undefined ? null : <span className="text-muted">└ {error}</span>)}
+          card={(channel) => (
+            <div className="flex flex-wrap items-center gap-2">
+              <div className="min-w-0 flex-1">
+                <p className="font-medium break-all">{channel.name}</p>
+                <p className="text-xs break-all text-muted">
+                  <Place channel={channel} />
+                </p>
+                <p className="text-xs">
+                  <State channel={channel} />
+                </p>
+                {channel.error === undefined ? null : (
+                  <p className="text-xs break-words text-muted">{channel.error}</p>
+                )}
               </div>
-            )}
-            {tested === undefined ? null : (
-              <div className="pb-3">
-                <Banner tone="ok">{t('tested', { name: tested })}</Banner>
-              </div>
-            )}
-          </div>
-          <DataTable
-            label={t('title')}
-            columns={columns}
-            rows={channels}
-            rowKey={({ name }) => name}
-            verbs={verbs}
-            note={({ error }) => (error === undefined ? null : <span className="text-muted">└ {error}</span>)}
-            card={(channel) => (
-              <div className="flex flex-wrap items-center gap-2">
-                <div className="min-w-0 flex-1">
-                  <p className="font-medium break-all">{channel.name}</p>
-                  <p className="text-xs break-all text-muted">
-                    <Place channel={channel} />
-                  </p>
-                  <p className="text-xs">
-                    <State channel={channel} />
-                  </p>
-                  {channel.error === undefined ? null : (
-                    <p className="text-xs break-words text-muted">{channel.error}</p>
-                  )}
-                </div>
-                {verbs(channel)}
-              </div>
-            )}
-          />
-        </>
-      ) : null}
+              {verbs(channel)}
+            </div>
+          )}
+        />
+      </QueryFrame>
       <Suspense>
         {isAdding || changing !== undefined ? (
           <ChannelDialog
@@ -149,18 +153,7 @@ export function NotificationsScreen() {
             }}
           />
         ) : null}
-        {removing === undefined ? null : (
-          <ConfirmRemoval
-            title={t('removeTitle', { name: removing.name })}
-            text={t('removeText')}
-            command={`swarm notification rm ${removing.name}`}
-            onClose={() => setRemoving(undefined)}
-            act={async () => {
-              await call('removeNotificationChannel', { params: { channel: removing.name } });
-              asked.reload();
-            }}
-          />
-        )}
+        {removal.dialog}
       </Suspense>
     </SectionPage>
   );

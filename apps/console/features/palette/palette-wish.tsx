@@ -2,10 +2,8 @@
 
 import type { NodeRow, ServiceRow } from '../../live/rows.ts';
 import { KeysHere } from '../me/keys-here.tsx';
-import type { NodeVerb } from '../nodes/node-actions.tsx';
-import { NodeDialog } from '../nodes/node-dialog.tsx';
-import type { ServiceVerb } from '../services/service-actions.tsx';
-import { ServiceDialog } from '../services/service-dialogs.tsx';
+import { NodeDialog, type NodeVerb } from '../nodes/node-dialog.tsx';
+import { ServiceDialog, type ServiceVerb } from '../services/service-dialogs.tsx';
 
 /** What was chosen in the palette and has a dialog of its own, the same as by pointer. */
 export type PaletteWish =

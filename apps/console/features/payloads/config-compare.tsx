@@ -7,7 +7,7 @@ import { call } from '../../api/call.ts';
 import { answerOf, useAsk } from '../../api/use-call.ts';
 import { TextDiff } from '../../components/changes/text-diff.tsx';
 import { textOfBase64 } from '../../edit/files/base64.ts';
-import { Loading } from '../../ui/layout/screens.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { VersionSelect } from './version-select.tsx';
 import type { PayloadLine } from './versions.ts';

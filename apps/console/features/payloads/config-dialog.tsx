@@ -8,7 +8,7 @@ import { textOfBase64 } from '../../edit/files/base64.ts';
 import type { ConfigRow } from '../../live/rows.ts';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Loading } from '../../ui/layout/screens.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
 /** The content of a config. */

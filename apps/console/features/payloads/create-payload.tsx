@@ -7,10 +7,8 @@ import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { toBase64 } from '../../edit/files/base64.ts';
 import { useSettled } from '../../live/live.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { TextField } from '../../ui/controls/field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
 
 interface CreatePayloadProps {
@@ -37,54 +35,25 @@ export function CreatePayload({ kind, onClose }: CreatePayloadProps) {
   const empty = bytes.length === 0 ? t('valueEmpty') : undefined;
   const unnamed = name.trim() === '' ? t('nameMissing') : undefined;
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
       title={t(`create.${kind}`)}
       description={t(`createText.${kind}`)}
       isModal={isFilled}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone="primary"
-            busy={action.isBusy}
-            blocked={unnamed ?? empty}
-            onClick={() => void action.run()}
-          >
-            {c('create')}
-          </Button>
-        </>
-      }
+      confirm={c('create')}
+      blocked={unnamed ?? empty}
+      action={action}
+      onClose={onClose}
     >
-      <form
-        className="space-y-4"
-        onSubmit={(event) => {
-          event.preventDefault();
+      <TextField label={c('name')} hint={t('nameHint')} mono autoFocus value={name} onChange={setName} />
+      <PayloadValueFields
+        kind={kind}
+        value={value}
+        onFile={(file) => {
+          if (name === '') {
+            setName(file.replace(/[^a-zA-Z0-9-_.]/g, '_').slice(0, 64));
+          }
         }}
-      >
-        <Field label={c('name')} hint={t('nameHint')}>
-          {(control) => (
-            <TextInput
-              {...control}
-              mono
-              autoFocus
-              value={name}
-              onChange={(event) => setName(event.target.value)}
-            />
-          )}
-        </Field>
-        <PayloadValueFields
-          kind={kind}
-          value={value}
-          onFile={(file) => {
-            if (name === '') {
-              setName(file.replace(/[^a-zA-Z0-9-_.]/g, '_').slice(0, 64));
-            }
-          }}
-        />
-        <InlineProblem error={action.error} />
-      </form>
-    </Dialog>
+      />
+    </ActionDialog>
   );
 }

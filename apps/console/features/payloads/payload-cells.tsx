@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { stackOf, type ConfigRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { RelTime } from '../../ui/format/quantity.tsx';
+import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import type { Column } from '../../ui/table/data-table.tsx';
 import { allUsers, type Payload, type PayloadKind, type PayloadLine } from './versions.ts';
@@ -53,11 +53,7 @@ export function usePayloadColumns(
         key: 'created',
         header: t('created'),
         width: '130px',
-        cell: ({ payload }) => (
-          <span className="text-muted">
-            <RelTime atMs={payload.createdAtMs} />
-          </span>
-        ),
+        cell: ({ payload }) => <MutedTime atMs={payload.createdAtMs} />,
         sort: ({ payload }) => payload.createdAtMs,
       },
     ],

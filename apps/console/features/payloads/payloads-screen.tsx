@@ -1,6 +1,6 @@
 'use client';
 
-import { Layers, Plus, RefreshCw, Trash2 } from 'lucide-react';
+import { Layers, Plus, RefreshCw } from 'lucide-react';
 import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -8,20 +8,18 @@ import { call } from '../../api/call.ts';
 import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
 import { stackOf, type ConfigRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { useQueryState } from '../../ui/browser/query-state.ts';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Page, Tabs } from '../../ui/layout/page.tsx';
-import { Empty } from '../../ui/layout/screens.tsx';
-import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
+import { Empty } from '../../ui/layout/states.tsx';
+import type { Facts } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
+import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { DataTable } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { PayloadCard, usePayloadColumns } from './payload-cells.tsx';
 import { allUsers, groupVersions, type Payload, type PayloadKind, type PayloadLine } from './versions.ts';
 
-const ConfirmRemoval = lazy(() =>
-  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
-);
 const ConfigDialog = lazy(() =>
   import('./config-dialog.tsx').then((module) => ({ default: module.ConfigDialog })),
 );
@@ -36,6 +34,11 @@ const VersionsDialog = lazy(() =>
   import('./versions-dialog.tsx').then((module) => ({ default: module.VersionsDialog })),
 );
 
+function factsOf(line: PayloadLine): Facts {
+  const { name, labels } = line.payload.spec;
+  return { name, stack: stackOf(labels), service: allUsers(line).map((service) => service.spec.name) };
+}
+
 /** Secrets, which are written and never read; and configs, which are both. */
 export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
   const t = useTranslations('payloads');
@@ -46,24 +49,18 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
   const payloads: readonly Payload[] = kind === 'secret' ? secrets : configs;
   const blocked = useBlocked(kind === 'secret' ? 'secret.write' : 'config.write');
   const settled = useSettled();
-  const [filter, setFilter] = useQueryState('q');
+
   const [isCreating, setCreating] = useState(false);
-  const [removing, setRemoving] = useState<Payload>();
   const [reading, setReading] = useState<ConfigRow>();
   const [opened, setOpened] = useState<{ readonly dialog: 'rotate' | 'versions'; readonly id: string }>();
-  const all = useMemo(() => groupVersions(kind, payloads, services), [kind, payloads, services]);
-  const lines = useMemo<readonly PayloadLine[]>(() => {
-    const terms = parseFilter(filter);
-    return all
-      .filter((line) =>
-        matchesFilter(terms, {
-          name: line.payload.spec.name,
-          stack: stackOf(line.payload.spec.labels),
-          service: allUsers(line).map((service) => service.spec.name),
-        }),
-      )
-      .toSorted((a, b) => (a.payload.spec.name < b.payload.spec.name ? -1 : 1));
-  }, [all, filter]);
+  const all = useMemo(
+    () =>
+      groupVersions(kind, payloads, services).toSorted((a, b) =>
+        a.payload.spec.name < b.payload.spec.name ? -1 : 1,
+      ),
+    [kind, payloads, services],
+  );
+  const list = useTextFilter(all, factsOf);
   // A new version has an id of its own: the dialog that made it keeps the line it was opened on.
   const [last, setLast] = useState<PayloadLine>();
   const found = opened === undefined ? undefined : all.find(({ payload }) => payload.id === opened.id);
@@ -72,14 +69,25 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
   }
   const line = opened === undefined ? undefined : (found ?? last);
   const columns = usePayloadColumns(kind, setReading);
-  const removal = ({ payload, users }: PayloadLine) => (
-    <IconButton
+  const removal = useConfirmation((target: Payload) => ({
+    title: t('removeTitle', { name: target.spec.name }),
+    text: t(`removeText.${kind}`),
+    ...(kind === 'secret' ? { typeName: target.spec.name } : {}),
+    command: `swarm ${kind} rm ${target.spec.name}`,
+    act: async () => {
+      const { rev } =
+        kind === 'secret'
+          ? await call('removeSecret', { params: { secret: target.id } })
+          : await call('removeConfig', { params: { config: target.id } });
+      await settled(rev);
+    },
+  }));
+  const removeButton = ({ payload, users }: PayloadLine) => (
+    <RemoveButton
       label={t('removeOf', { name: payload.spec.name })}
       blocked={blocked ?? (users.length > 0 ? t('inUse', { count: users.length }) : undefined)}
-      onClick={() => setRemoving(payload)}
-    >
-      <Trash2 size={14} />
-    </IconButton>
+      onClick={() => removal.open(payload)}
+    />
   );
   return (
     <Page
@@ -103,10 +111,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
       <div className="pt-3">
         <ListScreen
           isLoaded={isLoaded}
-          total={all.length}
-          shown={lines.length}
-          filter={filter}
-          onFilter={setFilter}
+          list={list}
           label={t('filter')}
           empty={
             <Empty title={t(`empty.${kind}`)} command={`swarm ${kind} create NAME ./file`}>
@@ -117,7 +122,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
           <DataTable
             label={t(`${kind}s`)}
             columns={columns}
-            rows={lines}
+            rows={list.shown}
             rowKey={({ payload }) => payload.id}
             verbs={(each) => (
               <>
@@ -134,7 +139,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
                 >
                   <Layers size={14} />
                 </IconButton>
-                {removal(each)}
+                {removeButton(each)}
               </>
             )}
             keys={{
@@ -156,7 +161,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
                 <Button onClick={() => setOpened({ dialog: 'versions', id: each.payload.id })}>
                   {t('versions')}
                 </Button>
-                <span className="ml-auto">{removal(each)}</span>
+                <span className="ml-auto">{removeButton(each)}</span>
               </PayloadCard>
             )}
           />
@@ -173,22 +178,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
         {line === undefined || opened?.dialog !== 'versions' ? null : (
           <VersionsDialog kind={kind} line={line} onClose={() => setOpened(undefined)} />
         )}
-        {removing === undefined ? null : (
-          <ConfirmRemoval
-            title={t('removeTitle', { name: removing.spec.name })}
-            text={t(`removeText.${kind}`)}
-            {...(kind === 'secret' ? { typeName: removing.spec.name } : {})}
-            command={`swarm ${kind} rm ${removing.spec.name}`}
-            onClose={() => setRemoving(undefined)}
-            act={async () => {
-              const { rev } =
-                kind === 'secret'
-                  ? await call('removeSecret', { params: { secret: removing.id } })
-                  : await call('removeConfig', { params: { config: removing.id } });
-              await settled(rev);
-            }}
-          />
-        )}
+        {removal.dialog}
       </Suspense>
     </Page>
   );

@@ -9,11 +9,10 @@ import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { isSameData, textOfBase64, toBase64 } from '../../edit/files/base64.ts';
 import { useSettled, useSummaries } from '../../live/live.tsx';
 import { stackOf } from '../../live/rows.ts';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
-import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Loading } from '../../ui/layout/screens.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
 import { CloseRotation, RotationSteps, useRotation } from './rotation-steps.tsx';
@@ -51,7 +50,6 @@ interface RotateFormProps extends RotateDialogProps {
 
 function RotateForm({ kind, line, onClose, present, error }: RotateFormProps) {
   const t = useTranslations('payloads');
-  const c = useTranslations('common');
   const { name, labels } = line.payload.spec;
   // The line changes with the first update; who is asked about does not.
   const [users] = useState(() => allUsers(line));
@@ -87,70 +85,51 @@ function RotateForm({ kind, line, onClose, present, error }: RotateFormProps) {
   }
   const isSame = present !== undefined && (!value.isFilled || isSameData(value.bytes, present));
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
       isModal={value.isFilled}
       title={t('rotateTitle', { name })}
       description={t('rotateText')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone="primary"
-            busy={action.isBusy}
-            blocked={value.bytes.length === 0 ? t('valueEmpty') : isSame ? t('valueSame') : undefined}
-            onClick={() => void action.run()}
-          >
-            {t('rotateApply', { count: chosen.length })}
-          </Button>
-        </>
-      }
+      confirm={t('rotateApply', { count: chosen.length })}
+      blocked={value.bytes.length === 0 ? t('valueEmpty') : isSame ? t('valueSame') : undefined}
+      action={action}
+      command={`swarm ${kind} rotate ${name} ./file`}
+      onClose={onClose}
     >
-      <form
-        className="space-y-4"
-        onSubmit={(event) => {
-          event.preventDefault();
-        }}
-      >
-        {kind === 'config' && text === undefined ? (
-          <p>
-            {present === undefined ? t('unread') : t('binary')} {t('replacesAll')}
-          </p>
-        ) : null}
-        <InlineProblem error={error} />
-        <PayloadValueFields kind={kind} value={value} />
-        {users.length === 0 ? null : (
-          <fieldset className="space-y-1.5">
-            <legend className="mb-1 font-medium">{t('rotateServices')}</legend>
-            {users.map(({ id, spec }) => (
-              <Checkbox
-                key={id}
-                label={spec.name}
-                checked={!left.has(id)}
-                onChange={(isChosen) => {
-                  setLeft((old) => {
-                    const next = new Set(old);
-                    if (isChosen) {
-                      next.delete(id);
-                    } else {
-                      next.add(id);
-                    }
-                    return next;
-                  });
-                }}
-              />
-            ))}
-          </fieldset>
-        )}
-        <section className="rounded-sm border border-line bg-bg px-3 py-2">
-          <PlanPanel plan={plan} />
-        </section>
-        {stack === undefined ? null : <p className="text-muted">{t('rotateStack', { stack })}</p>}
-        <InlineProblem error={action.error} />
-        <AsCommand command={`swarm ${kind} rotate ${name} ./file`} />
-      </form>
-    </Dialog>
+      {kind === 'config' && text === undefined ? (
+        <p>
+          {present === undefined ? t('unread') : t('binary')} {t('replacesAll')}
+        </p>
+      ) : null}
+      <InlineProblem error={error} />
+      <PayloadValueFields kind={kind} value={value} />
+      {users.length === 0 ? null : (
+        <fieldset className="space-y-1.5">
+          <legend className="mb-1 font-medium">{t('rotateServices')}</legend>
+          {users.map(({ id, spec }) => (
+            <Checkbox
+              key={id}
+              label={spec.name}
+              checked={!left.has(id)}
+              onChange={(isChosen) => {
+                setLeft((old) => {
+                  const next = new Set(old);
+                  if (isChosen) {
+                    next.delete(id);
+                  } else {
+                    next.add(id);
+                  }
+                  return next;
+                });
+              }}
+            />
+          ))}
+        </fieldset>
+      )}
+      <section className="rounded-sm border border-line bg-bg px-3 py-2">
+        <PlanPanel plan={plan} />
+      </section>
+      {stack === undefined ? null : <p className="text-muted">{t('rotateStack', { stack })}</p>}
+    </ActionDialog>
   );
 }
 

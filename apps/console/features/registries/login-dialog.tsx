@@ -5,10 +5,8 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { Field, Select, TextInput } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Field, Select, TextField, TextInput } from '../../ui/controls/field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { placeOf } from './registry-place.ts';
 
 const WAYS = ['password', 'helper'] as const;
@@ -27,7 +25,6 @@ interface LoginDialogProps {
 /** Sets a login of the cluster, in place of the one there was. */
 export function LoginDialog({ place, isPlaceFixed, username, helper, onClose, onSaved }: LoginDialogProps) {
   const t = useTranslations('registries');
-  const c = useTranslations('common');
   const [address, setAddress] = useState(place);
   const [way, setWay] = useState<(typeof WAYS)[number]>(helper === '' ? 'password' : 'helper');
   const [user, setUser] = useState(username);
@@ -55,102 +52,74 @@ export function LoginDialog({ place, isPlaceFixed, username, helper, onClose, on
           ? t('passwordMissing')
           : undefined;
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
+      isForm
       title={place === '' ? t('add') : t('setTitle', { place })}
       description={t('setText')}
       isModal={password !== ''}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button tone="primary" type="submit" form="login" busy={action.isBusy} blocked={missing}>
-            {t('save')}
-          </Button>
-        </>
-      }
+      confirm={t('save')}
+      blocked={missing}
+      action={action}
+      onClose={onClose}
     >
-      <form
-        id="login"
-        className="space-y-4"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (missing === undefined) {
-            void action.run();
-          }
-        }}
-      >
-        <Field label={t('registry')} hint={t('addressHint')}>
-          {(control) => (
-            <TextInput
-              {...control}
-              mono
-              autoFocus={place === ''}
-              example="registry.example.com"
-              readOnly={isPlaceFixed}
-              value={address}
-              onChange={(event) => setAddress(event.target.value)}
-            />
-          )}
-        </Field>
-        <Field label={t('way')} hint={t(`wayText.${way}`)}>
-          {(control) => (
-            <Select
-              {...control}
-              value={way}
-              onChange={(event) => setWay(event.target.value === 'helper' ? 'helper' : 'password')}
-            >
-              {WAYS.map((each) => (
-                <option key={each} value={each}>
-                  {t(`ways.${each}`)}
-                </option>
-              ))}
-            </Select>
-          )}
-        </Field>
-        {way === 'helper' ? (
-          <Field label={t('helper')}>
-            {(control) => (
-              <span className="flex items-center gap-1">
-                <code className="text-muted">docker-credential-</code>
-                <TextInput
-                  {...control}
-                  mono
-                  example="ecr-login"
-                  value={program}
-                  onChange={(event) => setProgram(event.target.value)}
-                />
-              </span>
-            )}
-          </Field>
-        ) : (
-          <div className="grid gap-4 sm:grid-cols-2">
-            <Field label={t('username')}>
-              {(control) => (
-                <TextInput
-                  {...control}
-                  autoFocus={place !== '' && username === ''}
-                  value={user}
-                  onChange={(event) => setUser(event.target.value)}
-                />
-              )}
-            </Field>
-            <Field label={t('password')}>
-              {(control) => (
-                <TextInput
-                  {...control}
-                  type="password"
-                  autoComplete="new-password"
-                  autoFocus={username !== ''}
-                  value={password}
-                  onChange={(event) => setPassword(event.target.value)}
-                />
-              )}
-            </Field>
-          </div>
+      <TextField
+        label={t('registry')}
+        hint={t('addressHint')}
+        mono
+        autoFocus={place === ''}
+        example="registry.example.com"
+        readOnly={isPlaceFixed}
+        value={address}
+        onChange={setAddress}
+      />
+      <Field label={t('way')} hint={t(`wayText.${way}`)}>
+        {(control) => (
+          <Select
+            {...control}
+            value={way}
+            onChange={(event) => setWay(event.target.value === 'helper' ? 'helper' : 'password')}
+          >
+            {WAYS.map((each) => (
+              <option key={each} value={each}>
+                {t(`ways.${each}`)}
+              </option>
+            ))}
+          </Select>
         )}
-        <InlineProblem error={action.error} />
-      </form>
-    </Dialog>
+      </Field>
+      {way === 'helper' ? (
+        <Field label={t('helper')}>
+          {(control) => (
+            <span className="flex items-center gap-1">
+              <code className="text-muted">docker-credential-</code>
+              <TextInput
+                {...control}
+                mono
+                example="ecr-login"
+                value={program}
+                onChange={(event) => setProgram(event.target.value)}
+              />
+            </span>
+          )}
+        </Field>
+      ) : (
+        <div className="grid gap-4 sm:grid-cols-2">
+          <TextField
+            label={t('username')}
+            autoFocus={place !== '' && username === ''}
+            value={user}
+            onChange={setUser}
+          />
+          <TextField
+            label={t('password')}
+            type="password"
+            autoComplete="new-password"
+            autoFocus={username !== ''}
+            value={password}
+            onChange={setPassword}
+          />
+        </div>
+      )}
+    </ActionDialog>
   );
 }

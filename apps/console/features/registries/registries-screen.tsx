@@ -1,6 +1,6 @@
 'use client';
 
-import { KeyRound, Pencil, Plus, Trash2 } from 'lucide-react';
+import { KeyRound, Pencil, Plus } from 'lucide-react';
 import { Suspense, lazy, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -13,18 +13,15 @@ import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { useQueryState } from '../../ui/browser/query-state.ts';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
+import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
+import { MutedTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { placeTitle } from './registry-place.ts';
 
-const ConfirmRemoval = lazy(() =>
-  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
-);
 const LoginDialog = lazy(() =>
   import('./login-dialog.tsx').then((module) => ({ default: module.LoginDialog })),
 );
@@ -45,7 +42,6 @@ export function RegistriesScreen() {
   const [wanted, setWanted] = useQueryState('login');
   const [isAdding, setAdding] = useState(false);
   const [changing, setChanging] = useState<RegistryLoginView>();
-  const [removing, setRemoving] = useState<RegistryLoginView>();
   const lines = useMemo<readonly Line[]>(
     () =>
       (asked.data?.items ?? [])
@@ -64,6 +60,15 @@ export function RegistriesScreen() {
     setChanging(undefined);
     setWanted('');
   };
+  const removal = useConfirmation((target: RegistryLoginView) => ({
+    title: t('removeTitle', { place: placeTitle(target) }),
+    text: t('removeText'),
+    command: `swarm registry logout ${placeTitle(target)}`,
+    act: async () => {
+      await call('removeRegistryLogin', { params: { login: target.id } });
+      asked.reload();
+    },
+  }));
   const verbs = ({ login }: Line) => (
     <>
       {login.serviceId === undefined ? (
@@ -75,13 +80,11 @@ export function RegistriesScreen() {
           <Pencil size={14} />
         </IconButton>
       ) : null}
-      <IconButton
+      <RemoveButton
         label={t('removeOf', { place: placeTitle(login) })}
         blocked={blocked}
-        onClick={() => setRemoving(login)}
-      >
-        <Trash2 size={14} />
-      </IconButton>
+        onClick={() => removal.open(login)}
+      />
     </>
   );
   return (
@@ -93,41 +96,40 @@ export function RegistriesScreen() {
         </Button>
       }
     >
-      {asked.error !== undefined && asked.data === undefined ? (
-        <ErrorState title={t('failed')} problem={toProblem(asked.error)} onRetry={asked.reload} />
-      ) : null}
-      {asked.data === undefined && asked.error === undefined ? <Loading rows={4} /> : null}
-      {asked.data !== undefined && lines.length === 0 ? (
-        <Empty title={t('empty')} command="swarm registry login --username ada registry.example.com">
-          {t('emptyText')}
-        </Empty>
-      ) : null}
-      {lines.length > 0 ? (
-        <>
-          <p className="px-4 py-3 text-muted sm:px-6">{t('text')}</p>
-          <DataTable
-            label={t('title')}
-            columns={columns}
-            rows={lines}
-            rowKey={({ login }) => login.id}
-            verbs={verbs}
-            card={(line) => (
-              <div className="flex items-center gap-2">
-                <div className="min-w-0 flex-1">
-                  <p className="mono font-medium break-all">{placeTitle(line.login)}</p>
-                  <p className="text-xs text-muted">
-                    <Account login={line.login} />
-                  </p>
-                  <p className="text-xs text-muted">
-                    <Users line={line} />
-                  </p>
-                </div>
-                {verbs(line)}
+      <QueryFrame
+        query={asked}
+        errorTitle={t('failed')}
+        rows={4}
+        isEmpty={lines.length === 0}
+        empty={
+          <Empty title={t('empty')} command="swarm registry login --username ada registry.example.com">
+            {t('emptyText')}
+          </Empty>
+        }
+      >
+        <p className="px-4 py-3 text-muted sm:px-6">{t('text')}</p>
+        <DataTable
+          label={t('title')}
+          columns={columns}
+          rows={lines}
+          rowKey={({ login }) => login.id}
+          verbs={verbs}
+          card={(line) => (
+            <div className="flex items-center gap-2">
+              <div className="min-w-0 flex-1">
+                <p className="mono font-medium break-all">{placeTitle(line.login)}</p>
+                <p className="text-xs text-muted">
+                  <Account login={line.login} />
+                </p>
+                <p className="text-xs text-muted">
+                  <Users line={line} />
+                </p>
               </div>
-            )}
-          />
-        </>
-      ) : null}
+              {verbs(line)}
+            </div>
+          )}
+        />
+      </QueryFrame>
       <Suspense>
         {isOpen ? (
           <LoginDialog
@@ -142,18 +144,7 @@ export function RegistriesScreen() {
             }}
           />
         ) : null}
-        {removing === undefined ? null : (
-          <ConfirmRemoval
-            title={t('removeTitle', { place: placeTitle(removing) })}
-            text={t('removeText')}
-            command={`swarm registry logout ${placeTitle(removing)}`}
-            onClose={() => setRemoving(undefined)}
-            act={async () => {
-              await call('removeRegistryLogin', { params: { login: removing.id } });
-              asked.reload();
-            }}
-          />
-        )}
+        {removal.dialog}
       </Suspense>
     </SectionPage>
   );
@@ -222,11 +213,7 @@ function useColumns(): readonly Column<Line>[] {
         header: t('set'),
         width: '130px',
         hideBelow: 'md',
-        cell: ({ login }) => (
-          <span className="text-muted">
-            <RelTime atMs={login.createdAtMs} />
-          </span>
-        ),
+        cell: ({ login }) => <MutedTime atMs={login.createdAtMs} />,
         sort: ({ login }) => login.createdAtMs,
       },
     ],

@@ -9,7 +9,7 @@ import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { LastLines } from '../task/last-lines.tsx';
 import type { RolloutFailure, RolloutReport } from './rollout-report.ts';
 

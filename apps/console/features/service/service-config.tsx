@@ -7,7 +7,7 @@ import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { MASK, Masked } from '../../ui/controls/masked.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
-import { Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { EnvironmentFacts, MountFacts, Nothing } from '../../components/cluster/spec-facts.tsx';
 
 /** What the service is told to be, section by section. */

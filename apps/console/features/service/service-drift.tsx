@@ -9,7 +9,7 @@ import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { driftOf } from './drift.ts';
 

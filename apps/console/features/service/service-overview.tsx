@@ -19,7 +19,7 @@ import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { Bytes, Cpus, RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Banner, Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';

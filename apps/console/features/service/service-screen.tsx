@@ -17,6 +17,7 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
 
+import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { PortsCell } from '../../components/cluster/service-cells.tsx';
 import { useConnection, useIsLoaded, useRows, useSummary } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
@@ -25,7 +26,7 @@ import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { Button, IconButton, LinkButton } from '../../ui/controls/button.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { Page, PageRest, Tabs } from '../../ui/layout/page.tsx';
-import { Banner, Empty, Loading } from '../../ui/layout/screens.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { ServiceActions, useServiceVerb } from '../services/service-actions.tsx';
@@ -91,23 +92,15 @@ function Service() {
   const summary = useSummary(service);
   const s = useTranslations('services');
   const crumbs = [{ label: s('title'), href: routes.services() }];
-  if (!isLoaded) {
+  if (!isLoaded || service === undefined || summary === undefined) {
     return (
-      <Page title={name} crumbs={crumbs}>
-        <Loading />
-      </Page>
-    );
-  }
-  if (service === undefined || summary === undefined) {
-    return (
-      <Page title={name} crumbs={crumbs}>
-        <Empty
-          title={t('unknown', { name })}
-          action={<LinkButton href={routes.services()}>{t('toList')}</LinkButton>}
-        >
-          {t('unknownText')}
-        </Empty>
-      </Page>
+      <AbsentPage
+        title={name}
+        crumbs={crumbs}
+        message={t('unknown', { name })}
+        hint={t('unknownText')}
+        back={{ label: t('toList'), href: routes.services() }}
+      />
     );
   }
   return <Known service={service} summary={summary} tab={tab} isGone={isGone} />;
@@ -123,7 +116,6 @@ interface KnownProps {
 function Known({ service, summary, tab, isGone }: KnownProps) {
   const t = useTranslations('service');
   const s = useTranslations('services');
-  const c = useTranslations('common');
   const { name } = service.spec;
   const ask = useServiceVerb();
   const openShell = useServiceShell();
@@ -174,13 +166,10 @@ function Known({ service, summary, tab, isGone }: KnownProps) {
     >
       {isGone ? (
         <div className="px-4 pt-4 sm:px-6">
-          <Banner
-            tone="off"
-            role="status"
+          <RemovedBanner
+            name={name}
             actions={<LinkButton href={routes.services()}>{t('toList')}</LinkButton>}
-          >
-            {c('gone', { name })}
-          </Banner>
+          />
         </div>
       ) : null}
       <div

@@ -19,9 +19,10 @@ import { personName } from '../../live/person-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { Banner, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
+import { Pending } from '../../ui/layout/states.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -46,11 +47,7 @@ export function ServiceVersions({ service }: { readonly service: ServiceRow }) {
     }),
   );
   if (asked.data === undefined) {
-    if (asked.error === undefined) {
-      return <Loading />;
-    }
-    const problem = toProblem(asked.error);
-    return problem.code === 'unavailable' ? (
+    return toProblem(asked.error).code === 'unavailable' ? (
       <div className="px-4 py-4 sm:px-6">
         <Banner tone="warn" role="status" actions={<Button onClick={asked.reload}>{t('askAgain')}</Button>}>
           <p className="font-semibold">{t('databaseDown')}</p>
@@ -58,7 +55,7 @@ export function ServiceVersions({ service }: { readonly service: ServiceRow }) {
         </Banner>
       </div>
     ) : (
-      <ErrorState title={t('failed')} problem={problem} onRetry={asked.reload} />
+      <Pending query={asked} errorTitle={t('failed')} />
     );
   }
   const revisions = asked.data.items;
@@ -198,7 +195,6 @@ interface BackDialogProps {
 /** What going back would change, and the button that does it. */
 function BackDialog({ service, revision, onClose }: BackDialogProps) {
   const t = useTranslations('versions');
-  const c = useTranslations('common');
   const p = useTranslations('plan');
   const settled = useSettled();
   const plan = useAsk<Plan>(`${String(revision.revision)} ${String(service.version)}`, (signal) =>
@@ -220,31 +216,21 @@ function BackDialog({ service, revision, onClose }: BackDialogProps) {
   const planned = answerOf(plan);
   const isHeld = planned === undefined || planned.blockers.length > 0;
   return (
-    <Dialog
-      open
+    <ConfirmDialog
       width="wide"
-      onOpenChange={onClose}
       title={t('dialog', { name: service.spec.name, version: numberOf(revision) })}
       description={t('dialogText')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone="primary"
-            busy={action.isBusy}
-            blocked={isHeld ? (plan.isLoading ? p('planning') : t('planFailed')) : undefined}
-            onClick={() => {
-              void action.run().then((isDone) => {
-                if (isDone === true) {
-                  onClose();
-                }
-              });
-            }}
-          >
-            {t('backTo', { version: numberOf(revision) })}
-          </Button>
-        </>
-      }
+      confirm={t('backTo', { version: numberOf(revision) })}
+      blocked={isHeld ? (plan.isLoading ? p('planning') : t('planFailed')) : undefined}
+      busy={action.isBusy}
+      onConfirm={() => {
+        void action.run().then((isDone) => {
+          if (isDone === true) {
+            onClose();
+          }
+        });
+      }}
+      onClose={onClose}
     >
       <div className="space-y-4">
         {plan.data === undefined || plan.error !== undefined ? null : (
@@ -258,6 +244,6 @@ function BackDialog({ service, revision, onClose }: BackDialogProps) {
           command={`swarm service rollback --revision ${String(revision.revision)} ${service.spec.name}`}
         />
       </div>
-    </Dialog>
+    </ConfirmDialog>
   );
 }

@@ -2,10 +2,11 @@
 
 import { Download } from 'lucide-react';
 import { useMemo } from 'react';
-import { useFormatter, useTranslations } from 'use-intl';
+import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
+import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { useRows } from '../../live/live.tsx';
@@ -14,8 +15,8 @@ import { routes } from '../../navigation/routes.ts';
 import { download } from '../../ui/browser/download.ts';
 import { Button, IconButton, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
-import { Banner, ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { Banner, Panel } from '../../ui/layout/panel.tsx';
+import { Pending } from '../../ui/layout/states.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
 import { TextEditor, type TextDraft } from './text-editor.tsx';
@@ -23,9 +24,7 @@ import { TextEditor, type TextDraft } from './text-editor.tsx';
 /** The compose file that makes the service as it is. Whoever may change the service can do it here. */
 export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service');
-  const d = useTranslations('deploy');
   const s = useTranslations('stacks');
-  const format = useFormatter();
   const forbidden = useForbidden('service.write');
   const me = useMe();
   const cluster = useRows('cluster')[0];
@@ -43,11 +42,7 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
     cluster === undefined ? undefined : base,
   );
   if (live === undefined || draft.value === undefined) {
-    return error === undefined ? (
-      <Loading />
-    ) : (
-      <ErrorState title={t('yamlFailed')} problem={toProblem(error)} onRetry={reload} />
-    );
+    return <Pending query={{ error, reload }} errorTitle={t('yamlFailed')} />;
   }
   // Until something is typed, the text is that of the service as it is.
   const isEdited = draft.value.text !== draft.value.from;
@@ -70,17 +65,7 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
       <OfStack service={service} />
-      {isEdited && draft.restoredAtMs !== undefined ? (
-        <Banner tone="off" role="status">
-          {d('restored', {
-            time: format.dateTime(draft.restoredAtMs, {
-              timeStyle: 'short',
-              dateStyle: 'medium',
-              hourCycle: 'h23',
-            }),
-          })}
-        </Banner>
-      ) : null}
+      {isEdited && draft.restoredAtMs !== undefined ? <RestoredDraft savedAtMs={draft.restoredAtMs} /> : null}
       {isEdited && value.from !== live ? (
         <Banner tone="warn" role="status">
           {t('yamlMeanwhile')}

@@ -15,7 +15,7 @@ import { useSettled } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useLiveNames } from '../stacks/use-live-names.ts';

@@ -10,11 +10,9 @@ import { useAction } from '../../api/use-call.ts';
 import { usePlanned } from '../../api/use-planned.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { useSettled } from '../../live/live.tsx';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
-import { Button } from '../../ui/controls/button.tsx';
 import { Field, Stepper } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { InlineProblem, toProblem, useProblemText } from '../../ui/status/problem.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import type { BulkVerb } from './bulk-bar.tsx';
 import { doWithEach, mergePlans, planOfAll, type Failure } from './bulk.ts';
@@ -101,71 +99,52 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
     }
   });
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
       width="wide"
       title={t(`bulkTitle.${verb}`, { count: left.length })}
       {...(verb === 'remove' ? { description: t('removeText') } : {})}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone={verb === 'remove' || (verb === 'scale' && replicas === 0) ? 'danger' : 'primary'}
-            busy={action.isBusy}
-            blocked={forbidden ?? waits}
-            onClick={() => void action.run()}
-          >
-            {failures.length > 0
-              ? c('retry')
-              : verb === 'scale'
-                ? t('scaleTo', { replicas })
-                : t(verb === 'restart' ? 'restart' : 'remove')}
-          </Button>
-        </>
+      confirm={
+        failures.length > 0
+          ? c('retry')
+          : verb === 'scale'
+            ? t('scaleTo', { replicas })
+            : t(verb === 'restart' ? 'restart' : 'remove')
       }
+      tone={verb === 'remove' || (verb === 'scale' && replicas === 0) ? 'danger' : 'primary'}
+      blocked={forbidden ?? waits}
+      action={{ ...action, error: scaling.error ?? action.error }}
+      command={commandFor(verb, names, replicas)}
+      onClose={onClose}
     >
-      <div className="space-y-4">
-        {failures.length === 0 ? null : (
-          <div role="alert" className="tinted tone-bad rounded-sm border px-3 py-2">
-            <p className="font-medium">{t('bulkFailed', { count: failures.length })}</p>
-            <ul className="mt-1 space-y-1">
-              {failures.map(({ item, error }) => (
-                <li key={item.service.id}>
-                  <code className="font-semibold">{item.service.spec.name}</code> {say(toProblem(error))}
-                </li>
-              ))}
-            </ul>
-          </div>
-        )}
-        {verb === 'scale' ? (
-          <Field label={t('bulkReplicas')}>
-            {(control) => (
-              <Stepper
-                id={control.id}
-                label={t('bulkReplicas')}
-                lessLabel={t('fewer')}
-                moreLabel={t('moreReplicas')}
-                value={replicas}
-                onChange={setReplicas}
-              />
-            )}
-          </Field>
-        ) : null}
-        <div
-          aria-live="polite"
-          aria-busy={scaling.isLoading}
-          className={scaling.isLoading ? 'opacity-60' : ''}
-        >
-          {plan === undefined ? (
-            <p className="text-muted">{forbidden ?? waits}</p>
-          ) : (
-            <PlanPanel plan={plan} />
-          )}
+      {failures.length === 0 ? null : (
+        <div role="alert" className="tinted tone-bad rounded-sm border px-3 py-2">
+          <p className="font-medium">{t('bulkFailed', { count: failures.length })}</p>
+          <ul className="mt-1 space-y-1">
+            {failures.map(({ item, error }) => (
+              <li key={item.service.id}>
+                <code className="font-semibold">{item.service.spec.name}</code> {say(toProblem(error))}
+              </li>
+            ))}
+          </ul>
         </div>
-        <InlineProblem error={scaling.error ?? action.error} />
-        <AsCommand command={commandFor(verb, names, replicas)} />
+      )}
+      {verb === 'scale' ? (
+        <Field label={t('bulkReplicas')}>
+          {(control) => (
+            <Stepper
+              id={control.id}
+              label={t('bulkReplicas')}
+              lessLabel={t('fewer')}
+              moreLabel={t('moreReplicas')}
+              value={replicas}
+              onChange={setReplicas}
+            />
+          )}
+        </Field>
+      ) : null}
+      <div aria-live="polite" aria-busy={scaling.isLoading} className={scaling.isLoading ? 'opacity-60' : ''}>
+        {plan === undefined ? <p className="text-muted">{forbidden ?? waits}</p> : <PlanPanel plan={plan} />}
       </div>
-    </Dialog>
+    </ActionDialog>
   );
 }

@@ -3,12 +3,11 @@
 import { Suspense, createContext, lazy, useContext, useMemo, useState, type ReactNode } from 'react';
 
 import type { ServiceRow } from '../../live/rows.ts';
+import type { ServiceVerb } from './service-dialogs.tsx';
 
 const ServiceDialog = lazy(() =>
   import('./service-dialogs.tsx').then((module) => ({ default: module.ServiceDialog })),
 );
-
-export type ServiceVerb = 'scale' | 'image' | 'pull' | 'restart' | 'rollback' | 'remove';
 
 interface Wanted {
   readonly verb: ServiceVerb;

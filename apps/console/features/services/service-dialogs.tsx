@@ -10,24 +10,23 @@ import { useSettled } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { updateOrder } from '../../live/update-order.ts';
 import { routes } from '../../navigation/routes.ts';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { Field, Stepper, TextInput } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Field, Stepper, TextField } from '../../ui/controls/field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isPageOf } from './page-of.ts';
 import { PlanSection, usePlan } from './plan-section.tsx';
 import { PullDialog } from './pull-dialog.tsx';
 import { offerScaleBack, sendScale } from './scale.ts';
-import type { ServiceVerb } from './service-actions.tsx';
+
+export type ServiceVerb = 'scale' | 'image' | 'pull' | 'restart' | 'rollback' | 'remove';
 
 interface DialogProps {
   readonly service: ServiceRow;
   readonly onClose: () => void;
 }
 
-interface ActionDialogProps extends DialogProps {
+interface ServiceActionDialogProps {
+  readonly onClose: () => void;
   readonly title: string;
   readonly description?: string;
   readonly confirm: string;
@@ -42,20 +41,8 @@ interface ActionDialogProps extends DialogProps {
 }
 
 /** The common shape: what, its plan, the command that does the same, and the button named after the effect. */
-function ActionDialog(props: ActionDialogProps) {
-  const {
-    title,
-    description,
-    confirm,
-    tone = 'primary',
-    command,
-    needs,
-    act,
-    onDone,
-    onClose,
-    children,
-  } = props;
-  const t = useTranslations('common');
+function ServiceActionDialog(props: ServiceActionDialogProps) {
+  const { needs, act, onDone, onClose, ...dialog } = props;
   const settled = useSettled();
   const blocked = useBlocked(needs) ?? props.blocked;
   const action = useAction(async () => {
@@ -70,34 +57,13 @@ function ActionDialog(props: ActionDialogProps) {
     }
   };
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
-      title={title}
-      {...(description === undefined ? {} : { description })}
-      footer={
-        <>
-          <Button onClick={onClose}>{t('cancel')}</Button>
-          <Button tone={tone} busy={action.isBusy} blocked={blocked} onClick={() => void submit()}>
-            {confirm}
-          </Button>
-        </>
-      }
-    >
-      <form
-        className="space-y-4"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (blocked === undefined) {
-            void submit();
-          }
-        }}
-      >
-        {children}
-        <InlineProblem error={action.error} />
-        <AsCommand command={command} />
-      </form>
-    </Dialog>
+    <ActionDialog
+      {...dialog}
+      isForm
+      blocked={blocked}
+      action={{ ...action, run: submit }}
+      onClose={onClose}
+    />
   );
 }
 
@@ -111,9 +77,8 @@ function ScaleDialog({ service, onClose }: DialogProps) {
     replicas === current ? undefined : ({ kind: 'scale', service: service.id, replicas } as const);
   const planned = usePlan(request);
   return (
-    <ActionDialog
+    <ServiceActionDialog
       needs="service.operate"
-      service={service}
       onClose={onClose}
       title={t('scaleTitle', { name })}
       confirm={t('scaleTo', { replicas })}
@@ -144,7 +109,7 @@ function ScaleDialog({ service, onClose }: DialogProps) {
         )}
       </Field>
       <PlanSection planned={planned} />
-    </ActionDialog>
+    </ServiceActionDialog>
   );
 }
 
@@ -164,9 +129,8 @@ function ImageDialog({ service, onClose }: DialogProps) {
     : ({ kind: 'service', service: service.id, spec: withImage(service, image.trim()) } as const);
   const planned = usePlan(request);
   return (
-    <ActionDialog
+    <ServiceActionDialog
       needs="service.write"
-      service={service}
       onClose={onClose}
       title={t('imageTitle', { name })}
       confirm={t('imageApply')}
@@ -180,21 +144,9 @@ function ImageDialog({ service, onClose }: DialogProps) {
         })
       }
     >
-      <Field label={t('image')} hint={t('imageHint')}>
-        {(control) => (
-          <TextInput
-            {...control}
-            mono
-            autoFocus
-            value={image}
-            onChange={(event) => {
-              setImage(event.target.value);
-            }}
-          />
-        )}
-      </Field>
+      <TextField label={t('image')} hint={t('imageHint')} mono autoFocus value={image} onChange={setImage} />
       <PlanSection planned={planned} />
-    </ActionDialog>
+    </ServiceActionDialog>
   );
 }
 
@@ -202,9 +154,8 @@ function RestartDialog({ service, onClose }: DialogProps) {
   const t = useTranslations('services');
   const { name, update } = service.spec;
   return (
-    <ActionDialog
+    <ServiceActionDialog
       needs="service.operate"
-      service={service}
       onClose={onClose}
       title={t('restartTitle', { name })}
       description={t('restartText', {
@@ -228,9 +179,8 @@ function RollbackDialog({ service, onClose }: DialogProps) {
       : ({ kind: 'service', service: service.id, spec: previousSpec } as const);
   const planned = usePlan(request);
   return (
-    <ActionDialog
+    <ServiceActionDialog
       needs="service.operate"
-      service={service}
       onClose={onClose}
       title={t('rollbackTitle', { name })}
       description={t('rollbackText')}
@@ -246,7 +196,7 @@ function RollbackDialog({ service, onClose }: DialogProps) {
       }
     >
       {previousSpec === undefined ? <p>{t('rollbackNone')}</p> : <PlanSection planned={planned} isBack />}
-    </ActionDialog>
+    </ServiceActionDialog>
   );
 }
 
@@ -255,9 +205,8 @@ function RemoveDialog({ service, onClose }: DialogProps) {
   const router = useRouter();
   const { name } = service.spec;
   return (
-    <ActionDialog
+    <ServiceActionDialog
       needs="service.write"
-      service={service}
       onClose={onClose}
       title={t('removeTitle', { name })}
       description={t('removeText')}

@@ -18,10 +18,10 @@ import { useIsLoaded, useSummaries } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
 import { LinkButton } from '../../ui/controls/button.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
+import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
-import { Empty } from '../../ui/layout/screens.tsx';
+import { Empty } from '../../ui/layout/states.tsx';
 import type { Facts } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useFiltered, type Filtered } from '../../ui/lists/use-filtered.ts';
@@ -139,11 +139,7 @@ function useColumns(
         header: t('updated'),
         width: '104px',
         hideBelow: '2xl',
-        cell: ({ service }) => (
-          <span className="text-muted">
-            <RelTime atMs={service.updatedAtMs} />
-          </span>
-        ),
+        cell: ({ service }) => <MutedTime atMs={service.updatedAtMs} />,
         sort: ({ service }) => service.updatedAtMs,
       },
     ],
@@ -153,7 +149,7 @@ function useColumns(
 
 const CHOSEN_BY = ['state', 'stack'];
 
-function useVisible(): Filtered<SummarisedService> & { readonly all: readonly SummarisedService[] } {
+function useVisible(): Filtered<SummarisedService> {
   const all = useSummaries();
   const label = useStateLabel();
   const factsOf = useCallback(
@@ -176,7 +172,7 @@ function useVisible(): Filtered<SummarisedService> & { readonly all: readonly Su
       ),
     [found],
   );
-  return { all, shown, ...filtered };
+  return { shown, ...filtered };
 }
 
 function Services() {
@@ -190,7 +186,8 @@ function Services() {
   const steps = useScaleSteps();
   const told = useTold();
   const mayNotScale = useBlocked('service.operate');
-  const { all, shown, filter, setFilter, chips, facts } = useVisible();
+  const list = useVisible();
+  const { shown } = list;
   useKeys({ n: () => router.push(routes.deploy()) });
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [bulk, setBulk] = useState<{
@@ -238,14 +235,9 @@ function Services() {
       <StepsSaid />
       <ListScreen
         isLoaded={isLoaded}
-        total={all.length}
-        shown={shown.length}
-        filter={filter}
-        onFilter={setFilter}
+        list={list}
         label={t('filter')}
         example={t('filterHint')}
-        chips={chips}
-        facts={facts}
         empty={
           <Empty
             title={t('empty')}

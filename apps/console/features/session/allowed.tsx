@@ -2,7 +2,7 @@
 
 import type { ReactNode } from 'react';
 
-import { Empty } from '../../ui/layout/screens.tsx';
+import { Empty } from '../../ui/layout/states.tsx';
 
 interface AllowedProps {
   /** What this person cannot do, in a few words. */

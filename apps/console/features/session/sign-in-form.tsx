@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { TextField } from '../../ui/controls/field.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useSession } from './session.tsx';
 
@@ -29,38 +29,26 @@ export function SignInForm({ name = '', onDone }: { readonly name?: string; read
         void action.run();
       }}
     >
-      <Field label={t('username')}>
-        {(control) => (
-          <TextInput
-            {...control}
-            name="username"
-            autoComplete="username"
-            autoCapitalize="none"
-            required
-            autoFocus={name === ''}
-            value={username}
-            onChange={(event) => {
-              setUsername(event.target.value);
-            }}
-          />
-        )}
-      </Field>
-      <Field label={t('password')}>
-        {(control) => (
-          <TextInput
-            {...control}
-            name="password"
-            type="password"
-            autoComplete="current-password"
-            required
-            autoFocus={name !== ''}
-            value={password}
-            onChange={(event) => {
-              setPassword(event.target.value);
-            }}
-          />
-        )}
-      </Field>
+      <TextField
+        label={t('username')}
+        name="username"
+        autoComplete="username"
+        autoCapitalize="none"
+        required
+        autoFocus={name === ''}
+        value={username}
+        onChange={setUsername}
+      />
+      <TextField
+        label={t('password')}
+        name="password"
+        type="password"
+        autoComplete="current-password"
+        required
+        autoFocus={name !== ''}
+        value={password}
+        onChange={setPassword}
+      />
       <InlineProblem error={action.error} sentences={{ unauthenticated: t('refused') }} />
       <Button type="submit" tone="primary" busy={action.isBusy} className="h-8! w-full">
         {t('signIn')}

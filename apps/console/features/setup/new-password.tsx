@@ -3,7 +3,7 @@
 import { useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
+import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
 
 interface NewPassword {
@@ -24,27 +24,19 @@ export function useNewPassword(): NewPassword {
     missing,
     fields: (
       <>
-        <Field
+        <TextField
           label={t('password')}
           hint={
             password === '' ? t('passwordHint') : missing > 0 ? t('fewer', { count: missing }) : t('long')
           }
-        >
-          {(control) => (
-            <TextInput
-              {...control}
-              name="password"
-              type={isShown ? 'text' : 'password'}
-              autoComplete="new-password"
-              required
-              autoFocus
-              value={password}
-              onChange={(event) => {
-                setPassword(event.target.value);
-              }}
-            />
-          )}
-        </Field>
+          name="password"
+          type={isShown ? 'text' : 'password'}
+          autoComplete="new-password"
+          required
+          autoFocus
+          value={password}
+          onChange={setPassword}
+        />
         <Checkbox label={t('show')} checked={isShown} onChange={setShown} />
       </>
     ),

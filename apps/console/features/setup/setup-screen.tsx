@@ -10,8 +10,8 @@ import { routes } from '../../navigation/routes.ts';
 import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { TextField } from '../../ui/controls/field.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
@@ -95,21 +95,16 @@ function Create({ token }: { readonly token: string }) {
           }
         }}
       >
-        <Field label={t('username')} hint={t('usernameHint')}>
-          {(control) => (
-            <TextInput
-              {...control}
-              name="username"
-              autoComplete="username"
-              autoCapitalize="none"
-              required
-              value={username}
-              onChange={(event) => {
-                setUsername(event.target.value);
-              }}
-            />
-          )}
-        </Field>
+        <TextField
+          label={t('username')}
+          hint={t('usernameHint')}
+          name="username"
+          autoComplete="username"
+          autoCapitalize="none"
+          required
+          value={username}
+          onChange={setUsername}
+        />
         {chosen.fields}
         {isTokenRefused ? null : <InlineProblem error={action.error} />}
         <Button

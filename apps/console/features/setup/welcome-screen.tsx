@@ -9,7 +9,7 @@ import { useAction } from '../../api/use-call.ts';
 import { routes } from '../../navigation/routes.ts';
 import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';

@@ -14,8 +14,7 @@ import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
 import { Drawer } from '../../ui/dialogs/drawer.tsx';
-import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { Empty, Pending } from '../../ui/layout/states.tsx';
 
 const PAGE = 50;
 const ASKED_MAX = 500;
@@ -64,10 +63,9 @@ export function ActivityDrawer({ seenIndex, onClose }: ActivityDrawerProps) {
           onChange={setScope}
         />
       </div>
-      {error !== undefined && data === undefined ? (
-        <ErrorState title={t('activityFailed')} problem={toProblem(error)} onRetry={reload} />
+      {data === undefined ? (
+        <Pending query={{ error, reload }} errorTitle={t('activityFailed')} rows={6} />
       ) : null}
-      {data === undefined && error === undefined ? <Loading rows={6} /> : null}
       {data !== undefined && events.length === 0 ? (
         <Empty title={t(scope === 'mine' ? 'nothingMine' : 'nothing')} />
       ) : null}

@@ -2,7 +2,6 @@
 
 import { useTranslations } from 'use-intl';
 
-import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { Mark } from '../../ui/status/slot-bar.tsx';
 
@@ -14,7 +13,8 @@ export function NotFound() {
         <Mark size={28} />
         <h1 className="text-lg font-semibold">{t('notFound')}</h1>
         <p className="text-muted">{t('notFoundText')}</p>
-        <LinkButton href={routes.overview()} tone="primary">
+        {/* Every page loads this component, so importing the page table would bundle it twice. */}
+        <LinkButton href="/" tone="primary">
           {t('toOverview')}
         </LinkButton>
       </div>

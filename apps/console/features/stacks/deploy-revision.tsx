@@ -10,10 +10,9 @@ import { answerOf, useAction, useAsk } from '../../api/use-call.ts';
 import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
 import { useRows, useSettled } from '../../live/live.tsx';
 import { AsCommand } from '../../ui/controls/as-command.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Checkbox, TextField } from '../../ui/controls/field.tsx';
+import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
 interface DeployRevisionProps {
@@ -27,7 +26,6 @@ interface DeployRevisionProps {
 /** What deploying an earlier revision would do, and the button that does it. */
 export function DeployRevision({ name, revision, current, onClose }: DeployRevisionProps) {
   const t = useTranslations('revisions');
-  const c = useTranslations('common');
   const p = useTranslations('plan');
   const settled = useSettled();
   const isAgain = revision === current;
@@ -54,33 +52,23 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
   const verb = isAgain ? t('bringBack') : t('backTo', { revision });
   const held = plan.error === undefined ? p('planning') : t('planFailed');
   return (
-    <Dialog
-      open
+    <ConfirmDialog
       width="wide"
-      onOpenChange={onClose}
       title={isAgain ? t('againTitle', { name }) : t('dialog', { name, revision })}
       description={isAgain ? t('againText', { revision }) : t('dialogText')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone="primary"
-            busy={action.isBusy}
-            blocked={planned === undefined ? held : planned.blockers.length > 0 ? t('planFailed') : undefined}
-            onClick={() => {
-              void action.run().then((isDone) => {
-                if (isDone === true) {
-                  onClose();
-                } else {
-                  plan.reload();
-                }
-              });
-            }}
-          >
-            {verb}
-          </Button>
-        </>
-      }
+      confirm={verb}
+      blocked={planned === undefined ? held : planned.blockers.length > 0 ? t('planFailed') : undefined}
+      busy={action.isBusy}
+      onConfirm={() => {
+        void action.run().then((isDone) => {
+          if (isDone === true) {
+            onClose();
+          } else {
+            plan.reload();
+          }
+        });
+      }}
+      onClose={onClose}
     >
       <div className="space-y-4">
         {isFromGit ? <Banner tone="warn">{t('followsGit')}</Banner> : null}
@@ -93,23 +81,18 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
         {isAgain || !(planned?.actions.some(isDrifted) === true || isReset) ? null : (
           <Checkbox label={t('reset')} hint={t('resetHint')} checked={isReset} onChange={setReset} />
         )}
-        <Field label={t('why')} hint={t('whyHint')}>
-          {(control) => (
-            <TextInput
-              {...control}
-              maxLength={1000}
-              value={message}
-              onChange={(event) => {
-                setMessage(event.target.value);
-              }}
-            />
-          )}
-        </Field>
+        <TextField
+          label={t('why')}
+          hint={t('whyHint')}
+          maxLength={1000}
+          value={message}
+          onChange={setMessage}
+        />
         <InlineProblem error={plan.error ?? action.error} />
         <AsCommand
           command={`swarm stack rollback --revision ${String(revision)}${isReset ? ' --reset' : ''} ${name}`}
         />
       </div>
-    </Dialog>
+    </ConfirmDialog>
   );
 }

@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { useRows } from '../../live/live.tsx';
-import { Checkbox, Field, Select, TextArea, TextInput } from '../../ui/controls/field.tsx';
+import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/field.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
 import { PERIODS_MS, type GitForm } from './git-form.ts';
 
@@ -31,30 +31,26 @@ export function GitFields({ form, onChange, errors, kept }: GitFieldsProps) {
   );
   return (
     <>
-      <Field label={t('address')} hint={t('addressHint')} error={errors['address']}>
-        {(control) => (
-          <TextInput
-            {...control}
-            mono
-            inputMode="url"
-            example="https://git.example.com/team/shop.git"
-            value={form.address}
-            onChange={(event) => change({ address: event.target.value })}
-          />
-        )}
-      </Field>
+      <TextField
+        label={t('address')}
+        hint={t('addressHint')}
+        error={errors['address']}
+        mono
+        inputMode="url"
+        example="https://git.example.com/team/shop.git"
+        value={form.address}
+        onChange={(text) => change({ address: text })}
+      />
       <div className="grid gap-4 sm:grid-cols-2">
-        <Field label={t('ref')} hint={t('refHint')} error={errors['ref']}>
-          {(control) => (
-            <TextInput
-              {...control}
-              mono
-              example="main"
-              value={form.ref}
-              onChange={(event) => change({ ref: event.target.value })}
-            />
-          )}
-        </Field>
+        <TextField
+          label={t('ref')}
+          hint={t('refHint')}
+          error={errors['ref']}
+          mono
+          example="main"
+          value={form.ref}
+          onChange={(text) => change({ ref: text })}
+        />
         <Field label={t('secret')} hint={t('secretHint')} error={errors['secret']}>
           {(control) => (
             <Select

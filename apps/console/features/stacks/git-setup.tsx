@@ -10,7 +10,7 @@ import { answerOf, useAction, useAsk } from '../../api/use-call.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { useSettled } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { GitFields } from './git-fields.tsx';

@@ -10,7 +10,7 @@ import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
-import { Banner, Panel } from '../../ui/layout/screens.tsx';
+import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 

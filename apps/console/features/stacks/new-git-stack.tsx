@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { routes } from '../../navigation/routes.ts';
-import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { TextField } from '../../ui/controls/field.tsx';
 import { GitSetup } from './git-setup.tsx';
 
 /** A new stack whose files are in a git repository, and stay there. */
@@ -20,21 +20,16 @@ export function NewGitStack() {
         router.push(routes.stack({ name: name.trim() }));
       }}
     >
-      <Field label={t('name')} hint={t('nameHint')}>
-        {(control) => (
-          <TextInput
-            {...control}
-            mono
-            autoFocus
-            className="max-w-72"
-            example="shop"
-            value={name}
-            onChange={(event) => {
-              setName(event.target.value);
-            }}
-          />
-        )}
-      </Field>
+      <TextField
+        label={t('name')}
+        hint={t('nameHint')}
+        mono
+        autoFocus
+        className="max-w-72"
+        example="shop"
+        value={name}
+        onChange={setName}
+      />
     </GitSetup>
   );
 }

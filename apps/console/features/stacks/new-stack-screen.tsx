@@ -2,20 +2,20 @@
 
 import { useSearchParams } from 'next/navigation';
 import { Suspense, lazy, useMemo, useState } from 'react';
-import { useFormatter, useTranslations } from 'use-intl';
+import { useTranslations } from 'use-intl';
 
 import type { StackSourceView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
+import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { useRows } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import { routes } from '../../navigation/routes.ts';
-import { Button } from '../../ui/controls/button.tsx';
 import { Page, Tabs } from '../../ui/layout/page.tsx';
-import { Banner, ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
+import { ErrorState, Loading } from '../../ui/layout/states.tsx';
 import { useMe } from '../session/session.tsx';
 import { StackEditor } from './stack-editor.tsx';
 import type { StackDraft } from './use-stack-plan.ts';
@@ -87,7 +87,6 @@ function Text({ from, isRunning }: TextProps) {
   const t = useTranslations('stackEditor');
   const s = useTranslations('stacks');
   const me = useMe();
-  const format = useFormatter();
   const cluster = useRows('cluster')[0];
   const current = useRows('stacks').find((stack) => stack.name === from);
   const [opened, setOpened] = useState<number>();
@@ -116,21 +115,13 @@ function Text({ from, isRunning }: TextProps) {
     cluster === undefined ? undefined : base,
   );
   if (asked.error !== undefined && asked.data === undefined) {
-    return <ErrorState title={s('sourceFailed')} problem={toProblem(asked.error)} onRetry={asked.reload} />;
+    return <ErrorState title={s('sourceFailed')} error={asked.error} onRetry={asked.reload} />;
   }
   return (
     <>
       <div className="space-y-3 px-4 sm:px-6">
         {draft.restoredAtMs === undefined ? null : (
-          <Banner tone="off" role="status" actions={<Button onClick={draft.discard}>{t('discard')}</Button>}>
-            {t('restored', {
-              time: format.dateTime(draft.restoredAtMs, {
-                timeStyle: 'short',
-                dateStyle: 'medium',
-                hourCycle: 'h23',
-              }),
-            })}
-          </Banner>
+          <RestoredDraft savedAtMs={draft.restoredAtMs} onDiscard={draft.discard} />
         )}
         {current !== undefined && opened !== undefined && current.revision > opened ? (
           <Banner tone="warn" role="status">

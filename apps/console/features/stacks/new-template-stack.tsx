@@ -7,7 +7,7 @@ import { TEMPLATES } from '@skep/templates';
 
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { TemplateStack } from './template-stack.tsx';
 
 /** Popular programs to choose from; the one chosen is in the address. */

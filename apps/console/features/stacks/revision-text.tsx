@@ -11,7 +11,7 @@ import { ChangeLine } from '../../components/changes/change-line.tsx';
 import { TextDiff } from '../../components/changes/text-diff.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
-import { Loading } from '../../ui/layout/screens.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
 interface RevisionTextProps {

@@ -9,7 +9,7 @@ import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { Changes } from '../../components/changes/plan-panel.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 

@@ -14,8 +14,8 @@ import { useSettled } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { pickFiles } from '../../ui/browser/pick-files.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Checkbox, TextField } from '../../ui/controls/field.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { StackFilesPanel } from './stack-files-panel.tsx';
@@ -132,26 +132,18 @@ export function StackEditor(props: StackEditorProps) {
         }}
         onDrop={onDrop}
       >
-        <Field
+        <TextField
           label={t('name')}
           error={isChecked && !hasName ? t('nameMissing') : undefined}
           hint={isNameFixed ? undefined : t('nameHint')}
-        >
-          {(control) => (
-            <TextInput
-              {...control}
-              ref={nameInput}
-              mono
-              className="max-w-72"
-              readOnly={isNameFixed}
-              example="shop"
-              value={value.name}
-              onChange={(event) => {
-                onChange({ ...value, name: event.target.value });
-              }}
-            />
-          )}
-        </Field>
+          ref={nameInput}
+          mono
+          className="max-w-72"
+          readOnly={isNameFixed}
+          example="shop"
+          value={value.name}
+          onChange={(text) => onChange({ ...value, name: text })}
+        />
         <div className="h-[max(320px,calc(100dvh-350px))] overflow-hidden rounded-md border border-line">
           <YamlEditor
             ref={editor}
@@ -195,18 +187,13 @@ export function StackEditor(props: StackEditorProps) {
             {isReset || plan.planned.data?.actions.some(isDrifted) === true ? (
               <Checkbox label={r('reset')} hint={r('resetHint')} checked={isReset} onChange={setReset} />
             ) : null}
-            <Field label={r('why')} hint={r('whyHint')}>
-              {(control) => (
-                <TextInput
-                  {...control}
-                  maxLength={1000}
-                  value={value.message ?? ''}
-                  onChange={(event) => {
-                    onChange({ ...value, message: event.target.value });
-                  }}
-                />
-              )}
-            </Field>
+            <TextField
+              label={r('why')}
+              hint={r('whyHint')}
+              maxLength={1000}
+              value={value.message ?? ''}
+              onChange={(text) => onChange({ ...value, message: text })}
+            />
             {plan.hasRefusal ? null : <InlineProblem error={action.error} />}
             <Button
               tone="primary"

@@ -15,16 +15,15 @@ import type { StackRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Banner, Empty, ErrorState, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
+import { Empty, Loading, Pending } from '../../ui/layout/states.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { GitWebhook } from './git-webhook.tsx';
 
-const ConfirmRemoval = lazy(() =>
-  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
-);
 const GitSetup = lazy(() => import('./git-setup.tsx').then((module) => ({ default: module.GitSetup })));
 
 /** When somebody looks at the page, it tells of the manager's last look soon after. */
@@ -59,11 +58,7 @@ export function StackGit({ name, stack }: StackGitProps) {
     );
   }
   if (stack !== undefined && asked.data === undefined) {
-    return asked.error === undefined ? (
-      <Loading />
-    ) : (
-      <ErrorState title={t('failed')} problem={toProblem(asked.error)} onRetry={asked.reload} />
-    );
+    return <Pending query={asked} errorTitle={t('failed')} />;
   }
   if (view === undefined) {
     return (
@@ -97,7 +92,6 @@ function Followed({ name, view, onChange, onReload }: FollowedProps) {
   const t = useTranslations('stackGit');
   const settled = useSettled();
   const blocked = useBlocked('stack.write');
-  const [isStopping, setStopping] = useState(false);
   const look = useAction(async () => {
     const { rev } = await call('syncStackGit', { params: { stack: name } });
     await settled(rev);
@@ -108,6 +102,18 @@ function Followed({ name, view, onChange, onReload }: FollowedProps) {
     await settled(rev);
     onReload();
   });
+  const stopping = useConfirmation(() => ({
+    title: t('stopTitle', { name }),
+    text: t('stopText'),
+    command: `swarm stack git --stop ${name}`,
+    confirm: t('stop'),
+    cancel: t('keep'),
+    act: async () => {
+      const { rev } = await call('removeStackGit', { params: { stack: name } });
+      await settled(rev);
+      onReload();
+    },
+  }));
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
       {view.error === undefined ? null : (
@@ -140,7 +146,7 @@ function Followed({ name, view, onChange, onReload }: FollowedProps) {
             <Button blocked={blocked} onClick={onChange}>
               {t('change')}
             </Button>
-            <Button tone="danger" blocked={blocked} onClick={() => setStopping(true)}>
+            <Button tone="danger" blocked={blocked} onClick={() => stopping.open()}>
               {t('stop')}
             </Button>
           </div>
@@ -165,22 +171,7 @@ function Followed({ name, view, onChange, onReload }: FollowedProps) {
           )}
         </div>
       </div>
-      <Suspense>
-        {isStopping ? (
-          <ConfirmRemoval
-            title={t('stopTitle', { name })}
-            text={t('stopText')}
-            command={`swarm stack git --stop ${name}`}
-            verbs={{ act: t('stop'), keep: t('keep') }}
-            onClose={() => setStopping(false)}
-            act={async () => {
-              const { rev } = await call('removeStackGit', { params: { stack: name } });
-              await settled(rev);
-              onReload();
-            }}
-          />
-        ) : null}
-      </Suspense>
+      {stopping.dialog}
     </div>
   );
 }

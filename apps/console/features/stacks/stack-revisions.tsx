@@ -14,7 +14,8 @@ import { personName } from '../../live/person-name.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
+import { Empty, ErrorState, Loading } from '../../ui/layout/states.tsx';
 import { toProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
@@ -160,7 +161,7 @@ function Unread({ error, isOff, onRetry, before, onBack }: UnreadProps) {
       </Banner>
     </div>
   ) : (
-    <ErrorState title={t('failed')} problem={problem} onRetry={onRetry} />
+    <ErrorState title={t('failed')} error={error} onRetry={onRetry} />
   );
 }
 

@@ -2,12 +2,13 @@
 
 import { FilePen, Trash2 } from 'lucide-react';
 import { useRouter, useSearchParams } from 'next/navigation';
-import { Suspense, lazy, useState } from 'react';
+import { Suspense, lazy } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { SummarisedService } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
+import { AbsentPage } from '../../components/cluster/absent.tsx';
 import { ImageName, PortsCell, TasksCell } from '../../components/cluster/service-cells.tsx';
 import { useCause } from '../../components/cluster/why.tsx';
 import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
@@ -15,16 +16,15 @@ import { personName } from '../../live/person-name.ts';
 import { stackOf } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
-import { Empty, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useStacks, type StackLine } from './stacks-screen.tsx';
 
-const ConfirmRemoval = lazy(() =>
-  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
-);
 const StackGit = lazy(() => import('./stack-git.tsx').then((module) => ({ default: module.StackGit })));
 const StackRevisions = lazy(() =>
   import('./stack-revisions.tsx').then((module) => ({ default: module.StackRevisions })),
@@ -45,18 +45,13 @@ export function StackScreen() {
   const crumbs = [{ label: t('title'), href: routes.stacks() }];
   if (!isLoaded || line === undefined) {
     return (
-      <Page title={name} crumbs={crumbs}>
-        {isLoaded ? (
-          <Empty
-            title={t('unknown', { name })}
-            action={<LinkButton href={routes.stacks()}>{t('toList')}</LinkButton>}
-          >
-            {t('unknownText')}
-          </Empty>
-        ) : (
-          <Loading />
-        )}
-      </Page>
+      <AbsentPage
+        title={name}
+        crumbs={crumbs}
+        message={t('unknown', { name })}
+        hint={t('unknownText')}
+        back={{ label: t('toList'), href: routes.stacks() }}
+      />
     );
   }
   return <Known line={line} tab={TABS.find((key) => key === search.get('tab')) ?? 'services'} />;
@@ -69,8 +64,18 @@ function Known({ line, tab }: { readonly line: StackLine; readonly tab: TabKey }
   const router = useRouter();
   const settled = useSettled();
   const blocked = useBlocked('stack.write');
-  const [isRemoving, setRemoving] = useState(false);
   const { name, stack } = line;
+  const removal = useConfirmation(() => ({
+    title: t('removeTitle', { name }),
+    text: t('removeText', { count: line.services.length }),
+    typeName: name,
+    command: `swarm stack rm ${name}`,
+    act: async () => {
+      const { rev } = await call('removeStack', { params: { stack: name } });
+      await settled(rev);
+      router.push(routes.stacks());
+    },
+  }));
   return (
     <Page
       title={name}
@@ -97,7 +102,7 @@ function Known({ line, tab }: { readonly line: StackLine; readonly tab: TabKey }
             icon={<Trash2 size={14} strokeWidth={1.75} />}
             blocked={blocked}
             onClick={() => {
-              setRemoving(true);
+              removal.open();
             }}
           >
             {c('remove')}
@@ -125,24 +130,7 @@ function Known({ line, tab }: { readonly line: StackLine; readonly tab: TabKey }
         {tab === 'revisions' ? <StackRevisions key={name} name={name} current={stack?.revision} /> : null}
         {tab === 'git' ? <StackGit key={name} name={name} stack={stack} /> : null}
       </Suspense>
-      {isRemoving ? (
-        <Suspense>
-          <ConfirmRemoval
-            title={t('removeTitle', { name })}
-            text={t('removeText', { count: line.services.length })}
-            typeName={name}
-            command={`swarm stack rm ${name}`}
-            onClose={() => {
-              setRemoving(false);
-            }}
-            act={async () => {
-              const { rev } = await call('removeStack', { params: { stack: name } });
-              await settled(rev);
-              router.push(routes.stacks());
-            }}
-          />
-        </Suspense>
-      ) : null}
+      {removal.dialog}
     </Page>
   );
 }

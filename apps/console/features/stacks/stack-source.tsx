@@ -13,8 +13,8 @@ import { download } from '../../ui/browser/download.ts';
 import { IconButton, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { MaskedValue } from '../../ui/controls/masked-value.tsx';
-import { Empty, ErrorState, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
+import { Empty, Pending } from '../../ui/layout/states.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { StackDrift } from './stack-drift.tsx';
 
@@ -123,11 +123,7 @@ function TextPanel({ title, label, file, asked: { data, error, reload }, edit }:
       }
     >
       {data === undefined ? (
-        error === undefined ? (
-          <Loading rows={6} />
-        ) : (
-          <ErrorState title={t('sourceFailed')} problem={toProblem(error)} onRetry={reload} />
-        )
+        <Pending query={{ error, reload }} errorTitle={t('sourceFailed')} rows={6} />
       ) : (
         <div className="h-[max(320px,calc(100dvh-290px))] overflow-hidden rounded-b-md">
           <YamlEditor key={data.source} text={data.source} label={label} />

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { variablesOf } from '../../edit/files/variables.ts';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 
 type Values = Readonly<Record<string, string>>;
 

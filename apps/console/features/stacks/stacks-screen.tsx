@@ -16,7 +16,7 @@ import { LinkButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
-import { Empty } from '../../ui/layout/screens.tsx';
+import { Empty } from '../../ui/layout/states.tsx';
 import type { Facts } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
@@ -90,7 +90,7 @@ export function StacksScreen() {
     }),
     [label],
   );
-  const { shown, filter, setFilter, chips, facts } = useFiltered(all, factsOf, CHOSEN_BY);
+  const list = useFiltered(all, factsOf, CHOSEN_BY);
   useKeys({ n: () => router.push(routes.newStack()) });
   return (
     <Page
@@ -103,13 +103,8 @@ export function StacksScreen() {
     >
       <ListScreen
         isLoaded={isLoaded}
-        total={all.length}
-        shown={shown.length}
-        filter={filter}
-        onFilter={setFilter}
+        list={list}
         label={t('filter')}
-        chips={chips}
-        facts={facts}
         empty={
           <Empty
             title={t('empty')}
@@ -127,7 +122,7 @@ export function StacksScreen() {
         <DataTable
           label={t('title')}
           columns={columns}
-          rows={shown}
+          rows={list.shown}
           rowKey={(line) => line.name}
           rowHref={(line) => routes.stack({ name: line.name })}
           keys={{ e: (line) => router.push(routes.newStack({ from: line.name })) }}

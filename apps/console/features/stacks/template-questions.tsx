@@ -9,7 +9,7 @@ import type { TemplateParameter } from '@skep/templates';
 import { useRows } from '../../live/live.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { Field, Select, TextInput } from '../../ui/controls/field.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 
 interface TemplateQuestionsProps {
   readonly questions: readonly TemplateParameter[];

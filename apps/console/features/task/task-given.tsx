@@ -8,7 +8,7 @@ import { EnvironmentFacts, MountFacts } from '../../components/cluster/spec-fact
 import type { TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
-import { Facts, Panel } from '../../ui/layout/screens.tsx';
+import { Facts, Panel } from '../../ui/layout/panel.tsx';
 
 /**
  * The variables and mounts that a task was made with. Its service may have others by now, and has the rest of its

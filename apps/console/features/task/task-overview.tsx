@@ -16,7 +16,7 @@ import { routes } from '../../navigation/routes.ts';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useExitNotes } from './exit-notes.ts';
 import { Lifecycle } from './lifecycle.tsx';

@@ -8,7 +8,7 @@ import { call } from '../../api/call.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import type { TaskRow } from '../../live/rows.ts';
 import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 

@@ -7,6 +7,7 @@ import { useTranslations } from 'use-intl';
 
 import { isEnded } from '@skep/reasons';
 
+import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { askDock } from '../../components/dock/dock-door.ts';
 import { useIsLoaded, useRemovedRow, useRow, useTasksOf } from '../../live/live.tsx';
 import { shellName, taskName, type TaskRow } from '../../live/rows.ts';
@@ -16,7 +17,7 @@ import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { Page, PageRest, Tabs } from '../../ui/layout/page.tsx';
-import { Banner, Empty, Loading } from '../../ui/layout/screens.tsx';
+import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { TaskOverview } from './task-overview.tsx';
@@ -42,23 +43,14 @@ export function TaskScreen() {
   // A crash loop removes old tasks within seconds, possibly while this page loads.
   const removed = useRemovedRow('tasks', id);
   const task = useLastKnown(found ?? removed, id);
-  if (!isLoaded) {
+  if (!isLoaded || task === undefined) {
     return (
-      <Page title={t('title')}>
-        <Loading />
-      </Page>
-    );
-  }
-  if (task === undefined) {
-    return (
-      <Page title={t('title')}>
-        <Empty
-          title={t('unknown')}
-          action={<LinkButton href={routes.services()}>{t('toServices')}</LinkButton>}
-        >
-          {t('unknownText')}
-        </Empty>
-      </Page>
+      <AbsentPage
+        title={t('title')}
+        message={t('unknown')}
+        hint={t('unknownText')}
+        back={{ label: t('toServices'), href: routes.services() }}
+      />
     );
   }
   return (
@@ -78,7 +70,6 @@ interface KnownProps {
 
 function Known({ task, isGone, tab }: KnownProps) {
   const t = useTranslations('task');
-  const c = useTranslations('common');
   const s = useTranslations('services');
   const node = useRow('nodes', task.nodeId);
   const name = taskName(task, node);
@@ -122,9 +113,7 @@ function Known({ task, isGone, tab }: KnownProps) {
     >
       {isGone ? (
         <div className="px-4 pt-4 sm:px-6">
-          <Banner tone="off" role="status">
-            {c('gone', { name })}
-          </Banner>
+          <RemovedBanner name={name} />
         </div>
       ) : null}
       {tab === 'logs' ? (

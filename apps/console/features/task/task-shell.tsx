@@ -11,8 +11,8 @@ import { isShellOver, type ShellState } from '../../terminal/exec-session.ts';
 import { TerminalView, type TerminalHandle } from '../../terminal/terminal-view.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { TextInput } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { useProblemText } from '../../ui/status/problem.tsx';
 import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { KeyBar } from './key-bar.tsx';
@@ -206,29 +206,18 @@ interface PasteQuestionProps {
 /** Several lines, and a program that would run each as it arrives: shows them before they go. */
 function PasteQuestion({ text, onPaste, onClose }: PasteQuestionProps) {
   const t = useTranslations('terminal');
-  const c = useTranslations('common');
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ConfirmDialog
       title={t('pasteTitle', { count: text.trimEnd().split(/\r?\n/).length })}
       description={t('pasteText')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone="primary"
-            onClick={() => {
-              onPaste();
-              onClose();
-            }}
-          >
-            {t('paste')}
-          </Button>
-        </>
-      }
+      confirm={t('paste')}
+      onConfirm={() => {
+        onPaste();
+        onClose();
+      }}
+      onClose={onClose}
     >
       <pre className="max-h-60 overflow-auto whitespace-pre-wrap">{text}</pre>
-    </Dialog>
+    </ConfirmDialog>
   );
 }

@@ -10,7 +10,7 @@ import type { TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { useExitNotes } from './exit-notes.ts';
 import { LastLines } from './last-lines.tsx';
 import { CommandLine, Placement } from './placement.tsx';

@@ -8,11 +8,10 @@ import type { UpgradePlanView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { Checkbox, Field, Stepper, TextInput } from '../../ui/controls/field.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Checkbox, Field, Stepper, TextField } from '../../ui/controls/field.tsx';
+import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { canDigest, sendPackage, type UpgradePackage } from './send-package.ts';
@@ -37,7 +36,6 @@ interface UpgradeDialogProps {
 /** Packages go to the leader, which says what would happen; only then it can be begun. */
 export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
   const t = useTranslations('upgrade');
-  const c = useTranslations('common');
   const [sendings, setSendings] = useState<readonly Sending[]>([]);
   const [plan, setPlan] = useState<UpgradePlanView>();
   const [options, setOptions] = useState<Options>({ parallel: 1, monitorSeconds: 10, skipMissing: false });
@@ -89,26 +87,16 @@ export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
           ? t('missingFirst')
           : undefined;
   return (
-    <Dialog
-      open
+    <ConfirmDialog
       width="wide"
-      onOpenChange={onClose}
       isModal={sending.isBusy}
       title={t('begin')}
       description={t('beginText')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone="primary"
-            blocked={blocked}
-            busy={beginning.isBusy}
-            onClick={() => void beginning.run()}
-          >
-            {plan === undefined ? t('begin') : t('start', { count })}
-          </Button>
-        </>
-      }
+      confirm={plan === undefined ? t('begin') : t('start', { count })}
+      blocked={blocked}
+      busy={beginning.isBusy}
+      onConfirm={() => void beginning.run()}
+      onClose={onClose}
     >
       <div className="space-y-5">
         {canDigest() ? (
@@ -153,7 +141,7 @@ export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
         )}
         <InlineProblem error={beginning.error} />
       </div>
-    </Dialog>
+    </ConfirmDialog>
   );
 }
 
@@ -252,19 +240,14 @@ function Pace({ options, onChange }: PaceProps) {
           />
         )}
       </Field>
-      <Field label={t('monitor')} hint={t('monitorHint')}>
-        {(control) => (
-          <TextInput
-            {...control}
-            inputMode="numeric"
-            className="max-w-24"
-            value={options.monitorSeconds}
-            onChange={(event) =>
-              onChange({ ...options, monitorSeconds: Number(event.target.value.replace(/\D/g, '')) })
-            }
-          />
-        )}
-      </Field>
+      <TextField
+        label={t('monitor')}
+        hint={t('monitorHint')}
+        inputMode="numeric"
+        className="max-w-24"
+        value={options.monitorSeconds}
+        onChange={(text) => onChange({ ...options, monitorSeconds: Number(text.replace(/\D/g, '')) })}
+      />
     </div>
   );
 }

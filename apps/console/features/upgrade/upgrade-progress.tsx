@@ -5,7 +5,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import type { UpgradeView } from '@skep/contract';
 
 import { RelTime } from '../../ui/format/quantity.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { stepState } from './upgrade-state.ts';
 

@@ -13,10 +13,11 @@ import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
+import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { ErrorState, Loading } from '../../ui/layout/states.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { RoleName } from '../nodes/node-actions.tsx';
@@ -24,9 +25,6 @@ import { useBlocked } from '../session/blocked.ts';
 import { Progress } from './upgrade-progress.tsx';
 import { isOpen, nodeLines, versionsOf, type NodeLine } from './upgrade-state.ts';
 
-const ConfirmRemoval = lazy(() =>
-  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
-);
 const UpgradeDialog = lazy(() =>
   import('./upgrade-dialog.tsx').then((module) => ({ default: module.UpgradeDialog })),
 );
@@ -40,13 +38,23 @@ export function UpgradeScreen() {
   const { data, error, reload } = useUpgrade();
   const upgrade = data?.upgrade;
   const [isBeginning, setBeginning] = useState(false);
-  const [isCancelling, setCancelling] = useState(false);
   const resuming = useAction(async () => {
     await call('resumeUpgrade');
     reload();
   });
   const lines = useMemo(() => nodeLines(nodes, upgrade), [nodes, upgrade]);
   const columns = useColumns(isOpen(upgrade));
+  const cancellation = useConfirmation(() => ({
+    title: t('cancel'),
+    text: t('cancelText'),
+    confirm: t('cancel'),
+    cancel: t('goOn'),
+    command: 'swarm upgrade cancel',
+    act: async () => {
+      await call('cancelUpgrade');
+      reload();
+    },
+  }));
   if (!isLoaded || (data === undefined && error === undefined)) {
     return (
       <SectionPage page="upgrade">
@@ -61,7 +69,7 @@ export function UpgradeScreen() {
       actions={
         <>
           {isOpen(upgrade) ? (
-            <Button tone="danger" blocked={blocked} onClick={() => setCancelling(true)}>
+            <Button tone="danger" blocked={blocked} onClick={() => cancellation.open()}>
               {t('cancel')}
             </Button>
           ) : null}
@@ -90,7 +98,7 @@ export function UpgradeScreen() {
       }
     >
       {error !== undefined && data === undefined ? (
-        <ErrorState title={t('unread')} problem={toProblem(error)} onRetry={reload} />
+        <ErrorState title={t('unread')} error={error} onRetry={reload} />
       ) : null}
       <div className="space-y-4 py-4">
         <div className="space-y-4 px-4 sm:px-6">
@@ -120,19 +128,7 @@ export function UpgradeScreen() {
             }}
           />
         ) : null}
-        {isCancelling ? (
-          <ConfirmRemoval
-            title={t('cancel')}
-            text={t('cancelText')}
-            verbs={{ act: t('cancel'), keep: t('goOn') }}
-            command="swarm upgrade cancel"
-            onClose={() => setCancelling(false)}
-            act={async () => {
-              await call('cancelUpgrade');
-              reload();
-            }}
-          />
-        ) : null}
+        {cancellation.dialog}
       </Suspense>
     </SectionPage>
   );
@@ -239,9 +235,7 @@ function useColumns(isUpgrading: boolean): readonly Column<NodeLine>[] {
         width: '130px',
         hideBelow: 'md',
         cell: ({ sinceMs, node }) => (
-          <span className="text-muted">
-            <RelTime atMs={sinceMs ?? node?.status.sinceMs ?? node?.createdAtMs ?? 0} />
-          </span>
+          <MutedTime atMs={sinceMs ?? node?.status.sinceMs ?? node?.createdAtMs ?? 0} />
         ),
       },
     ],

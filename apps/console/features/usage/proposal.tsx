@@ -9,7 +9,7 @@ import { bytesText, cpusText } from '../../edit/changes/value-text.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 
 type Amount = (value: number) => ReactNode;
 

@@ -10,7 +10,7 @@ import { highestOf } from '../../ui/charts/chart-model.ts';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
 import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 
 /** A new value comes every minute. */
 const PACE_MS = 60_000;

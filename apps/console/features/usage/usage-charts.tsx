@@ -15,8 +15,8 @@ import { useQueryState } from '../../ui/browser/query-state.ts';
 import type { ChartMark } from '../../ui/charts/chart-model.ts';
 import { Chart } from '../../ui/charts/chart.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
-import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { Empty, Pending } from '../../ui/layout/states.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { chartsOf, markOf } from './charts-of.ts';
 import { Proposal } from './proposal.tsx';
 import { TaskTrends } from './task-trends.tsx';
@@ -69,12 +69,14 @@ export function UsageCharts({ of }: UsageChartsProps) {
           onChange={setRange}
         />
       </div>
-      {data === undefined && error === undefined ? <Loading /> : null}
-      {data === undefined && error !== undefined ? (
-        <ErrorState problem={toProblem(error)} title={t('historyFailed')} onRetry={reload} />
-      ) : null}
-      {data !== undefined && error !== undefined ? <InlineProblem error={error} /> : null}
-      {data === undefined ? null : <Charts history={data} range={range} />}
+      {data === undefined ? (
+        <Pending query={{ error, reload }} errorTitle={t('historyFailed')} />
+      ) : (
+        <>
+          <InlineProblem error={error} />
+          <Charts history={data} range={range} />
+        </>
+      )}
       {of.service === undefined ? null : <TaskTrends service={of.service} />}
     </div>
   );

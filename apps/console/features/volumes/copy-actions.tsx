@@ -8,12 +8,11 @@ import type { VolumePlacementView } from '@skep/contract';
 import { Button } from '../../ui/controls/button.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isForgettable, isNodeLocal, isNodeLost, otherCopies, type VolumeCopy } from './copies.ts';
+import type { CopyVerb } from './copy-dialogs.tsx';
 
 const CopyDialog = lazy(() =>
   import('./copy-dialogs.tsx').then((module) => ({ default: module.CopyDialog })),
 );
-
-export type CopyVerb = 'move' | 'use' | 'restore' | 'remove' | 'forget';
 
 export interface CopyAction {
   readonly key: CopyVerb;

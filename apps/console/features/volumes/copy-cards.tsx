@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import { routes } from '../../navigation/routes.ts';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { copyKey, copyState, type VolumeCopy } from './copies.ts';
 import { CopyButtons, type CopyAction } from './copy-actions.tsx';

@@ -8,14 +8,13 @@ import type { VolumePlacementView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
-import { Button } from '../../ui/controls/button.tsx';
 import { Choice } from '../../ui/controls/choice.tsx';
-import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
+import { Checkbox } from '../../ui/controls/field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { useBytesText } from '../../ui/format/quantity.tsx';
-import { Banner, Loading } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import {
   boundServices,
@@ -25,8 +24,9 @@ import {
   type RestorePoint,
   type VolumeCopy,
 } from './copies.ts';
-import type { CopyVerb } from './copy-actions.tsx';
 import { Passphrase, TargetNode, withFlags } from './transfer-fields.tsx';
+
+export type CopyVerb = 'move' | 'use' | 'restore' | 'remove' | 'forget';
 
 interface CopyDialogProps {
   readonly copy: VolumeCopy;
@@ -35,7 +35,7 @@ interface CopyDialogProps {
   readonly onDone: () => void;
 }
 
-interface ActionDialogProps extends CopyDialogProps {
+interface CopyActionDialogProps extends CopyDialogProps {
   readonly verb: 'move' | 'use' | 'restore';
   readonly command: string;
   readonly blocked?: string | undefined;
@@ -45,11 +45,10 @@ interface ActionDialogProps extends CopyDialogProps {
   readonly children: ReactNode;
 }
 
-function ActionDialog(props: ActionDialogProps) {
+function CopyActionDialog(props: CopyActionDialogProps) {
   const { verb, copy, command, blocked, isDestructive = false, act, children, onClose, onDone } = props;
   const t = useTranslations('storage');
-  const c = useTranslations('common');
-  const [typed, setTyped] = useState('');
+
   const action = useAction(async () => {
     await act();
     onDone();
@@ -57,38 +56,19 @@ function ActionDialog(props: ActionDialogProps) {
   });
   const { name, node } = copy;
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ActionDialog
       title={t(`titles.${verb}`, { name, node })}
       description={t(`texts.${verb}`)}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button
-            tone={isDestructive ? 'danger' : 'primary'}
-            busy={action.isBusy}
-            blocked={blocked ?? (isDestructive && typed !== name ? c('typeFirst') : undefined)}
-            onClick={() => void action.run()}
-          >
-            {t(`verbs.${verb}`)}
-          </Button>
-        </>
-      }
+      confirm={t(`verbs.${verb}`)}
+      tone={isDestructive ? 'danger' : 'primary'}
+      blocked={blocked}
+      typeName={isDestructive ? name : undefined}
+      action={action}
+      command={command}
+      onClose={onClose}
     >
-      <div className="space-y-4">
-        {children}
-        {isDestructive ? (
-          <Field label={c.rich('typeToConfirm', { name, code: (chunks) => <code>{chunks}</code> })}>
-            {(control) => (
-              <TextInput {...control} mono value={typed} onChange={(event) => setTyped(event.target.value)} />
-            )}
-          </Field>
-        ) : null}
-        <InlineProblem error={action.error} />
-        <AsCommand command={command} />
-      </div>
-    </Dialog>
+      {children}
+    </ActionDialog>
   );
 }
 
@@ -106,7 +86,7 @@ function MoveDialog(props: CopyDialogProps) {
       ) === true,
   );
   return (
-    <ActionDialog
+    <CopyActionDialog
       {...props}
       verb="move"
       isDestructive={replace}
@@ -121,7 +101,7 @@ function MoveDialog(props: CopyDialogProps) {
       {isPinned ? <Banner tone="warn">{t('pinned', { node })}</Banner> : null}
       <TargetNode value={to} onChange={setTo} exceptId={nodeId} />
       <Checkbox label={t('replace')} hint={t('replaceOnMove')} checked={replace} onChange={setReplace} />
-    </ActionDialog>
+    </CopyActionDialog>
   );
 }
 
@@ -138,7 +118,7 @@ function UseDialog(props: CopyDialogProps) {
   const [chosen, setChosen] = useState('');
   const user = slots.get(chosen);
   return (
-    <ActionDialog
+    <CopyActionDialog
       {...props}
       verb="use"
       command={withFlags(`swarm volume use ${name}`, {
@@ -161,7 +141,7 @@ function UseDialog(props: CopyDialogProps) {
           onChange={setChosen}
         />
       )}
-    </ActionDialog>
+    </CopyActionDialog>
   );
 }
 
@@ -192,7 +172,7 @@ function RestoreDialog(props: CopyDialogProps) {
     ...(passphrase === '' ? {} : { passphrase }),
   };
   return (
-    <ActionDialog
+    <CopyActionDialog
       {...props}
       verb="restore"
       isDestructive={replace}
@@ -224,7 +204,7 @@ function RestoreDialog(props: CopyDialogProps) {
           />
         </>
       )}
-    </ActionDialog>
+    </CopyActionDialog>
   );
 }
 
@@ -276,14 +256,13 @@ function RemoveDialog({ copy, others, onClose, onDone }: CopyDialogProps) {
 
 function ForgetDialog({ copy, others, onClose, onDone }: CopyDialogProps) {
   const t = useTranslations('storage');
-  const c = useTranslations('common');
   const { name, node, nodeId } = copy;
   return (
     <ConfirmRemoval
       title={t('titles.forget', { name, node })}
       text={t('texts.forget')}
       typeName={name}
-      verbs={{ act: t('verbs.forget'), keep: c('cancel') }}
+      confirm={t('verbs.forget')}
       command={`swarm volume rm ${name} --node ${node} --force`}
       onClose={onClose}
       act={async () => {

@@ -7,7 +7,7 @@ import type { ResponseOf } from '@skep/contract';
 import { usePlacements } from '../../api/use-volumes.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
-import { Banner } from '../../ui/layout/screens.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 
 const NAMES_MAX = 5;
 

@@ -1,7 +1,6 @@
 'use client';
 
 import { useSearchParams } from 'next/navigation';
-import { Suspense, lazy, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
@@ -10,19 +9,17 @@ import { useAsk } from '../../api/use-call.ts';
 import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { Banner, ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { Banner, Panel } from '../../ui/layout/panel.tsx';
+import { Pending } from '../../ui/layout/states.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { BackupJobStatus } from '../backups/backup-job-status.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useCan } from '../session/session.tsx';
 import { RecoveryPlan } from './recovery-plan.tsx';
 import { TransferList } from './transfer-list.tsx';
-
-const ConfirmRemoval = lazy(() =>
-  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
-);
 
 /** Guided recovery of a lost node or cluster: restore the volumes, restore the images, resume backups. */
 export function RecoveryScreen() {
@@ -68,10 +65,8 @@ export function RecoveryScreen() {
             <ResumeBackups sinceMs={data.recoverySinceMs} lost={allLost.length} onDone={reload} />
           )}
         </div>
-      ) : error === undefined ? (
-        <Loading />
       ) : (
-        <ErrorState title={v('failed')} problem={toProblem(error)} onRetry={reload} />
+        <Pending query={{ error, reload }} errorTitle={v('failed')} />
       )}
     </Page>
   );
@@ -123,34 +118,28 @@ interface ResumeBackupsProps {
 
 function ResumeBackups({ sinceMs, lost, onDone }: ResumeBackupsProps) {
   const t = useTranslations('storage');
-  const c = useTranslations('common');
   const blocked = useBlocked('cluster.backup');
-  const [isOpen, setOpen] = useState(false);
+  const resumption = useConfirmation(() => ({
+    title: t('resume'),
+    text: t('resumeText', { count: lost }),
+    confirm: t('resume'),
+    command: 'swarm recover --finish',
+    act: async () => {
+      await call('endRecovery');
+      onDone();
+    },
+  }));
   return (
     <Panel title={t('inRecovery')}>
       <div className="space-y-3">
         <p className="text-muted">
           {t('inRecoveryText')} {t('restoredAt')} <RelTime atMs={sinceMs} />
         </p>
-        <Button blocked={blocked} onClick={() => setOpen(true)}>
+        <Button blocked={blocked} onClick={() => resumption.open()}>
           {t('resume')}
         </Button>
       </div>
-      {isOpen ? (
-        <Suspense>
-          <ConfirmRemoval
-            title={t('resume')}
-            text={t('resumeText', { count: lost })}
-            verbs={{ act: t('resume'), keep: c('cancel') }}
-            command="swarm recover --finish"
-            onClose={() => setOpen(false)}
-            act={async () => {
-              await call('endRecovery');
-              onDone();
-            }}
-          />
-        </Suspense>
-      ) : null}
+      {resumption.dialog}
     </Panel>
   );
 }

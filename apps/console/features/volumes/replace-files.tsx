@@ -2,8 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 
 interface ReplaceFilesProps {
   readonly names: readonly string[];
@@ -14,27 +13,20 @@ interface ReplaceFilesProps {
 /** Names that are taken: what stands there now would be gone. */
 export function ReplaceFiles({ names, onClose, onReplace }: ReplaceFilesProps) {
   const t = useTranslations('volumes');
-  const c = useTranslations('common');
   return (
-    <Dialog
-      open
-      onOpenChange={onClose}
+    <ConfirmDialog
       title={t('replaceTitle', { count: names.length })}
       description={t('replaceText')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          <Button tone="danger" onClick={onReplace}>
-            {t('replace')}
-          </Button>
-        </>
-      }
+      confirm={t('replace')}
+      tone="danger"
+      onConfirm={onReplace}
+      onClose={onClose}
     >
       <ul className="mono break-all">
         {names.map((name) => (
           <li key={name}>{name}</li>
         ))}
       </ul>
-    </Dialog>
+    </ConfirmDialog>
   );
 }

@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import { useRows } from '../../live/live.tsx';
 import { nodeName, nodeRef } from '../../live/rows.ts';
-import { Field, Select, TextInput } from '../../ui/controls/field.tsx';
+import { Field, Select, TextField } from '../../ui/controls/field.tsx';
 
 interface TargetNodeProps {
   /** A node name, or an id where two nodes share a name. Empty: automatic. */
@@ -47,17 +47,14 @@ interface PassphraseProps {
 export function Passphrase({ value, onChange }: PassphraseProps) {
   const t = useTranslations('storage');
   return (
-    <Field label={t('passphrase')} hint={t('passphraseHint')}>
-      {(control) => (
-        <TextInput
-          {...control}
-          type="password"
-          autoComplete="new-password"
-          value={value}
-          onChange={(event) => onChange(event.target.value)}
-        />
-      )}
-    </Field>
+    <TextField
+      label={t('passphrase')}
+      hint={t('passphraseHint')}
+      type="password"
+      autoComplete="new-password"
+      value={value}
+      onChange={onChange}
+    />
   );
 }
 

@@ -14,7 +14,7 @@ import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { RelTime, useBytesText } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { Panel } from '../../ui/layout/screens.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';

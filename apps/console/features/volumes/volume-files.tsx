@@ -11,9 +11,10 @@ import { useAction, useAsk } from '../../api/use-call.ts';
 import { pickFiles } from '../../ui/browser/pick-files.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Button } from '../../ui/controls/button.tsx';
-import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
-import { Banner, ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { Bytes, MutedTime } from '../../ui/format/quantity.tsx';
+import { Banner, Panel } from '../../ui/layout/panel.tsx';
+import { Pending } from '../../ui/layout/states.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { Allowed } from '../session/allowed.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
@@ -135,10 +136,8 @@ function Files({ volume }: { readonly volume: VolumeView }) {
           <InlineProblem error={upload.error} />
         </div>
       )}
-      {asked.error !== undefined ? (
-        <ErrorState title={t('unread')} problem={toProblem(asked.error)} onRetry={asked.reload} />
-      ) : folder === undefined ? (
-        <Loading rows={4} />
+      {asked.error !== undefined || folder === undefined ? (
+        <Pending query={asked} errorTitle={t('unread')} rows={4} />
       ) : folder.items.length === 0 ? (
         <p className="px-4 py-6 text-muted">{t('emptyFolder')}</p>
       ) : (
@@ -273,11 +272,7 @@ function useColumns({ volume, path, onOpen }: PlaceProps): readonly Column<Volum
         key: 'modified',
         header: t('modified'),
         width: '130px',
-        cell: ({ modifiedAtMs }) => (
-          <span className="text-muted">
-            <RelTime atMs={modifiedAtMs} />
-          </span>
-        ),
+        cell: ({ modifiedAtMs }) => <MutedTime atMs={modifiedAtMs} />,
         sort: ({ modifiedAtMs }) => modifiedAtMs,
       },
     ],

@@ -7,13 +7,15 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
+import { RemovedBanner } from '../../components/cluster/absent.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { Banner, Empty, ErrorState, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
+import { Empty, Pending } from '../../ui/layout/states.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { MissingNodes, PACE_MS } from '../hosts/host-list.tsx';
 import { copyKey, copyState, isNodeLost, mergeCopies, type VolumeCopy } from './copies.ts';
@@ -146,10 +148,9 @@ function NoCopy({ isComplete, isLoading, error, onRetry }: NoCopyProps) {
       </Empty>
     );
   }
-  if (error !== undefined) {
-    return <ErrorState title={t('failed')} problem={toProblem(error)} onRetry={onRetry} />;
-  }
-  return isLoading ? <Loading /> : null;
+  return isLoading || error !== undefined ? (
+    <Pending query={{ error, reload: onRetry }} errorTitle={t('failed')} />
+  ) : null;
 }
 
 interface KnownProps {
@@ -161,15 +162,10 @@ interface KnownProps {
 function Known({ copy, isGone, children }: KnownProps) {
   const t = useTranslations('volumes');
   const s = useTranslations('storage');
-  const c = useTranslations('common');
   const { name, node, nodeId, host, placement } = copy;
   return (
     <>
-      {isGone ? (
-        <Banner tone="off" role="status">
-          {c('gone', { name })}
-        </Banner>
-      ) : null}
+      {isGone ? <RemovedBanner name={name} /> : null}
       {placement?.state === 'lost' ? (
         <Banner
           tone="bad"

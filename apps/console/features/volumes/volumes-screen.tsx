@@ -13,7 +13,7 @@ import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
-import { Empty } from '../../ui/layout/screens.tsx';
+import { Empty } from '../../ui/layout/states.tsx';
 import type { Facts } from '../../ui/lists/filter.ts';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { Menu } from '../../ui/popups/menu.tsx';
@@ -85,7 +85,7 @@ export function VolumesScreen() {
     () => mergeCopies(hosts.data?.items ?? [], placements.data?.items ?? []),
     [hosts.data, placements.data],
   );
-  const { shown, filter, setFilter, chips, facts } = useFiltered(copies, useFactsOf(), CHOSEN_BY);
+  const list = useFiltered(copies, useFactsOf(), CHOSEN_BY);
   const columns = useColumns();
   const verbs = (copy: VolumeCopy) => (
     <Menu
@@ -119,14 +119,9 @@ export function VolumesScreen() {
       <HostList
         asked={isWaiting ? { ...hosts, data: undefined } : hosts}
         failed={t('failed')}
-        total={copies.length}
-        shown={shown.length}
-        filter={filter}
-        onFilter={setFilter}
+        list={list}
         label={t('filter')}
         example={t('filterHint')}
-        chips={chips}
-        facts={facts}
         empty={
           <Empty title={t('empty')} command="swarm volume create data">
             {t('emptyText')}
@@ -136,7 +131,7 @@ export function VolumesScreen() {
         <DataTable
           label={t('title')}
           columns={columns}
-          rows={shown}
+          rows={list.shown}
           rowKey={copyKey}
           rowHref={hrefOf}
           initialSort="name"

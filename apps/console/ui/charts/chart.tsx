@@ -8,7 +8,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import { download } from '../browser/download.ts';
 import { Button } from '../controls/button.tsx';
 import { scaleBytes } from '../format/quantity.tsx';
-import { Panel } from '../layout/screens.tsx';
+import { Panel } from '../layout/panel.tsx';
 import { Tooltip } from '../popups/tooltip.tsx';
 import {
   placeMarks,

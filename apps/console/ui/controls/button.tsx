@@ -1,6 +1,7 @@
 'use client';
 
 import clsx from 'clsx';
+import { Trash2 } from 'lucide-react';
 import Link from 'next/link';
 import type { ButtonHTMLAttributes, ReactNode, Ref } from 'react';
 
@@ -83,6 +84,14 @@ export function IconButton({ label, blocked, className, children, ...rest }: Ico
         {children}
       </Button>
     </Tooltip>
+  );
+}
+
+export function RemoveButton(props: IconButtonProps) {
+  return (
+    <IconButton {...props}>
+      <Trash2 size={14} />
+    </IconButton>
   );
 }
 

@@ -98,6 +98,28 @@ export function TextInput({ mono = false, className, example, ...rest }: TextInp
   );
 }
 
+interface TextFieldProps
+  extends Omit<FieldProps, 'children' | 'className'>, Omit<TextInputProps, 'onChange'> {
+  readonly onChange: (text: string) => void;
+}
+
+/** A labelled text input. Other props, including `className`, go to the input. */
+export function TextField({
+  label,
+  hint,
+  error,
+  aside,
+  isDirty = false,
+  onChange,
+  ...input
+}: TextFieldProps) {
+  return (
+    <Field label={label} hint={hint} error={error} aside={aside} isDirty={isDirty}>
+      {(control) => <TextInput {...control} {...input} onChange={(event) => onChange(event.target.value)} />}
+    </Field>
+  );
+}
+
 interface TextAreaProps extends TextareaHTMLAttributes<HTMLTextAreaElement>, Exemplified {
   readonly mono?: boolean;
 }

@@ -10,7 +10,7 @@ import { IconButton } from '../controls/button.tsx';
 import { focusContent } from '../keyboard/first-focus.ts';
 import { useReturnFocus } from '../keyboard/return-focus.ts';
 
-interface DialogProps {
+export interface DialogProps {
   readonly open: boolean;
   readonly onOpenChange: (open: boolean) => void;
   readonly title: ReactNode;

@@ -163,3 +163,12 @@ export function RelTime({ atMs }: { readonly atMs: number }) {
     </Tooltip>
   );
 }
+
+/** A relative time in muted text, as table cells show it. */
+export function MutedTime({ atMs }: { readonly atMs: number }) {
+  return (
+    <span className="text-muted">
+      <RelTime atMs={atMs} />
+    </span>
+  );
+}

@@ -2,7 +2,7 @@
 
 import type { ReactNode } from 'react';
 
-import { Loading, NoMatch } from '../layout/screens.tsx';
+import { Loading, NoMatch } from '../layout/states.tsx';
 import { FilterBar, type FilterBarProps } from './filter-bar.tsx';
 
 interface ListScreenProps extends FilterBarProps {
@@ -16,7 +16,7 @@ interface ListScreenProps extends FilterBarProps {
 
 /** The frame of a list: it loads, has nothing, has nothing that matches, or is shown under its filter. */
 export function ListScreen({ isLoaded = true, empty, note, children, ...bar }: ListScreenProps) {
-  const { total, shown, filter, onFilter } = bar;
+  const { total, shown, filter, setFilter } = bar.list;
   if (!isLoaded) {
     return <Loading />;
   }
@@ -27,7 +27,7 @@ export function ListScreen({ isLoaded = true, empty, note, children, ...bar }: L
     <>
       <FilterBar {...bar} />
       {note}
-      {shown === 0 ? <NoMatch filter={filter} onClear={() => onFilter('')} /> : children}
+      {shown.length === 0 ? <NoMatch filter={filter} onClear={() => setFilter('')} /> : children}
     </>
   );
 }

@@ -7,12 +7,14 @@ import { chipsOf, countFacts, type Chip } from './chips.ts';
 import { matchesFilter, parseFilter, type Facts } from './filter.ts';
 
 export interface Filtered<T> {
+  /** The number of rows before filtering. */
+  readonly total: number;
   readonly shown: readonly T[];
   readonly filter: string;
   readonly setFilter: (text: string) => void;
-  readonly chips: readonly Chip[];
-  /** What can be said of the rows, for suggestions. */
-  readonly facts: readonly Facts[];
+  readonly chips?: readonly Chip[];
+  /** The source of the filter's suggestions. */
+  readonly facts?: readonly Facts[];
 }
 
 /** A row that is the same object as before has the same facts: a change costs what changed. */
@@ -48,5 +50,15 @@ export function useFiltered<T extends object>(
     const terms = parseFilter(filter);
     return rows.filter((row) => matchesFilter(terms, recall(row), counts));
   }, [rows, recall, counts, filter]);
-  return { shown, filter, setFilter, chips, facts };
+  return { total, shown, filter, setFilter, chips, facts };
+}
+
+/** Filters rows by the `q` query parameter, without chips or suggestions. `factsOf` must keep its identity across renders. */
+export function useTextFilter<T>(rows: readonly T[], factsOf: (row: T) => Facts): Filtered<T> {
+  const [filter, setFilter] = useQueryState('q');
+  const shown = useMemo(() => {
+    const terms = parseFilter(filter);
+    return rows.filter((row) => matchesFilter(terms, factsOf(row)));
+  }, [rows, factsOf, filter]);
+  return { total: rows.length, shown, filter, setFilter };
 }

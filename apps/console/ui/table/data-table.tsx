@@ -12,7 +12,7 @@ import { isInSequence } from '../keyboard/keyboard.ts';
 import { useFrozenOrder } from './frozen-order.ts';
 import { PhoneList } from './phone-list.tsx';
 import { useRowWindow } from './row-window.ts';
-import { extended, toggled } from './selection.ts';
+import { extended, toggled, type Selection } from './selection.ts';
 
 export interface Column<T> {
   readonly key: string;
@@ -43,14 +43,6 @@ interface DataTableProps<T> {
   readonly isDim?: (row: T) => boolean;
   /** Rows can be selected: by Space, Shift with the arrows, or their boxes. */
   readonly selection?: Selection<T>;
-}
-
-export interface Selection<T> {
-  readonly selected: ReadonlySet<string>;
-  readonly onChange: (selected: ReadonlySet<string>) => void;
-  /** What the box of a row says, and that of all rows. */
-  readonly labelOf: (row: T) => string;
-  readonly labelOfAll: string;
 }
 
 /** By the room of the table itself: the navigation beside it may be wide or narrow. */

@@ -5,8 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { watchView } from '../browser/near-view.ts';
 import { Button } from '../controls/button.tsx';
-import type { Selection } from './data-table.tsx';
-import { toggled } from './selection.ts';
+import { toggled, type Selection } from './selection.ts';
 
 interface PhoneListProps<T> {
   readonly label: string;

@@ -1,3 +1,11 @@
+export interface Selection<T> {
+  readonly selected: ReadonlySet<string>;
+  readonly onChange: (selected: ReadonlySet<string>) => void;
+  /** What the box of a row says, and that of all rows. */
+  readonly labelOf: (row: T) => string;
+  readonly labelOfAll: string;
+}
+
 /** Adds a row to the selection, or takes it out. */
 export function toggled(selected: ReadonlySet<string>, key: string): ReadonlySet<string> {
   const next = new Set(selected);

@@ -4,10 +4,9 @@ import clsx from 'clsx';
 import { useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { Problem } from '../../api/http.ts';
 import { Button } from '../controls/button.tsx';
 import { CopyButton, CopyField } from '../controls/copy.tsx';
-import { useProblemText } from '../status/problem.tsx';
+import { toProblem, useProblemText } from '../status/problem.tsx';
 import { StateGlyph } from '../status/state-glyph.tsx';
 
 interface EmptyProps {
@@ -56,14 +55,14 @@ export function NoMatch({ filter, onClear }: NoMatchProps) {
 }
 
 interface ErrorStateProps {
-  readonly problem: Problem;
+  readonly error: unknown;
   readonly title: string;
-  readonly onRetry?: () => void;
-  readonly children?: ReactNode;
+  readonly onRetry: () => void;
 }
 
 /** What failed, why, what still works, and the way to try again. Stays where it happened. */
-export function ErrorState({ problem, title, onRetry, children }: ErrorStateProps) {
+export function ErrorState({ error, title, onRetry }: ErrorStateProps) {
+  const problem = toProblem(error);
   const t = useTranslations('common');
   const text = useProblemText();
   return (
@@ -72,9 +71,8 @@ export function ErrorState({ problem, title, onRetry, children }: ErrorStateProp
       <div className="min-w-0 flex-1 space-y-2">
         <h2 className="font-semibold">{title}</h2>
         <p>{text(problem)}</p>
-        {children}
         <div className="flex flex-wrap items-center gap-2">
-          {onRetry === undefined ? null : <Button onClick={onRetry}>{t('retry')}</Button>}
+          <Button onClick={onRetry}>{t('retry')}</Button>
           {problem.requestId === undefined ? null : (
             <span className="inline-flex items-center gap-1 text-xs text-muted">
               {t('requestId')} <code>{problem.requestId}</code>
@@ -91,7 +89,7 @@ const SLOW_MS = 3_000;
 const WIDTHS = ['w-40', 'w-56', 'w-32', 'w-48', 'w-36', 'w-52', 'w-44', 'w-28'];
 
 /** Rows of grey while the first snapshot is on its way; after three seconds it says for whom it waits. */
-export function Loading({ rows = 8 }: { readonly rows?: number }) {
+export function Loading({ rows = 8 }: { readonly rows?: number | undefined }) {
   const t = useTranslations('common');
   const [isSlow, setSlow] = useState(false);
   useEffect(() => {
@@ -120,80 +118,33 @@ export function Loading({ rows = 8 }: { readonly rows?: number }) {
   );
 }
 
-interface PanelProps {
-  readonly title?: ReactNode;
-  readonly actions?: ReactNode;
+interface PendingProps {
+  readonly query: { readonly error: unknown; readonly reload: () => void };
+  readonly errorTitle: string;
+  /** The number of skeleton rows. */
+  readonly rows?: number | undefined;
+}
+
+/** Stands in for data that has not arrived: a skeleton, or the error with a retry button. */
+export function Pending({ query: { error, reload }, errorTitle, rows }: PendingProps) {
+  return error === undefined ? (
+    <Loading rows={rows} />
+  ) : (
+    <ErrorState title={errorTitle} error={error} onRetry={reload} />
+  );
+}
+
+interface QueryFrameProps extends PendingProps {
+  readonly query: PendingProps['query'] & { readonly data: unknown };
+  readonly isEmpty: boolean;
+  readonly empty: ReactNode;
   readonly children: ReactNode;
-  readonly className?: string;
-  readonly isFlush?: boolean;
 }
 
-/** A bordered part of a page with its heading. */
-export function Panel({ title, actions, children, className, isFlush = false }: PanelProps) {
-  return (
-    <section className={clsx('min-w-0 rounded-md border border-line bg-surface', className)}>
-      {title === undefined ? null : (
-        <header className="flex min-h-10 items-center gap-2 border-b border-line py-1 pr-2 pl-4">
-          <h2 className="min-w-0 flex-1 truncate font-semibold">{title}</h2>
-          {actions}
-        </header>
-      )}
-      {/* What fills the panel to its edges, as tables do, begins where the title does. */}
-      <div className={clsx('[--edge:1rem]', !isFlush && 'px-4 py-3')}>{children}</div>
-    </section>
-  );
-}
-
-interface BannerProps {
-  readonly tone: 'bad' | 'warn' | 'go' | 'off' | 'ok';
-  readonly children: ReactNode;
-  readonly actions?: ReactNode;
-  readonly role?: 'status' | 'alert';
-}
-
-const BANNER_TONES = {
-  bad: 'tone-bad',
-  warn: 'tone-warn',
-  go: 'tone-go',
-  off: 'tone-off',
-  ok: 'tone-ok',
-} as const;
-const BANNER_GLYPHS = {
-  bad: 'failed',
-  warn: 'attention',
-  go: 'starting',
-  off: 'stopped',
-  ok: 'complete',
-} as const;
-
-export function Banner({ tone, children, actions, role }: BannerProps) {
-  return (
-    <div
-      role={role}
-      className={clsx(
-        'tinted flex items-start gap-3 rounded-md border px-4 py-2.5 max-sm:flex-wrap',
-        BANNER_TONES[tone],
-      )}
-    >
-      <StateGlyph glyph={BANNER_GLYPHS[tone]} family={tone} className="mt-1" />
-      <div className="min-w-0 flex-1 max-sm:basis-4/5">{children}</div>
-      {actions === undefined ? null : (
-        <div className="flex shrink-0 flex-wrap gap-2 max-sm:ml-6 max-sm:shrink">{actions}</div>
-      )}
-    </div>
-  );
-}
-
-/** Pairs of a name and a value, aligned. */
-export function Facts({ children }: { readonly children: ReactNode }) {
-  return <dl className="grid grid-cols-[minmax(96px,auto)_1fr] gap-x-6 gap-y-1.5">{children}</dl>;
-}
-
-export function Fact({ name, children }: { readonly name: ReactNode; readonly children: ReactNode }) {
-  return (
-    <>
-      <dt>{name}</dt>
-      <dd className="min-w-0 break-words">{children}</dd>
-    </>
-  );
+/** The frame of a list that a request loads: pending, empty or filled. Loaded data stays visible if a reload fails. */
+export function QueryFrame({ isEmpty, empty, children, ...pending }: QueryFrameProps) {
+  if (pending.query.data === undefined) {
+    return <Pending {...pending} />;
+  }
+  return isEmpty ? empty : children;
 }

@@ -1,0 +1,118 @@
+'use client';
+
+import { useId, useState, type ReactNode } from 'react';
+import { useTranslations } from 'use-intl';
+
+import type { Action } from '../../api/use-call.ts';
+import { AsCommand } from '../controls/as-command.tsx';
+import { Button } from '../controls/button.tsx';
+import { TextField } from '../controls/field.tsx';
+import { InlineProblem } from '../status/problem.tsx';
+import { Dialog, type DialogProps } from './dialog.tsx';
+
+interface SharedProps extends Pick<DialogProps, 'title' | 'description' | 'width' | 'isModal'> {
+  /** The label of the confirm button. */
+  readonly confirm: string;
+  readonly cancel?: string | undefined;
+  readonly tone?: 'primary' | 'danger';
+  /** Why the user cannot confirm yet. */
+  readonly blocked?: string | undefined;
+  readonly onClose: () => void;
+  readonly children?: ReactNode;
+}
+
+interface ConfirmDialogProps extends SharedProps {
+  readonly busy?: boolean;
+  /** A click handler, or the id of the form that the confirm button submits. */
+  readonly onConfirm: (() => void) | { readonly form: string };
+}
+
+/** A dialog with a cancel button and a confirm button. */
+export function ConfirmDialog(props: ConfirmDialogProps) {
+  const {
+    confirm,
+    cancel,
+    tone = 'primary',
+    blocked,
+    busy = false,
+    onConfirm,
+    onClose,
+    children,
+    ...dialog
+  } = props;
+  const t = useTranslations('common');
+  const trigger = 'form' in onConfirm ? { type: 'submit' as const, ...onConfirm } : { onClick: onConfirm };
+  return (
+    <Dialog
+      {...dialog}
+      open
+      onOpenChange={onClose}
+      footer={
+        <>
+          <Button onClick={onClose}>{cancel ?? t('cancel')}</Button>
+          <Button tone={tone} busy={busy} blocked={blocked} {...trigger}>
+            {confirm}
+          </Button>
+        </>
+      }
+    >
+      {children}
+    </Dialog>
+  );
+}
+
+interface ActionDialogProps extends SharedProps {
+  readonly action: Pick<Action<[], unknown>, 'run' | 'isBusy' | 'error'>;
+  /** Enter in a field confirms. */
+  readonly isForm?: boolean;
+  /** A name that the user must type first, for actions that lose data. */
+  readonly typeName?: string | undefined;
+  /** The equivalent CLI command. */
+  readonly command?: string;
+}
+
+/** A dialog that runs one action and shows its error below the content. */
+export function ActionDialog(props: ActionDialogProps) {
+  const { action, isForm = false, typeName, command, children, ...dialog } = props;
+  const t = useTranslations('common');
+  const form = useId();
+  const [typed, setTyped] = useState('');
+  const blocked =
+    dialog.blocked ?? (typeName === undefined || typed === typeName ? undefined : t('typeFirst'));
+  const run = () => void action.run();
+  const content = (
+    <>
+      {children}
+      {typeName === undefined ? null : (
+        <TextField
+          label={t.rich('typeToConfirm', { name: typeName, code: (chunks) => <code>{chunks}</code> })}
+          mono
+          value={typed}
+          onChange={setTyped}
+        />
+      )}
+      <InlineProblem error={action.error} />
+      {command === undefined ? null : <AsCommand command={command} />}
+    </>
+  );
+  return (
+    <ConfirmDialog {...dialog} busy={action.isBusy} blocked={blocked} onConfirm={isForm ? { form } : run}>
+      {isForm ? (
+        <form
+          id={form}
+          className="space-y-4"
+          onSubmit={(event) => {
+            event.preventDefault();
+            if (blocked === undefined) {
+              run();
+            }
+          }}
+        >
+          {content}
+        </form>
+      ) : (
+        <div className="space-y-4">{content}</div>
+      )}
+    </ConfirmDialog>
+  );
+}

@@ -1,0 +1,31 @@
+'use client';
+
+import { Suspense, lazy, useState, type ReactNode } from 'react';
+
+import type { ConfirmRemovalProps } from './confirm-removal.tsx';
+
+const ConfirmRemoval = lazy(() =>
+  import('./confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
+);
+
+interface Confirmation<A extends readonly unknown[]> {
+  readonly open: (...args: A) => void;
+  /** The open dialog, for the caller to render. */
+  readonly dialog: ReactNode;
+}
+
+/** Manages a `ConfirmRemoval` dialog, whose code loads on first use. `describe` receives the arguments of `open`. */
+export function useConfirmation<A extends readonly unknown[]>(
+  describe: (...args: A) => Omit<ConfirmRemovalProps, 'onClose'>,
+): Confirmation<A> {
+  const [opened, setOpened] = useState<A>();
+  return {
+    open: (...args) => setOpened(args),
+    dialog:
+      opened === undefined ? null : (
+        <Suspense>
+          <ConfirmRemoval {...describe(...opened)} onClose={() => setOpened(undefined)} />
+        </Suspense>
+      ),
+  };
+}

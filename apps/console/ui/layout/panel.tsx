@@ -1,0 +1,84 @@
+'use client';
+
+import clsx from 'clsx';
+import type { ReactNode } from 'react';
+
+import { StateGlyph } from '../status/state-glyph.tsx';
+
+interface PanelProps {
+  readonly title?: ReactNode;
+  readonly actions?: ReactNode;
+  readonly children: ReactNode;
+  readonly className?: string;
+  readonly isFlush?: boolean;
+}
+
+/** A bordered part of a page with its heading. */
+export function Panel({ title, actions, children, className, isFlush = false }: PanelProps) {
+  return (
+    <section className={clsx('min-w-0 rounded-md border border-line bg-surface', className)}>
+      {title === undefined ? null : (
+        <header className="flex min-h-10 items-center gap-2 border-b border-line py-1 pr-2 pl-4">
+          <h2 className="min-w-0 flex-1 truncate font-semibold">{title}</h2>
+          {actions}
+        </header>
+      )}
+      {/* What fills the panel to its edges, as tables do, begins where the title does. */}
+      <div className={clsx('[--edge:1rem]', !isFlush && 'px-4 py-3')}>{children}</div>
+    </section>
+  );
+}
+
+interface BannerProps {
+  readonly tone: 'bad' | 'warn' | 'go' | 'off' | 'ok';
+  readonly children: ReactNode;
+  readonly actions?: ReactNode;
+  readonly role?: 'status' | 'alert';
+}
+
+const BANNER_TONES = {
+  bad: 'tone-bad',
+  warn: 'tone-warn',
+  go: 'tone-go',
+  off: 'tone-off',
+  ok: 'tone-ok',
+} as const;
+const BANNER_GLYPHS = {
+  bad: 'failed',
+  warn: 'attention',
+  go: 'starting',
+  off: 'stopped',
+  ok: 'complete',
+} as const;
+
+export function Banner({ tone, children, actions, role }: BannerProps) {
+  return (
+    <div
+      role={role}
+      className={clsx(
+        'tinted flex items-start gap-3 rounded-md border px-4 py-2.5 max-sm:flex-wrap',
+        BANNER_TONES[tone],
+      )}
+    >
+      <StateGlyph glyph={BANNER_GLYPHS[tone]} family={tone} className="mt-1" />
+      <div className="min-w-0 flex-1 max-sm:basis-4/5">{children}</div>
+      {actions === undefined ? null : (
+        <div className="flex shrink-0 flex-wrap gap-2 max-sm:ml-6 max-sm:shrink">{actions}</div>
+      )}
+    </div>
+  );
+}
+
+/** Pairs of a name and a value, aligned. */
+export function Facts({ children }: { readonly children: ReactNode }) {
+  return <dl className="grid grid-cols-[minmax(96px,auto)_1fr] gap-x-6 gap-y-1.5">{children}</dl>;
+}
+
+export function Fact({ name, children }: { readonly name: ReactNode; readonly children: ReactNode }) {
+  return (
+    <>
+      <dt>{name}</dt>
+      <dd className="min-w-0 break-words">{children}</dd>
+    </>
+  );
+}
