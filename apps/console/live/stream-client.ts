@@ -1,3 +1,5 @@
+import { backoffMs } from '@skep/kernel/backoff';
+
 import {
   STREAM_SUBPROTOCOL,
   TOPICS,
@@ -276,7 +278,7 @@ export class StreamClient {
   /** Full jitter: any moment up to a ceiling that doubles with each failure. */
   #retry(delayMs?: number): void {
     const { environment } = this.#options;
-    const ceiling = Math.min(BACKOFF_MAX_MS, BACKOFF_FIRST_MS * 2 ** this.#attempts);
+    const ceiling = backoffMs(this.#attempts, { baseMs: BACKOFF_FIRST_MS, maxMs: BACKOFF_MAX_MS });
     this.#attempts += 1;
     if (this.#retryTimer === undefined && !this.#isStopped) {
       this.#retryTimer = environment.setTimer(

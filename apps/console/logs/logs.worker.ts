@@ -1,4 +1,5 @@
 import type { LogsClientFrame, LogsSelect, LogsServerFrame } from '@skep/contract';
+import { backoffMs } from '@skep/kernel/backoff';
 
 import type { FromWorker, LogRange, ToWorker } from './messages.ts';
 import { hasMore } from './selection.ts';
@@ -215,7 +216,7 @@ function connect(): void {
     isWhole ||= troubles.isLasting;
     tell({ t: 'socket', state: isWhole ? 'ended' : 'lost' });
     if (!isWhole) {
-      retryTimer = setTimeout(connect, Math.min(RETRY_MAX_MS, RETRY_MS * 2 ** failures));
+      retryTimer = setTimeout(connect, backoffMs(failures, { baseMs: RETRY_MS, maxMs: RETRY_MAX_MS }));
       failures += 1;
     }
   };

@@ -6,12 +6,16 @@ import { useFormatter } from 'use-intl';
 import {
   causeFinding,
   exitMeaning,
-  loopFinding,
   explainFinding,
+  loopFinding,
   taskCause,
   taskFinding,
+  type CrashLoop,
+  type Finding,
+  type Reader,
+  type ServiceSummary,
+  type Why,
 } from '@skep/reasons';
-import type { CrashLoop, Finding, Reader, ServiceSummary, Why } from '@skep/reasons';
 
 import { useReasonTexts } from '../../i18n/provider.tsx';
 import { useNow } from '../../live/clock.ts';

@@ -1,4 +1,4 @@
-import { isEqual } from './patch.ts';
+import { isDeepEqual } from '@skep/kernel/deep-equal';
 
 export interface MergedList<T> {
   /** Changes of both sides; where both changed one entry, mine. */
@@ -38,8 +38,8 @@ export function mergeList<T>(
   let hasConflict = false;
   for (const key of new Set([...here.keys(), ...there.keys()])) {
     const [old, their, my] = [before.get(key), there.get(key), here.get(key)];
-    const isTheirs = isEqual(old, my);
-    const isBoth = !isTheirs && !isEqual(old, their) && !isEqual(my, their);
+    const isTheirs = isDeepEqual(old, my);
+    const isBoth = !isTheirs && !isDeepEqual(old, their) && !isDeepEqual(my, their);
     const chosen = isTheirs ? their : my;
     const other = isBoth ? their : chosen;
     hasConflict ||= isBoth;

@@ -1,23 +1,10 @@
+import { isDeepEqual } from '@skep/kernel/deep-equal';
+
 /** A merge patch (RFC 7396): named fields change, `null` removes one, everything else stays. */
 export type Patch = Readonly<Record<string, unknown>>;
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-/** Structural equality of JSON values; the order of keys does not matter. */
-export function isEqual(a: unknown, b: unknown): boolean {
-  if (Object.is(a, b)) {
-    return true;
-  }
-  if (Array.isArray(a) && Array.isArray(b)) {
-    return a.length === b.length && a.every((item, at) => isEqual(item, b[at]));
-  }
-  if (!isRecord(a) || !isRecord(b)) {
-    return false;
-  }
-  const keys = Object.keys(a);
-  return keys.length === Object.keys(b).length && keys.every((key) => key in b && isEqual(a[key], b[key]));
 }
 
 /** The smallest patch that turns `base` into `wanted`: only what the person changed is ever sent. */
@@ -35,7 +22,7 @@ export function diffPatch(base: Patch, wanted: Patch): Patch {
       if (Object.keys(inner).length > 0) {
         patch[key] = inner;
       }
-    } else if (!isEqual(before, after)) {
+    } else if (!isDeepEqual(before, after)) {
       patch[key] = after;
     }
   }
@@ -88,7 +75,7 @@ export interface SpecChange {
 
 /** Every field in which two versions of a spec differ, by path, in the order of the specs. Lists are one field. */
 export function specChanges(before: unknown, after: unknown, path = ''): readonly SpecChange[] {
-  if (isEqual(before, after)) {
+  if (isDeepEqual(before, after)) {
     return [];
   }
   if (!isRecord(before) || !isRecord(after)) {

@@ -1,9 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
+import { isDeepEqual } from '@skep/kernel/deep-equal';
+
 import { fromSpec } from '../service/form-from-spec.ts';
 import { EMPTY_FORM, toSpec, type ServiceForm } from '../service/service-form.ts';
-import { applyPatch, diffPatch, isEqual } from './patch.ts';
+import { applyPatch, diffPatch } from './patch.ts';
 import { rebase } from './rebase.ts';
 
 const record = fc.record({
@@ -45,11 +47,11 @@ describe('rebase', () => {
       fc.property(record, record, record, (base, theirs, mine) => {
         const { value, conflicts, taken } = rebase(base, theirs, mine);
         for (const field of ['a', 'b', 'c'] as const) {
-          const isMine = !isEqual(base[field], mine[field]);
+          const isMine = !isDeepEqual(base[field], mine[field]);
           expect(value[field]).toEqual(isMine ? mine[field] : theirs[field]);
           expect(taken.includes(field) && isMine).toBe(false);
         }
-        expect(conflicts.every(({ theirs: one, mine: other }) => !isEqual(one, other))).toBe(true);
+        expect(conflicts.every(({ theirs: one, mine: other }) => !isDeepEqual(one, other))).toBe(true);
       }),
     );
   });

@@ -1,5 +1,6 @@
+import { isDeepEqual } from '@skep/kernel/deep-equal';
+
 import type { MergedList } from './merge-list.ts';
-import { isEqual } from './patch.ts';
 
 /** A field that both sides changed, and not to the same. */
 export interface Conflict<T> {
@@ -19,7 +20,7 @@ export interface Rebased<T> {
 
 /** Fields in which two records differ. */
 export function changedFields<T extends object>(base: T, other: T): readonly (keyof T)[] {
-  return (Object.keys(base) as (keyof T)[]).filter((field) => !isEqual(base[field], other[field]));
+  return (Object.keys(base) as (keyof T)[]).filter((field) => !isDeepEqual(base[field], other[field]));
 }
 
 /** How fields that hold several entries are merged; both sides may change different entries of them. */
@@ -43,17 +44,17 @@ export function rebase<T extends object>(base: T, theirs: T, mine: T, mergers: M
   const conflicts: Conflict<T>[] = [];
   for (const field of changedByThem) {
     const merge = mergers[field];
-    if (isEqual(base[field], mine[field])) {
+    if (isDeepEqual(base[field], mine[field])) {
       value[field] = theirs[field];
       taken.push(field);
-    } else if (isEqual(theirs[field], mine[field])) {
+    } else if (isDeepEqual(theirs[field], mine[field])) {
       continue;
     } else if (merge !== undefined) {
       const merged = merge(base[field], theirs[field], mine[field]);
       value[field] = merged.value;
       if (merged.hasConflict) {
         conflicts.push({ field, base: base[field], theirs: merged.theirsFirst, mine: merged.value });
-      } else if (!isEqual(merged.value, mine[field])) {
+      } else if (!isDeepEqual(merged.value, mine[field])) {
         taken.push(field);
       }
     } else {

@@ -1,5 +1,7 @@
+import { isDeepEqual } from '@skep/kernel/deep-equal';
+
 import { mergeList, type MergedList } from './merge-list.ts';
-import { identityOf, isEqual, isRecord } from './patch.ts';
+import { identityOf, isRecord } from './patch.ts';
 
 /** One change of a value, by what it was before and after. */
 export interface Change {
@@ -25,10 +27,10 @@ interface Place {
 }
 
 function visit({ before, after }: Change, { now, path }: Place, kept: string[]): unknown {
-  if (isEqual(before, after) || isEqual(before, now)) {
+  if (isDeepEqual(before, after) || isDeepEqual(before, now)) {
     return now;
   }
-  if (isEqual(after, now)) {
+  if (isDeepEqual(after, now)) {
     return before;
   }
   if (isRecord(before) && isRecord(after) && isRecord(now)) {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { textOfBase64, toBase64 } from '../files/base64.ts';
 import { variablesOf } from '../files/variables.ts';
-import { parseBytes, parseDurationNs, splitWords } from './command-line.ts';
+import { parseDurationField, parseSizeField, splitWords } from './command-line.ts';
 
 test.each([
   ['', []],
@@ -32,11 +32,12 @@ test.each([
   ['2 GiB', 2 * 1024 ** 3],
   ['1,5g', 1.5 * 1024 ** 3],
   ['300', 300],
+  ['300 o', 300],
   ['64 Mio', 64 * 1024 ** 2],
   ['M', undefined],
   ['-1', undefined],
 ])('%s is %s bytes', (text, bytes) => {
-  expect(parseBytes(text)).toBe(bytes);
+  expect(parseSizeField(text)).toBe(bytes);
 });
 
 test.each([
@@ -45,11 +46,14 @@ test.each([
   ['500ms', 5e8],
   ['2', 2e9],
   ['1 h', 3600e9],
+  ['1 MIN 1,5 s', 61.5e9],
+  ['2d', 172_800e9],
+  ['1 2s', undefined],
   ['', undefined],
   ['soon', undefined],
   ['5 apples', undefined],
 ])('%s is %s ns', (text, ns) => {
-  expect(parseDurationNs(text)).toBe(ns);
+  expect(parseDurationField(text)).toBe(ns);
 });
 
 test('base64 goes both ways, whatever the length', () => {

@@ -1,18 +1,15 @@
+import { isDeepEqual } from '@skep/kernel/deep-equal';
+import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import type { ServiceSpec } from '@skep/model';
 
-import { isEqual } from '../changes/patch.ts';
 import { bytesText, cpusText, durationText } from '../changes/value-text.ts';
 import { UPDATE_PRESETS, type PayloadLine, type ServiceForm } from './service-form.ts';
-
-function quoteWord(word: string): string {
-  return word !== '' && /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`;
-}
 
 function updateOf(update: ServiceSpec['update']): ServiceForm['update'] {
   if (update === undefined) {
     return 'balanced';
   }
-  const found = (['careful', 'fast'] as const).find((name) => isEqual(UPDATE_PRESETS[name], update));
+  const found = (['careful', 'fast'] as const).find((name) => isDeepEqual(UPDATE_PRESETS[name], update));
   return found ?? 'custom';
 }
 
@@ -34,8 +31,8 @@ function containerForm(container: ServiceSpec['task']['container']) {
     healthCommand: isShell ? (healthcheck.test ?? []).slice(1).join(' ') : '',
     healthInterval: isShell ? durationText(healthcheck.intervalNs) : '',
     healthRetries: isShell && healthcheck.retries !== undefined ? String(healthcheck.retries) : '',
-    command: (container.command ?? []).map(quoteWord).join(' '),
-    args: (container.args ?? []).map(quoteWord).join(' '),
+    command: (container.command ?? []).map(shellQuoteIfNeeded).join(' '),
+    args: (container.args ?? []).map(shellQuoteIfNeeded).join(' '),
     user: container.user ?? '',
   };
 }

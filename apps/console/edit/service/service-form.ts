@@ -1,6 +1,6 @@
 import type { ServiceSpec } from '@skep/model';
 
-import { parseBytes, parseDurationNs, splitWords } from './command-line.ts';
+import { parseDurationField, parseSizeField, splitWords } from './command-line.ts';
 
 export interface PortLine {
   readonly published: string;
@@ -217,7 +217,7 @@ class Reader {
   }
 
   bytes(field: FormField, text: string): number | undefined {
-    const value = text.trim() === '' ? undefined : parseBytes(text);
+    const value = text.trim() === '' ? undefined : parseSizeField(text);
     if (text.trim() !== '' && value === undefined) {
       this.errors.push({ field, code: 'bytes', detail: text.trim() });
     }
@@ -225,7 +225,7 @@ class Reader {
   }
 
   duration(field: FormField, text: string): number | undefined {
-    const value = text.trim() === '' ? undefined : parseDurationNs(text);
+    const value = text.trim() === '' ? undefined : parseDurationField(text);
     if (text.trim() !== '' && value === undefined) {
       this.errors.push({ field, code: 'duration', detail: text.trim() });
     }

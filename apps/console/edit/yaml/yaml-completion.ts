@@ -1,6 +1,6 @@
 import { viewAt, type KeyView } from '@skep/compose/keys';
+import { isDeepEqual } from '@skep/kernel/deep-equal';
 
-import { isEqual } from '../changes/patch.ts';
 import type { LiveNames } from './live-names.ts';
 import { keysIn, outlineOf, spotAt, type Section, type Spot } from './yaml-spot.ts';
 
@@ -131,7 +131,7 @@ export interface Insertion {
 export function declaration(text: string, section: Section, name: string): Insertion | undefined {
   const keys = keysIn(text);
   const top = keys.find(({ path }) => path.length === 1 && path[0] === section);
-  if (keys.some(({ path }) => isEqual(path, [section, name]))) {
+  if (keys.some(({ path }) => isDeepEqual(path, [section, name]))) {
     return undefined;
   }
   if (top === undefined) {

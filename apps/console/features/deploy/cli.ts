@@ -1,19 +1,15 @@
+import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import type { ServiceSpec } from '@skep/model';
 
 type Ports = NonNullable<NonNullable<ServiceSpec['endpoint']>['ports']>;
 type Mounts = NonNullable<ServiceSpec['task']['container']['mounts']>;
-
-/** A word as a shell takes it. */
-export function quote(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
-}
 
 function portOption(port: Ports[number]): string {
   const target = String(port.targetPort);
   if (port.hostIp !== undefined) {
     const address = port.hostIp.includes(':') ? `[${port.hostIp}]` : port.hostIp;
     const suffix = port.protocol === 'tcp' ? '' : `/${port.protocol}`;
-    return `--publish ${quote(`${address}:${String(port.publishedPort ?? '')}:${target}${suffix}`)}`;
+    return `--publish ${shellQuoteIfNeeded(`${address}:${String(port.publishedPort ?? '')}:${target}${suffix}`)}`;
   }
   if (port.publishMode === 'host') {
     const protocol = port.protocol === 'tcp' ? '' : `,protocol=${port.protocol}`;
@@ -25,7 +21,7 @@ function portOption(port: Ports[number]): string {
 
 function mountOption(mount: Mounts[number]): string {
   const source = mount.source === undefined ? '' : `,source=${mount.source}`;
-  return `--mount ${quote(`type=${mount.type}${source},target=${mount.target}${mount.readOnly === true ? ',readonly' : ''}`)}`;
+  return `--mount ${shellQuoteIfNeeded(`type=${mount.type}${source},target=${mount.target}${mount.readOnly === true ? ',readonly' : ''}`)}`;
 }
 
 function modeOptions(mode: ServiceSpec['mode']): readonly string[] {
@@ -53,10 +49,10 @@ function resourceOptions(resources: ServiceSpec['task']['resources']): readonly 
 export function cliOf(spec: ServiceSpec): string {
   const { container, placement, resources, networks } = spec.task;
   const each = (option: string, values: readonly string[] | undefined) =>
-    (values ?? []).map((value) => `--${option} ${quote(value)}`);
+    (values ?? []).map((value) => `--${option} ${shellQuoteIfNeeded(value)}`);
   const words = [
     'swarm service create',
-    `--name ${quote(spec.name)}`,
+    `--name ${shellQuoteIfNeeded(spec.name)}`,
     ...modeOptions(spec.mode),
     ...(spec.endpoint?.ports ?? []).map(portOption),
     ...each('env', container.env),
@@ -75,8 +71,8 @@ export function cliOf(spec: ServiceSpec): string {
       'config',
       container.configs?.map(({ configName }) => configName),
     ),
-    quote(container.image),
-    ...(container.args ?? []).map(quote),
+    shellQuoteIfNeeded(container.image),
+    ...(container.args ?? []).map(shellQuoteIfNeeded),
   ];
   return words.join(' ');
 }

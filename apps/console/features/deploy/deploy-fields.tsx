@@ -3,7 +3,8 @@
 import { Undo2 } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
-import { isEqual } from '../../edit/changes/patch.ts';
+import { isDeepEqual } from '@skep/kernel/deep-equal';
+
 import { nameFromImage, type ServiceForm } from '../../edit/service/service-form.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { Field, Stepper, TextArea, TextField } from '../../ui/controls/field.tsx';
@@ -26,7 +27,7 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
   const change = (part: Partial<ServiceForm>) => {
     onChange({ ...form, ...part });
   };
-  const isDirty = (key: keyof ServiceForm) => base !== undefined && !isEqual(base[key], form[key]);
+  const isDirty = (key: keyof ServiceForm) => base !== undefined && !isDeepEqual(base[key], form[key]);
   const mark = (key: keyof ServiceForm): ChangeMark => ({
     isDirty: isDirty(key),
     aside:

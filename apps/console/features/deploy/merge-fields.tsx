@@ -3,7 +3,8 @@
 import clsx from 'clsx';
 import { useTranslations } from 'use-intl';
 
-import { isEqual } from '../../edit/changes/patch.ts';
+import { isDeepEqual } from '@skep/kernel/deep-equal';
+
 import type { Conflict } from '../../edit/changes/rebase.ts';
 import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -31,7 +32,7 @@ export function MergeFields({ conflicts, form, onChange, onDone }: MergeFieldsPr
               {SIDES.map((side) => {
                 const text = asText(conflict[side]);
                 // Whoever types on in the field has chosen none of the three.
-                const isChosen = isEqual(form[conflict.field], conflict[side]);
+                const isChosen = isDeepEqual(form[conflict.field], conflict[side]);
                 return (
                   <label
                     key={side}

@@ -1,6 +1,4 @@
-import { nodeName } from '../../live/rows.ts';
-import type { NodeRow, TaskRow } from '../../live/rows.ts';
-import { isEnded, isActive } from '@skep/reasons';
+import { isActive, isEnded } from '@skep/reasons';
 
 import { nodeName, type NodeRow, type TaskRow } from '../../live/rows.ts';
 

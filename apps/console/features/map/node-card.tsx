@@ -4,13 +4,9 @@ import Link from 'next/link';
 import { memo, useMemo } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
-import { clusterFill } from '../../live/fill.ts';
-import type { Fill } from '../../live/fill.ts';
-import { useIsCrowded, useLive, useTasksOf } from '../../live/live.tsx';
-import { nodeName } from '../../live/rows.ts';
-import type { NodeRow, ServiceRow } from '../../live/rows.ts';
+import type { NodeUsage } from '@skep/contract';
 import { nodeState, occupiesNode } from '@skep/reasons';
-import { ShareBar } from '../../ui/charts/gauge.tsx';
+
 import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
 import { clusterFill, type Fill } from '../../live/fill.ts';
 import { useIsCrowded, useLive, useTasksOf } from '../../live/live.tsx';

@@ -1,12 +1,13 @@
-import { isOnVersion, takesPlace, taskStateAt, type Family, type Glyph, type ViewState } from '@skep/reasons';
+import {
+  isOnVersion,
+  occupiesNode,
+  taskStateAt,
+  type Family,
+  type Glyph,
+  type ViewState,
+} from '@skep/reasons';
 
 import type { ContainerUse } from '../../api/use-usage.ts';
-import { matchesFilter } from '../../ui/lists/filter.ts';
-import type { Counts, Term } from '../../ui/lists/filter.ts';
-import { taskName } from '../../live/rows.ts';
-import type { NodeRow, ServiceRow, TaskRow } from '../../live/rows.ts';
-import { isOnVersion, occupiesNode, taskStateAt } from '@skep/reasons';
-import type { Family, Glyph, ViewState } from '@skep/reasons';
 import { taskFacts } from '../../components/tasks/task-facts.ts';
 import { taskName, type NodeRow, type ServiceRow, type TaskRow } from '../../live/rows.ts';
 import { matchesFilter, type Counts, type Term } from '../../ui/lists/filter.ts';

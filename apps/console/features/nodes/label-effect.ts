@@ -1,8 +1,8 @@
+import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import { constraintSubject, constraintsOf, matchesConstraint } from '@skep/model/constraint';
-import { isEnded, isActive } from '@skep/reasons';
+import { isActive, isEnded } from '@skep/reasons';
 
 import type { NodeRow, ServiceRow, TaskRow } from '../../live/rows.ts';
-import { quote } from '../deploy/cli.ts';
 import type { LabelChange } from '../undo/inverse.ts';
 
 /** A service whose constraints begin or cease to match a node. */
@@ -57,7 +57,9 @@ export function isFelt(node: NodeRow, change: LabelChange, services: readonly Se
 /** The change as a command; what a shell would read is quoted. */
 export function labelCommand(node: string, change: LabelChange): string {
   const flags = Object.entries(change).map(([key, value]) =>
-    value === null ? `--label-rm ${quote(key)}` : `--label-add ${quote(`${key}=${value}`)}`,
+    value === null
+      ? `--label-rm ${shellQuoteIfNeeded(key)}`
+      : `--label-add ${shellQuoteIfNeeded(`${key}=${value}`)}`,
   );
   return ['swarm node update', ...flags, node].join(' ');
 }

@@ -4,7 +4,8 @@ import { ServerCog } from 'lucide-react';
 import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { compareSeverity, nodeState, nodeProblem, occupiesNode } from '@skep/reasons';
+import type { NodeUsage, UsageTrend } from '@skep/contract';
+import { compareSeverity, nodeProblem, nodeState, occupiesNode } from '@skep/reasons';
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage, type Usage } from '../../api/use-usage.ts';

@@ -1,8 +1,8 @@
 import { effectiveUpdateConfig } from '@skep/model/defaults';
 import {
   failedSlots,
-  isOnVersion,
   isActive,
+  isOnVersion,
   mayComplete,
   pausedBy,
   slotsOf,

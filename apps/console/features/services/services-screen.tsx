@@ -5,8 +5,8 @@ import { useRouter } from 'next/navigation';
 import { Suspense, lazy, useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { compareSeverity } from '@skep/reasons';
-import type { SummarisedService } from '@skep/reasons';
+import type { ServiceUsage, UsageTrend } from '@skep/contract';
+import { compareSeverity, type SummarisedService } from '@skep/reasons';
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useServiceUsage, type Usage } from '../../api/use-usage.ts';

@@ -3,8 +3,7 @@
 import { useEffect, useRef } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
-import { isGenerated } from '@skep/templates';
-import type { TemplateParameter } from '@skep/templates';
+import { isGenerated, type TemplateParameter } from '@skep/templates';
 
 import { useRows } from '../../live/live.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';

@@ -5,12 +5,12 @@ import { useLocale, useTranslations } from 'use-intl';
 
 import {
   UNCHANGED_SECRET,
-  defaultValues,
   defaultDataNode,
+  defaultValues,
   isGenerated,
   missingParameters,
+  type Template,
 } from '@skep/templates';
-import type { Template } from '@skep/templates';
 
 import { useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
