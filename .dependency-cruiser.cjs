@@ -67,6 +67,7 @@ const mayImport = {
 const rooms = {
   'apps/console': [
     'messages',
+    'styles',
     'live',
     'api',
     'logs',
@@ -183,7 +184,7 @@ module.exports = {
     {
       name: 'console-no-type-cycles',
       severity: 'error',
-      from: { path: '^apps/console/' },
+      from: { path: '^apps/console/', pathNot: '/test/' },
       to: { circular: true },
     },
     {

@@ -48,10 +48,19 @@ export const SECTIONS = {
   },
 } as const satisfies Record<string, SectionDefinition>;
 
+/** Carries the type of a page's query parameters. It is empty at run time. */
+export interface QueryType<Q> {
+  readonly shape?: Q;
+}
+
+function query<Q>(): QueryType<Q> {
+  return {};
+}
+
 interface PageDefinition {
   readonly path: string;
   /** Declares the type of the query parameters. Pages are static, so the query identifies what they show. */
-  readonly query?: object;
+  readonly query?: QueryType<object>;
   /** Message key. A page with a label is listed in the command palette. */
   readonly label?: string;
   readonly sidebar?: SidebarPosition;
@@ -86,8 +95,8 @@ interface NewStackQuery {
   readonly template?: string;
 }
 
-const FILTER: { readonly q?: string } = {};
-const BY_NAME = {} as { readonly name: string; readonly tab?: string };
+const FILTER = query<{ readonly q?: string }>();
+const BY_NAME = query<{ readonly name: string; readonly tab?: string }>();
 
 /**
  * Every page of the console, in display order. The routes, the sidebar, the tabs of the sections, the command palette,
@@ -115,7 +124,7 @@ export const PAGES = {
     shortcut: 'g t',
   },
   stack: { path: '/stack', query: BY_NAME, parent: 'stacks' },
-  newStack: { path: '/stacks/new', query: {} as NewStackQuery, parent: 'stacks' },
+  newStack: { path: '/stacks/new', query: query<NewStackQuery>(), parent: 'stacks' },
   services: {
     path: '/services',
     query: FILTER,
@@ -124,12 +133,12 @@ export const PAGES = {
     shortcut: 'g s',
   },
   service: { path: '/service', query: BY_NAME, parent: 'services' },
-  task: { path: '/task', query: {} as { id: string; tab?: string }, parent: 'services' },
-  deploy: { path: '/deploy', query: {} as DeployQuery, parent: 'services' },
+  task: { path: '/task', query: query<{ id: string; tab?: string }>(), parent: 'services' },
+  deploy: { path: '/deploy', query: query<DeployQuery>(), parent: 'services' },
   logs: {
     path: '/logs',
     // Comma-separated names.
-    query: {} as { services?: string; stacks?: string; nodes?: string },
+    query: query<{ services?: string; stacks?: string; nodes?: string }>(),
     label: 'shell.entries.logs',
     sidebar: { group: 'run', icon: Logs },
     permission: 'task.logs',
@@ -142,7 +151,7 @@ export const PAGES = {
     shortcut: 'g n',
   },
   // A host that left and joined again is two nodes with one name, so the id is required.
-  node: { path: '/node', query: {} as { name: string; id: string; tab?: string }, parent: 'nodes' },
+  node: { path: '/node', query: query<{ name: string; id: string; tab?: string }>(), parent: 'nodes' },
   addNode: { path: '/nodes/add', parent: 'nodes' },
   containers: {
     path: '/containers',
@@ -154,7 +163,7 @@ export const PAGES = {
   // `node` is an id or a name.
   container: {
     path: '/container',
-    query: {} as { id: string; node: string; tab?: string },
+    query: query<{ id: string; node: string; tab?: string }>(),
     parent: 'containers',
   },
   networks: {
@@ -162,7 +171,7 @@ export const PAGES = {
     label: 'shell.entries.networks',
     sidebar: { group: 'cluster', icon: Network },
   },
-  network: { path: '/network', query: {} as { name: string }, parent: 'networks' },
+  network: { path: '/network', query: query<{ name: string }>(), parent: 'networks' },
   volumes: {
     path: '/volumes',
     query: FILTER,
@@ -171,8 +180,12 @@ export const PAGES = {
     permission: 'node.read',
   },
   // Without `node`, the page shows all copies of the volume.
-  volume: { path: '/volume', query: {} as { name: string; node?: string; path?: string }, parent: 'volumes' },
-  recovery: { path: '/volumes/recovery', query: {} as { node?: string | undefined } },
+  volume: {
+    path: '/volume',
+    query: query<{ name: string; node?: string; path?: string }>(),
+    parent: 'volumes',
+  },
+  recovery: { path: '/volumes/recovery', query: query<{ node?: string | undefined }>() },
   images: {
     path: '/images',
     query: FILTER,
@@ -208,7 +221,7 @@ export const PAGES = {
   registries: {
     path: '/settings/registries',
     // Opens the login dialog for that registry.
-    query: {} as { login?: string },
+    query: query<{ login?: string }>(),
     label: 'settings.parts.registries',
     section: 'settings',
   },
@@ -220,7 +233,7 @@ export const PAGES = {
   },
   upgrade: { path: '/settings/upgrade', label: 'settings.parts.upgrade', section: 'settings' },
   me: { path: '/me', label: 'shell.settings', shortcut: 'g ,' },
-  login: { path: '/login', query: {} as { next?: string }, isPublic: true },
+  login: { path: '/login', query: query<{ next?: string }>(), isPublic: true },
   setup: { path: '/setup', isPublic: true },
   welcome: { path: '/welcome', isPublic: true },
 } as const satisfies Record<string, PageDefinition>;

@@ -1,4 +1,4 @@
-import { PAGES, PAGE_LIST, type PageName } from './pages.ts';
+import { PAGES, PAGE_LIST, type PageName, type QueryType } from './pages.ts';
 
 type Query = Readonly<Record<string, string | undefined>>;
 
@@ -13,7 +13,7 @@ function url(path: string, query: Query = {}): string {
   return text === '' ? path : `${path}?${text}`;
 }
 
-type Route<Page> = Page extends { readonly query: infer Q }
+type Route<Page> = Page extends { readonly query: QueryType<infer Q> }
   ? Partial<Q> extends Q
     ? (query?: Q) => string
     : (query: Q) => string
