@@ -5,7 +5,7 @@ import type { Permission } from '@skep/contract';
 import {
   PAGE_LIST,
   SECTION_LIST,
-  SIDEBAR_GROUPS,
+  type SIDEBAR_GROUPS,
   type Label,
   type PageEntry,
   type PageName,
