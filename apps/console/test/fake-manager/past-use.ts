@@ -1,4 +1,5 @@
-import { USAGE_METRICS, UsageHistory, UsageSample, UsageSteps } from '@skep/controlplane/usage-history';
+import type { UsageSteps } from '@skep/controlplane/usage-history';
+import { USAGE_METRICS, UsageHistory, UsageSample } from '@skep/controlplane/usage-history';
 
 import type { HoursWanted } from './history.ts';
 import { measuredUse, type Then } from './use.ts';

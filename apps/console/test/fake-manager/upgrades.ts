@@ -1,4 +1,4 @@
-import { PackageStore } from '@skep/controlplane/upgrades';
+import type { PackageStore } from '@skep/controlplane/upgrades';
 import { every } from '@skep/kernel';
 import type { UpgradeOrder, UpgradeReport } from '@skep/model';
 import { advanceUpgrade, orderFor, replaceUpgrade, observeCluster, latestUpgrade } from '@skep/orchestrator';
