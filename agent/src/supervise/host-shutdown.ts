@@ -1,8 +1,8 @@
-import { execFile } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
+
+import { runChecked } from '@skep/io/process';
 
 import type { ContainerApi } from '../engine/api/container-api.ts';
 import { parseSignal } from '../engine/state/signals.ts';
@@ -33,10 +33,7 @@ export async function isHostGoingDown(service: Pick<ServiceManager, 'isThere'>):
     return false;
   }
   const args = ['show', '--property', 'Job,ActiveState', 'shutdown.target'];
-  return promisify(execFile)('systemctl', args, { timeout: ASK_TIMEOUT_MS }).then(
-    ({ stdout }) => goesDown(stdout),
-    () => false,
-  );
+  return runChecked('systemctl', args, { timeoutMs: ASK_TIMEOUT_MS }).then(goesDown, () => false);
 }
 
 /** A container that runs, and how it wants to end. */

@@ -1,4 +1,3 @@
-import { execFile, spawn } from 'node:child_process';
 import {
   chownSync,
   closeSync,
@@ -13,11 +12,11 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 
 import type { Logger } from 'pino';
 
-import { SwarmError, defined } from '@skep/kernel';
+import { runChecked, spawn } from '@skep/io/process';
+import { SwarmError, defined, shellQuote } from '@skep/kernel';
 import { isDiskFull } from '@skep/oci';
 
 import { NEW_SPACE } from './frugal-heap.ts';
@@ -219,13 +218,12 @@ function nameOf(pid: number): string {
 
 /** A script for a shell that becomes the program. */
 export function startScript(argv: readonly string[], environment: Readonly<Record<string, string>>): string {
-  const word = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
-  const exports = Object.entries(environment).map(([name, value]) => `export ${name}=${word(value)}\n`);
-  return `${exports.join('')}exec ${argv.map(word).join(' ')}\n`;
+  const exports = Object.entries(environment).map(([name, value]) => `export ${name}=${shellQuote(value)}\n`);
+  return `${exports.join('')}exec ${argv.map(shellQuote).join(' ')}\n`;
 }
 
-async function run(command: string, args: readonly string[]): Promise<string> {
-  return (await promisify(execFile)(command, args, { timeout: COMMAND_TIMEOUT_MS })).stdout;
+function run(command: string, args: readonly string[]): Promise<string> {
+  return runChecked(command, args, { timeoutMs: COMMAND_TIMEOUT_MS });
 }
 
 /** What the program said, without Node's own words around it. */

@@ -1,6 +1,6 @@
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
+import { runSync } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 export interface ServiceUser {
@@ -18,24 +18,17 @@ export function ensureServiceUser(name: string, purpose: string): ServiceUser {
   if (existing !== undefined) {
     return existing;
   }
-  try {
-    execFileSync(
-      'useradd',
-      [
-        '--system',
-        '--user-group',
-        '--no-create-home',
-        '--home-dir',
-        '/nonexistent',
-        '--shell',
-        '/usr/sbin/nologin',
-        name,
-      ],
-      {
-        stdio: ['ignore', 'ignore', 'pipe'],
-      },
-    );
-  } catch (error) {
+  const { error } = runSync('useradd', [
+    '--system',
+    '--user-group',
+    '--no-create-home',
+    '--home-dir',
+    '/nonexistent',
+    '--shell',
+    '/usr/sbin/nologin',
+    name,
+  ]);
+  if (error !== undefined) {
     const raced = findUser(name); // Several swarmds may start at once.
     if (raced !== undefined) {
       return raced;

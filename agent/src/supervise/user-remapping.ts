@@ -1,6 +1,6 @@
-import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 
+import { runSync } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { IdMap } from '@skep/oci';
 
@@ -53,9 +53,8 @@ function ensureDefaultUser(): void {
   if (flags.length === 0) {
     return;
   }
-  try {
-    execFileSync('usermod', [...flags, DEFAULT_REMAP_USER], { stdio: ['ignore', 'ignore', 'pipe'] });
-  } catch (error) {
+  const { error } = runSync('usermod', [...flags, DEFAULT_REMAP_USER]);
+  if (error !== undefined) {
     throw new SwarmError(
       'failed_precondition',
       `--userns-remap "default": failed to allocate subordinate IDs for ${DEFAULT_REMAP_USER} (${errorMessage(error)}): ` +

@@ -1,7 +1,7 @@
-import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { spawn } from '@skep/io/process';
 import { SwarmError, formatBytes } from '@skep/kernel';
 import type { UpgradeMeans, UpgradePackage } from '@skep/model';
 import { z } from 'zod';

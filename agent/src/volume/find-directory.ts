@@ -1,6 +1,4 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-
+import { runChecked } from '@skep/io/process';
 import { SwarmError, errorMessage, formatDurationMs } from '@skep/kernel';
 import type { ObservedVolume } from '@skep/model';
 import { limitConcurrency } from '@skep/oci';
@@ -86,10 +84,10 @@ export class DirectoryFinder {
     if (running !== undefined) {
       return running;
     }
-    const options = { timeout: 2 * TIMEOUT_MS, killSignal: 'SIGKILL', cwd: '/', env: {} } as const;
-    const probe = promisify(execFile)(process.execPath, ['-e', PROBE, '--', path], options)
-      .then(({ stdout }) => stdout)
-      .finally(() => this.#probes.delete(path));
+    const options = { timeoutMs: 2 * TIMEOUT_MS, cwd: '/', env: {} };
+    const probe = runChecked(process.execPath, ['-e', PROBE, '--', path], options).finally(() =>
+      this.#probes.delete(path),
+    );
     this.#probes.set(path, probe);
     return probe;
   }

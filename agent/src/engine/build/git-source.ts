@@ -1,9 +1,8 @@
-import { spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { unescape as percentDecode } from 'node:querystring';
 
+import { run as runProgram } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
-import { isErrno } from '@skep/oci';
 
 import type { GitSource } from './git-url.ts';
 
@@ -64,61 +63,37 @@ function splitCredentials(repository: string): { repository: string; environment
 }
 
 /** Runs git without any configuration of this host, without asking anybody, and without hooks. */
-function git(
+async function git(
   args: readonly string[],
   signal: AbortSignal | undefined,
   environment: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  return new Promise((resolve, reject) => {
-    signal?.throwIfAborted();
-    const child = spawn(
-      'setpriv',
-      ['--pdeathsig', 'KILL', '--', 'git', '-c', 'core.hooksPath=/dev/null', ...args],
-      {
-        stdio: ['ignore', 'ignore', 'pipe'],
-        env: {
-          PATH: process.env['PATH'] ?? '/usr/bin:/bin',
-          HOME: '/nonexistent',
-          GIT_CONFIG_NOSYSTEM: '1',
-          GIT_TERMINAL_PROMPT: '0',
-          GIT_ALLOW_PROTOCOL: 'http:https:git:ssh',
-          GIT_SSH_COMMAND: `ssh -o BatchMode=yes -o ConnectTimeout=60 -o ServerAliveInterval=${STALL_SECONDS / 3}`,
-          GIT_HTTP_LOW_SPEED_LIMIT: '1',
-          GIT_HTTP_LOW_SPEED_TIME: String(STALL_SECONDS),
-          ...environment,
-        },
-        detached: true,
+  signal?.throwIfAborted();
+  const { exitCode, stderr } = await runProgram(
+    'setpriv',
+    ['--pdeathsig', 'KILL', '--', 'git', '-c', 'core.hooksPath=/dev/null', ...args],
+    {
+      signal,
+      discard: 'stdout',
+      env: {
+        PATH: process.env['PATH'] ?? '/usr/bin:/bin',
+        HOME: '/nonexistent',
+        GIT_CONFIG_NOSYSTEM: '1',
+        GIT_TERMINAL_PROMPT: '0',
+        GIT_ALLOW_PROTOCOL: 'http:https:git:ssh',
+        GIT_SSH_COMMAND: `ssh -o BatchMode=yes -o ConnectTimeout=60 -o ServerAliveInterval=${STALL_SECONDS / 3}`,
+        GIT_HTTP_LOW_SPEED_LIMIT: '1',
+        GIT_HTTP_LOW_SPEED_TIME: String(STALL_SECONDS),
+        ...environment,
       },
-    );
-    const kill = (): void => killGroup(child.pid);
-    signal?.addEventListener('abort', kill, { once: true });
-    let stderr = '';
-    child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      stderr = `${stderr}${text}`.slice(-KEPT_BYTES_MAX);
-    });
-    child.once('error', reject).once('close', (code) => {
-      signal?.removeEventListener('abort', kill);
-      if (signal?.aborted === true) {
-        reject(new SwarmError('cancelled', 'the build was cancelled'));
-      } else if (code === 0) {
-        resolve();
-      } else {
-        reject(new SwarmError('failed_precondition', describeFailure(code, stderr)));
-      }
-    });
+      // Git's transport processes would outlive git itself.
+      killGroup: true,
+    },
+  ).catch((error: unknown) => {
+    throw signal?.aborted === true ? new SwarmError('cancelled', 'the build was cancelled') : error;
   });
-}
-
-/** Git's transport processes would outlive git itself. */
-function killGroup(pid: number | undefined): void {
-  try {
-    if (pid !== undefined) {
-      process.kill(-pid, 'SIGKILL');
-    }
-  } catch (error: unknown) {
-    if (!isErrno(error, 'ESRCH')) {
-      throw error;
-    }
+  if (exitCode !== 0) {
+    throw new SwarmError('failed_precondition', describeFailure(exitCode, stderr.slice(-KEPT_BYTES_MAX)));
   }
 }
 

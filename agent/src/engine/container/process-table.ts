@@ -1,15 +1,13 @@
-import { execFile } from 'node:child_process';
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
+import { runChecked } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { isErrno } from '@skep/oci';
 
 import type { ProcessTable } from '../api/container-api.ts';
 import { cgroupDirectory, type CgroupHost } from '../runtime/cgroup-host.ts';
 
-const run = promisify(execFile);
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 /** More would not fit into one argument with certainty. */
 const LISTED_MAX = 4096;
@@ -67,10 +65,9 @@ export async function readProcessTable(pids: ReadonlySet<number>, psOptions: str
   return parseProcessTable(output, pids);
 }
 
-async function ps(options: readonly string[]): Promise<string> {
+function ps(options: readonly string[]): Promise<string> {
   const environment = { PATH: process.env['PATH'] ?? '' };
-  const { stdout } = await run('ps', [...options], { maxBuffer: OUTPUT_BYTES_MAX, env: environment });
-  return stdout;
+  return runChecked('ps', options, { stdoutBytesMax: OUTPUT_BYTES_MAX, env: environment });
 }
 
 /** Splits the output of `ps` into columns; the last one keeps its spaces. */

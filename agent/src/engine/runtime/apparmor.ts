@@ -1,6 +1,6 @@
-import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 
+import { runSync } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
 import { DEFAULT_PROFILE, parseProfileNames, renderDefaultProfile } from './apparmor-profile.ts';
@@ -59,16 +59,14 @@ export class AppArmor {
     const daemon = readFileSync(ownLabel, 'utf8')
       .replace(/ \(\w+\)\s*$/, '')
       .trim();
-    const loaded = spawnSync(parser, ['--replace', '--skip-cache'], {
+    const loaded = runSync(parser, ['--replace', '--skip-cache'], {
       input: renderDefaultProfile(daemon),
-      encoding: 'utf8',
-      timeout: LOAD_TIMEOUT_MS,
+      timeoutMs: LOAD_TIMEOUT_MS,
     });
-    if (loaded.status === 0) {
+    if (loaded.error === undefined) {
       return undefined;
     }
-    const said =
-      loaded.stderr.trim().replace(/\s*\n\s*/g, '; ') || (loaded.error?.message ?? 'unknown error');
+    const said = loaded.stderr.trim().replace(/\s*\n\s*/g, '; ') || loaded.error.message.trim();
     return `${parser} failed to load it (${said.slice(0, 500)})`;
   }
 

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import {
   existsSync,
   mkdirSync,
@@ -11,6 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 
+import { runSync } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
 import { MS_BIND, MS_PRIVATE, mount } from './system-calls.ts';
@@ -120,10 +120,8 @@ export function enterPrivateMountNamespace(runRoot: string): void {
     // A mount namespace can be kept only on a mount that is not shared with it.
     mount({ source: directory, target: directory, type: 'none', flags: MS_BIND });
     mount({ source: 'none', target: directory, type: 'none', flags: MS_PRIVATE });
-    const made = spawnSync('unshare', [`--mount=${pin}`, '--propagation', 'slave', 'true'], {
-      encoding: 'utf8',
-    });
-    if (made.status !== 0) {
+    const made = runSync('unshare', [`--mount=${pin}`, '--propagation', 'slave', 'true']);
+    if (made.error !== undefined) {
       throw new SwarmError('internal', `failed to create a mount namespace: ${made.stderr.trim()}`);
     }
   }

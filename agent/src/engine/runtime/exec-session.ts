@@ -1,8 +1,8 @@
-import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable, type Writable } from 'node:stream';
 
+import { spawn, type ChildProcess } from '@skep/io/process';
 import { SwarmError, assert } from '@skep/kernel';
 import { isErrno } from '@skep/oci';
 

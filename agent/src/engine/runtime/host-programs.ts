@@ -1,6 +1,8 @@
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+
+import { CommandError, runChecked } from '@skep/io/process';
+import { errorMessage } from '@skep/kernel';
 
 import type { HostPrograms, ProgramFacts, ProgramName } from './program-rules.ts';
 
@@ -24,10 +26,11 @@ export async function observePrograms(searchPath: string = process.env['PATH'] ?
 }
 
 function ask(path: string): Promise<ProgramFacts> {
-  return new Promise((resolve) => {
-    execFile(path, ['--version'], { timeout: ANSWER_TIMEOUT_MS }, (error, stdout, stderr) => {
-      const reason = stderr.trim().split('\n').at(-1) || error?.message;
-      resolve(error === null ? { path, said: stdout } : { path, said: '', failure: reason ?? 'no response' });
-    });
-  });
+  return runChecked(path, ['--version'], { timeoutMs: ANSWER_TIMEOUT_MS }).then(
+    (stdout) => ({ path, said: stdout }),
+    (error: unknown) => {
+      const lastLine = error instanceof CommandError ? error.stderr.trim().split('\n').at(-1) : undefined;
+      return { path, said: '', failure: lastLine || errorMessage(error) };
+    },
+  );
 }

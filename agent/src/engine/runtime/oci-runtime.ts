@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import {
   closeSync,
   constants,
@@ -13,6 +12,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { run } from '@skep/io/process';
 import { SwarmError, parseProcStat } from '@skep/kernel';
 import { isErrno } from '@skep/oci';
 
@@ -26,40 +26,24 @@ const FREEZE_POLL_MS = 5;
 const REFREEZE_POLLS = 10;
 
 /** Runs one command of the OCI runtime to its end; the runtime's message is the error's. */
-export function runRuntime(runtime: OciRuntime, args: readonly string[]): Promise<void> {
+export async function runRuntime(runtime: OciRuntime, args: readonly string[]): Promise<void> {
   const { path } = runtime.program;
-  return new Promise((resolve, reject) => {
-    const child = spawn(path, ['--root', runtime.stateRoot, ...args], {
-      stdio: ['ignore', 'ignore', 'pipe'],
-      env: { ...process.env, LC_ALL: 'C' },
-      timeout: COMMAND_TIMEOUT_MS,
-      killSignal: 'SIGKILL',
-    });
-    let complaint = '';
-    child.stderr.on('data', (chunk: Buffer) => {
-      complaint = (complaint + chunk.toString()).slice(-ERROR_BYTES_MAX);
-    });
-    child.once('error', (cause) => {
-      reject(
-        new SwarmError('failed_precondition', `cannot run ${path}: is ${runtime.name} installed?`, {
-          cause,
-        }),
-      );
-    });
-    child.once('close', (code) => {
-      if (code === 0) {
-        resolve();
-      } else {
-        const reason = cleanRuntimeMessage(complaint);
-        reject(
-          new SwarmError(
-            'failed_precondition',
-            reason === '' ? `${runtime.name} ${args[0] ?? ''} failed` : reason,
-          ),
-        );
-      }
+  const { exitCode, stderr } = await run(path, ['--root', runtime.stateRoot, ...args], {
+    env: { ...process.env, LC_ALL: 'C' },
+    timeoutMs: COMMAND_TIMEOUT_MS,
+    discard: 'stdout',
+  }).catch((cause: unknown) => {
+    throw new SwarmError('failed_precondition', `cannot run ${path}: is ${runtime.name} installed?`, {
+      cause,
     });
   });
+  if (exitCode !== 0) {
+    const reason = cleanRuntimeMessage(stderr.slice(-ERROR_BYTES_MAX));
+    throw new SwarmError(
+      'failed_precondition',
+      reason === '' ? `${runtime.name} ${args[0] ?? ''} failed` : reason,
+    );
+  }
 }
 
 /** Both runtimes keep this FIFO exactly as long as the container's process waits for `start`. */

@@ -1,10 +1,10 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 
+import { spawn, waitForExit } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
 const TAR_MAGIC_OFFSET = 257;
@@ -87,18 +87,15 @@ export function packDirectory(directory: string, above?: Above): Readable {
     ['--create', '--file=-', '--numeric-owner', `--directory=${directory}`, '.', ...more],
     { stdio: ['ignore', 'pipe', 'pipe'] },
   );
-  let said = '';
-  tar.stderr.setEncoding('utf8').on('data', (text: string) => {
-    said += text;
-  });
-  tar.once('error', (error) => output.destroy(error));
-  tar.once('close', (code) => {
-    if (code === 0) {
-      output.end();
-    } else {
-      output.destroy(new SwarmError('failed_precondition', `cannot archive ${directory}: ${said.trim()}`));
-    }
-  });
+  waitForExit(tar).then(
+    ({ exitCode, stderr }) =>
+      exitCode === 0
+        ? output.end()
+        : output.destroy(
+            new SwarmError('failed_precondition', `cannot archive ${directory}: ${stderr.trim()}`),
+          ),
+    (error: unknown) => output.destroy(error as Error),
+  );
   output.once('close', () => tar.kill());
   tar.stdout.pipe(output, { end: false });
   return output;

@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { createWriteStream, mkdirSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -17,6 +16,7 @@ import {
   type GrpcMethod,
   type GrpcServer,
 } from '@skep/buildkit';
+import { spawn, waitForExit } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
@@ -126,15 +126,10 @@ function openOutput(output: BuildOutput): { readonly target: Writable; readonly 
   const tar = spawn('tar', ['--extract', '--file=-', `--directory=${output.path}`], {
     stdio: ['pipe', 'inherit', 'inherit'],
   });
-  const ended = new Promise<void>((resolve, reject) => {
-    tar.once('error', reject);
-    tar.once('close', (code) => {
-      if (code === 0) {
-        resolve();
-      } else {
-        reject(new SwarmError('failed_precondition', `cannot extract the build output to ${output.path}`));
-      }
-    });
+  const ended = waitForExit(tar).then(({ exitCode }) => {
+    if (exitCode !== 0) {
+      throw new SwarmError('failed_precondition', `cannot extract the build output to ${output.path}`);
+    }
   });
   return { target: tar.stdin, ended };
 }

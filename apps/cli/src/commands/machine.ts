@@ -1,11 +1,11 @@
-import { spawn } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { confirm, isCancel } from '@clack/prompts';
 import type { Command } from 'commander';
 
-import { SwarmError, formatBytes } from '@skep/kernel';
+import { spawn, waitForExit } from '@skep/io/process';
+import { SwarmError, errorMessage, formatBytes } from '@skep/kernel';
 
 import { leaveContexts, removeContexts } from '../machine/contexts.ts';
 import { dockerEndpointOf } from '../machine/docker-tls.ts';
@@ -110,16 +110,13 @@ function registerSsh(machine: Command): void {
       const folder = folderInMachine(process.cwd(), requireRecord(name).folders);
       const argv = sshArguments({ name, port: ports?.ssh ?? 0, files: sshFiles(name), words, folder });
       const ssh = spawn('ssh', argv, { stdio: 'inherit' });
-      process.exitCode = await new Promise<number>((resolve, reject) => {
-        ssh.on('error', ({ message }) => {
-          reject(
-            new SwarmError('failed_precondition', `cannot run ssh: ${message}; install the OpenSSH client`),
-          );
-        });
-        ssh.on('close', (code) => {
-          resolve(code ?? 1);
-        });
+      const { exitCode } = await waitForExit(ssh).catch((error: unknown) => {
+        throw new SwarmError(
+          'failed_precondition',
+          `cannot run ssh: ${errorMessage(error)}; install the OpenSSH client`,
+        );
       });
+      process.exitCode = exitCode ?? 1;
     });
 }
 

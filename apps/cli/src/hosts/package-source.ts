@@ -1,4 +1,3 @@
-import { execFile } from 'node:child_process';
 import {
   createReadStream,
   existsSync,
@@ -14,8 +13,8 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { Transform, type Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 
+import { runChecked } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import { VERSION } from '../version.ts';
@@ -96,7 +95,7 @@ export async function pack(
   mkdirSync(work);
   try {
     const env = { ...process.env, LC_ALL: 'C', root };
-    await promisify(execFile)('sh', ['-c', script, 'sh', work, path], { env });
+    await runChecked('sh', ['-c', script, 'sh', work, path], { env });
   } catch (error) {
     throw new SwarmError(
       'failed_precondition',

@@ -1,3 +1,5 @@
+import { shellQuote } from '@skep/kernel';
+
 /**
  * How a script gets to a host: by standard input, before its data, so that nothing of it, secrets included, stands in a
  * command line or in the log of sudo. This reads it there. It is the same in every login shell: no line breaks, no
@@ -26,18 +28,13 @@ export function remoteCommand(privilege: Privilege): string {
   }
 }
 
-/** A value as one word of sh. */
-function quoted(value: string): string {
-  return `'${value.replaceAll("'", `'\\''`)}'`;
-}
-
 /** What standard input begins with: the password for sudo, the variables and the script. Its data follow. */
 export function scriptInput(
   script: string,
   variables: Readonly<Record<string, string>> = {},
   password?: string,
 ): string {
-  const lines = Object.entries(variables).map(([name, value]) => `${name}=${quoted(value)}`);
+  const lines = Object.entries(variables).map(([name, value]) => `${name}=${shellQuote(value)}`);
   return [
     ...(password === undefined ? [] : [password]),
     '#skep begin',

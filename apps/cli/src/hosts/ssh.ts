@@ -1,11 +1,10 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { spawn, waitForExit } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import { ASK_PRIVILEGE } from './host-scripts.ts';
@@ -153,10 +152,8 @@ export class SshHost implements RemoteHost {
       stdio: ['pipe', 'pipe', 'pipe'],
     });
     const out: Buffer[] = [];
-    const err: Buffer[] = [];
     child.stdout.on('data', (chunk: Buffer) => out.push(chunk));
-    child.stderr.on('data', (chunk: Buffer) => err.push(chunk));
-    const closed = once(child, 'close') as Promise<[number | null]>;
+    const closed = waitForExit(child);
     // A script that has ended reads no more; its exit code says why.
     child.stdin.on('error', () => undefined);
     child.stdin.write(scriptInput(script, variables, this.#password));
@@ -165,11 +162,11 @@ export class SshHost implements RemoteHost {
     } else {
       await pipeline(data, child.stdin).catch(() => undefined);
     }
-    const [status] = await closed;
+    const { exitCode, stderr } = await closed;
     return {
-      status: status ?? SSH_FAILED,
+      status: exitCode ?? SSH_FAILED,
       stdout: Buffer.concat(out).toString(),
-      stderr: Buffer.concat(err).toString(),
+      stderr,
     };
   }
 

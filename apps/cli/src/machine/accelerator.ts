@@ -1,7 +1,7 @@
-import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
-import { SwarmError, lacksHardwareVirtualization } from '@skep/kernel';
+import { run, runSync } from '@skep/io/process';
+import { SwarmError, errorMessage, lacksHardwareVirtualization } from '@skep/kernel';
 
 import { acceleratorFor, probeArguments, qemuProgram } from './qemu-arguments.ts';
 import type { Accelerator, ImageArchitecture } from './record.ts';
@@ -63,35 +63,22 @@ export function qemuVersionFor(architecture: ImageArchitecture, accelerator: Acc
   if (accelerator !== 'whpx') {
     return '';
   }
-  const options = { encoding: 'utf8', timeout: PROBE_TIMEOUT_MS, windowsHide: true } as const;
-  const { status, stdout } = spawnSync(qemuProgram(architecture), ['--version'], options);
-  return status === 0 ? stdout : '';
+  const { error, stdout } = runSync(qemuProgram(architecture), ['--version'], {
+    timeoutMs: PROBE_TIMEOUT_MS,
+  });
+  return error === undefined ? stdout : '';
 }
 
-function works(architecture: ImageArchitecture, accelerator: Accelerator): Promise<boolean> {
+async function works(architecture: ImageArchitecture, accelerator: Accelerator): Promise<boolean> {
   const program = qemuProgram(architecture);
-  return new Promise((resolve, reject) => {
-    const probe = spawn(
-      program,
-      probeArguments(architecture, accelerator, qemuVersionFor(architecture, accelerator)),
-      {
-        stdio: ['pipe', 'ignore', 'ignore'],
-        timeout: PROBE_TIMEOUT_MS,
-        windowsHide: true,
-      },
-    );
-    probe.on('error', ({ message }) => {
-      reject(
-        new SwarmError(
-          'failed_precondition',
-          `cannot run ${program} (${message}); install QEMU: ${qemuRemedy(process.platform, architecture)}`,
-        ),
+  const args = probeArguments(architecture, accelerator, qemuVersionFor(architecture, accelerator));
+  const { exitCode } = await run(program, args, { input: 'quit\n', timeoutMs: PROBE_TIMEOUT_MS }).catch(
+    (error: unknown) => {
+      throw new SwarmError(
+        'failed_precondition',
+        `cannot run ${program} (${errorMessage(error)}); install QEMU: ${qemuRemedy(process.platform, architecture)}`,
       );
-    });
-    probe.on('close', (code) => {
-      resolve(code === 0);
-    });
-    probe.stdin.on('error', () => undefined);
-    probe.stdin.end('quit\n');
-  });
+    },
+  );
+  return exitCode === 0;
 }

@@ -1,6 +1,6 @@
-import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
+import { runSync } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
 /** The contexts of the docker command, as far as it is installed: it keeps them, so it is asked to change them. */
@@ -10,14 +10,12 @@ const TIMEOUT_MS = 20_000;
 const DESCRIPTION = 'Skep machine';
 
 function docker(...args: readonly string[]): { readonly ok: boolean; readonly said: string } {
-  const { status, stdout, stderr } = spawnSync('docker', ['context', ...args], {
-    encoding: 'utf8',
-    timeout: TIMEOUT_MS,
-    windowsHide: true,
+  const { error, stdout, stderr } = runSync('docker', ['context', ...args], {
+    timeoutMs: TIMEOUT_MS,
     // Said for one command, they would win over the context that is in use.
     env: { ...process.env, DOCKER_HOST: undefined, DOCKER_CONTEXT: undefined },
   });
-  return { ok: status === 0, said: `${stdout}${stderr}`.trim() };
+  return { ok: error === undefined, said: `${stdout}${stderr}`.trim() };
 }
 
 /** Of a context that is there. What a template may name is not the same in all versions of docker. */

@@ -1,3 +1,5 @@
+import { shellQuote } from '@skep/kernel';
+
 /** Shells, by how they set a variable. */
 export const SHELLS = ['sh', 'fish', 'powershell', 'cmd'] as const;
 export type Shell = (typeof SHELLS)[number];
@@ -11,7 +13,7 @@ export function shellOf(os: NodeJS.Platform, shell: string | undefined): Shell {
 }
 
 const SET: Readonly<Record<Shell, (name: string, value: string) => string>> = {
-  sh: (name, value) => `export ${name}='${value.replaceAll("'", `'\\''`)}'`,
+  sh: (name, value) => `export ${name}=${shellQuote(value)}`,
   fish: (name, value) => `set -gx ${name} '${value.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}';`,
   powershell: (name, value) => `$Env:${name} = '${value.replaceAll("'", "''")}'`,
   cmd: (name, value) => `SET ${name}=${value}`,

@@ -1,8 +1,8 @@
-import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { runSync } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
 import { machineFolder } from './places.ts';
@@ -53,15 +53,21 @@ export function writeGiven({ name, folders }: MachineRecord): void {
 
 /** @returns the public half. */
 function makeKey(path: string): string {
-  const { status, stderr, error } = spawnSync(
-    'ssh-keygen',
-    ['-q', '-t', 'ed25519', '-N', '', '-C', 'skep', '-f', path],
-    { encoding: 'utf8' },
-  );
-  if (status !== 0) {
+  const { stderr, error } = runSync('ssh-keygen', [
+    '-q',
+    '-t',
+    'ed25519',
+    '-N',
+    '',
+    '-C',
+    'skep',
+    '-f',
+    path,
+  ]);
+  if (error !== undefined) {
     throw new SwarmError(
       'failed_precondition',
-      `ssh-keygen failed: ${error?.message ?? stderr.trim()}; install the OpenSSH client`,
+      `ssh-keygen failed: ${stderr.trim() || error.message}; install the OpenSSH client`,
     );
   }
   return readFileSync(`${path}.pub`, 'utf8');

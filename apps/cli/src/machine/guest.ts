@@ -1,7 +1,8 @@
-import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
+
+import { spawn } from '@skep/io/process';
 
 import { createGate } from './gate.ts';
 import { GUEST_PORTS } from './qemu-arguments.ts';

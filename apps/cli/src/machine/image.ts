@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, statSync, truncateSync } from 'node:fs';
 import { open, statfs } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
@@ -7,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createZstdDecompress } from 'node:zlib';
 
+import { run, spawn, waitForExit } from '@skep/io/process';
 import { SwarmError, formatBytes } from '@skep/kernel';
 
 import type { ImageArchitecture } from './record.ts';
@@ -79,18 +79,10 @@ export async function readImage(path: string): Promise<MachineImage> {
 /** Members of the archive, by the tar that Linux, macOS and Windows have. */
 function readMember(path: string, member: string) {
   const tar = spawn('tar', ['-xOf', path, member], { stdio: ['ignore', 'pipe', 'pipe'], windowsHide: true });
-  const words = text(tar.stderr);
-  const end = new Promise<void>((done, reject) => {
-    tar.on('error', reject);
-    tar.on('close', (code) => {
-      if (code === 0) {
-        done();
-      } else {
-        void words.then((said) => {
-          reject(new Error(said.trim().split('\n')[0] ?? `tar exited with code ${String(code)}`));
-        });
-      }
-    });
+  const end = waitForExit(tar).then(({ exitCode, stderr }) => {
+    if (exitCode !== 0) {
+      throw new Error(stderr.trim().split('\n')[0] ?? `tar exited with code ${String(exitCode)}`);
+    }
   });
   // Who reads the output hears of its end first.
   end.catch(() => undefined);
@@ -153,12 +145,6 @@ async function writeUnlessZero(
 }
 
 /** Other systems leave out by themselves what was never written. */
-function makeSparse(path: string): Promise<void> {
-  return new Promise((done, reject) => {
-    spawn('fsutil', ['sparse', 'setflag', path], { stdio: 'ignore', windowsHide: true })
-      .on('error', reject)
-      .on('close', () => {
-        done();
-      });
-  });
+async function makeSparse(path: string): Promise<void> {
+  await run('fsutil', ['sparse', 'setflag', path]);
 }

@@ -1,4 +1,3 @@
-import { spawn, type ChildProcess } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { join as joinPath } from 'node:path';
@@ -7,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { Agent, request } from 'undici';
 
+import { spawn, type ChildProcess } from '@skep/io/process';
 import { errorMessage } from '@skep/kernel';
 
 import { qemuVersionFor } from './accelerator.ts';

@@ -1,8 +1,8 @@
-import { spawn, spawnSync } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { runSync, spawn } from '@skep/io/process';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 
 import { ACCELERATOR_NAMES, chooseAccelerator, type Choice } from './accelerator.ts';
@@ -170,8 +170,7 @@ function isOurQemu(name: string, pid: number): boolean {
     process.platform === 'win32'
       ? ['tasklist', ['/FO', 'CSV', '/NH', '/FI', `PID eq ${String(pid)}`], 'qemu-system-']
       : ['ps', ['-ww', '-o', 'args=', '-p', String(pid)], `-name skep-${name} `];
-  const { stdout } = spawnSync(program, args, { encoding: 'utf8', windowsHide: true });
-  return ((stdout as string | null) ?? '').includes(sign);
+  return runSync(program, args).stdout.includes(sign);
 }
 
 /** For a line that is said again and again. */

@@ -1,3 +1,5 @@
+import { shellQuote } from '@skep/kernel';
+
 import type { SharedFolder } from './record.ts';
 
 /** The folder, if the machine has it too. */
@@ -16,7 +18,7 @@ export function sshArguments(way: {
   readonly folder: string | undefined;
 }): readonly string[] {
   const { name, port, files, words, folder } = way;
-  const place = folder === undefined ? '' : `cd '${folder.replaceAll("'", `'\\''`)}'; `;
+  const place = folder === undefined ? '' : `cd ${shellQuote(folder)}; `;
   return [
     ...['-F', 'none', '-p', String(port), '-i', files.identity, '-o', 'IdentitiesOnly=yes'],
     ...['-o', `UserKnownHostsFile="${files.knownHosts}"`, '-o', `HostKeyAlias=${name}`],

@@ -1,16 +1,13 @@
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { chownSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 
 import type { Logger } from 'pino';
 
+import { runChecked, spawn, type ChildProcess } from '@skep/io/process';
 import { SwarmError, errorMessage, parseProcStat } from '@skep/kernel';
 
 import { canConnect, type PostgresAddress } from './postgres-address.ts';
-
-const run = promisify(execFile);
 
 export interface PostgresOptions {
   /** Where the database lives. */
@@ -122,10 +119,10 @@ export class PostgresProcess {
     }
     try {
       // Trust is enough: the socket's folder and the socket are open to this user only.
-      await run(
+      await runChecked(
         this.#binary('initdb'),
         ['-D', dataDir, '-U', USER, '--auth=trust', '--encoding=UTF8', '--locale=C', '--no-instructions'],
-        { ...this.#identity(), timeout: START_MS_MAX, env: childEnvironment() },
+        { ...this.#identity(), timeoutMs: START_MS_MAX, env: childEnvironment() },
       );
     } catch (error: unknown) {
       throw new SwarmError('unavailable', `failed to create the database: ${errorMessage(error)}`, {

@@ -1,8 +1,8 @@
-import { spawn } from 'node:child_process';
 import { userInfo } from 'node:os';
 
 import { z } from 'zod';
 
+import { run } from '@skep/io/process';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import type { RegistryCredentials } from '@skep/model';
 
@@ -15,11 +15,6 @@ const TOKEN_USER = '<token>';
 
 const HelperAnswer = z.object({ Username: z.string(), Secret: z.string().min(1) });
 
-interface Ended {
-  readonly code: number | null;
-  readonly output: string;
-}
-
 /**
  * Asks `docker-credential-NAME` on this host for the login to a registry, by Docker's protocol. It runs without a shell, as
  * the manager's unprivileged user, and sees of the environment only where programs and that user's home are.
@@ -27,7 +22,7 @@ interface Ended {
  */
 export async function askHelper(name: string, registry: string): Promise<RegistryCredentials> {
   const program = `docker-credential-${name}`;
-  const { code, output } = await run(program, registry === 'docker.io' ? DOCKER_HUB_URL : registry);
+  const { code, output } = await runHelper(program, registry === 'docker.io' ? DOCKER_HUB_URL : registry);
   if (code !== 0) {
     // Helpers say on the standard output why they refuse.
     const why = output.trim().split('\n')[0]?.slice(0, 200) ?? '';
@@ -42,36 +37,22 @@ export async function askHelper(name: string, registry: string): Promise<Registr
   return Username === TOKEN_USER ? { identityToken: Secret } : { username: Username, password: Secret };
 }
 
-function run(program: string, input: string): Promise<Ended> {
-  return new Promise((resolve, reject) => {
-    const { PATH, LANG } = process.env;
-    const child = spawn(program, ['get'], {
+async function runHelper(program: string, input: string): Promise<{ code: number | null; output: string }> {
+  const { PATH, LANG } = process.env;
+  try {
+    const { exitCode, stdout } = await run(program, ['get'], {
       cwd: '/',
       env: defined({ PATH, LANG, HOME: userInfo().homedir }),
-      stdio: ['pipe', 'pipe', 'ignore'],
-      timeout: TIMEOUT_MS,
-      killSignal: 'SIGKILL',
+      input: `${input}\n`,
+      timeoutMs: TIMEOUT_MS,
+      stdoutBytesMax: OUTPUT_BYTES_MAX,
+      discard: 'stderr',
     });
-    const chunks: Buffer[] = [];
-    let size = 0;
-    child.stdout.on('data', (chunk: Buffer) => {
-      size += chunk.length;
-      if (size > OUTPUT_BYTES_MAX) {
-        child.kill('SIGKILL');
-      } else {
-        chunks.push(chunk);
-      }
-    });
-    child.on('error', (error: NodeJS.ErrnoException) => {
-      reject(refusal(program, error.code === 'ENOENT' ? 'it is not installed' : errorMessage(error)));
-    });
-    child.on('close', (code) => {
-      resolve({ code, output: Buffer.concat(chunks).toString() });
-    });
-    // A helper may end without reading what it was asked.
-    child.stdin.on('error', () => undefined);
-    child.stdin.end(`${input}\n`);
-  });
+    return { code: exitCode, output: stdout.toString() };
+  } catch (error) {
+    const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
+    throw refusal(program, isMissing ? 'it is not installed' : errorMessage(error));
+  }
 }
 
 function refusal(program: string, why: string): SwarmError {

@@ -1,9 +1,9 @@
-import { spawn } from 'node:child_process';
 import { createReadStream } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
 
+import { spawn } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { UpgradePackage } from '@skep/model';
 

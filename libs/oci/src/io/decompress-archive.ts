@@ -1,7 +1,7 @@
-import { spawn } from 'node:child_process';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
+import { spawn } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import { detectCompression } from '../core/media-types.ts';
