@@ -1,5 +1,4 @@
-/** Longest delay that `setTimeout` supports. With a longer one it fires immediately. */
-const DELAY_MAX_MS = 2 ** 31 - 1;
+import { DELAY_MAX_MS } from '@skep/io/timers';
 
 /**
  * Calls `run` once at wall-clock time `atMs` (Unix milliseconds, may be fractional or far ahead). It never fires early,

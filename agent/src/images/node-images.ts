@@ -1,5 +1,7 @@
 import type { Logger } from 'pino';
 
+import { Mutex } from '@skep/io/concurrency';
+import { sleep } from '@skep/io/timers';
 import { SwarmError, errorMessage, every, isSwarmError, type Timers } from '@skep/kernel';
 import { MEDIA_TYPES } from '@skep/oci';
 import type { AgentMessage, ImageSource } from '@skep/wire';
@@ -54,7 +56,7 @@ export class NodeImages implements ClusterImages {
   readonly #options: NodeImagesOptions;
   #reporter: ImageReporter | undefined;
   #door: { readonly door: ImageDoor; readonly host: string; readonly port: number } | undefined;
-  #opening: Promise<void> = Promise.resolve();
+  readonly #opening = new Mutex();
   #isRunning = false;
   #hasWarned = false;
   #endEvents: () => void = () => undefined;
@@ -97,7 +99,7 @@ export class NodeImages implements ClusterImages {
     this.#endChecks();
     this.#reporter?.disconnected();
     this.#options.engine.shared.join(undefined);
-    await this.#opening;
+    await this.#opening.idle();
     await this.#door?.door.close();
     this.#door = undefined;
   }
@@ -114,7 +116,7 @@ export class NodeImages implements ClusterImages {
 
   /** The port on which other nodes reach this one; undefined if it is turned off or could not be opened. */
   async listeningPort(): Promise<number | undefined> {
-    await this.#opening;
+    await this.#opening.idle();
     return this.#door?.port;
   }
 
@@ -266,9 +268,7 @@ export class NodeImages implements ClusterImages {
   }
 
   #pause(durationMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.#options.timers.after(durationMs, resolve);
-    });
+    return sleep(durationMs, { timers: this.#options.timers });
   }
 
   /** One step after the other: it may take longer than the time between two. */
@@ -276,8 +276,8 @@ export class NodeImages implements ClusterImages {
     if (this.#options.port === 0) {
       return;
     }
-    this.#opening = this.#opening
-      .then(() => (this.#isRunning ? this.#openOrRenew() : undefined))
+    this.#opening
+      .run(() => (this.#isRunning ? this.#openOrRenew() : undefined))
       .catch((error: unknown) => {
         const { port, log } = this.#options;
         log[this.#hasWarned ? 'debug' : 'warn'](

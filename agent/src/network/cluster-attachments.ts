@@ -1,3 +1,5 @@
+import { Mutex } from '@skep/io/concurrency';
+import { sleep } from '@skep/io/timers';
 import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
 import { ATTACHED_CONTAINERS_MAX, type AttachmentPlace, type WireContainer } from '@skep/wire';
 import type { Logger } from 'pino';
@@ -81,7 +83,8 @@ export class ClusterAttachments implements NetworkProvider {
   readonly #joining = new Set<Wish>();
   /** Containers that run, or will in a moment, by their ids. */
   readonly #up = new Set<string>();
-  #turn: Promise<unknown> = Promise.resolve();
+  /** Lists go to the managers one after another: each is the whole truth. */
+  readonly #mutex = new Mutex();
   /** Timers by their delay: one that is far away must not hold up a near one. */
   readonly #due = new Map<number, () => void>();
   #isClosed = false;
@@ -129,7 +132,7 @@ export class ClusterAttachments implements NetworkProvider {
     }
     const tell = async (): Promise<void> => {
       try {
-        await this.#inTurn(() => this.#tell());
+        await this.#mutex.run(() => this.#tell());
         if (this.#held.length > 0) {
           this.tellSoon(LOOK_AGAIN_MS);
         }
@@ -240,7 +243,7 @@ export class ClusterAttachments implements NetworkProvider {
       return place !== undefined && place.address === ipv4Address && this.#knows(place.networkId);
     });
     if (!isSettled && this.#line?.isMember() === true) {
-      await this.#inTurn(() => this.#ask({ containerId, attachments }));
+      await this.#mutex.run(() => this.#ask({ containerId, attachments }));
     }
     return wish.attachments.map((attachment) => {
       const place = attachments.includes(attachment)
@@ -306,9 +309,7 @@ export class ClusterAttachments implements NetworkProvider {
           `Could not attach to network ${name}: this host has not received the network from the managers yet; try again`,
         );
       }
-      await new Promise<void>((resolve) => {
-        this.#options.timers.after(NETWORK_LOOK_MS, resolve);
-      });
+      await sleep(NETWORK_LOOK_MS, { timers: this.#options.timers });
     }
   }
 
@@ -378,13 +379,6 @@ export class ClusterAttachments implements NetworkProvider {
       }
     }
     return seen;
-  }
-
-  /** Lists go to the managers one after another: each is the whole truth. */
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const turn = this.#turn.then(work);
-    this.#turn = turn.catch(() => undefined);
-    return turn;
   }
 }
 

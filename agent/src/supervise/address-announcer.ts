@@ -3,6 +3,7 @@ import { request, type IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 
+import { limitConcurrency } from '@skep/io/concurrency';
 import { errorMessage, every, hostOf, type Timers } from '@skep/kernel';
 import type { Node } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
@@ -11,7 +12,6 @@ import type { Logger } from 'pino';
 import type { NodeRoute } from '../images/image-door.ts';
 import { sourceNode } from '../images/node-identity.ts';
 import type { NodeTls } from '../worker/identity-store.ts';
-import { Semaphore } from '../worker/semaphore.ts';
 
 const PATH = '/manager-address/';
 const TICK_MS = 1_000;
@@ -38,7 +38,7 @@ interface AnnouncerPorts extends AnnouncementTargets {
 /** Sends the new address of a manager to the other nodes. If it is the only manager, they have no other way to find it. */
 export class AddressAnnouncer {
   readonly #ports: AnnouncerPorts;
-  readonly #slots = new Semaphore(CONCURRENCY);
+  readonly #slots = limitConcurrency(CONCURRENCY);
   readonly #inFlight = new Set<string>();
   readonly #informed = new Set<string>();
   #ticks = 0;
@@ -89,7 +89,7 @@ export class AddressAnnouncer {
   async #announce(node: Node, manager: ManagerAddress): Promise<void> {
     this.#inFlight.add(node.id);
     try {
-      if ((await this.#slots.run(() => this.#send(node, manager))) === 204) {
+      if ((await this.#slots(() => this.#send(node, manager))) === 204) {
         this.#informed.add(node.id);
       }
     } catch (error) {

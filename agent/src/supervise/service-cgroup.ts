@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import type { Logger } from 'pino';
 
+import { Mutex } from '@skep/io/concurrency';
 import { errorMessage } from '@skep/kernel';
 
 import { parseMemberships, type CgroupHost } from '../engine/runtime/cgroup-host.ts';
@@ -63,7 +64,7 @@ export class ServiceCgroup {
   readonly #exits: readonly Exit[];
   readonly #log: Pick<Logger, 'warn'>;
   #timer: NodeJS.Timeout | undefined;
-  #moving: Promise<void> = Promise.resolve();
+  readonly #moving = new Mutex();
 
   constructor(exits: readonly Exit[], log: Pick<Logger, 'warn'>) {
     this.#exits = exits;
@@ -82,8 +83,7 @@ export class ServiceCgroup {
 
   /** Moves all monitors that are still in the service's cgroup. */
   clear(): Promise<void> {
-    this.#moving = this.#moving.then(() => this.#clear());
-    return this.#moving;
+    return this.#moving.run(() => this.#clear());
   }
 
   /** Moves the last ones. The cgroup goes when there is nothing in it. */

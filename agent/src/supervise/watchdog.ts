@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { withTimeout } from '@skep/io/timers';
 import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
@@ -88,18 +89,12 @@ export class Watchdog {
   }
 
   async #failureOf({ name, probe }: EssentialPart): Promise<string | undefined> {
-    const late = new AbortController();
     try {
       const ms = this.#periodMs / 2;
-      const isLate = delay(ms, undefined, { signal: late.signal }).then(() => {
-        throw new Error(`no response within ${String(Math.round(ms / 1000))} s`);
-      });
-      await Promise.race([probe(), isLate]);
+      await withTimeout(probe(), ms, `no response within ${String(Math.round(ms / 1000))} s`);
       return undefined;
     } catch (error) {
       return `${name}: ${errorMessage(error)}`;
-    } finally {
-      late.abort();
     }
   }
 }

@@ -1,3 +1,4 @@
+import { DELAY_MAX_MS } from '@skep/io/timers';
 import { SwarmError, errorMessage, formatDurationMs } from '@skep/kernel';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
@@ -6,7 +7,7 @@ import { unlessAborted } from './volume-gate.ts';
 
 /** A child of the killed command can keep its output open, so the wait has its own limit. */
 const KILL_MS = 1_000;
-const TIMER_MS_MAX = 2 ** 31 - 1 - KILL_MS;
+const TIMER_MS_MAX = DELAY_MAX_MS - KILL_MS;
 const COMMAND_CHARS_MAX = 200;
 
 /** Runs a backup hook in a container. @throws SwarmError with the container, command, exit code and last output. */

@@ -1,7 +1,7 @@
+import { limitConcurrency } from '@skep/io/concurrency';
 import { runChecked } from '@skep/io/process';
 import { SwarmError, errorMessage, formatDurationMs } from '@skep/kernel';
 import type { ObservedVolume } from '@skep/model';
-import { limitConcurrency } from '@skep/oci';
 
 import { unlessAborted } from './volume-gate.ts';
 

@@ -2,8 +2,8 @@ import { lookup } from 'node:dns/promises';
 import { readFileSync, realpathSync } from 'node:fs';
 import { constants } from 'node:os';
 import { getSystemErrorMessage } from 'node:util';
+import { limitConcurrency } from '@skep/io/concurrency';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
-import { limitConcurrency } from '@skep/oci';
 import { mountInBackground, unmount } from '../engine/runtime/system-calls.ts';
 import { mountErrorText, planMount, serverName, type VolumeOptions } from './mount-options.ts';
 

@@ -1,3 +1,4 @@
+import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 import type { HostAnswer } from '@skep/wire';
 
@@ -54,15 +55,7 @@ export class AskedPulls {
     this.#forgetOldEnds();
     const key = naming === undefined ? image : `${image} ${naming.tag}`;
     const pull = this.#pulls.get(key) ?? this.#begin(key, { image, logins, naming });
-    let timer: NodeJS.Timeout | undefined;
-    const later = new Promise<boolean>((resolve) => {
-      timer = setTimeout(() => {
-        resolve(false);
-      }, this.#answerMs);
-    });
-    const isOver = (): boolean => true;
-    const hasEnded = await Promise.race([pull.done.then(isOver, isOver), later]);
-    clearTimeout(timer);
+    const hasEnded = await resolvesWithin(Promise.allSettled([pull.done]), this.#answerMs);
     if (!hasEnded) {
       return { isDone: false, status: pull.status, ...bytesOf(pull.layers.values()) };
     }

@@ -1,5 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
-
+import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import {
   FILES_MAX,
@@ -210,7 +209,7 @@ export class HostAnswers {
       this.#measuring ??= this.#measureAll(found).finally(() => {
         this.#measuring = undefined;
       });
-      await Promise.race([this.#measuring, delay(MEASURE_MS, undefined, { ref: false })]);
+      await resolvesWithin(this.#measuring, MEASURE_MS);
     }
     return found.map((volume) => toHostVolume(volume, { users, measured: this.#sizes.get(volume.name) }));
   }

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { chmod, chown, mkdir, open, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { Mutex } from '@skep/io/concurrency';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { WriteRetry, isDiskFull } from '@skep/oci';
 import { ManagerAddress, NODE_FILE, type BootstrapSettings } from '@skep/wire';
@@ -68,7 +69,7 @@ export class IdentityStore {
   readonly #dir: string;
   readonly #gid: number;
   /** The last change asked for. They go one after the other: the newest must be the one that stays. */
-  #changing: Promise<void> = Promise.resolve();
+  readonly #changing = new Mutex();
   #deferredState: string | undefined;
   #deferredTls: NodeTls | undefined;
   readonly #retry = new WriteRetry();
@@ -94,7 +95,7 @@ export class IdentityStore {
 
   async writeState(state: MembershipState): Promise<void> {
     const text = `${JSON.stringify(state, undefined, 2)}\n`;
-    await this.#inTurn(async () => {
+    await this.#changing.run(async () => {
       const isWritten = await this.#tryUpdate(NODE_FILE.state, () => this.#replace(NODE_FILE.state, text));
       this.#deferredState = isWritten ? undefined : text;
     });
@@ -141,7 +142,7 @@ export class IdentityStore {
    * certificate: a manager that reads in between finds a key without its certificate and tries again.
    */
   async writeTls(tls: NodeTls): Promise<void> {
-    await this.#inTurn(async () => {
+    await this.#changing.run(async () => {
       const isWritten = await this.#tryUpdate(NODE_FILE.certificate, () => this.#replaceTls(tls));
       this.#deferredTls = isWritten ? undefined : tls;
     });
@@ -173,7 +174,7 @@ export class IdentityStore {
       if (!isDiskFull(error) || !existsSync(join(this.#dir, name))) {
         throw error;
       }
-      this.#retry.schedule(() => this.#inTurn(() => this.#writeDeferred()));
+      this.#retry.schedule(() => this.#changing.run(() => this.#writeDeferred()));
       return false;
     }
   }
@@ -203,21 +204,15 @@ export class IdentityStore {
 
   /** Forgets that this node was part of a swarm. */
   async clear(): Promise<void> {
-    await this.#inTurn(() => {
+    await this.#changing.run(() => {
       this.#deferredState = undefined;
       this.#deferredTls = undefined;
       return rm(this.#dir, { recursive: true, force: true });
     });
   }
 
-  async #inTurn(change: () => Promise<void>): Promise<void> {
-    const changed = this.#changing.then(change);
-    this.#changing = changed.catch(() => undefined);
-    await changed;
-  }
-
   async #write(name: string, content: string): Promise<void> {
-    await this.#inTurn(() => this.#replace(name, content));
+    await this.#changing.run(() => this.#replace(name, content));
   }
 
   async #replace(name: string, content: string): Promise<void> {

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 
-import { processTimers } from '@skep/io/timers';
+import { processTimers, withTimeout } from '@skep/io/timers';
 import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
 
 import type { ImageApi } from '../engine/api/image-api.ts';
@@ -121,17 +121,8 @@ export class ImagePuller {
   }
 
   /** What is slow goes on by itself, and is there for the next task. */
-  async #orTimeout<T>(work: Promise<T>): Promise<T> {
-    let cancel: () => void = () => undefined;
-    const timeout = new Promise<never>((_resolve, reject) => {
-      cancel = this.#timers.after(REVALIDATE_TIMEOUT_MS, () => {
-        reject(new SwarmError('deadline_exceeded', `timed out after ${String(REVALIDATE_TIMEOUT_MS)} ms`));
-      });
-    });
-    try {
-      return await Promise.race([work, timeout]);
-    } finally {
-      cancel();
-    }
+  #orTimeout<T>(work: Promise<T>): Promise<T> {
+    const message = `timed out after ${String(REVALIDATE_TIMEOUT_MS)} ms`;
+    return withTimeout(work, REVALIDATE_TIMEOUT_MS, message, this.#timers);
   }
 }

@@ -1,7 +1,8 @@
+import { sleep } from '@skep/io/timers';
 import type { LogLine, StreamOpen } from '@skep/wire';
 
 import type { ContainerApi, LogRecord } from '../engine/api/container-api.ts';
-import { DATA_PART_BYTES, LINE_OVERHEAD_BYTES, pause, type OpenStream } from './open-stream.ts';
+import { DATA_PART_BYTES, LINE_OVERHEAD_BYTES, type OpenStream } from './open-stream.ts';
 
 const LINES_PER_PART = 500;
 const LINES_HOLD_MS = 20;
@@ -54,7 +55,7 @@ async function begun(
   const isWaiting = async (): Promise<boolean> =>
     (await containers.inspect(containerId)).state.status === 'created';
   while (!signal.aborted && (await isWaiting())) {
-    await pause(START_LOOK_MS, signal);
+    await sleep(START_LOOK_MS, { signal });
   }
 }
 

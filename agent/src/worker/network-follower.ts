@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 
-import { processTimers } from '@skep/io/timers';
+import { processTimers, sleep } from '@skep/io/timers';
 import { errorMessage, type Timers } from '@skep/kernel';
 
 import type { NetworkApi } from '../network/network-api.ts';
@@ -46,9 +46,7 @@ export class NetworkFollower {
 
   async #run(): Promise<void> {
     // The assignments of one turn of the event loop go together.
-    await new Promise<void>((resolve) => {
-      this.#timers.after(0, resolve);
-    });
+    await sleep(0, { timers: this.#timers });
     while (this.#wanted !== undefined) {
       const state = this.#wanted();
       this.#wanted = undefined;

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 
-import { processTimers } from '@skep/io/timers';
+import { processTimers, resolvesWithin } from '@skep/io/timers';
 import { errorMessage, every, type Timers } from '@skep/kernel';
 import {
   CLOSE_RESTART,
@@ -106,8 +106,7 @@ export class SessionClient {
     this.#endSearch();
     if (isBack && this.#isOpen) {
       this.#socket?.close(CLOSE_RESTART);
-      const late = new Promise<void>((resolve) => this.#timers.after(GOODBYE_MS, resolve));
-      await Promise.race([this.#done, late]);
+      await resolvesWithin(this.#done, GOODBYE_MS, this.#timers);
     }
     this.#socket?.terminate();
     this.#wake?.();

@@ -1,7 +1,8 @@
+import { sleep } from '@skep/io/timers';
 import type { StreamOpen, StreamPart } from '@skep/wire';
 
 import type { ContainerApi, ContainerStats } from '../engine/api/container-api.ts';
-import { LINE_OVERHEAD_BYTES, pause, type OpenStream } from './open-stream.ts';
+import { LINE_OVERHEAD_BYTES, type OpenStream } from './open-stream.ts';
 
 interface Parts {
   readonly containers: Pick<ContainerApi, 'stats'>;
@@ -33,7 +34,7 @@ export async function serveStats(
     );
     const stats = samples.filter((sample) => sample !== undefined);
     await stream.write({ stats }, stats.length * LINE_OVERHEAD_BYTES);
-    await pause(open.everyMs, stream.abort.signal);
+    await sleep(open.everyMs, { signal: stream.abort.signal });
   }
 }
 

@@ -1,3 +1,4 @@
+import { limitConcurrency } from '@skep/io/concurrency';
 import { processTimers } from '@skep/io/timers';
 import { until } from '@skep/kernel/testing';
 import { pino } from 'pino';
@@ -15,7 +16,6 @@ import type {
 import type { ExecApi } from '../engine/api/exec-api.ts';
 import type { ImageApi } from '../engine/api/image-api.ts';
 import { ImagePuller } from './image-puller.ts';
-import { Semaphore } from './semaphore.ts';
 import type { ObservedContainer } from './task-machine.ts';
 import { TaskRunner, hostPortsOf, observe, type RunnerPorts } from './task-runner.ts';
 import { VolumeWriters } from './volume-writers.ts';
@@ -108,7 +108,7 @@ class FakeHost {
       containers: containers as ContainerApi,
       execs: { run: run_ },
       puller: new ImagePuller(images as ImageApi, { log, nowMs: () => 0 }),
-      starts: new Semaphore(1),
+      starts: limitConcurrency(1),
       writers: { busyVolume: () => undefined, changed: () => undefined },
       node: () => ({ id: 'n1', hostname: 'h1', os: 'linux', architecture: 'x86_64' }),
       payloads: () => ({ secrets: new Map(), configs: new Map() }),

@@ -1,5 +1,7 @@
 import type { Logger } from 'pino';
 
+import type { Limiter } from '@skep/io/concurrency';
+import { sleep } from '@skep/io/timers';
 import { SwarmError, assertNever, defined, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
 import {
   imagesOf,
@@ -14,7 +16,6 @@ import type { ContainerApi, ContainerSummary, ExitStatus, HealthState } from '..
 import type { ExecApi } from '../engine/api/exec-api.ts';
 import type { PublishedPort } from '../engine/api/network-provider.ts';
 import type { ImagePuller } from './image-puller.ts';
-import type { Semaphore } from './semaphore.ts';
 import { toContainerConfig } from './task-container.ts';
 import { injectedFilesOf, type NodeFacts, type Payloads } from './task-files.ts';
 import { TaskHooks } from './task-hooks.ts';
@@ -41,7 +42,7 @@ export interface RunnerPorts {
   readonly execs: Pick<ExecApi, 'run'>;
   readonly puller: ImagePuller;
   /** Bounds how many containers are made or started at one time. */
-  readonly starts: Semaphore;
+  readonly starts: Limiter;
   readonly writers: Pick<VolumeWriters, 'busyVolume' | 'changed'>;
   readonly node: () => NodeFacts;
   readonly payloads: () => Payloads;
@@ -315,7 +316,7 @@ export class TaskRunner {
       return;
     }
     const config = toContainerConfig(this.#task, this.#ports.node(), this.#ports.payloads());
-    const { id } = await this.#ports.starts.run(() => this.#ports.containers.create(config));
+    const { id } = await this.#ports.starts(() => this.#ports.containers.create(config));
     this.#container = { kind: 'created', id };
   }
 
@@ -324,7 +325,7 @@ export class TaskRunner {
     this.#isMadeReady = true;
     const id = this.containerId ?? '';
     await this.#ports.networkReady();
-    const made = this.#ports.starts.run(async () => {
+    const made = this.#ports.starts(async () => {
       if (!this.#isObsolete() && this.#task.desiredState === 'ready') {
         await this.#ports.containers.makeReady(id);
       }
@@ -365,7 +366,7 @@ export class TaskRunner {
     }
     await this.#ports.networkReady();
     const files = injectedFilesOf(this.#task, this.#ports.node(), this.#ports.payloads());
-    await this.#ports.starts.run(async () => {
+    await this.#ports.starts(async () => {
       if (!this.#isObsolete()) {
         await this.#ports.containers.start(container.id, files.length === 0 ? {} : { files });
       }
@@ -462,9 +463,7 @@ export class TaskRunner {
     if (this.#task.networks.length === 0) {
       return Promise.resolve();
     }
-    return new Promise((resolve) => {
-      this.#ports.timers.after(WITHDRAW_MS, resolve);
-    });
+    return sleep(WITHDRAW_MS, { timers: this.#ports.timers });
   }
 
   async #remove(): Promise<boolean> {

@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 
+import { sleep } from '@skep/io/timers';
 import { errorMessage, type Timers } from '@skep/kernel';
 import {
   HOST_FIGURES,
@@ -109,8 +110,6 @@ export class UsageReporter {
   }
 
   #yield(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#ports.timers.after(0, resolve);
-    });
+    return sleep(0, { timers: this.#ports.timers });
   }
 }

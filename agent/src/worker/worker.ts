@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 
+import { limitConcurrency } from '@skep/io/concurrency';
 import { processTimers } from '@skep/io/timers';
 import { defined, errorMessage, hostOf } from '@skep/kernel';
 import { compareTaskStates, isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
@@ -20,7 +21,6 @@ import { NetworkFollower } from './network-follower.ts';
 import { portConflictParams } from './port-conflicts.ts';
 import { pullLoginFrom } from './pull-login.ts';
 import { Reporter } from './reporter.ts';
-import { Semaphore } from './semaphore.ts';
 import { SessionClient } from './session-client.ts';
 import { TASK_ID_LABEL } from './task-container.ts';
 import type { NodeFacts } from './task-files.ts';
@@ -212,8 +212,8 @@ export class Worker {
   async erase(): Promise<void> {
     await this.stop();
     const containers = [...(await this.#taskContainers()).values()];
-    const removals = new Semaphore(REMOVALS_AT_ONCE);
-    await Promise.all(containers.map(({ id }) => removals.run(() => this.#removeContainer(id))));
+    const removals = limitConcurrency(REMOVALS_AT_ONCE);
+    await Promise.all(containers.map(({ id }) => removals(() => this.#removeContainer(id))));
     this.#options.store.clear();
     this.#assignments = emptyAssignmentState();
     this.#holds = undefined;
@@ -254,7 +254,7 @@ export class Worker {
         ...{ log, nowMs, timers, obtain: images?.obtain },
         ...this.#pullLogins(),
       }),
-      starts: new Semaphore(parallelStarts),
+      starts: limitConcurrency(parallelStarts),
       writers: this.#writers,
       node: () => this.#nodeFacts(),
       payloads: () => this.#assignments,

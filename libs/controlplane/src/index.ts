@@ -14,7 +14,6 @@ export { managerAdvice } from './recovery/manager-advice.ts';
 export { readerFor } from './utc-reader.ts';
 export { serviceSummary } from './service-summary.ts';
 export { isMetadataAddress } from './transport/metadata-address.ts';
-export { within } from './within.ts';
 export { assertVolumesKnown, type NodeVolumes } from './recovery/node-volumes.ts';
 export { replaceUnlockKey, settleUnlockKey } from './recovery/unlock-key.ts';
 export type {

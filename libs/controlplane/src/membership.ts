@@ -1,4 +1,4 @@
-import { processTimers } from '@skep/io/timers';
+import { processTimers, sleep } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, every, type Timers } from '@skep/kernel';
 import type { ManagerStatus, Node } from '@skep/model';
 import type { ReadTx } from '@skep/store';
@@ -196,7 +196,7 @@ export class MembershipKeeper {
     if (first.nodeId === this.#ports.nodeId) {
       this.#ports.log.info({}, 'this manager is being demoted or removed; transferring leadership');
       // The answer to the one who asked for it goes out first.
-      await new Promise<void>((resolve) => this.#timers.after(HANDOVER_DELAY_MS, resolve));
+      await sleep(HANDOVER_DELAY_MS, { timers: this.#timers });
       await this.#ports.transferLeadership();
       return;
     }

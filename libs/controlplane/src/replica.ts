@@ -1,3 +1,4 @@
+import { Mutex } from '@skep/io/concurrency';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, type Clock, type Timers } from '@skep/kernel';
 import type { HistoryRecord } from '@skep/model';
@@ -68,7 +69,7 @@ export class Replica {
   readonly #options: ReplicaOptions;
   readonly #pending = new Map<string, PendingEntry>();
   #waiters: Waiter[] = [];
-  #retries: Promise<void> = Promise.resolve();
+  readonly #retries = new Mutex();
 
   constructor(options: ReplicaOptions) {
     this.#options = options;
@@ -108,12 +109,7 @@ export class Replica {
       return first.result;
     }
     // Those that were overtaken go one after another, so that each round brings one of them home.
-    const turn = this.#retries.then(() => this.#retry(context, fn, deadlineMs));
-    this.#retries = turn.then(
-      () => undefined,
-      () => undefined,
-    );
-    return turn;
+    return this.#retries.run(() => this.#retry(context, fn, deadlineMs));
   }
 
   async #retry<T>(

@@ -50,7 +50,6 @@ export { ArchivePool } from './io/archive-pool.ts';
 export type { ConfinedStat, FolderContent, UnpackResult } from './io/archive-job.ts';
 export { syncDirectory, writeFileAtomically } from './io/atomic-file.ts';
 export { syncFilesystem } from './io/native.ts';
-export { limitConcurrency, type Limiter } from './io/limit-concurrency.ts';
 export { ContentStore, isErrno } from './io/content-store.ts';
 export { chainIds, LayerStore, type UnpackedLayer } from './io/layer-store.ts';
 export { ImageStore, type ImageName, type StoredImage } from './io/image-store.ts';

@@ -1,4 +1,5 @@
 import { HISTORY_EVENT, toTime, type HistoryEvent, type HistoryRecord } from '@skep/buildkit';
+import { Mutex } from '@skep/io/concurrency';
 import { SwarmError } from '@skep/kernel';
 import type { Logger } from 'pino';
 
@@ -27,7 +28,7 @@ export class BuildHistory {
   readonly #entries = new Map<string, Entry>();
   readonly #watchers = new Set<(event: HistoryEvent) => void>();
   #loading: Promise<void> | undefined;
-  #writes: Promise<void> = Promise.resolve();
+  readonly #writes = new Mutex();
 
   constructor(directory: string, logger: Logger) {
     this.#files = new HistoryFiles(directory);
@@ -99,7 +100,7 @@ export class BuildHistory {
 
   /** Waits for pending writes. */
   flush(): Promise<void> {
-    return this.#writes;
+    return this.#writes.idle();
   }
 
   async #find(ref: string): Promise<Entry> {
@@ -126,10 +127,8 @@ export class BuildHistory {
 
   /** Runs writes in order and logs their failures. */
   #write(work: () => Promise<void>): Promise<void> {
-    const written = this.#writes.then(work);
-    this.#writes = written.catch((err: unknown) =>
-      this.#logger.warn({ err }, 'cannot write the build history'),
-    );
+    const written = this.#writes.run(work);
+    written.catch((err: unknown) => this.#logger.warn({ err }, 'cannot write the build history'));
     return written;
   }
 

@@ -3,6 +3,7 @@ import { pipeline } from 'node:stream/promises';
 
 import { toGoMode } from '@skep/buildkit';
 import { encodeFrame, isAtLeast, parseRequestTimeMs, type ApiVersion } from '@skep/docker-api';
+import { sleep } from '@skep/io/timers';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 
 import type { ContainerStats, LogOptions, PathStat } from '../../engine/api/container-api.ts';
@@ -231,7 +232,7 @@ async function localStats(
   };
   let previous = isOneShot || isStreaming ? undefined : await sample();
   if (previous !== undefined) {
-    await sleep(STATS_INTERVAL_MS, exchange.signal);
+    await sleep(STATS_INTERVAL_MS, { signal: exchange.signal });
   }
   await sendStats(exchange, async () => {
     const current = await sample();
@@ -264,24 +265,8 @@ async function sendStats(
     if (result !== undefined) {
       await writeJsonLine(stream, result);
     }
-    await sleep(STATS_INTERVAL_MS, exchange.signal);
+    await sleep(STATS_INTERVAL_MS, { signal: exchange.signal });
   } while (!exchange.signal.aborted);
-}
-
-/** Resolves early when `signal` aborts. */
-function sleep(durationMs: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', done);
-      resolve();
-    };
-    const timer = setTimeout(done, durationMs);
-    signal.addEventListener('abort', done);
-    if (signal.aborted) {
-      done();
-    }
-  });
 }
 
 async function exportContainer({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {

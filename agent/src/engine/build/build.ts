@@ -1,9 +1,9 @@
+import type { KeyedMutex } from '@skep/io/concurrency';
 import type { RegistryConfig } from '@skep/oci';
 
 import type { BuildRequest } from '../api/build-api.ts';
 import type { ImageApi } from '../api/image-api.ts';
 import type { EngineContext } from '../state/engine-context.ts';
-import type { KeyedMutex } from '../state/keyed-mutex.ts';
 import type { CacheMounts } from './cache/cache-mounts.ts';
 import type { ContextCopies } from './cache/context-copies.ts';
 import type { StepCache } from './cache/step-cache.ts';

@@ -4,14 +4,9 @@ import { existsSync, type StatsFs } from 'node:fs';
 import { mkdir, readdir, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { KeyedMutex, Mutex } from '@skep/io/concurrency';
 import { SwarmError, newHexId } from '@skep/kernel';
-import {
-  familiarReference,
-  formatReference,
-  limitConcurrency,
-  parseReference,
-  type ImageReference,
-} from '@skep/oci';
+import { familiarReference, formatReference, parseReference, type ImageReference } from '@skep/oci';
 
 import type {
   BuildApi,
@@ -23,7 +18,6 @@ import type {
 } from '../api/build-api.ts';
 import type { BuildCall, BuildReport } from '../api/build-report.ts';
 import { removeCgroups } from '../runtime/cgroup-host.ts';
-import { KeyedMutex } from '../state/keyed-mutex.ts';
 import { buildImage, planOptions } from './build-image.ts';
 import type { Build, Builder } from './build.ts';
 import { CacheMounts } from './cache/cache-mounts.ts';
@@ -59,7 +53,7 @@ export class ImageBuilds implements BuildApi {
   readonly #views: ImageViews;
   readonly #active = new Map<Build, Promise<unknown>>();
   /** Serializes cleanup and pruning. Builds do not wait for it. */
-  readonly #maintain = limitConcurrency(1);
+  readonly #maintenance = new Mutex();
   #recovered: Promise<void> = Promise.resolve();
 
   constructor({ cacheBytesMax, ...options }: ImageBuildsOptions) {
@@ -103,7 +97,7 @@ export class ImageBuilds implements BuildApi {
       fail(new SwarmError('unavailable', 'the engine is shutting down')),
     );
     await Promise.allSettled(this.#active.values());
-    await this.#maintain(() => Promise.all([steps.flush(), files.close(), this.#views.close()]));
+    await this.#maintenance.run(() => Promise.all([steps.flush(), files.close(), this.#views.close()]));
   }
 
   async openFiles(imageId: string): Promise<ImageFiles> {
@@ -185,7 +179,7 @@ export class ImageBuilds implements BuildApi {
   }
 
   cache(): Promise<readonly BuildCacheRecord[]> {
-    return this.#maintain(() => this.#records());
+    return this.#maintenance.run(() => this.#records());
   }
 
   async pruneCache({
@@ -193,7 +187,7 @@ export class ImageBuilds implements BuildApi {
     keepBytes = 0,
     isPrunable = () => true,
   }: CachePruneOptions = {}): ReturnType<BuildApi['pruneCache']> {
-    const removed = await this.#maintain(async () =>
+    const removed = await this.#maintenance.run(async () =>
       this.#remove(planCachePrune(await this.#records(), { all, keepBytes, isPrunable })),
     );
     return { ids: removed.map(({ id }) => id), reclaimedBytes: sizeOf(removed) };
@@ -238,7 +232,7 @@ export class ImageBuilds implements BuildApi {
   }
 
   #inBackground(work: () => Promise<void>): Promise<void> {
-    return this.#maintain(work).catch((err: unknown) => {
+    return this.#maintenance.run(work).catch((err: unknown) => {
       this.#builder.context.log.warn({ err }, 'failed to clean up after a build');
     });
   }

@@ -1,7 +1,8 @@
 import { availableParallelism } from 'node:os';
 
+import { limitConcurrency } from '@skep/io/concurrency';
 import { errorMessage, present } from '@skep/kernel';
-import { limitConcurrency, type StoredImage } from '@skep/oci';
+import { type StoredImage } from '@skep/oci';
 
 import {
   sourcesOf,

@@ -1,6 +1,7 @@
 import { PassThrough, Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 
+import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 
 import type { AttachOptions } from '../api/container-api.ts';
@@ -8,7 +9,6 @@ import type { AttachedStreams } from '../api/engine-api.ts';
 import { openAttachSocket } from '../runtime/attach-socket.ts';
 import { isAlive, type ContainerEntry } from '../state/container-record.ts';
 import type { EnginePaths } from '../state/engine-paths.ts';
-import { settlesWithin } from './container-control.ts';
 
 const WAITING_MAX = 64;
 /** How long a slow client can delay the exit status. Docker has the same limit. */
@@ -82,7 +82,7 @@ export class Attachments {
   async drained(containerId: string): Promise<void> {
     const reading = this.#reading.get(containerId);
     if (reading !== undefined) {
-      await settlesWithin(Promise.all(reading), DRAIN_TIMEOUT_MS);
+      await resolvesWithin(Promise.all(reading), DRAIN_TIMEOUT_MS);
     }
   }
 

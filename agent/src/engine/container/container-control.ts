@@ -107,18 +107,3 @@ export function requireRunning(
 export function conflict(message: string, details: object = {}): SwarmError {
   return new SwarmError('failed_precondition', message, { details: { dockerStatus: 409, ...details } });
 }
-
-/** Whether a promise is fulfilled in time. */
-export async function settlesWithin(promise: Promise<unknown>, durationMs: number): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<false>((resolve) => {
-    timer = setTimeout(() => {
-      resolve(false);
-    }, durationMs);
-  });
-  try {
-    return await Promise.race([promise.then(() => true), timeout]);
-  } finally {
-    clearTimeout(timer);
-  }
-}

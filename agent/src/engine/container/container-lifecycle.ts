@@ -1,10 +1,10 @@
+import { KeyedMutex, limitConcurrency, type Limiter } from '@skep/io/concurrency';
+import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { limitConcurrency, type Limiter } from '@skep/oci';
 
 import type { InjectedFile } from '../api/container-config.ts';
 import { isAlive, volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
-import { KeyedMutex } from '../state/keyed-mutex.ts';
 import { parseSignal } from '../state/signals.ts';
 import {
   SIGKILL,
@@ -15,7 +15,6 @@ import {
   mustBeStarted,
   removalFault,
   requireRunning,
-  settlesWithin,
   signalContainer,
   thaw,
 } from './container-control.ts';
@@ -150,7 +149,7 @@ export class ContainerLifecycle {
       return true;
     }
     await this.#askToEnd(entry, signal.value);
-    const isEnded = seconds < 0 ? (await ended, true) : await settlesWithin(ended, seconds * 1000);
+    const isEnded = seconds < 0 ? (await ended, true) : await resolvesWithin(ended, seconds * 1000);
     if (!isEnded) {
       await this.#killAndWait(entry, ended);
     }
@@ -204,7 +203,7 @@ export class ContainerLifecycle {
         await this.#killAndWait(entry, ended);
       } else {
         await this.#askToEnd(entry, signal.value);
-        if (!(await settlesWithin(ended, END_GRACE_MS))) {
+        if (!(await resolvesWithin(ended, END_GRACE_MS))) {
           return;
         }
       }
@@ -449,7 +448,7 @@ export class ContainerLifecycle {
 
   async #killAndWait(entry: ContainerEntry, ended: Promise<unknown>): Promise<void> {
     await this.#askToEnd(entry, SIGKILL);
-    if (!(await settlesWithin(ended, KILL_DEADLINE_MS))) {
+    if (!(await resolvesWithin(ended, KILL_DEADLINE_MS))) {
       throw new SwarmError(
         'deadline_exceeded',
         `tried to kill container ${entry.record.id}, but did not receive an exit event`,

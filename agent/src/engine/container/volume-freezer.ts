@@ -1,10 +1,11 @@
+import { Mutex } from '@skep/io/concurrency';
+import { DELAY_MAX_MS, resolvesWithin } from '@skep/io/timers';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
-import { limitConcurrency } from '@skep/oci';
 
 import { unlessAborted } from '../../volume/volume-gate.ts';
 import { isAlive, volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
-import { freeze, settlesWithin, thaw } from './container-control.ts';
+import { freeze, thaw } from './container-control.ts';
 import { publishContainerEvent } from './container-creator.ts';
 import type { ContainerLifecycle } from './container-lifecycle.ts';
 
@@ -12,14 +13,13 @@ import type { ContainerLifecycle } from './container-lifecycle.ts';
 const MARKER = 'frozen-containers';
 /** How long aborted work gets to stop. The containers already run again by then. */
 const WORK_STOP_MS = 5_000;
-const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** Freezes the containers of volumes, so that a snapshot reads the state of one instant. */
 export class VolumeFreezer {
   readonly #context: EngineContext;
   readonly #lifecycle: ContainerLifecycle;
   /** Two snapshots can share a container, so they run one at a time. */
-  readonly #serialize = limitConcurrency(1);
+  readonly #mutex = new Mutex();
   readonly #closing = new AbortController();
 
   constructor(context: EngineContext, lifecycle: ContainerLifecycle) {
@@ -38,7 +38,7 @@ export class VolumeFreezer {
   /** Aborts the current snapshot and returns when its containers run again. */
   async close(): Promise<void> {
     this.#closing.abort(new SwarmError('unavailable', 'the snapshot was aborted because swarmd is stopping'));
-    await this.#serialize(() => Promise.resolve());
+    await this.#mutex.idle();
   }
 
   /**
@@ -50,13 +50,13 @@ export class VolumeFreezer {
     timeoutMs: number,
     work: (signal: AbortSignal) => Promise<T>,
   ): Promise<{ readonly value: T; readonly frozenMs: number }> {
-    return this.#serialize(async () => {
+    return this.#mutex.run(async () => {
       const abort = new AbortController();
       const signal = AbortSignal.any([abort.signal, this.#closing.signal]);
       const expire = (): void => {
         abort.abort(timeoutError(names, timeoutMs));
       };
-      const timer = setTimeout(expire, Math.min(timeoutMs, TIMER_MS_MAX));
+      const timer = setTimeout(expire, Math.min(timeoutMs, DELAY_MAX_MS));
       const unsubscribe = this.#abortOnThaw(names, abort);
       let working: Promise<T> | undefined;
       try {
@@ -66,7 +66,7 @@ export class VolumeFreezer {
       } finally {
         clearTimeout(timer);
         unsubscribe();
-        await settlesWithin(Promise.allSettled([working]), WORK_STOP_MS);
+        await resolvesWithin(Promise.allSettled([working]), WORK_STOP_MS);
       }
     });
   }

@@ -3,10 +3,11 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, defined, newHexId } from '@skep/kernel';
 
 import type { ExecApi, ExecConfig, ExecDetails, StartedExec } from '../api/exec-api.ts';
-import { requireRunning, settlesWithin } from '../container/container-control.ts';
+import { requireRunning } from '../container/container-control.ts';
 import { publishContainerEvent } from '../container/container-creator.ts';
 import { writeControl } from '../container/container-logs.ts';
 import { cgroupPids } from '../container/process-table.ts';
@@ -313,7 +314,7 @@ export class ExecManager implements ExecApi {
 
   async #kill(exec: ExecEntry, running: RunningExec): Promise<void> {
     await this.#withTree(exec, killTree);
-    if (!(await settlesWithin(running.exitCode, RUNTIME_EXIT_MS))) {
+    if (!(await resolvesWithin(running.exitCode, RUNTIME_EXIT_MS))) {
       running.kill();
     }
   }

@@ -1,3 +1,4 @@
+import { Mutex } from '@skep/io/concurrency';
 import { errnoName } from '@skep/io/libc/errno';
 import { SwarmError } from '@skep/kernel';
 
@@ -9,7 +10,7 @@ import type { NetlinkAnswer, NetlinkRequest } from './netlink.ts';
 const datagram = Buffer.alloc(64 * 1024);
 
 /** Batches about links and routes all wait behind the kernel's one lock for them: more than one thread would only wait. */
-let turn: Promise<unknown> = Promise.resolve();
+const routeMutex = new Mutex();
 
 /**
  * A socket to the kernel's networks: its links and routes, or its filters. It speaks for the namespace in which its
@@ -51,9 +52,7 @@ export class KernelSocket {
     if (this.#about === 'filters') {
       return sendBlocking(this.#fd, batch);
     }
-    const sent = turn.then(() => sendBlocking(this.#fd, batch));
-    turn = sent.catch(() => undefined);
-    return sent;
+    return routeMutex.run(() => sendBlocking(this.#fd, batch));
   }
 
   /** All answers wait when a batch has been sent: the kernel works in the sender's thread. */

@@ -3,11 +3,11 @@ import { existsSync, readdirSync } from 'node:fs';
 import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import { isErrno, syncDirectory, syncFilesystem } from '@skep/oci';
 import { isDiskFull } from '@skep/oci/confined';
 
-import { KeyedMutex } from '../../engine/state/keyed-mutex.ts';
 import type { LocalVolumes } from '../local-volumes.ts';
 import {
   stagingPaths,

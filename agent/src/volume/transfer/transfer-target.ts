@@ -4,11 +4,11 @@ import { mkdir, readFile, rm } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 
+import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 import { writeFileAtomically } from '@skep/oci';
 import type { HostAnswer, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 
-import { settlesWithin } from '../../engine/container/container-control.ts';
 import { sourceNode } from '../../images/node-identity.ts';
 import type { NodeTls } from '../../worker/identity-store.ts';
 import type { LocalVolumes } from '../local-volumes.ts';
@@ -72,7 +72,7 @@ export class TransferTarget {
     const pass = current?.request.passId === request.passId ? current : this.#begin(request, current);
     this.#passes.set(key, pass);
     try {
-      const isDone = await settlesWithin(pass.done, RESPONSE_MS);
+      const isDone = await resolvesWithin(pass.done, RESPONSE_MS);
       return { isDone, ...pass.progress };
     } catch (error) {
       if (this.#passes.get(key) === pass) {

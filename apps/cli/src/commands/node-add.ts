@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 
 import type { NodeView } from '@skep/contract';
+import { Mutex } from '@skep/io/concurrency';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
@@ -129,7 +130,7 @@ async function planFor(connection: Connection, options: AddOptions): Promise<Add
     client.call('getRaft', {}),
     client.call('listNodes', { query: {} }),
   ]);
-  let last: Promise<unknown> = Promise.resolve();
+  const mutex = new Mutex();
   return {
     connection,
     managers: members.map(({ addr }) => addr),
@@ -146,11 +147,7 @@ async function planFor(connection: Connection, options: AddOptions): Promise<Add
     advertiseAddr: options.advertiseAddr,
     start: options.startCommand,
     source,
-    oneByOne: (work) => {
-      const mine = last.then(work);
-      last = mine.catch(() => undefined);
-      return mine;
-    },
+    oneByOne: (work) => mutex.run(work),
     say: (host, line) => note(`${host.name}: ${line}`),
   };
 }

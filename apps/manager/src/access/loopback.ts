@@ -1,6 +1,6 @@
 import dns from 'node:dns/promises';
 
-import { within } from '@skep/controlplane';
+import { withTimeout } from '@skep/io/timers';
 import { SwarmError, isLoopbackHost } from '@skep/kernel';
 import { imagesOf, imagePlaceOf, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
@@ -54,9 +54,9 @@ export async function isLoopbackRegistry(registry: string): Promise<boolean> {
   if (isLoopbackHost(host)) {
     return true;
   }
-  const found = await within(
-    LOOKUP_MS,
+  const found = await withTimeout(
     dns.lookup(host.replace(/^\[|\]$/g, ''), { all: true }).catch(() => []),
+    LOOKUP_MS,
     `the DNS lookup of the registry ${host} timed out on the leader; try again`,
   );
   return found.some(({ address }) => isLoopbackHost(address));

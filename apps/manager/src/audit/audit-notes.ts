@@ -2,13 +2,8 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { Logger } from 'pino';
 import type { z } from 'zod';
 
-import {
-  RepeatedUses,
-  credentialEntry,
-  within,
-  type ControlPlane,
-  type CredentialUse,
-} from '@skep/controlplane';
+import { RepeatedUses, credentialEntry, type ControlPlane, type CredentialUse } from '@skep/controlplane';
+import { withTimeout } from '@skep/io/timers';
 import { defined, errorMessage } from '@skep/kernel';
 import { AuditRecord, type Actor } from '@skep/model';
 
@@ -71,14 +66,14 @@ export class AuditNotes {
         await this.write(actorOf(principal), request.requestId, note);
         return;
       }
-      const { status } = await within(
-        WAIT_MS,
+      const { status } = await withTimeout(
         this.controlPlane.forward({
           method: 'POST',
           path: notePath(note),
           headers: { 'x-request-id': request.requestId, [FROM_HEADER]: request.from },
           principal,
         }),
+        WAIT_MS,
         'the request to the leader timed out',
       );
       if (status > 299) {

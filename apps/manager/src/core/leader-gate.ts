@@ -1,6 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { ControlPlane, ForwardedAnswer, ForwardedRequest } from '@skep/controlplane';
+import { sleep } from '@skep/io/timers';
 import { SwarmError, isSwarmError, type Clock } from '@skep/kernel';
 
 import { CLOCK, CONTROL_PLANE } from './tokens.ts';
@@ -76,7 +77,7 @@ export class LeaderDoor {
       if (performance.now() >= endMs) {
         throw noLeader();
       }
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      await sleep(RETRY_MS);
     }
   }
 

@@ -1,7 +1,8 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { Plan, ResponseOf } from '@skep/contract';
-import { within, type ControlPlane } from '@skep/controlplane';
+import { type ControlPlane } from '@skep/controlplane';
+import { withTimeout } from '@skep/io/timers';
 import { SwarmError, assert, defined, errorMessage, isSwarmError, type Clock } from '@skep/kernel';
 import type { GitCommit, StackGit } from '@skep/model';
 import { changeStackGit } from '@skep/orchestrator';
@@ -129,9 +130,9 @@ export class GitDeployer {
     const former = this.#turns.get(name);
     if (former !== undefined) {
       const text = `a Git sync of stack ${name} is still in progress; try again in a minute`;
-      await within(
-        waitMs,
+      await withTimeout(
         former.catch(() => undefined),
+        waitMs,
         text,
       );
       return this.alone(name, waitMs, work);

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import type { Logger } from 'pino';
 
 import { runChecked, spawn, type ChildProcess } from '@skep/io/process';
+import { sleep } from '@skep/io/timers';
 import { SwarmError, errorMessage, parseProcStat } from '@skep/kernel';
 
 import { canConnect, type PostgresAddress } from './postgres-address.ts';
@@ -163,7 +164,7 @@ export class PostgresProcess {
       if (child.exitCode !== null || child.signalCode !== null || performance.now() > endMs) {
         throw new SwarmError('unavailable', `the database failed to start: ${lastWords.join(' ')}`);
       }
-      await new Promise((resolve) => setTimeout(resolve, 10));
+      await sleep(10);
     }
     logger.info({ pid: child.pid }, 'database started');
   }
@@ -208,7 +209,7 @@ async function answers(address: PostgresAddress, withinMs: number): Promise<bool
     if (await canConnect(address)) {
       return true;
     }
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await sleep(100);
   } while (performance.now() < endMs);
   return false;
 }
@@ -276,7 +277,7 @@ async function endProcess(pid: number): Promise<void> {
     }
     const endMs = performance.now() + waitMs;
     while (isAlive(pid) && performance.now() < endMs) {
-      await new Promise((resolve) => setTimeout(resolve, 10));
+      await sleep(10);
     }
     if (!isAlive(pid)) {
       return;

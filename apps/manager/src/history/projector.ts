@@ -1,3 +1,4 @@
+import { sleep } from '@skep/io/timers';
 import type { Subscription } from '@skep/store';
 import type { Logger } from 'pino';
 
@@ -124,7 +125,7 @@ export class Projector {
     this.#stopListening?.();
     await this.#reader.onApplicationShutdown();
     while (this.#isRunning) {
-      await new Promise((resolve) => setTimeout(resolve, 5));
+      await sleep(5);
     }
     await Promise.all([this.#encrypting, this.#purging]);
   }

@@ -7,6 +7,7 @@ import {
 } from '@nestjs/common';
 import { ConnectedSocket, MessageBody } from '@nestjs/websockets';
 import type { Access } from '@skep/contract';
+import { Mutex } from '@skep/io/concurrency';
 import { SwarmError } from '@skep/kernel';
 import type { RawData, WebSocket } from 'ws';
 import type { z } from 'zod';
@@ -50,7 +51,7 @@ export class Connection {
   #handlers: ReadonlyMap<string, Handler> = new Map();
   #end: (() => void) | undefined;
   #isEnded = false;
-  #lastHandled: Promise<void> = Promise.resolve();
+  readonly #handling = new Mutex();
   #waiting = 0;
   /** The client has dealt with so many bytes. */
   onAck: ((bytes: number) => void) | undefined;
@@ -123,7 +124,7 @@ export class Connection {
     if (this.#waiting > FRAMES_WAITING_MAX) {
       throw new SwarmError('resource_exhausted', 'too many frames are queued');
     }
-    this.#lastHandled = this.#lastHandled.then(async () => {
+    void this.#handling.run(async () => {
       this.#waiting -= 1;
       try {
         await (this.#isEnded ? undefined : handler(frame));

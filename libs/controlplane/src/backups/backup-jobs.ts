@@ -1,3 +1,4 @@
+import { sleep } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { backupPlaceTitle, type BackupPlan, type BackupRecord } from '@skep/model';
 import {
@@ -47,7 +48,7 @@ export async function writeBackup(operation: BackupOperation, attempt: BackupAtt
 
 async function imagesToSave({ ports, signal }: BackupOperation): Promise<readonly ImageToSave[]> {
   while (ports.areImagesKnown?.() === false) {
-    await new Promise<void>((resolve) => ports.timers.after(IMAGE_POLL_MS, resolve));
+    await sleep(IMAGE_POLL_MS, { timers: ports.timers });
     signal.throwIfAborted();
   }
   return ports.view((tx) => ports.localImages?.(tx) ?? []);

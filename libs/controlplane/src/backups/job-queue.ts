@@ -1,3 +1,4 @@
+import { Mutex } from '@skep/io/concurrency';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import type { BackupRecord } from '@skep/model';
 
@@ -25,7 +26,7 @@ export interface StartedJob {
 export class JobQueue {
   readonly #signal: AbortSignal;
   readonly #jobs = new Map<string, StartedJob>();
-  #tail: Promise<unknown> = Promise.resolve();
+  readonly #mutex = new Mutex();
   #length = 0;
 
   constructor(signal: AbortSignal) {
@@ -47,16 +48,14 @@ export class JobQueue {
       throw new SwarmError('unavailable', message);
     }
     this.#length += 1;
-    const done = this.#tail
-      .then(() => {
+    return this.#mutex
+      .run(() => {
         this.#signal.throwIfAborted();
         return task();
       })
       .finally(() => {
         this.#length -= 1;
       });
-    this.#tail = done.catch(() => undefined);
-    return done;
   }
 
   /** Queues a job. The task may update the job's progress. */

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 
+import { Mutex } from '@skep/io/concurrency';
 import { defined, errorMessage, hostOf } from '@skep/kernel';
 import { DATA_PATH_CONDITIONS, type Node, type ObservedCondition } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
@@ -80,7 +81,7 @@ interface Ports extends ChangesState {
   readonly newId: () => string;
 }
 
-const writes = new WeakMap<AgentSession, Promise<void>>();
+const writes = new WeakMap<AgentSession, Mutex>();
 
 /** Stores the reports of a session in order. A report that changes nothing causes no Raft entry. */
 export function storeDataPath(ports: Ports, session: AgentSession, result: DataPathResult | undefined): void {
@@ -104,5 +105,7 @@ export function storeDataPath(ports: Ports, session: AgentSession, result: DataP
       session.close('the probe result could not be committed');
     }
   };
-  writes.set(session, (writes.get(session) ?? Promise.resolve()).then(write));
+  const mutex = writes.get(session) ?? new Mutex();
+  writes.set(session, mutex);
+  void mutex.run(write);
 }

@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 
+import { sleep } from '@skep/io/timers';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import { askManager, type ManagerAnswer } from '../transport/manager-rpc.ts';
@@ -38,7 +39,7 @@ export async function joinGroup(options: JoinGroupOptions): Promise<ManagerAnswe
       hint = typeof leaderAddr === 'string' && leaderAddr !== addr ? leaderAddr : undefined;
     }
     if (hint === undefined) {
-      await new Promise((resolve) => setTimeout(resolve, ATTEMPT_DELAY_MS));
+      await sleep(ATTEMPT_DELAY_MS);
     }
   }
   throw new SwarmError('unavailable', `failed to join the Raft group: ${reason}`);

@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 
+import { Mutex } from '@skep/io/concurrency';
 import { errorMessage } from '@skep/kernel';
 
 import type { DataKeys } from '../wal/data-key.ts';
@@ -20,7 +21,7 @@ export interface KeyRotationOptions {
  */
 export class KeyRotation {
   readonly #options: KeyRotationOptions;
-  #running: Promise<void> = Promise.resolve();
+  readonly #running = new Mutex();
   #isStopped = false;
 
   constructor(options: KeyRotationOptions) {
@@ -37,7 +38,7 @@ export class KeyRotation {
   /** Goes on with what the last start left undone, if anything. */
   resume(): void {
     if (this.#options.keys.hasOldKeys) {
-      this.#running = this.#running.then(() => this.#resealAll());
+      void this.#running.run(() => this.#resealAll());
     }
   }
 
@@ -65,11 +66,11 @@ export class KeyRotation {
 
   /** Waits for the work under way. */
   async settled(): Promise<void> {
-    await this.#running;
+    await this.#running.idle();
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await this.#running;
+    await this.#running.idle();
   }
 }

@@ -1,3 +1,4 @@
+import { sleep } from '@skep/io/timers';
 import type { Clock } from '@skep/kernel';
 import { supports } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
@@ -39,7 +40,7 @@ export class ImageNames {
       !book.isComplete(clock.monotonicMs()) &&
       this.#ports.view(mayChange)
     ) {
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await sleep(LOOK_MS);
     }
   }
 

@@ -1,3 +1,4 @@
+import { sleep } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 
 import type { ControlPlane } from '../control-plane-api.ts';
@@ -11,6 +12,6 @@ export async function untilLeading(manager: Pick<ControlPlane, 'status'>): Promi
     if (performance.now() > deadlineMs) {
       throw new SwarmError('unavailable', 'timed out waiting for the new cluster to elect a leader');
     }
-    await new Promise((resolve) => setTimeout(resolve, 10));
+    await sleep(10);
   }
 }

@@ -1,3 +1,4 @@
+import { sleep } from '@skep/io/timers';
 import type { Timers } from '@skep/kernel';
 
 import type { UsageChanges, UsageHistory } from './usage-history.ts';
@@ -48,7 +49,5 @@ export class UsageReplica {
 
 /** Lets the event loop serve requests between two batches. */
 export function yieldTo(timers: Timers): Promise<void> {
-  return new Promise((resolve) => {
-    timers.after(0, resolve);
-  });
+  return sleep(0, { timers });
 }

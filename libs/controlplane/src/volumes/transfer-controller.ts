@@ -1,3 +1,4 @@
+import { sleep } from '@skep/io/timers';
 import { errorMessage, toErrorRecord } from '@skep/kernel';
 import { isTransferActive, type TransferPhase, type VolumeTransfer } from '@skep/model';
 import {
@@ -154,7 +155,7 @@ export class TransferController implements Controller {
       if (kind === 'copy') {
         await this.#enter(transfer, tracked, { after: kind, phase: 'copying', error });
       }
-      await new Promise<void>((resolve) => this.#ports.timers.after(next.delayMs, resolve));
+      await sleep(next.delayMs, { timers: this.#ports.timers });
     }
   }
 

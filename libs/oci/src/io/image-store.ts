@@ -1,5 +1,6 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Mutex } from '@skep/io/concurrency';
 import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 import { isDigest, type Digest } from '../core/digest.ts';
@@ -77,7 +78,7 @@ export class ImageStore {
   /** Images and layers in work that must not be collected, with a count of who needs them. */
   readonly #pins = new Map<Digest, number>();
   #cached: () => readonly Digest[] = () => [];
-  #saving: Promise<void> = Promise.resolve();
+  readonly #saving = new Mutex();
   readonly #retry = new WriteRetry();
 
   private constructor(parts: { content: ContentStore; layers: LayerStore; pool: ArchivePool; file: string }) {
@@ -103,7 +104,7 @@ export class ImageStore {
       await this.#write().catch(() => undefined);
     }
     this.#retry.cancel();
-    await this.#saving;
+    await this.#saving.idle();
     await this.pool.close();
     await this.layers.close();
   }
@@ -414,7 +415,7 @@ export class ImageStore {
 
   /** One write at a time; a write that waits includes all changes made meanwhile. */
   #write(): Promise<void> {
-    const next = this.#saving.then(() => {
+    return this.#saving.run(() => {
       const images = [...this.#images.values()].map(
         ({ id, manifestDigest, taggedAtMs }) => [id, { manifestDigest, taggedAtMs }] as const,
       );
@@ -426,7 +427,5 @@ export class ImageStore {
       };
       return writeFileAtomically(this.#file, JSON.stringify(file, null, 1));
     });
-    this.#saving = next.catch(() => undefined);
-    return next;
   }
 }

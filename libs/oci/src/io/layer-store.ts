@@ -3,13 +3,13 @@ import { renameSync, rmSync } from 'node:fs';
 import { mkdir, open, readFile, readdir, rename, rm, type FileHandle } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { Mutex, limitConcurrency } from '@skep/io/concurrency';
 import { SwarmError, defined } from '@skep/kernel';
 import { z } from 'zod';
 import { isDigest, type Digest } from '../core/digest.ts';
 import type { ArchivePool } from './archive-pool.ts';
 import { syncDirectory, writeFileAtomically } from './atomic-file.ts';
 import { DiskSync } from './disk-sync.ts';
-import { limitConcurrency } from './limit-concurrency.ts';
 import { syncFilesystem } from './native.ts';
 import { describeDiskError, moveAside } from './no-space.ts';
 
@@ -79,7 +79,7 @@ export class LayerStore {
   readonly #unpacking = new Map<string, Promise<void>>();
   /** Adopted layers that have no record yet. */
   readonly #unrecorded = new Set<UnpackedLayer>();
-  #flushing: Promise<unknown> = Promise.resolve();
+  readonly #flushing = new Mutex();
   #temporaryCount = 0;
 
   private constructor(parts: {
@@ -199,7 +199,7 @@ export class LayerStore {
 
   /** Makes the adopted layers and their blobs durable, with one sync for all of them. */
   flush(): Promise<void> {
-    const next = this.#flushing.then(async () => {
+    return this.#flushing.run(async () => {
       const layers = [...this.#unrecorded];
       if (layers.length > 0) {
         await this.disk.sync();
@@ -208,8 +208,6 @@ export class LayerStore {
         layers.forEach((layer) => this.#unrecorded.delete(layer));
       }
     });
-    this.#flushing = next.catch(() => undefined);
-    return next;
   }
 
   /** Removes a layer. The caller has made sure that no image and no container needs it. */

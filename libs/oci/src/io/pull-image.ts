@@ -1,3 +1,4 @@
+import { limitConcurrency } from '@skep/io/concurrency';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import { shortDigest, type Digest } from '../core/digest.ts';
 import { parseImageConfig } from '../core/image-config.ts';
@@ -13,7 +14,6 @@ import { formatReference, repositoryName, type ImageReference } from '../core/re
 import { findManifest, getManifest, type ImageReader } from './find-manifest.ts';
 import type { ImageName, ImageStore, StoredImage } from './image-store.ts';
 import { chainIds, type LayerArchive } from './layer-store.ts';
-import { limitConcurrency } from './limit-concurrency.ts';
 import { isNoSpace } from './no-space.ts';
 import { retryTransfer } from './retry-transfer.ts';
 

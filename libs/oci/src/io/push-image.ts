@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import { Transform } from 'node:stream';
+import { limitConcurrency } from '@skep/io/concurrency';
 import { unwrap } from '@skep/kernel';
 import { shortDigest, type Digest } from '../core/digest.ts';
 import {
@@ -18,7 +19,6 @@ import {
 import type { Descriptor } from '../core/manifest.ts';
 import { convertLayer } from './convert-layer.ts';
 import type { ImageStore, StoredImage } from './image-store.ts';
-import { limitConcurrency } from './limit-concurrency.ts';
 import type { PullProgress } from './pull-image.ts';
 import type { BlobUpload, RegistryClient } from './registry-client.ts';
 import { retryTransfer } from './retry-transfer.ts';

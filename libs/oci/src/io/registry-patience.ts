@@ -1,4 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
+import { sleep } from '@skep/io/timers';
 import { defined } from '@skep/kernel';
 import { discard, headerOf, limited, type RegistryResponse } from './registry-response.ts';
 import { parseRetryAfter } from './retry-after.ts';
@@ -60,7 +60,9 @@ export async function askInTime(turn: Turn): Promise<RegistryResponse> {
     if (leftMs > pauseMaxMs) {
       throw limited(`the rate limit of the registry ${registry} was exceeded`, leftMs);
     }
-    await pause(leftMs, signal);
+    if (leftMs > 0) {
+      await sleep(leftMs, { signal });
+    }
     const answer = await turn.ask();
     const isLimit = answer.status === 429;
     if (!isLimit && answer.status !== 503) {
@@ -75,13 +77,6 @@ export async function askInTime(turn: Turn): Promise<RegistryResponse> {
       return answer;
     }
     await discard(answer);
-    await pause(waitMs, signal);
-  }
-}
-
-/** Ends early when the transfer is cancelled; whoever asks next finds that out. */
-export async function pause(durationMs: number, signal: AbortSignal | undefined): Promise<void> {
-  if (durationMs > 0) {
-    await delay(durationMs, undefined, defined({ signal })).catch(() => undefined);
+    await sleep(waitMs, { signal });
   }
 }

@@ -1,5 +1,5 @@
+import { sleep } from '@skep/io/timers';
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import { pause } from './registry-patience.ts';
 
 const ATTEMPTS_MAX = 6;
 const RETRY_DELAY_MS = 500;
@@ -25,7 +25,7 @@ export async function retryTransfer<T>(
       if (failures >= ATTEMPTS_MAX || !isWorthRetrying(error)) {
         throw error;
       }
-      await pause(RETRY_DELAY_MS * failures, signal);
+      await sleep(RETRY_DELAY_MS * failures, { signal });
     }
   }
 }

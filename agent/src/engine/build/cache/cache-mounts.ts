@@ -2,7 +2,8 @@ import { existsSync, renameSync } from 'node:fs';
 import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { isDiskFull, isErrno, limitConcurrency, moveAside, writeFileAtomically } from '@skep/oci';
+import { Mutex } from '@skep/io/concurrency';
+import { isDiskFull, isErrno, moveAside, writeFileAtomically } from '@skep/oci';
 import { z } from 'zod';
 
 import { directoryBytes } from '../../../volume/local-volumes.ts';
@@ -24,7 +25,7 @@ type Index = z.infer<typeof indexSchema>;
 /** The directories of `RUN --mount=type=cache`. Each is named by an id of 16 hexadecimal digits. */
 export class CacheMounts {
   readonly #directory: string;
-  readonly #serialize = limitConcurrency(1);
+  readonly #mutex = new Mutex();
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -82,7 +83,7 @@ export class CacheMounts {
 
   /** Moves a cache to `trash` before deleting it, so that no build sees a partial one. Returns false if it is in use. */
   remove(id: string, trash: string, isInUse: (id: string) => boolean): Promise<boolean> {
-    return this.#serialize(async () => {
+    return this.#mutex.run(async () => {
       if (isInUse(id)) {
         return false;
       }
@@ -97,7 +98,7 @@ export class CacheMounts {
 
   #update(change: (index: Index) => Index | Promise<Index>): Promise<Index> {
     const path = join(this.#directory, 'index.json');
-    return this.#serialize(async () => {
+    return this.#mutex.run(async () => {
       const before = await readIndex(path);
       const after = await change(before);
       if (JSON.stringify(after) !== JSON.stringify(before)) {

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 
+import { Mutex } from '@skep/io/concurrency';
 import { chainIds, isErrno, writeFileAtomically, type ImageStore } from '@skep/oci';
 import type { Logger } from 'pino';
 import { z } from 'zod';
@@ -36,7 +37,7 @@ export class StepCache {
   readonly #settings = new Set<string>();
   #hasGarbage = false;
   #timer: NodeJS.Timeout | undefined;
-  #saving: Promise<void> = Promise.resolve();
+  readonly #saving = new Mutex();
 
   constructor(path: string, { images, log }: { readonly images: ImageStore; readonly log: Logger }) {
     this.#path = path;
@@ -136,15 +137,15 @@ export class StepCache {
     if (this.#timer !== undefined) {
       clearTimeout(this.#timer);
       this.#timer = undefined;
-      this.#saving = this.#saving
-        .then(async () => {
+      this.#saving
+        .run(async () => {
           const text = JSON.stringify({ version: 1, records: [...this.#records.values()] });
           await this.#images.layers.flush();
           await writeFileAtomically(this.#path, text);
         })
         .catch((err: unknown) => this.#log.warn({ err }, 'cannot save the build cache index'));
     }
-    return this.#saving;
+    return this.#saving.idle();
   }
 
   #scheduleSave(): void {

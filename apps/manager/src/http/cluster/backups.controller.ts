@@ -1,8 +1,9 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { BackupScheduleView, RequestOf, ResponseOf } from '@skep/contract';
-import { assertVolumesKnown, within, type ControlPlane, type UpdateContext } from '@skep/controlplane';
+import { assertVolumesKnown, type ControlPlane, type UpdateContext } from '@skep/controlplane';
 import { theBackupPlan } from '@skep/controlplane/backups';
+import { withTimeout } from '@skep/io/timers';
 import { defined, type Clock } from '@skep/kernel';
 import { backupPlaceTitle, type BackupPlan, type BackupRecord } from '@skep/model';
 import { nextBackupTime, removeBackupPlan, setBackupPlan } from '@skep/orchestrator';
@@ -46,9 +47,9 @@ export class BackupsController {
     if (body.volumes !== undefined) {
       this.controlPlane.view(assertVolumesKnown);
     }
-    const warnings = await within(
-      RESPONSE_MS,
+    const warnings = await withTimeout(
       this.controlPlane.backups.probe(destination),
+      RESPONSE_MS,
       `${backupPlaceTitle(destination)} did not respond within 25 seconds; nothing was changed`,
     );
     const { value, rev } = await this.writer.write(
@@ -88,13 +89,13 @@ export class BackupsController {
   async make(@From() caller: Caller): Promise<ResponseOf<'makeBackup'>> {
     await this.#auditBackup(caller);
     const { done } = this.controlPlane.backups.startJob({ type: 'backup' });
-    return { item: toRecordView(await within(RESPONSE_MS, done, STILL_RUNNING)) };
+    return { item: toRecordView(await withTimeout(done, RESPONSE_MS, STILL_RUNNING)) };
   }
 
   @Handles('checkBackup')
   async check(@Input() { body }: RequestOf<'checkBackup'>): Promise<ResponseOf<'checkBackup'>> {
     const { done } = this.controlPlane.backups.startJob({ type: 'check', ...body });
-    return { item: toRecordView(await within(RESPONSE_MS, done, STILL_RUNNING)) };
+    return { item: toRecordView(await withTimeout(done, RESPONSE_MS, STILL_RUNNING)) };
   }
 
   @Handles('startBackupJob')
@@ -139,7 +140,7 @@ export class BackupsController {
       detail: () => (force ? 'forced' : undefined),
     });
     const removed = this.controlPlane.backups.remove(params.backup, { force, context });
-    return { rev: await within(RESPONSE_MS, removed, STILL_RUNNING) };
+    return { rev: await withTimeout(removed, RESPONSE_MS, STILL_RUNNING) };
   }
 
   /** A backup holds every secret, so the request is audited before the backup is made. */

@@ -1,5 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
-
+import { resolvesWithin } from '@skep/io/timers';
 import { DISPOSABLE_LABEL, isLabelSet, volumeClaimsOf, type ServiceSpec } from '@skep/model';
 import { VolumeIndex, canTransfer, isFailoverEnabled } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
@@ -68,8 +67,7 @@ export class VolumeChecks {
     // Counted from the start of each lookup, so that a slow registry delays one request and not all of them.
     const pending = lookups.filter(({ startedAtMs, paths }) => !paths && startedAtMs + waitMs > nowMs);
     if (pending.length > 0) {
-      const timeout = delay(waitMs, undefined, { ref: false });
-      await Promise.race([Promise.all(pending.map(({ done }) => done)), timeout]);
+      await resolvesWithin(Promise.all(pending.map(({ done }) => done)), waitMs);
     }
   }
 

@@ -1,7 +1,8 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { Logger } from 'pino';
 
-import { within, type ControlPlane } from '@skep/controlplane';
+import { type ControlPlane } from '@skep/controlplane';
+import { withTimeout } from '@skep/io/timers';
 import { errorMessage } from '@skep/kernel';
 
 import { CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
@@ -33,7 +34,7 @@ export class UsageMetricsService {
     }
     try {
       const asked = this.controlPlane.forward({ method: 'GET', path: USAGE_METRICS_PATH, headers: {} });
-      const answer = await within(ANSWER_MS, asked, 'the request to the leader timed out');
+      const answer = await withTimeout(asked, ANSWER_MS, 'the request to the leader timed out');
       return answer.status === 200
         ? (JSON.parse(Buffer.from(answer.body).toString('utf8')) as UsageMetrics[])
         : [];

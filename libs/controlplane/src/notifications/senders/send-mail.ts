@@ -2,11 +2,11 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { domainToASCII } from 'node:url';
 
+import { withTimeout } from '@skep/io/timers';
 import { SwarmError, errorMessage, formatHostPort } from '@skep/kernel';
 import type { MailPlace } from '@skep/model';
 import { createTransport } from 'nodemailer';
 
-import { within } from '../../within.ts';
 import type { Message } from '../message.ts';
 import { resolveHost, type EgressPolicy } from './egress-policy.ts';
 import type { ChannelCredentials } from '../channel-credentials.ts';
@@ -59,9 +59,9 @@ export async function sendMail(
   };
   let rejected: readonly string[];
   try {
-    ({ rejected } = await within(
-      limitMs,
+    ({ rejected } = await withTimeout(
       transport.sendMail(mail),
+      limitMs,
       `${host} did not accept the email within ${String(limitMs / 1000)} seconds`,
     ));
   } catch (error) {
