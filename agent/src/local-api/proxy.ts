@@ -1,7 +1,8 @@
-import { request, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 
+import { openRequest } from '@skep/io/http';
 import { errorMessage } from '@skep/kernel';
 
 import { sendProblem } from './problem.ts';
@@ -31,14 +32,15 @@ export function proxyRequest(
       ([name]) => !HOP_BY_HOP.has(name) && !BETWEEN_MANAGERS.test(name),
     ),
   );
-  const upstream = request(
-    { socketPath: managerSocket, method: incoming.method, path: incoming.url, headers },
-    (answer) => {
-      outgoing.writeHead(answer.statusCode ?? 502, answer.headers);
-      answer.on('error', (error) => outgoing.destroy(error));
-      answer.pipe(outgoing);
-    },
+  const upstream = openRequest(
+    { socketPath: managerSocket, path: incoming.url ?? '/' },
+    { method: incoming.method, headers, keepAlive: true },
   );
+  upstream.once('response', (answer) => {
+    outgoing.writeHead(answer.statusCode ?? 502, answer.headers);
+    answer.on('error', (error) => outgoing.destroy(error));
+    answer.pipe(outgoing);
+  });
   upstream.on('error', (error) => {
     if (outgoing.headersSent) {
       outgoing.destroy(error);

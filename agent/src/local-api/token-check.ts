@@ -1,6 +1,6 @@
-import { request } from 'node:http';
 import { json } from 'node:stream/consumers';
 
+import { sendRequest } from '@skep/io/http';
 import { SwarmError } from '@skep/kernel';
 
 const TIMEOUT_MS = 5000;
@@ -43,18 +43,14 @@ export async function assertTokenMayUseHost(
   }
 }
 
-function getMe(
+async function getMe(
   authorization: string,
   socketPath: string,
 ): Promise<{ readonly status: number | undefined; readonly role: unknown }> {
-  return new Promise((resolve, reject) => {
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
-    request({ socketPath, path: '/api/v1/me', headers: { authorization }, signal }, (response) => {
-      json(response).then((body) => {
-        resolve({ status: response.statusCode, role: (body as { role?: unknown } | null)?.role });
-      }, reject);
-    })
-      .on('error', reject)
-      .end();
-  });
+  const response = await sendRequest(
+    { socketPath, path: '/api/v1/me' },
+    { headers: { authorization }, signal: AbortSignal.timeout(TIMEOUT_MS), keepAlive: true },
+  );
+  const body = (await json(response)) as { role?: unknown } | null;
+  return { status: response.statusCode, role: body?.role };
 }

@@ -1,9 +1,10 @@
 import { once } from 'node:events';
-import { request, type IncomingMessage } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 
 import { limitConcurrency } from '@skep/io/concurrency';
+import { sendRequest } from '@skep/io/http';
 import { errorMessage, every, hostOf, type Timers } from '@skep/kernel';
 import type { Node } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
@@ -114,10 +115,7 @@ export class AddressAnnouncer {
         throw refusal;
       }
       const path = `${PATH}${encodeURIComponent(manager.addr)}`;
-      const outgoing = request({ createConnection: () => socket, method: 'PUT', path }).end();
-      outgoing.on('error', () => undefined);
-      const [response] = (await once(outgoing, 'response', { signal })) as [IncomingMessage];
-      return response.statusCode;
+      return (await sendRequest({ socket, path }, { method: 'PUT', signal })).statusCode;
     } finally {
       socket.destroy();
     }

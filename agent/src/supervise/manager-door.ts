@@ -1,7 +1,8 @@
-import { request } from 'node:http';
 import type { Readable } from 'node:stream';
+import { text as readText } from 'node:stream/consumers';
 
 import { fromProblem } from '@skep/contract';
+import { sendRequest } from '@skep/io/http';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 /**
@@ -13,35 +14,22 @@ export async function giveToManager(
   path: '/unlock' | '/restore',
   content: { readonly body: string | Readable; readonly headers?: Readonly<Record<string, string>> },
 ): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    const outgoing = request(
-      { socketPath, method: 'POST', path, headers: { ...content.headers } },
-      (answer) => {
-        const chunks: Buffer[] = [];
-        answer.on('data', (chunk: Buffer) => chunks.push(chunk));
-        answer.on('end', () => {
-          const status = answer.statusCode ?? 500;
-          if (status < 300) {
-            resolve();
-          } else {
-            reject(fromProblem(status, parseJson(Buffer.concat(chunks).toString())));
-          }
-        });
-      },
+  const unavailable = (cause: unknown): never => {
+    throw new SwarmError(
+      'unavailable',
+      `the manager on this host is not responding: ${errorMessage(cause)}`,
+      { cause },
     );
-    outgoing.on('error', (error) => {
-      reject(
-        new SwarmError('unavailable', `the manager on this host is not responding: ${errorMessage(error)}`, {
-          cause: error,
-        }),
-      );
-    });
-    if (typeof content.body === 'string') {
-      outgoing.end(content.body);
-    } else {
-      content.body.on('error', (error) => outgoing.destroy(error)).pipe(outgoing);
-    }
-  });
+  };
+  const response = await sendRequest(
+    { socketPath, path },
+    { ...content, method: 'POST', keepAlive: true },
+  ).catch(unavailable);
+  const body = await readText(response).catch(unavailable);
+  const status = response.statusCode ?? 500;
+  if (status >= 300) {
+    throw fromProblem(status, parseJson(body));
+  }
 }
 
 function parseJson(text: string): unknown {

@@ -1,18 +1,9 @@
-import { request } from 'node:http';
+import { sendRequest } from '@skep/io/http';
 
 /** Whether the server behind a unix socket answers at all. */
-export function answers(socketPath: string, path: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const probe = request({ socketPath, path, agent: false }, (answer) => {
-      answer.resume();
-      const status = answer.statusCode ?? 500;
-      if (status < 500) {
-        resolve();
-      } else {
-        reject(new Error(`HTTP status ${String(status)}`));
-      }
-    });
-    probe.on('error', reject);
-    probe.end();
-  });
+export async function answers(socketPath: string, path: string): Promise<void> {
+  const { statusCode = 500 } = (await sendRequest({ socketPath, path })).resume();
+  if (statusCode >= 500) {
+    throw new Error(`HTTP status ${String(statusCode)}`);
+  }
 }

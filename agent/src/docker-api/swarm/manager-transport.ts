@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import type { Transport } from '@skep/contract';
+import { HttpPool } from '@skep/io/http-pool';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
-import { Agent, request } from 'undici';
 
 /** Response timeout. A write has to wait for a quorum. */
 const RESPONSE_TIMEOUT_MS = 30_000;
@@ -21,8 +21,8 @@ export function connectManager(
   socketPath: string,
   connectTimeoutMs: number = CONNECT_TIMEOUT_MS,
 ): ManagerConnection {
-  const agent = new Agent({
-    connect: { socketPath },
+  const pool = HttpPool.direct({
+    socketPath,
     headersTimeout: RESPONSE_TIMEOUT_MS,
     bodyTimeout: RESPONSE_TIMEOUT_MS,
   });
@@ -30,9 +30,9 @@ export function connectManager(
     const deadlineMs = performance.now() + connectTimeoutMs;
     for (;;) {
       try {
-        const response = await request(
+        const response = await pool.request(
           `http://manager${path}`,
-          defined({ method, headers: { ...headers }, dispatcher: agent, body, signal }),
+          defined({ method, headers: { ...headers }, body, signal }),
         );
         return { status: response.statusCode, body: await response.body.text() };
       } catch (error) {
@@ -43,7 +43,7 @@ export function connectManager(
       await delay(RETRY_INTERVAL_MS);
     }
   };
-  return { transport, close: () => agent.close() };
+  return { transport, close: () => pool.close() };
 }
 
 /** Such a request was never sent, so it is safe to retry. */

@@ -1,10 +1,10 @@
 import { createWriteStream } from 'node:fs';
-import http, { type IncomingMessage } from 'node:http';
-import https from 'node:https';
+import type { IncomingMessage } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 
-import { parseProxy, proxyFor, type ProxySettings } from '@skep/io/proxy';
-import { SwarmError, VERSION, errorMessage, fail, formatBytes, ok, unwrap, type Result } from '@skep/kernel';
+import { sendRequest } from '@skep/io/http';
+import type { ProxySettings } from '@skep/io/proxy';
+import { SwarmError, VERSION, errorMessage, fail, formatBytes, ok, type Result } from '@skep/kernel';
 
 /** Nothing has come for this long: the server has gone. */
 const SILENCE_MS = 60_000;
@@ -66,14 +66,8 @@ async function get(
   options: { readonly signal: AbortSignal; readonly proxies: ProxySettings },
   redirects = 0,
 ): Promise<IncomingMessage> {
-  const client = url.protocol === 'https:' ? https : http;
-  const address = proxyFor(url, options.proxies);
-  const proxy = address === undefined ? undefined : unwrap(parseProxy(address)).href;
-  const agent = new client.Agent({ proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } });
   const headers = { 'user-agent': `skep/${VERSION}`, accept: '*/*' };
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    client.get(url, { agent, headers, signal: options.signal }, resolve).on('error', reject);
-  });
+  const response = await sendRequest(url, { ...options, headers });
   const {
     statusCode = 0,
     headers: { location },

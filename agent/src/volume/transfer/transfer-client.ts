@@ -1,7 +1,8 @@
 import { once } from 'node:events';
-import { request, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { connect, type TLSSocket } from 'node:tls';
 
+import { sendRequest } from '@skep/io/http';
 import { SwarmError, errorMessage, formatDurationMs } from '@skep/kernel';
 
 import type { ImageSourceNode } from '../../engine/api/shared-images.ts';
@@ -50,15 +51,8 @@ export class TransferClient {
 
   async #send({ method, resource, headers = {}, body }: SourceRequest): Promise<IncomingMessage> {
     const socket = await this.#connect();
-    return new Promise((resolve, reject) => {
-      const path = `${this.#path}/${resource}`;
-      request({ method, path, headers, createConnection: () => socket, signal: this.#signal }, (response) => {
-        // The reader of the body gets the error as well; without a reader it must not end the process.
-        resolve(response.on('error', () => undefined));
-      })
-        .on('error', reject)
-        .end(body);
-    });
+    const path = `${this.#path}/${resource}`;
+    return sendRequest({ socket, path }, { method, headers, body, signal: this.#signal });
   }
 
   /** Checks the identity of the source before anything is sent. */

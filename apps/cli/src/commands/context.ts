@@ -4,8 +4,8 @@ import { connect as connectTls } from 'node:tls';
 
 import { password as askPassword, confirm, isCancel } from '@clack/prompts';
 import type { Command } from 'commander';
-import { Agent, request } from 'undici';
 
+import { HttpPool } from '@skep/io/http-pool';
 import { SwarmError, defined } from '@skep/kernel';
 import { LOGIN_TOKEN_PREFIX } from '@skep/model';
 
@@ -93,18 +93,17 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
     ? await trustedCa(new URL(target.url), options.caFingerprint)
     : undefined;
   const password = await readPassword(options.passwordStdin === true);
-  const dispatcher = new Agent({ connect: caPem === undefined ? {} : { ca: caPem } });
+  const pool = HttpPool.direct({ ca: caPem });
   const call = async (
     method: 'POST' | 'DELETE',
     path: string,
     body: unknown,
     headers: Record<string, string>,
   ) =>
-    request(
+    pool.request(
       `${target.url}/api/v1${path}`,
       defined({
         method,
-        dispatcher,
         headers: {
           'content-type': 'application/json',
           'x-requested-with': 'swarm-cli',

@@ -3,10 +3,10 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Duplex, Readable } from 'node:stream';
 
-import { Agent, request, upgrade } from 'undici';
 import { WebSocket } from 'ws';
 
 import { API_PREFIX, Problem, createClient, fromProblem, type Client, type Transport } from '@skep/contract';
+import { HttpPool } from '@skep/io/http-pool';
 import { SwarmError, defined, errorMessage, type ErrorCode } from '@skep/kernel';
 
 import { note } from '../output.ts';
@@ -80,56 +80,59 @@ export function connect(target: Target): Connection {
     'x-requested-with': 'swarm-cli',
     ...(target.token === undefined ? {} : { authorization: `Bearer ${target.token}` }),
   };
-  const dispatcher = agentFor(target);
+  const pool = poolFor(target);
   const origin = target.kind === 'socket' ? 'http://localhost' : target.url;
   const warnings = new OldNews(note);
   const transport: Transport = async ({ method, path, headers: own, body, signal }) => {
-    const answer = await request(
-      `${origin}${path}`,
-      defined({
-        method,
-        headers: own,
-        dispatcher,
-        body,
-        signal,
-      }),
-    ).catch((error: unknown) => {
-      throw unreachable(target, error);
-    });
+    const answer = await pool
+      .request(
+        `${origin}${path}`,
+        defined({
+          method,
+          headers: own,
+          body,
+          signal,
+        }),
+      )
+      .catch((error: unknown) => {
+        throw unreachable(target, error);
+      });
     warnings.look(answer.headers['x-skep-known-until']);
     return { status: answer.statusCode, body: await answer.body.text() };
   };
-  const plain: AskPlain = (agent, where) => async (method, path, body) => {
-    const answer = await request(
-      `http://localhost${path}`,
-      defined({
-        method: method as 'GET',
-        dispatcher: agent,
-        ...(body === undefined
-          ? {}
-          : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }),
-      }),
-    ).catch((error: unknown) => {
-      throw unreachable(where, error);
-    });
+  const plain: AskPlain = (via, where) => async (method, path, body) => {
+    const answer = await via
+      .request(
+        `http://localhost${path}`,
+        defined({
+          method: method as 'GET',
+          ...(body === undefined
+            ? {}
+            : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }),
+        }),
+      )
+      .catch((error: unknown) => {
+        throw unreachable(where, error);
+      });
     return readPlain(answer.statusCode, await answer.body.text());
   };
   const sendFile: Connection['localFile'] = async (path, file, own) => {
-    const answer = await request(`http://localhost${path}`, {
-      method: 'POST',
-      body: file,
-      headers: own,
-      dispatcher,
-    }).catch((error: unknown) => {
-      throw unreachable(target, error);
-    });
+    const answer = await pool
+      .request(`http://localhost${path}`, {
+        method: 'POST',
+        body: file,
+        headers: own,
+      })
+      .catch((error: unknown) => {
+        throw unreachable(target, error);
+      });
     return readPlain(answer.statusCode, await answer.body.text());
   };
   return withTokenCheck<Connection>({
     target,
     client: createClient(transport, headers),
     openSocket: (path) => openSocket(target, `${API_PREFIX}${path}`, headers),
-    local: target.kind === 'socket' ? plain(dispatcher, target) : onThisHost,
+    local: target.kind === 'socket' ? plain(pool, target) : onThisHost,
     localFile: target.kind === 'socket' ? sendFile : onThisHost,
     ...engineOf(target, plain),
   });
@@ -142,7 +145,7 @@ function onThisHost(): never {
   );
 }
 
-type AskPlain = (agent: Agent | undefined, where: Target) => Connection['engine'];
+type AskPlain = (via: HttpPool, where: Target) => Connection['engine'];
 
 /** The Docker Engine API beside the socket of Skep's own. */
 function engineOf(
@@ -155,7 +158,7 @@ function engineOf(
   const socketPath = join(dirname(target.socketPath), 'docker.sock');
   const where: Target = { kind: 'socket', socketPath };
   return {
-    engine: plain(agentFor(where), where),
+    engine: plain(poolFor(where), where),
     engineStream: (path, archive) => openEngineStream(where, path, archive),
     engineUpgrade: (path, headers) => upgradeEngine(where, path, headers),
   };
@@ -166,14 +169,15 @@ async function upgradeEngine(
   path: string,
   headers: Readonly<Record<string, string>>,
 ): Promise<Duplex> {
-  const { socket } = await upgrade(`http://localhost${path}`, {
-    method: 'POST',
-    protocol: 'h2c',
-    headers: { ...headers },
-    dispatcher: agentFor(where),
-  }).catch((error: unknown) => {
-    throw unreachable(where, error);
-  });
+  const { socket } = await poolFor(where)
+    .upgrade(`http://localhost${path}`, {
+      method: 'POST',
+      protocol: 'h2c',
+      headers: { ...headers },
+    })
+    .catch((error: unknown) => {
+      throw unreachable(where, error);
+    });
   return socket;
 }
 
@@ -182,17 +186,19 @@ async function openEngineStream(
   path: string,
   archive: Readable | undefined,
 ): Promise<AsyncIterable<unknown>> {
-  const answer = await request(`http://localhost${path}`, {
-    method: 'POST',
-    dispatcher: new Agent({
-      connect: where.kind === 'socket' ? { socketPath: where.socketPath } : {},
-      bodyTimeout: 0,
-      headersTimeout: 0,
-    }),
-    ...(archive === undefined ? {} : { body: archive, headers: { 'content-type': 'application/x-tar' } }),
-  }).catch((error: unknown) => {
-    throw unreachable(where, error);
+  const pool = HttpPool.direct({
+    ...(where.kind === 'socket' ? { socketPath: where.socketPath } : {}),
+    bodyTimeout: 0,
+    headersTimeout: 0,
   });
+  const answer = await pool
+    .request(`http://localhost${path}`, {
+      method: 'POST',
+      ...(archive === undefined ? {} : { body: archive, headers: { 'content-type': 'application/x-tar' } }),
+    })
+    .catch((error: unknown) => {
+      throw unreachable(where, error);
+    });
   if (answer.statusCode >= 400) {
     readPlain(answer.statusCode, await answer.body.text());
   }
@@ -207,13 +213,10 @@ async function* linesOf(body: Readable): AsyncGenerator {
   }
 }
 
-function agentFor(target: Target): Agent {
+function poolFor(target: Target): HttpPool {
   return target.kind === 'socket'
-    ? new Agent({ connect: { socketPath: target.socketPath }, bodyTimeout: 0, headersTimeout: 120_000 })
-    : new Agent({
-        connect: defined({ ca: target.caPem }),
-        headersTimeout: 120_000,
-      });
+    ? HttpPool.direct({ socketPath: target.socketPath, bodyTimeout: 0, headersTimeout: 120_000 })
+    : HttpPool.direct({ ca: target.caPem, headersTimeout: 120_000 });
 }
 
 function openSocket(target: Target, path: string, headers: Readonly<Record<string, string>>): WebSocket {

@@ -4,8 +4,8 @@ import { join as joinPath } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { Agent, request } from 'undici';
-
+import { Mutex } from '@skep/io/concurrency';
+import { HttpPool } from '@skep/io/http-pool';
 import { spawn, type ChildProcess } from '@skep/io/process';
 import { errorMessage } from '@skep/kernel';
 
@@ -208,10 +208,10 @@ async function keepClock(
 }
 
 async function askPorts(socketPath: string): Promise<ReturnType<typeof publishedPorts>> {
-  const dispatcher = new Agent({ connect: { socketPath } });
+  const pool = HttpPool.direct({ socketPath });
   try {
     const ask = async (path: string): Promise<unknown> => {
-      const { statusCode, body } = await request(`http://localhost${path}`, { dispatcher });
+      const { statusCode, body } = await pool.request(`http://localhost${path}`);
       const answer = await body.json();
       // A machine that is in no swarm has no services.
       return statusCode === 200 ? answer : [];
@@ -219,7 +219,7 @@ async function askPorts(socketPath: string): Promise<ReturnType<typeof published
     const containers = (await ask('/containers/json')) as readonly ContainerAnswer[];
     return publishedPorts((await ask('/services')) as readonly ServiceAnswer[], containers);
   } finally {
-    void dispatcher.close();
+    void pool.close();
   }
 }
 
@@ -236,11 +236,11 @@ async function followPorts(
     }),
   );
   let timer: NodeJS.Timeout | undefined;
-  let busy = Promise.resolve();
+  const mutex = new Mutex();
   const soon = (waitMs: number): void => {
     clearTimeout(timer);
     timer = setTimeout(() => {
-      busy = busy.then(look).catch((error: unknown) => {
+      mutex.run(look).catch((error: unknown) => {
         process.stderr.write(`published ports: ${errorMessage(error)}\n`);
       });
       soon(LOOK_MS);
@@ -248,16 +248,16 @@ async function followPorts(
   };
   while (!signal.aborted) {
     soon(SETTLE_MS);
-    const dispatcher = new Agent({ connect: { socketPath }, bodyTimeout: 0, headersTimeout: 0 });
+    const pool = HttpPool.direct({ socketPath, bodyTimeout: 0, headersTimeout: 0 });
     try {
-      const { body } = await request(`http://localhost/events?filters=${filters}`, { dispatcher, signal });
+      const { body } = await pool.request(`http://localhost/events?filters=${filters}`, { signal });
       for await (const _event of body) {
         soon(SETTLE_MS);
       }
     } catch {
       // The engine starts anew, or the machine ends.
     }
-    await dispatcher.destroy();
+    await pool.destroy();
     await delay(RETRY_MS);
   }
   clearTimeout(timer);

@@ -1,10 +1,9 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-import { request } from 'undici';
 import { expect, onTestFinished, test } from 'vitest';
 
-import { RegistryRoutes } from './registry-routes.ts';
+import { registryPool } from './registry-pool.ts';
 
 test('only a registry on the loopback can refer a node to its loopback', async () => {
   let connections = 0;
@@ -13,9 +12,9 @@ test('only a registry on the loopback can refer a node to its loopback', async (
   onTestFinished(() => void server.close());
   const url = `http://localhost:${String((server.address() as AddressInfo).port)}/blob`;
   const follow = async (registry: string): Promise<number> => {
-    const routes = new RegistryRoutes(registry, {}, false);
-    onTestFinished(() => routes.close());
-    return (await request(url, { dispatcher: routes.to(url) })).statusCode;
+    const pool = registryPool(registry, {}, false);
+    onTestFinished(() => pool.destroy());
+    return (await pool.request(url)).statusCode;
   };
   // The remote registry itself is never contacted.
   await expect(follow('192.0.2.1:5000')).rejects.toThrow('refers to the loopback address');

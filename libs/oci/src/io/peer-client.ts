@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import { HttpPool, type PoolResponse } from '@skep/io/http-pool';
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { Pool, buildConnector, type Dispatcher } from 'undici';
 import type { Digest } from '../core/digest.ts';
 import { DOCUMENT_BYTES_MAX } from './content-store.ts';
 import type { ImageReader, LayerOrder } from './find-manifest.ts';
@@ -34,7 +34,8 @@ export interface ImagePeer {
 
 interface Peer {
   readonly id: string;
-  readonly pool: Pool;
+  readonly origin: string;
+  readonly pool: HttpPool;
   /** What is under way from it. */
   underWay: number;
   hasFailed: boolean;
@@ -42,7 +43,7 @@ interface Peer {
   readonly broken: Map<Digest, number>;
 }
 
-type Answer = Dispatcher.ResponseData;
+type Answer = PoolResponse;
 
 /**
  * Reads one image from several nodes at once: each blob from the one with the least to do, and what broke off or arrived
@@ -63,6 +64,7 @@ export class PeerClient implements ImageReader {
   constructor(peers: readonly ImagePeer[]) {
     this.#peers = peers.map((peer) => ({
       id: peer.id,
+      origin: `https://${peer.addr}`,
       pool: poolOf(peer),
       underWay: 0,
       hasFailed: false,
@@ -148,9 +150,7 @@ export class PeerClient implements ImageReader {
       };
       source.underWay += 1;
       try {
-        const answer = await peer.pool.request({
-          method: 'GET',
-          path: `/v2/image/${kind}/${digest}`,
+        const answer = await peer.pool.request(`${peer.origin}/v2/image/${kind}/${digest}`, {
           headers: offset === 0 ? {} : { range: `bytes=${String(offset)}-` },
           signal: signal ?? null,
         });
@@ -205,29 +205,13 @@ function best(peers: Iterable<Peer>, digest: Digest): Peer | undefined {
   })[0];
 }
 
-function poolOf({ addr, tls, refuse }: ImagePeer): Pool {
-  const connect = buildConnector({
-    ...(tls as buildConnector.BuildOptions),
-    // The other end is looked at below, and anew for each connection.
-    rejectUnauthorized: false,
-    maxCachedSessions: 0,
-    timeout: CONNECT_TIMEOUT_MS,
-  });
-  return new Pool(`https://${addr}`, {
+function poolOf({ addr, tls, refuse }: ImagePeer): HttpPool {
+  return HttpPool.peer(addr, {
+    tls,
+    verify: refuse,
+    connectTimeout: CONNECT_TIMEOUT_MS,
     connections: CONNECTIONS_MAX,
     headersTimeout: ANSWER_TIMEOUT_MS,
     bodyTimeout: SILENCE_MAX_MS,
-    connect: (target, callback) => {
-      connect(target, (...outcome) => {
-        const [error, socket] = outcome;
-        const refusal = error === null ? refuse(socket as TLSSocket) : undefined;
-        if (refusal === undefined) {
-          callback(...outcome);
-        } else {
-          socket?.destroy();
-          callback(refusal, null);
-        }
-      });
-    },
   });
 }

@@ -1,12 +1,12 @@
 import type { Readable } from 'node:stream';
+import type { HttpPool } from '@skep/io/http-pool';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
-import { request } from 'undici';
 import { describeConnectionFailure } from '../core/connection-failure.ts';
 import { RegistryAuthenticator, type Credentials, type TokenFetch } from './registry-auth.ts';
 import { isInsecureRegistry, registryHost, type RegistryConfig } from './registry-config.ts';
 import { PATIENCE, RegistryPauses, askInTime, type Patience } from './registry-patience.ts';
 import { discard, headerOf, toError, type RegistryResponse } from './registry-response.ts';
-import { RegistryRoutes } from './registry-routes.ts';
+import { registryPool } from './registry-pool.ts';
 
 const REDIRECTS_MAX = 5;
 /** A transfer that brings no byte for this long is given up and resumed. */
@@ -31,7 +31,7 @@ export interface RegistryRequest {
 /** The conversation with one registry: scheme, redirects, authentication. */
 export class RegistryConnection {
   readonly domain: string;
-  readonly #routes: RegistryRoutes;
+  readonly #pool: HttpPool;
   readonly #isInsecure: boolean;
   readonly #authorities: string | undefined;
   readonly #authenticator: RegistryAuthenticator;
@@ -48,7 +48,7 @@ export class RegistryConnection {
     // A mirror is believed by its own name, not by that of the registry it stands for.
     const host = base === undefined ? domain : new URL(base).host;
     this.#isInsecure = isInsecureRegistry(host, config.insecureRegistries ?? []);
-    this.#routes = new RegistryRoutes(host, config, this.#isInsecure);
+    this.#pool = registryPool(host, config, this.#isInsecure);
     this.#authorities = config.certificateDirectory;
     this.#patience = { ...PATIENCE, ...config.patience };
     this.#pauses = config.pauses ?? new RegistryPauses();
@@ -85,7 +85,7 @@ export class RegistryConnection {
 
   /** Closes idle connections; the object must not be used after. */
   async close(): Promise<void> {
-    await this.#routes.close();
+    await this.#pool.destroy();
   }
 
   #base(signal: AbortSignal | undefined): Promise<string> {
@@ -167,11 +167,10 @@ export class RegistryConnection {
     headers: Record<string, string>,
   ): Promise<RegistryResponse> {
     try {
-      const response = await request(
+      const response = await this.#pool.request(
         url,
         defined({
           method: ask.method,
-          dispatcher: this.#routes.to(url),
           headersTimeout: ask.isSlow === true ? this.#patience.acceptMs : this.#patience.answerMs,
           bodyTimeout: BODY_TIMEOUT_MS,
           headers,
@@ -193,7 +192,7 @@ export class RegistryConnection {
 
   /** Why nothing came back from `url`, with the proxy on the way when there is one. */
   #silence(url: string, cause: unknown): SwarmError {
-    const proxy = this.#routes.proxyOf(url);
+    const proxy = this.#pool.proxyOf(url);
     const why = describeConnectionFailure(cause, {
       host: new URL(url).host,
       authorities: this.#authorities,

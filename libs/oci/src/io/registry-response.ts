@@ -1,5 +1,5 @@
+import type { PoolResponse } from '@skep/io/http-pool';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
-import type { Dispatcher } from 'undici';
 import { parseRetryAfter } from './retry-after.ts';
 
 const ERROR_BODY_BYTES_MAX = 16 * 1024;
@@ -7,7 +7,7 @@ const ERROR_BODY_BYTES_MAX = 16 * 1024;
 export interface RegistryResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
-  readonly body: Dispatcher.ResponseData['body'];
+  readonly body: PoolResponse['body'];
 }
 
 /** One header's value; the first when there are several. */

@@ -1,3 +1,5 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
 import { resolvesWithin } from '@skep/io/timers';
 import { DISPOSABLE_LABEL, isLabelSet, volumeClaimsOf, type ServiceSpec } from '@skep/model';
 import { VolumeIndex, canTransfer, isFailoverEnabled } from '@skep/orchestrator';

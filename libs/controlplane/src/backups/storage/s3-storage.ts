@@ -1,9 +1,9 @@
-import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { SwarmError, defined, errorMessage } from '@skep/kernel';
+import { sendRequest } from '@skep/io/http';
+import { SwarmError, errorMessage } from '@skep/kernel';
 import type { BackupBucket } from '@skep/model';
 
 import { isMetadataAddress, lookUpStorage } from '../../transport/metadata-address.ts';
@@ -154,30 +154,24 @@ export class S3Storage implements BackupStorage {
     return new SwarmError('unavailable', message, { cause: error });
   }
 
-  #send(
+  async #send(
     url: URL,
     { method, headers, body }: { method: string; headers: Record<string, string>; body: Uint8Array },
   ): Promise<S3Response> {
-    const { caPem } = this.#bucket;
-    const how = { method, lookup: lookUpStorage, agent: false, timeout: IDLE_TIMEOUT_MS } as const;
     const length = method === 'PUT' ? { 'content-length': String(body.byteLength) } : {};
-    return new Promise((resolve, reject) => {
-      const options = defined({ ...how, signal: this.#options.signal, headers: { ...headers, ...length } });
-      const request =
-        url.protocol === 'https:'
-          ? httpsRequest(url, defined({ ...options, ca: caPem }))
-          : httpRequest(url, options);
-      request.on('timeout', () => {
-        request.destroy(Object.assign(new Error('no data for 60 seconds'), { code: 'ETIMEDOUT' }));
-      });
-      request.on('error', reject);
-      request.on('response', (response) => {
-        readAll(response).then((read) => {
-          resolve({ status: response.statusCode ?? 0, headers: response.headers, body: read });
-        }, reject);
-      });
-      request.end(body);
+    const response = await sendRequest(url, {
+      method,
+      headers: { ...headers, ...length },
+      body,
+      ca: this.#bucket.caPem,
+      lookup: lookUpStorage,
+      signal: this.#options.signal,
+      idleTimeout: {
+        ms: IDLE_TIMEOUT_MS,
+        error: () => Object.assign(new Error('no data for 60 seconds'), { code: 'ETIMEDOUT' }),
+      },
     });
+    return { status: response.statusCode ?? 0, headers: response.headers, body: await readAll(response) };
   }
 
   #assertOk(response: S3Response, verb: string): void {

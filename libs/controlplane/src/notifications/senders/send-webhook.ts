@@ -1,9 +1,9 @@
 import { createHmac } from 'node:crypto';
-import { request as httpRequest, type IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import type { IncomingMessage } from 'node:http';
 import { unescape as decoded } from 'node:querystring';
 
-import { SwarmError, defined, errorMessage } from '@skep/kernel';
+import { sendRequest } from '@skep/io/http';
+import { SwarmError, errorMessage } from '@skep/kernel';
 import type { WebhookPlace } from '@skep/model';
 
 import type { Message } from '../message.ts';
@@ -47,20 +47,10 @@ export async function sendWebhook(
     ...(signWith === undefined ? {} : { 'x-skep-signature-256': signatureOf(body, signWith) }),
   };
   const signal = AbortSignal.timeout(limitMs);
-  const options = { method: 'POST', headers, agent: false, lookup: reach.lookup, signal } as const;
+  const options = { method: 'POST', headers, body, ca: caPem, lookup: reach.lookup, signal };
   let result: WebhookResponse;
   try {
-    result = await new Promise<WebhookResponse>((resolve, reject) => {
-      const request =
-        address.protocol === 'https:'
-          ? httpsRequest(address, defined({ ...options, ca: caPem }))
-          : httpRequest(address, options);
-      request.on('error', reject);
-      request.on('response', (response) => {
-        readResponse(response).then(resolve, reject);
-      });
-      request.end(body);
-    });
+    result = await readResponse(await sendRequest(address, options));
   } catch (error) {
     const text = signal.aborted
       ? `${host} did not respond within ${String(limitMs / 1000)} seconds`

@@ -1,0 +1,18 @@
+import { HttpPool } from '@skep/io/http-pool';
+
+import { guardLoopback } from './loopback-guard.ts';
+import { trustedAuthorities, type RegistryConfig } from './registry-config.ts';
+
+const CONNECTIONS_MAX = 8;
+
+/** Returns the connection pool for the registry or mirror at `host`, and for its storage and token services. */
+export function registryPool(host: string, config: RegistryConfig, isInsecure: boolean): HttpPool {
+  return HttpPool.remote({
+    connections: CONNECTIONS_MAX,
+    proxies: config.proxies ?? {},
+    ca: trustedAuthorities(host, config),
+    proxyCa: (proxyHost) => trustedAuthorities(proxyHost, config),
+    isInsecure,
+    checkHost: guardLoopback(host),
+  });
+}
