@@ -1,4 +1,4 @@
-import { isDeepEqual, type Timers } from '@skep/kernel';
+import { backoffMs, isDeepEqual, type Timers } from '@skep/kernel';
 import { sessionSupports } from '@skep/model';
 import { type ImageReport, type NodeImage } from '@skep/wire';
 
@@ -97,7 +97,7 @@ export class ImageReporter {
     this.#ports.send(report);
     const nowMs = this.#ports.nowMs();
     const isQuiet = nowMs - this.#toldAtMs > 2 * PACE_MS.max;
-    this.#paceMs = isQuiet ? PACE_MS.min : Math.min(PACE_MS.max, this.#paceMs * 2);
+    this.#paceMs = isQuiet ? PACE_MS.min : backoffMs(1, { baseMs: this.#paceMs, maxMs: PACE_MS.max });
     this.#toldAtMs = nowMs;
     this.#pause = this.#ports.timers.after(this.#paceMs, () => {
       this.#pause = undefined;

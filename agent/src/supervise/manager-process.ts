@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import type { Logger } from 'pino';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, backoffMs } from '@skep/kernel';
 
 import { listenFor } from './address.ts';
 import { closedFolder } from './closed-folder.ts';
@@ -267,7 +267,10 @@ export class ManagerProcess {
       }
       const ranMs = performance.now() - startedMs;
       this.#failedStarts = ranMs > HEALTHY_AFTER_MS ? 0 : this.#failedStarts + 1;
-      delayMs = ranMs > HEALTHY_AFTER_MS ? RESTART_DELAY_MIN_MS : Math.min(delayMs * 2, RESTART_DELAY_MAX_MS);
+      delayMs =
+        ranMs > HEALTHY_AFTER_MS
+          ? RESTART_DELAY_MIN_MS
+          : backoffMs(1, { baseMs: delayMs, maxMs: RESTART_DELAY_MAX_MS });
       this.#options.log.error(
         { pid, ranMs: Math.round(ranMs), said: await this.lastLogLine() },
         'manager exited; restarting it',

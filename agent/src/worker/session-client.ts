@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 
 import { processTimers, resolvesWithin } from '@skep/io/timers';
-import { errorMessage, every, type Timers } from '@skep/kernel';
+import { backoffMs, errorMessage, every, type Timers } from '@skep/kernel';
 import {
   CLOSE_RESTART,
   ManagerMessage,
@@ -140,10 +140,10 @@ export class SessionClient {
       const refusals = this.#refusals;
       const wasOpen = addr !== undefined && (await this.#attempt(addr));
       if (this.#refusals > refusals) {
-        await this.#pause(Math.min(CLONE_RETRY_MAX_MS, CLONE_RETRY_MIN_MS * 2 ** refusals));
+        await this.#pause(backoffMs(refusals, { baseMs: CLONE_RETRY_MIN_MS, maxMs: CLONE_RETRY_MAX_MS }));
       }
       failures = wasOpen || this.#leaderHint !== undefined ? 0 : failures + 1;
-      const limitMs = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** Math.min(failures, 6));
+      const limitMs = backoffMs(failures, { baseMs: RETRY_MIN_MS, maxMs: RETRY_MAX_MS });
       const waitMs = this.#isElecting ? ELECTION_RETRY_MS : limitMs;
       await this.#pause(this.#leaderHint === undefined ? waitMs * (0.5 + this.#ports.random() / 2) : 10);
     }

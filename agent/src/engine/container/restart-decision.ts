@@ -1,3 +1,5 @@
+import { backoffMs } from '@skep/kernel';
+
 import type { RestartPolicy } from '../api/container-config.ts';
 
 const BACKOFF_FIRST_MS = 100;
@@ -28,7 +30,11 @@ export function decideRestart(input: RestartInput): { readonly backoffMs: number
     }
   }
   const isSteady = input.ranForMs >= STEADY_RUN_MS || input.lastBackoffMs === 0;
-  return { backoffMs: isSteady ? BACKOFF_FIRST_MS : Math.min(input.lastBackoffMs * 2, BACKOFF_MAX_MS) };
+  return {
+    backoffMs: isSteady
+      ? BACKOFF_FIRST_MS
+      : backoffMs(1, { baseMs: input.lastBackoffMs, maxMs: BACKOFF_MAX_MS }),
+  };
 }
 
 /** What is known of a container that does not run when the engine opens. */

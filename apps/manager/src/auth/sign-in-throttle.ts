@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import { SwarmError, formatPrefix, parseIp, prefixOf, type Clock } from '@skep/kernel';
+import { SwarmError, backoffMs, formatPrefix, parseIp, prefixOf, type Clock } from '@skep/kernel';
 
 import { CLOCK } from '../core/tokens.ts';
 
@@ -102,7 +102,9 @@ export class SignInThrottle {
   #waitMs(key: string, { free, waitMsMax }: Limit): number {
     const { count, lastMs } = this.#read(key);
     const over = count - free;
-    return over < 0 ? 0 : Math.min(waitMsMax, 1000 * 2 ** over) - (this.clock.monotonicMs() - lastMs);
+    return over < 0
+      ? 0
+      : backoffMs(over, { baseMs: 1000, maxMs: waitMsMax }) - (this.clock.monotonicMs() - lastMs);
   }
 
   #forgetOldest(): void {

@@ -1,3 +1,4 @@
+import { backoffMs } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
 
 /** What the leader remembers of its looks at a stack's repository; none of it is stored. */
@@ -31,7 +32,7 @@ export function nextLookMs(
   if (lookedAtMs === undefined) {
     return 0;
   }
-  const retryMs = Math.max(everyMs ?? 0, Math.min(RETRY_MS_MAX, MINUTE_MS * 2 ** Math.min(failures - 1, 10)));
+  const retryMs = Math.max(everyMs ?? 0, backoffMs(failures - 1, { baseMs: MINUTE_MS, maxMs: RETRY_MS_MAX }));
   const waits = [isAsked ? ASKED_GAP_MS : undefined, failures > 0 ? retryMs : everyMs];
   const waitMs = Math.min(...waits.filter((wait) => wait !== undefined));
   return Number.isFinite(waitMs) ? lookedAtMs + waitMs : undefined;

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { Pool, type ClientConfig } from 'pg';
 import type { Logger } from 'pino';
 
-import { SwarmError, defined, errorMessage } from '@skep/kernel';
+import { SwarmError, backoffMs, defined, errorMessage } from '@skep/kernel';
 import type { DependencyState } from '@skep/contract';
 
 import type { PrismaClient, prismaFor } from './prisma-client.ts';
@@ -58,7 +58,7 @@ export class Database implements Statements {
   #opened: Opened | undefined;
   #reason = 'the history database is still starting';
   #isClosed = false;
-  #retryMs = RETRY_MS_MIN;
+  #retries = 0;
   #timer: NodeJS.Timeout | undefined;
   #pingTimer: NodeJS.Timeout | undefined;
   #isSlow = false;
@@ -244,8 +244,11 @@ export class Database implements Statements {
       return;
     }
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => void this.#open(), this.#retryMs);
-    this.#retryMs = Math.min(RETRY_MS_MAX, this.#retryMs * 2);
+    this.#timer = setTimeout(
+      () => void this.#open(),
+      backoffMs(this.#retries, { baseMs: RETRY_MS_MIN, maxMs: RETRY_MS_MAX }),
+    );
+    this.#retries += 1;
   }
 
   async #open(): Promise<void> {
@@ -268,7 +271,7 @@ export class Database implements Statements {
         return;
       }
       this.#opened = { config, pool: poolOf(config) };
-      this.#retryMs = RETRY_MS_MIN;
+      this.#retries = 0;
       logger.info({ mode: this.#options.mode }, 'history database ready');
       this.#listeners.forEach((listener) => {
         listener(true);

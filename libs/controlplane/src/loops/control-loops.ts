@@ -1,4 +1,4 @@
-import type { Clock, Timers } from '@skep/kernel';
+import { backoffMs, type Clock, type Timers } from '@skep/kernel';
 import { AddressAllocator, ORPHAN_AFTER_MS, removeExpiredSessions } from '@skep/orchestrator';
 import type { AppliedEntry, WriteTx } from '@skep/store';
 
@@ -147,7 +147,7 @@ export class ControlLoops {
   #backoffMs(): number {
     return this.#failures === 0
       ? 0
-      : Math.min(BACKOFF_LAST_MS, BACKOFF_FIRST_MS * 2 ** Math.min(10, this.#failures - 1));
+      : backoffMs(this.#failures - 1, { baseMs: BACKOFF_FIRST_MS, maxMs: BACKOFF_LAST_MS });
   }
 
   #turn(): void {

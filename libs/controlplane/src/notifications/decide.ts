@@ -1,4 +1,4 @@
-import { defined } from '@skep/kernel';
+import { backoffMs, defined } from '@skep/kernel';
 import type { NotificationKind, NotificationSeverity, Notified, ToldThing } from '@skep/model';
 import type { Finding } from '@skep/reasons';
 
@@ -179,7 +179,7 @@ function isRetained(
 
 /** Doubles a delay for each time that the alert has fired again. */
 function dampenedMs(baseMs: number, { times = 0 }: Pick<ToldThing, 'times'> = {}): number {
-  return Math.max(baseMs, Math.min(baseMs * 2 ** times, FLAP_DELAY_MAX_MS));
+  return Math.max(baseMs, backoffMs(times, { baseMs, maxMs: FLAP_DELAY_MAX_MS }));
 }
 
 type AlertRecords = ReadonlyMap<string, ToldThing>;

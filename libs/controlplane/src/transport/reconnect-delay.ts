@@ -1,3 +1,5 @@
+import { backoffMs } from '@skep/kernel';
+
 const FIRST_MS = 50;
 const LONGEST_MS = 1_000;
 
@@ -10,6 +12,5 @@ const LONGEST_MS = 1_000;
  * @returns milliseconds.
  */
 export function reconnectDelayMs(failures: number, random: number): number {
-  const longest = Math.min(FIRST_MS * 2 ** Math.min(failures, 30), LONGEST_MS);
-  return longest * (0.5 + random / 2);
+  return backoffMs(failures, { baseMs: FIRST_MS, maxMs: LONGEST_MS }, () => random);
 }

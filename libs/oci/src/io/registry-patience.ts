@@ -1,5 +1,5 @@
 import { sleep } from '@skep/io/timers';
-import { defined } from '@skep/kernel';
+import { backoffMs, defined } from '@skep/kernel';
 import { discard, headerOf, limited, type RegistryResponse } from './registry-response.ts';
 import { parseRetryAfter } from './retry-after.ts';
 
@@ -72,7 +72,8 @@ export async function askInTime(turn: Turn): Promise<RegistryResponse> {
     if (isLimit && wantedMs !== undefined) {
       pauses.begin(who, Date.now() + Math.min(wantedMs, PAUSE_KEPT_MAX_MS));
     }
-    const waitMs = wantedMs ?? (isLimit ? FIRST_PAUSE_MS * 2 ** (attempt - 1) : Number.POSITIVE_INFINITY);
+    const waitMs =
+      wantedMs ?? (isLimit ? backoffMs(attempt - 1, { baseMs: FIRST_PAUSE_MS }) : Number.POSITIVE_INFINITY);
     if (attempt === ATTEMPTS_MAX || waitMs > pauseMaxMs) {
       return answer;
     }

@@ -1,3 +1,4 @@
+import { backoffMs } from '@skep/kernel';
 import {
   isTransferActive,
   volumeIdOf,
@@ -99,7 +100,7 @@ export function stepAfterFailure({
   }
   if (kind === 'copy') {
     return attempts < COPY_ATTEMPTS_MAX
-      ? { kind: 'retry', delayMs: Math.min(15_000, 500 * 2 ** (attempts - 1)) }
+      ? { kind: 'retry', delayMs: backoffMs(attempts - 1, { baseMs: 500, maxMs: 15_000 }) }
       : { kind: 'enter', phase: 'failed' };
   }
   return attempts < STOPPED_ATTEMPTS_MAX

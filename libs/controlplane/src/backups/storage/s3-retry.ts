@@ -1,3 +1,5 @@
+import { backoffMs } from '@skep/kernel';
+
 /** With these limits the delays add up to between 32 and 64 seconds. */
 export const ATTEMPTS_MAX = 8;
 const FIRST_DELAY_MS = 500;
@@ -27,9 +29,9 @@ export const isTransientError = (error: unknown): boolean => TRANSIENT_ERRNOS.ha
 
 /** Exponential backoff with jitter after attempt `attempt` (from 1). `Retry-After`, in seconds or as a date, is the minimum. */
 export function retryDelayMs(attempt: number, retryAfter: string | undefined, nowMs: number): number {
-  const backoffMs = FIRST_DELAY_MS * 2 ** (attempt - 1) * (0.5 + Math.random() / 2);
+  const delayMs = backoffMs(attempt - 1, { baseMs: FIRST_DELAY_MS }, Math.random);
   const requestedMs = /^\d+$/.test(retryAfter ?? '')
     ? Number(retryAfter) * 1000
     : Date.parse(retryAfter ?? '') - nowMs;
-  return Math.max(backoffMs, Number.isNaN(requestedMs) ? 0 : Math.min(requestedMs, RETRY_AFTER_MAX_MS));
+  return Math.max(delayMs, Number.isNaN(requestedMs) ? 0 : Math.min(requestedMs, RETRY_AFTER_MAX_MS));
 }
