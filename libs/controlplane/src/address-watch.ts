@@ -2,7 +2,8 @@ import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 
-import { errorMessage } from '@skep/kernel';
+import { processTimers } from '@skep/io/timers';
+import { errorMessage, every } from '@skep/kernel';
 import { NODE_FILE } from '@skep/wire';
 import type { Logger } from 'pino';
 import { z } from 'zod';
@@ -26,12 +27,9 @@ export function watchAddress(options: {
       current = ip;
     }
   };
-  const timer = setInterval(() => {
+  return every(processTimers, POLL_MS, () => {
     check().catch((error: unknown) => {
       options.log.warn({ err: errorMessage(error) }, 'failed to update the advertised address');
     });
-  }, POLL_MS);
-  return () => {
-    clearInterval(timer);
-  };
+  });
 }

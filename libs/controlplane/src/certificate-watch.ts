@@ -1,7 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { errorMessage } from '@skep/kernel';
+import { processTimers } from '@skep/io/timers';
+import { errorMessage, every } from '@skep/kernel';
 import { NODE_FILE } from '@skep/wire';
 import type { Logger } from 'pino';
 
@@ -31,12 +32,9 @@ export function watchCertificate(options: {
       await options.onRenewed(identity);
     }
   };
-  const timer = setInterval(() => {
+  return every(processTimers, POLL_MS, () => {
     look().catch((error: unknown) => {
       options.log.warn({ err: errorMessage(error) }, 'failed to read the certificate');
     });
-  }, POLL_MS);
-  return () => {
-    clearInterval(timer);
-  };
+  });
 }

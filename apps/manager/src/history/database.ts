@@ -4,7 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { Pool, type ClientConfig } from 'pg';
 import type { Logger } from 'pino';
 
-import { SwarmError, backoffMs, defined, errorMessage } from '@skep/kernel';
+import { processTimers } from '@skep/io/timers';
+import { SwarmError, backoffMs, defined, errorMessage, every } from '@skep/kernel';
 import type { DependencyState } from '@skep/contract';
 
 import type { PrismaClient, prismaFor } from './prisma-client.ts';
@@ -60,7 +61,7 @@ export class Database implements Statements {
   #isClosed = false;
   #retries = 0;
   #timer: NodeJS.Timeout | undefined;
-  #pingTimer: NodeJS.Timeout | undefined;
+  #stopPings: (() => void) | undefined;
   #isSlow = false;
   #opening: Promise<void> | undefined;
   readonly #listeners = new Set<(isUp: boolean) => void>();
@@ -89,16 +90,16 @@ export class Database implements Statements {
       this.#reason = 'this manager runs without a history database';
       return;
     }
-    this.#pingTimer = setInterval(() => {
+    this.#stopPings = every(processTimers, PING_MS, () => {
       void this.#ping();
-    }, PING_MS);
+    });
     await this.#open();
   }
 
   async stop(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    clearInterval(this.#pingTimer);
+    this.#stopPings?.();
     await this.#opening;
     const opened = this.#opened;
     this.#opened = undefined;

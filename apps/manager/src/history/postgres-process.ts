@@ -5,8 +5,8 @@ import { dirname, join } from 'node:path';
 import type { Logger } from 'pino';
 
 import { runChecked, spawn, type ChildProcess } from '@skep/io/process';
-import { sleep } from '@skep/io/timers';
-import { SwarmError, errorMessage, parseProcStat } from '@skep/kernel';
+import { processTimers, sleep } from '@skep/io/timers';
+import { SwarmError, errorMessage, every, parseProcStat } from '@skep/kernel';
 
 import { canConnect, type PostgresAddress } from './postgres-address.ts';
 
@@ -188,17 +188,16 @@ export class PostgresProcess {
   }
 
   #watchAdopted(pid: number): void {
-    const timer = setInterval(() => {
+    const stopTimer = every(processTimers, 1000, () => {
       if (this.#adoptedPid !== pid) {
-        clearInterval(timer);
+        stopTimer();
       } else if (!isAlive(pid)) {
-        clearInterval(timer);
+        stopTimer();
         this.#adoptedPid = undefined;
         this.#options.logger.warn({ pid }, 'reused database process exited');
         this.#options.onExit();
       }
-    }, 1000);
-    timer.unref();
+    });
   }
 }
 

@@ -1,8 +1,8 @@
-import { sleep } from '@skep/io/timers';
+import { processTimers, sleep } from '@skep/io/timers';
 import type { Subscription } from '@skep/store';
 import type { Logger } from 'pino';
 
-import { errorMessage, isSwarmError } from '@skep/kernel';
+import { errorMessage, every, isSwarmError } from '@skep/kernel';
 import type { HistoryEntry } from '@skep/model';
 
 import { ComposeReader } from '../stacks/compose-reader.ts';
@@ -53,7 +53,7 @@ export class Projector {
   readonly #stopping = new AbortController();
   /** The pass over the existing rows for the policy `key`; `converter` is absent when it is complete. */
   #conversion: { readonly key: string; converter: RowConverter | undefined } | undefined;
-  #policyTimer: NodeJS.Timeout | undefined;
+  #stopPolicyChecks: (() => void) | undefined;
   #purgeAtMs: number | undefined;
   #purging: Promise<void> | undefined;
   #encrypting: Promise<void> | undefined;
@@ -92,9 +92,9 @@ export class Projector {
   }
 
   start(): void {
-    this.#policyTimer = setInterval(() => {
+    this.#stopPolicyChecks = every(processTimers, POLICY_CHECK_MS, () => {
       this.#checkPolicy();
-    }, POLICY_CHECK_MS).unref();
+    });
     // Also without a database: the file would stay in plaintext until there is one.
     this.#encrypting = this.#restored?.encrypt().catch((error: unknown) => {
       this.#options.logger.warn(
@@ -119,7 +119,7 @@ export class Projector {
   async stop(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    clearInterval(this.#policyTimer);
+    this.#stopPolicyChecks?.();
     this.#stopping.abort();
     this.#subscription?.close();
     this.#stopListening?.();

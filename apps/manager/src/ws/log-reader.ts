@@ -6,7 +6,8 @@ import {
   type LogsServerFrame,
 } from '@skep/contract';
 import type { ControlPlane, StreamChannel, StreamItem } from '@skep/controlplane';
-import { SwarmError, defined, type Clock } from '@skep/kernel';
+import { processTimers } from '@skep/io/timers';
+import { SwarmError, defined, every, type Clock } from '@skep/kernel';
 import type { WebSocket } from 'ws';
 
 import { toSwarmError } from '../request/problem.filter.ts';
@@ -54,7 +55,7 @@ export class LogReader {
   /** Level of the last line of each task. */
   readonly #levels = new Map<number, LogsLine[3]>();
   readonly #merger = new LogMerger();
-  readonly #timers: NodeJS.Timeout[] = [];
+  readonly #timers: (() => void)[] = [];
   /** Ids of the services and tasks that are or were read. */
   readonly #known = new Set<string>();
   #open = 0;
@@ -75,18 +76,18 @@ export class LogReader {
     this.#isWaitingForTasks = start.follow && start.select.nodes !== undefined;
     this.#add(sources, start);
     this.#timers.push(
-      setInterval(() => {
+      every(processTimers, FLUSH_MS, () => {
         this.#flush(false);
-      }, FLUSH_MS),
-      setInterval(() => {
+      }),
+      every(processTimers, POSITION_MS, () => {
         this.#tellPosition();
-      }, POSITION_MS),
+      }),
     );
     if (start.follow && (start.select.nodes ?? start.select.stacks) !== undefined) {
       this.#timers.push(
-        setInterval(() => {
+        every(processTimers, JOIN_MS, () => {
           this.#join(start);
-        }, JOIN_MS),
+        }),
       );
     }
   }
@@ -138,7 +139,7 @@ export class LogReader {
 
   close(): void {
     this.#isClosed = true;
-    this.#timers.forEach(clearInterval);
+    this.#timers.forEach((stop) => stop());
     for (const channel of this.#channels) {
       channel.close();
     }

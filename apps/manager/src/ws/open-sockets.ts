@@ -1,7 +1,8 @@
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import { SOCKET_CLOSE, type Access } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { SwarmError, type Clock } from '@skep/kernel';
+import { processTimers } from '@skep/io/timers';
+import { SwarmError, every, type Clock } from '@skep/kernel';
 import type { Kind, Subscription } from '@skep/store';
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
@@ -39,7 +40,7 @@ export interface OpenSocket {
 export class OpenSockets implements OnApplicationShutdown {
   readonly #sockets = new Set<OpenSocket>();
   #subscription: Subscription | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  #stopTimer: (() => void) | undefined;
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
@@ -56,13 +57,13 @@ export class OpenSockets implements OnApplicationShutdown {
         });
       },
     });
-    this.#timer = setInterval(() => {
+    this.#stopTimer = every(processTimers, CLOCK_CHECK_MS, () => {
       this.#check();
-    }, CLOCK_CHECK_MS);
+    });
   }
 
   onApplicationShutdown(): void {
-    clearInterval(this.#timer);
+    this.#stopTimer?.();
     this.#subscription?.close();
     this.#subscription = undefined;
   }

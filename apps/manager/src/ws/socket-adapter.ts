@@ -4,7 +4,8 @@ import type { Duplex } from 'node:stream';
 import { Inject, Injectable, type WebSocketAdapter, type WsMessageHandler } from '@nestjs/common';
 import { API_PREFIX, PROBLEM_MEDIA_TYPE, STREAM_SUBPROTOCOL, toProblem } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { SwarmError } from '@skep/kernel';
+import { processTimers } from '@skep/io/timers';
+import { SwarmError, every } from '@skep/kernel';
 import type { Logger } from 'pino';
 import { isObservable, lastValueFrom } from 'rxjs';
 import { WebSocketServer, type WebSocket } from 'ws';
@@ -59,7 +60,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
     handleProtocols: () => false,
   });
   readonly #alive = new Map<WebSocket, boolean>();
-  #timer: NodeJS.Timeout | undefined;
+  #stopTimer: (() => void) | undefined;
 
   constructor(
     @Inject(Authenticator) private readonly authenticator: Authenticator,
@@ -80,9 +81,9 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
     const pattern = options.path.replace(/:(\w+)/g, '(?<$1>[^/]+)');
     const door = { options, pattern: new RegExp(`^${API_PREFIX}${pattern}$`), accept: () => undefined };
     this.#doors.push(door);
-    this.#timer ??= setInterval(() => {
+    this.#stopTimer ??= every(processTimers, PING_MS, () => {
       this.#pingAll();
-    }, PING_MS);
+    });
     return door;
   }
 
@@ -114,7 +115,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
 
   /** Nest closes gateways before they have said good-bye: {@link closeAll} does it after. */
   close(): void {
-    clearInterval(this.#timer);
+    this.#stopTimer?.();
   }
 
   /** Closes every socket with "going away". */

@@ -16,7 +16,8 @@ import {
   type StreamTopic,
 } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { type Clock } from '@skep/kernel';
+import { processTimers } from '@skep/io/timers';
+import { every, type Clock } from '@skep/kernel';
 
 import type { Principal } from '../access/principal.ts';
 import { deployerRightsIn } from '../access/standing.ts';
@@ -60,7 +61,7 @@ export class StreamGateway
     OnApplicationShutdown
 {
   readonly #sessions = new Map<Connection, Session>();
-  #timers: NodeJS.Timeout[] = [];
+  #timers: (() => void)[] = [];
   #lastHealth = '';
 
   constructor(
@@ -73,17 +74,17 @@ export class StreamGateway
 
   afterInit(): void {
     this.#timers = [
-      setInterval(() => {
+      every(processTimers, MARK_MS, () => {
         this.#markAll();
-      }, MARK_MS),
-      setInterval(() => {
+      }),
+      every(processTimers, HEALTH_CHECK_MS, () => {
         this.#tellHealth();
-      }, HEALTH_CHECK_MS),
+      }),
     ];
   }
 
   onApplicationShutdown(): void {
-    this.#timers.forEach(clearInterval);
+    this.#timers.forEach((stop) => stop());
     for (const { connection, client } of this.#sessions.values()) {
       client?.send({
         t: 'bye',

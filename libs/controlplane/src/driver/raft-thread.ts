@@ -5,7 +5,8 @@ import { parentPort, workerData } from 'node:worker_threads';
 
 import { pino, type Logger } from 'pino';
 
-import { Prng, isJournal, journalLine, logFile, present, toErrorRecord } from '@skep/kernel';
+import { processTimers } from '@skep/io/timers';
+import { Prng, every, isJournal, journalLine, logFile, present, toErrorRecord } from '@skep/kernel';
 import { RAFT_CONFIG_DEFAULTS, RaftNode, type Member } from '@skep/raft';
 
 import { ChannelBridge } from '../transport/channel-bridge.ts';
@@ -49,7 +50,7 @@ class RaftThread {
   readonly #ownAddress: OwnAddress;
   #self: Member;
   #tls: TlsMaterial;
-  #timer: NodeJS.Timeout | undefined;
+  #stopTimer: (() => void) | undefined;
   #ticks = 0;
   readonly #removal: RemovalMark;
   #isRemoved = false;
@@ -240,9 +241,9 @@ class RaftThread {
       post({ op: 'committed', packed: packEntries([]), snapshot, resolved: [] });
     }
     this.#rotation.resume();
-    this.#timer = setInterval(() => {
+    this.#stopTimer = every(processTimers, this.#options.tickMs ?? TICK_MS, () => {
       this.#tick();
-    }, this.#options.tickMs ?? TICK_MS);
+    });
     this.#loop.schedule();
     if (membership.members.length === 0 && member.peers.length === 0) {
       // The only member of a new group need not wait for an election timeout: nobody else can lead.
@@ -376,7 +377,7 @@ class RaftThread {
   }
 
   async #stop(id: number): Promise<void> {
-    clearInterval(this.#timer);
+    this.#stopTimer?.();
     await this.#loop.stop();
     this.#transport.close();
     await this.#server.close();

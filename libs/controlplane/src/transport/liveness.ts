@@ -1,5 +1,8 @@
 import type { WebSocket } from 'ws';
 
+import { processTimers } from '@skep/io/timers';
+import { every } from '@skep/kernel';
+
 /** A ping is sent this often; any frame from the other end counts as a sign of life. */
 export const PING_INTERVAL_MS = 2_000;
 /** A connection is given up after this long without one. */
@@ -21,7 +24,7 @@ export function watchLiveness(
   socket.on('message', alive);
   socket.on('ping', alive);
   socket.on('pong', alive);
-  const timer = setInterval(() => {
+  const stopTimer = every(processTimers, pingMs, () => {
     if (isHeldBack?.() === true) {
       silentMs = 0;
       return;
@@ -32,9 +35,8 @@ export function watchLiveness(
     } else if (socket.readyState === socket.OPEN) {
       socket.ping();
     }
-  }, pingMs);
-  timer.unref();
+  });
   socket.once('close', () => {
-    clearInterval(timer);
+    stopTimer();
   });
 }
