@@ -25,7 +25,7 @@ export { FILE_LABEL } from './specs/brought-files.ts';
 export type { StackNetwork } from './specs/networks.ts';
 export type { PayloadSpec } from './specs/payloads.ts';
 export { parseShortPort } from './specs/short-syntax.ts';
-export { STACK_IMAGE_LABEL, STACK_LABEL } from './specs/stack-scope.ts';
+export { STACK_IMAGE_LABEL } from './specs/stack-scope.ts';
 export { UNCHANGED, withoutSecrets, type StoredText } from './stored-text.ts';
 export { decodeText } from './text/decode-text.ts';
 export { describeUnset, parseEnvFile, withoutComment } from './text/env-file.ts';

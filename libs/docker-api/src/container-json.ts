@@ -1,3 +1,5 @@
+import { MASKED_PATHS, READONLY_PATHS } from '@skep/model';
+
 import type { DockerContainerCreate, DockerHostConfig } from './container-create.ts';
 
 /** One mount as lists and inspect show it. */
@@ -170,24 +172,6 @@ export const CONFIG_DEFAULTS = {
   OnBuild: null,
   Labels: {},
 } as const;
-
-/** Docker's masked and read-only paths, as inspect shows them. */
-const MASKED_PATHS = [
-  '/proc/asound',
-  '/proc/acpi',
-  '/proc/interrupts',
-  '/proc/kcore',
-  '/proc/keys',
-  '/proc/latency_stats',
-  '/proc/timer_list',
-  '/proc/timer_stats',
-  '/proc/sched_debug',
-  '/proc/scsi',
-  '/sys/firmware',
-  '/sys/devices/virtual/powercap',
-];
-
-const READONLY_PATHS = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'];
 
 /** What Docker answers in `HostConfig` for fields that were not given. */
 export const HOST_CONFIG_DEFAULTS = {

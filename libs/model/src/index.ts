@@ -204,7 +204,6 @@ export {
   CONCURRENT_WRITES_LABEL,
   DATA_DIRECTORIES_LABEL,
   DISPOSABLE_LABEL,
-  STACK_LABEL,
   formatDataDirectories,
   isLabelSet,
   isNodeLocal,
@@ -224,3 +223,5 @@ export {
   type ManagerFeature,
   type SessionFeature,
 } from './version-gates.ts';
+export { STACK_LABEL } from './stack-label.ts';
+export { MASKED_PATHS, READONLY_PATHS } from './protected-paths.ts';

@@ -2,6 +2,7 @@ import { isSwarmError, sha256Hex } from '@skep/kernel';
 
 import type { Mount } from './container-spec.ts';
 import type { Labels } from './meta.ts';
+import { STACK_LABEL } from './stack-label.ts';
 import { expandTemplate, type TemplateContext } from './task-template.ts';
 import type { VolumeStorage } from './volume.ts';
 
@@ -12,8 +13,6 @@ export const CONCURRENT_WRITES_LABEL = 'skep.concurrent-writes';
 /** On a service: the host paths that hold its data, separated by commas. Compose files set it for `./data` mounts. */
 export const DATA_DIRECTORIES_LABEL = 'skep.data-directories';
 
-/** Docker's label for the stack that an object belongs to. */
-export const STACK_LABEL = 'com.docker.stack.namespace';
 const NETWORK_TYPES = /^(?:nfs4?|cifs|smb3|smbfs|ceph|glusterfs|lustre|9p|virtiofs|fuse\..+)$/;
 
 type Options = Readonly<Record<string, string>>;

@@ -1,4 +1,5 @@
 import type { Node, Service, Task } from '@skep/model';
+import { STACK_LABEL } from '@skep/model/stack-label';
 
 /** The objects that this package explains. A task has only its image instead of its spec, as in the console. */
 export type NodeFacts = Node;
@@ -13,9 +14,6 @@ export type NodeLookup = (id: string) => NodeFacts | undefined;
 export function taskFacts(task: Task): TaskFacts {
   return { ...task, image: task.spec.container.image };
 }
-
-/** Docker's label for the objects of a stack. */
-export const STACK_LABEL = 'com.docker.stack.namespace';
 
 export function stackOf(labels: Readonly<Record<string, string>> | undefined): string | undefined {
   return labels?.[STACK_LABEL];

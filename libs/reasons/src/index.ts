@@ -6,7 +6,6 @@ export { problemsOf, verdictOf, type Cluster, type Problem, type SummarisedServi
 export { detailPartsOf, storedDetail, describeDetail, type DetailCode } from './detail.ts';
 export { describeEvent, type EventFacts } from './event.ts';
 export {
-  STACK_LABEL,
   nodeName,
   stackOf,
   taskFacts,

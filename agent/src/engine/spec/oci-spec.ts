@@ -1,4 +1,5 @@
 import { defined, fail, ok, type Result } from '@skep/kernel';
+import { MASKED_PATHS, READONLY_PATHS } from '@skep/model';
 import type { IdMap, IdRange } from '@skep/oci';
 
 import type { ContainerConfig, SecurityConfig } from '../api/container-config.ts';
@@ -12,31 +13,6 @@ import { buildResources, buildRlimits, type GrantedDevice, type ThrottledDisk } 
 import { applicableRules } from './seccomp-conditions.ts';
 
 const SHM_BYTES_DEFAULT = 64 * 1024 * 1024;
-
-/** Parts of /proc and /sys that a container does not see (Docker's default). */
-export const MASKED_PATHS: readonly string[] = [
-  '/proc/asound',
-  '/proc/acpi',
-  '/proc/interrupts',
-  '/proc/kcore',
-  '/proc/keys',
-  '/proc/latency_stats',
-  '/proc/timer_list',
-  '/proc/timer_stats',
-  '/proc/sched_debug',
-  '/proc/scsi',
-  '/sys/firmware',
-  '/sys/devices/virtual/powercap',
-];
-
-/** Parts of /proc that a container cannot write (Docker's default). */
-export const READONLY_PATHS: readonly string[] = [
-  '/proc/bus',
-  '/proc/fs',
-  '/proc/irq',
-  '/proc/sys',
-  '/proc/sysrq-trigger',
-];
 
 /** Whose namespaces a container shares; a path can be given to setns(2). */
 export type NamespaceChoice =

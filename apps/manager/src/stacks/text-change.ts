@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 
-import { STACK_IMAGE_LABEL, STACK_LABEL } from '@skep/compose';
-import type { ServiceSpec } from '@skep/model';
+import { STACK_IMAGE_LABEL } from '@skep/compose';
+import { STACK_LABEL, type ServiceSpec } from '@skep/model';
 
 /** What a text gave before somebody changed it, and what it gives now. */
 interface TextChange {

@@ -1,6 +1,7 @@
 import { defined } from '@skep/kernel';
 import {
   FILE_DIGEST_LABEL,
+  STACK_LABEL,
   START_AFTER_LABEL,
   startAfterOf,
   type ContainerSpec,
@@ -11,7 +12,7 @@ import {
 } from '@skep/model';
 
 import { CONDITIONS } from '../specs/service.ts';
-import { STACK_IMAGE_LABEL, STACK_LABEL, keyInStack } from '../specs/stack-scope.ts';
+import { STACK_IMAGE_LABEL, keyInStack } from '../specs/stack-scope.ts';
 import { exportDeploy } from './export-deploy.ts';
 import { exportRuntime } from './export-runtime.ts';
 import type { KeyBook } from './key-book.ts';

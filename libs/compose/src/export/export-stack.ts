@@ -1,9 +1,9 @@
 import { Document, visit } from 'yaml';
 
 import { defined, escapeControls } from '@skep/kernel';
-import type { NetworkSpec, ServiceSpec } from '@skep/model';
+import { STACK_LABEL, type NetworkSpec, type ServiceSpec } from '@skep/model';
 
-import { STACK_LABEL, keyInStack } from '../specs/stack-scope.ts';
+import { keyInStack } from '../specs/stack-scope.ts';
 import { UNCHANGED } from '../stored-text.ts';
 import { hasOddBlanks } from '../text/plain-blanks.ts';
 import { exportService } from './export-service.ts';

@@ -1,6 +1,5 @@
-import { START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
+import { STACK_LABEL, START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
 
-import { STACK_LABEL } from '../specs/stack-scope.ts';
 import type { ExportInput } from './export-stack.ts';
 
 /**

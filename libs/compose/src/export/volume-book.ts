@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
-import type { Mount } from '@skep/model';
+import { STACK_LABEL, type Mount } from '@skep/model';
 
-import { STACK_LABEL, keyInStack } from '../specs/stack-scope.ts';
+import { keyInStack } from '../specs/stack-scope.ts';
 import { withoutLabels } from './parts.ts';
 
 /** The volumes that mounts of a stack speak of, for the top level of its file. */

@@ -1,10 +1,10 @@
 import { formatBytes, sha256Hex } from '@skep/kernel';
-import { CONFIG_BYTES_MAX, SECRET_BYTES_MAX, type FileTarget } from '@skep/model';
+import { CONFIG_BYTES_MAX, SECRET_BYTES_MAX, STACK_LABEL, type FileTarget } from '@skep/model';
 
 import { normalPath } from '../files/file-shelf.ts';
 import type { ListedFile } from '../files/listing.ts';
 import type { PayloadSpec } from './payloads.ts';
-import { STACK_LABEL, scopedName, type StackContext } from './stack-scope.ts';
+import { scopedName, type StackContext } from './stack-scope.ts';
 
 /** On a config or secret that a mounted file was made: who owns it, what they may do, and where it lay. */
 export const FILE_LABEL = 'skep.file';

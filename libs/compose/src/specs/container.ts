@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import type { ContainerSpec } from '@skep/model';
+import { STACK_LABEL, type ContainerSpec } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
@@ -10,7 +10,7 @@ import { toHostAccess } from './host-access.ts';
 import { toMounts } from './mounts.ts';
 import { payloadReferences } from './payloads.ts';
 import { toSecurity } from './security-options.ts';
-import { plain, STACK_LABEL, type StackContext } from './stack-scope.ts';
+import { plain, type StackContext } from './stack-scope.ts';
 import { toTuning } from './tuning.ts';
 
 export function toContainer(key: string, service: ComposeService, context: StackContext): ContainerSpec {

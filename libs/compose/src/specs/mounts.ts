@@ -1,5 +1,5 @@
 import { defined, parseBytes } from '@skep/kernel';
-import { bindRecursion, type ImageMount, type Mount, type ServiceSpec } from '@skep/model';
+import { STACK_LABEL, bindRecursion, type ImageMount, type Mount, type ServiceSpec } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService, ComposeVolume, LongVolume } from '../shape/compose-file.ts';
@@ -15,7 +15,7 @@ import {
   targetOf,
   unknownOptions,
 } from './short-syntax.ts';
-import { declaredName, lastOfEach, plain, STACK_LABEL, type StackContext } from './stack-scope.ts';
+import { declaredName, lastOfEach, plain, type StackContext } from './stack-scope.ts';
 
 export interface ServiceMounts {
   readonly mounts: Mount[] | undefined;

@@ -1,6 +1,7 @@
 import { defined } from '@skep/kernel';
 import {
   BRIDGE_OPTION,
+  STACK_LABEL,
   addressProblem,
   overlayOptionProblem,
   type IpamConfig,
@@ -11,7 +12,7 @@ import {
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeNetwork, ComposeService } from '../shape/compose-file.ts';
 import { noEffect } from '../warnings.ts';
-import { declaredName, plain, scopedName, STACK_LABEL, type StackContext } from './stack-scope.ts';
+import { declaredName, plain, scopedName, type StackContext } from './stack-scope.ts';
 
 const DEFAULT = 'default';
 

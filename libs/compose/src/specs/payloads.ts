@@ -1,12 +1,18 @@
 import { defined, errorMessage } from '@skep/kernel';
-import { payloadTemplate, type ConfigReference, type FileTarget, type SecretReference } from '@skep/model';
+import {
+  STACK_LABEL,
+  payloadTemplate,
+  type ConfigReference,
+  type FileTarget,
+  type SecretReference,
+} from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
 import { pathFrom } from '../files/file-shelf.ts';
 import type { ComposePayload, ComposeService } from '../shape/compose-file.ts';
 import { UNCHANGED } from '../stored-text.ts';
 import type { BroughtFile } from './brought-files.ts';
-import { declaredName, lastOfEach, plain, STACK_LABEL, type StackContext } from './stack-scope.ts';
+import { declaredName, lastOfEach, plain, type StackContext } from './stack-scope.ts';
 
 /** A secret or config that a stack brings or expects. */
 export interface PayloadSpec {

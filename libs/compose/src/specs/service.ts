@@ -1,6 +1,7 @@
 import { defined } from '@skep/kernel';
 import {
   DATA_DIRECTORIES_LABEL,
+  STACK_LABEL,
   START_AFTER_LABEL,
   formatStartAfter,
   type ServiceMode,
@@ -17,7 +18,7 @@ import { toContainer } from './container.ts';
 import { toAttachments } from './networks.ts';
 import { toPorts } from './ports.ts';
 import { toResources } from './resources.ts';
-import { STACK_IMAGE_LABEL, STACK_LABEL, plain, scopedName, type StackContext } from './stack-scope.ts';
+import { STACK_IMAGE_LABEL, plain, scopedName, type StackContext } from './stack-scope.ts';
 
 /** Translates one compose service into a service spec; what cannot be is reported and left out. */
 export function toServiceSpec(key: string, service: ComposeService, context: StackContext): ServiceSpec {

@@ -7,8 +7,6 @@ import type { BuiltImages } from './built-images.ts';
 import type { DataDirectories } from './data-directories.ts';
 import type { Relations } from './relations.ts';
 
-/** Labels that Docker's clients find the objects of a stack by. */
-export const STACK_LABEL = 'com.docker.stack.namespace';
 export const STACK_IMAGE_LABEL = 'com.docker.stack.image';
 
 /** What the translation of a stack needs to know besides each of its objects. */

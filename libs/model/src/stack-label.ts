@@ -1,0 +1,2 @@
+/** The label that holds the name of an object's stack. It has its own file so that the console can load it without the schemas. */
+export const STACK_LABEL = 'com.docker.stack.namespace';
