@@ -1,4 +1,4 @@
-import { type PAGES, PAGE_LIST, type PageName, type QueryType } from './pages.ts';
+import { PAGE_LIST, type PAGES, type PageName, type QueryType } from './pages.ts';
 
 type Query = Readonly<Record<string, string | undefined>>;
 

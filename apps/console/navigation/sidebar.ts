@@ -5,10 +5,10 @@ import type { Permission } from '@skep/contract';
 import {
   PAGE_LIST,
   SECTION_LIST,
-  type SIDEBAR_GROUPS,
   type Label,
   type PageEntry,
   type PageName,
+  type SIDEBAR_GROUPS,
   type SectionName,
 } from './pages.ts';
 

@@ -3,11 +3,37 @@
 import '@xterm/xterm/css/xterm.css';
 
 import { FitAddon } from '@xterm/addon-fit';
-import { Terminal } from '@xterm/xterm';
-import { useEffect, useImperativeHandle, useRef } from 'react';
-import type { Ref } from 'react';
+import { Terminal, type ITheme } from '@xterm/xterm';
+import { useEffect, useImperativeHandle, useRef, type Ref } from 'react';
 
-import { terminalTheme } from './theme.ts';
+const TOKENS = {
+  background: '--bg',
+  foreground: '--text',
+  cursor: '--accent',
+  cursorAccent: '--bg',
+  red: '--bad',
+  green: '--ok',
+  yellow: '--warn',
+  blue: '--go',
+  cyan: '--accent',
+  white: '--text',
+  brightBlack: '--muted',
+  brightRed: '--bad',
+  brightGreen: '--ok',
+  brightYellow: '--warn',
+  brightBlue: '--go',
+  brightCyan: '--accent',
+  brightWhite: '--text',
+  black: '--muted',
+} as const satisfies Partial<Record<keyof ITheme, string>>;
+
+/** The colours of the page as they are now, for the terminal. */
+function terminalTheme(): ITheme {
+  const style = getComputedStyle(document.documentElement);
+  return Object.fromEntries(
+    Object.entries(TOKENS).map(([name, token]) => [name, style.getPropertyValue(token).trim()]),
+  );
+}
 
 const SCROLLBACK_LINES = 10_000;
 

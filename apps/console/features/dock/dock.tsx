@@ -7,6 +7,7 @@ import { useTranslations } from 'use-intl';
 
 import { DOCK_KEY, onDockRequest, takeDockRequests } from '../../components/dock/dock-door.ts';
 import {
+  TABS_MAX,
   answerRequest,
   closeTab,
   isNew,
@@ -17,15 +18,15 @@ import {
   type DockTabs,
 } from '../../components/dock/dock-tabs.ts';
 import type { ShellState } from '../../terminal/exec-session.ts';
-import { IconButton } from '../../ui/controls/button.tsx';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import type { ShellHandle } from '../task/use-shell.ts';
 import { DockHandle } from './dock-handle.tsx';
 import { DockTabList } from './dock-tab-list.tsx';
 import { EarlyShell } from './early-shell.tsx';
-import { FullNotice } from './full-notice.tsx';
 import { useDockFocus } from './use-dock-focus.ts';
 
 const TaskShell = lazy(() =>
@@ -235,5 +236,31 @@ function EndQuestion({ name, onEnd, onClose }: EndQuestionProps) {
     >
       {t('dock.endText')}
     </ConfirmDialog>
+  );
+}
+
+interface FullNoticeProps {
+  /** Of what was not opened. */
+  readonly name: string;
+  readonly onClose: () => void;
+}
+
+/** A dialog, as it takes the focus: what is typed next is meant for a shell that is not there. */
+function FullNotice({ name, onClose }: FullNoticeProps) {
+  const t = useTranslations('terminal');
+  const c = useTranslations('common');
+  return (
+    <Dialog
+      open
+      onOpenChange={onClose}
+      title={t('dock.fullTitle', { count: TABS_MAX })}
+      footer={
+        <Button tone="primary" onClick={onClose}>
+          {c('close')}
+        </Button>
+      }
+    >
+      {t('dock.fullText', { name })}
+    </Dialog>
   );
 }

@@ -4,6 +4,8 @@ import { useSearchParams } from 'next/navigation';
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { call } from '../../api/call.ts';
+import { usePolled } from '../../api/use-polled.ts';
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { useIsLoaded, useNodeOf, useRows, useTasksBySecond } from '../../live/live.tsx';
 import { nodeName, taskName, type NetworkRow } from '../../live/rows.ts';
@@ -14,8 +16,38 @@ import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { MembersTable } from './members-table.tsx';
-import { NetworkContainers } from './network-containers.tsx';
 import { addressesOn, membersOf, publishedPorts, type PublishedPort } from './network-members.ts';
+
+const PACE_MS = 5_000;
+
+/** Containers that have joined a network by themselves; nothing where there are none, as mostly. */
+function NetworkContainers({ network }: { readonly network: NetworkRow }) {
+  const t = useTranslations('networks');
+  const { data } = usePolled(
+    network.spec.attachable === true ? network.id : undefined,
+    (signal) => call('listNetworkContainers', { params: { network: network.id }, signal }),
+    () => PACE_MS,
+  );
+  const items = data?.items ?? [];
+  return items.length === 0 ? null : (
+    <Panel title={t('containers')}>
+      <ul>
+        {items.map(({ id, name, nodeId, node, addresses, isRunning }) => (
+          <li key={id} className="flex min-h-6 items-center justify-between gap-3">
+            <span className="truncate">
+              {name}{' '}
+              <EntityLink href={routes.node({ name: node, id: nodeId })} className="font-normal! text-muted">
+                {node}
+              </EntityLink>
+              {isRunning ? null : <span className="text-muted"> {t('isStopped')}</span>}
+            </span>
+            <code className="text-muted">{addresses.join(', ')}</code>
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  );
+}
 
 /** One network: who is on it, by which names and addresses, and how it is reached from outside. */
 export function NetworkScreen() {

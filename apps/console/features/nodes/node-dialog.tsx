@@ -7,13 +7,16 @@ import { faultTolerance, faultToleranceWith, faultToleranceWithout, isEnded } fr
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
+import { usePlacements } from '../../api/use-volumes.ts';
 import { useRows, useSettled, useTasksOf } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { offerUndo } from '../undo/offer.ts';
+import { boundServices, isNodeLocal } from '../volumes/copies.ts';
 import { DrainDialog } from './drain-dialog.tsx';
-import { RemovedVolumes } from './removed-volumes.tsx';
 
 export type NodeVerb = 'drain' | 'pause' | 'active' | 'promote' | 'demote' | 'remove';
 
@@ -108,5 +111,35 @@ function PlainDialog({ verb, node, onClose }: NodeDialogProps<PlainVerb>) {
         <Checkbox label={t('force')} hint={t('forceHint')} checked={isForced} onChange={setForced} />
       ) : null}
     </ActionDialog>
+  );
+}
+
+/** Explains what the removal of a node means for its volumes. */
+function RemovedVolumes({ nodeId }: { readonly nodeId: string }) {
+  const t = useTranslations('nodes.removal');
+  const { data, error } = usePlacements({ node: nodeId });
+  const copies = data?.items.filter((copy) => isNodeLocal(copy) && copy.state !== 'stale') ?? [];
+  const isBound = copies.some((copy) => boundServices(copy).length > 0);
+  if (data === undefined || copies.length === 0) {
+    return <InlineProblem error={error} />;
+  }
+  return (
+    <Banner tone={isBound ? 'bad' : 'warn'}>
+      <p>{t('volumes', { count: copies.length })}</p>
+      <ul className="my-1 max-h-40 overflow-y-auto break-words">
+        {copies.map((copy) => (
+          <li key={copy.name}>
+            <code>{copy.name}</code>{' '}
+            <span className="text-muted">
+              {[
+                ...boundServices(copy),
+                copy.lastBackup === undefined ? t('noBackup') : t('backup', { at: copy.lastBackup.atMs }),
+              ].join(' · ')}
+            </span>
+          </li>
+        ))}
+      </ul>
+      {isBound ? <p>{data.isFailoverEnabled ? t('startEmpty') : t('wait')}</p> : null}
+    </Banner>
   );
 }

@@ -2,25 +2,26 @@
 
 import { useSearchParams } from 'next/navigation';
 import { Suspense, lazy, useMemo } from 'react';
-import { useTranslations } from 'use-intl';
+import { useFormatter, useTranslations } from 'use-intl';
 
-import { isEnded, nodeState } from '@skep/reasons';
+import { conditionFindings, isEnded, nodeState } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
+import { useSay } from '../../components/cluster/why.tsx';
+import { useNow } from '../../live/clock.ts';
 import { useIsLoaded, useRows, useTasksOf } from '../../live/live.tsx';
 import { findNode, nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
-import { Bytes, Cpus, RelTime } from '../../ui/format/quantity.tsx';
+import { Bytes, Cpus, RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
 import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { CertificateEnd } from './certificate-end.tsx';
+import { certificateLife } from './certificate-life.ts';
 import { NodeActions, NodeMenu, NodeVerbButton, RoleName } from './node-actions.tsx';
-import { NodeConditions } from './node-conditions.tsx';
 import { NodeLabels } from './node-labels.tsx';
 import { NodeUse } from './node-use.tsx';
 
@@ -253,4 +254,42 @@ function Overview({ node }: { readonly node: NodeRow }) {
       </div>
     </div>
   );
+}
+
+interface CertificateEndProps {
+  readonly certificate: NonNullable<NodeRow['certificate']>;
+}
+
+/** The day on which a node's certificate ends, how long that is, and whether the node should have renewed it. */
+function CertificateEnd({ certificate }: CertificateEndProps) {
+  const t = useTranslations('nodes.certificate');
+  const format = useFormatter();
+  const duration = useDuration();
+  const nowMs = useNow(60_000);
+  const life = certificateLife(certificate, nowMs);
+  return (
+    <>
+      {format.dateTime(certificate.expiresAtMs, { dateStyle: 'long' })}
+      <span className={life === 'good' ? 'block text-xs text-muted' : 'block text-xs text-bad'}>
+        {t(life, { time: duration(certificate.expiresAtMs - nowMs) })}
+      </span>
+    </>
+  );
+}
+
+/** One banner per condition of a node, with the remedy. */
+function NodeConditions({ node }: { readonly node: NodeRow }) {
+  const tell = useSay();
+  return conditionFindings(node)
+    .map(tell)
+    .map(({ code, headline, sinceMs, next, command }) => (
+      <Banner key={code} tone="warn">
+        <p className="font-semibold">
+          {headline} {sinceMs === undefined ? null : <RelTime atMs={sinceMs} />}
+        </p>
+        <p className="text-muted">
+          {next} {command === undefined ? null : <code className="font-mono">{command}</code>}
+        </p>
+      </Banner>
+    ));
 }

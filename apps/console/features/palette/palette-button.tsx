@@ -5,7 +5,7 @@ import { Suspense, lazy, useCallback, useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
-import { EarlyTyping } from './early-typing.tsx';
+import { isShortcut } from '../../ui/keyboard/keyboard.ts';
 import type { PaletteWish } from './palette-wish.tsx';
 
 const loadPalette = () => import('./palette.tsx').then((module) => ({ default: module.Palette }));
@@ -71,4 +71,37 @@ export function PaletteButton() {
       )}
     </>
   );
+}
+
+interface EarlyTypingProps {
+  /** The text so far, changed by one key. */
+  readonly onType: (change: (text: string) => string) => void;
+  readonly onClose: () => void;
+}
+
+/**
+ * Stands for a text field that is still loading: what is typed for it is kept, and is no command to the page below.
+ */
+function EarlyTyping({ onType, onClose }: EarlyTypingProps) {
+  useEffect(() => {
+    const onKey = (event: KeyboardEvent) => {
+      if (isShortcut(event)) {
+        return;
+      }
+      event.preventDefault();
+      event.stopPropagation();
+      if (event.key === 'Escape') {
+        onClose();
+      } else if (event.key === 'Backspace') {
+        onType((text) => text.slice(0, -1));
+      } else if (event.key.length === 1) {
+        onType((text) => text + event.key);
+      }
+    };
+    window.addEventListener('keydown', onKey, { capture: true });
+    return () => {
+      window.removeEventListener('keydown', onKey, { capture: true });
+    };
+  }, [onType, onClose]);
+  return null;
 }

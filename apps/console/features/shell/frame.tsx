@@ -4,21 +4,53 @@ import { usePathname, useRouter } from 'next/navigation';
 import { Suspense, lazy, useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { DOCK_KEY, askDock, onDockRequest } from '../../components/dock/dock-door.ts';
 import { useConnection } from '../../live/live.tsx';
 import { PAGE_LIST } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { EarlyShell } from '../dock/early-shell.tsx';
 import { rememberManagers } from '../session/managers.ts';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
 import { UndoBar } from '../undo/undo-bar.tsx';
 import { Boot } from './boot.tsx';
-import { DockPlace } from './dock-place.tsx';
 import { Header } from './header.tsx';
 import { Navigation } from './navigation.tsx';
 import { BottomBar } from './phone-bar.tsx';
 import { SystemBars } from './system-bars.tsx';
+
+const Dock = lazy(() => import('../dock/dock.tsx').then((module) => ({ default: module.Dock })));
+
+/** The place of the dock below every page. It loads with the first thing that is put there. */
+function DockPlace() {
+  const [isWanted, setWanted] = useState(() => sessionStorage.getItem(DOCK_KEY) !== null);
+  const [isForShell, setForShell] = useState(false);
+  useEffect(() => {
+    const stop = onDockRequest((request) => {
+      setWanted(true);
+      setForShell(request.kind === 'shell' && request.session === undefined);
+    });
+    const onKey = (event: KeyboardEvent) => {
+      if (event.ctrlKey && event.code === 'Backquote') {
+        event.preventDefault();
+        askDock({ kind: 'toggle' });
+      }
+    };
+    // Before the terminal, which would type it.
+    window.addEventListener('keydown', onKey, { capture: true });
+    return () => {
+      stop();
+      window.removeEventListener('keydown', onKey, { capture: true });
+    };
+  }, []);
+  return isWanted ? (
+    <Suspense fallback={isForShell ? <EarlyShell /> : null}>
+      <Dock />
+    </Suspense>
+  ) : null;
+}
 
 const SignInDialog = lazy(() =>
   import('../session/sign-in.tsx').then((module) => ({ default: module.SignInDialog })),

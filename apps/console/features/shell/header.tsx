@@ -1,8 +1,9 @@
 'use client';
 
+import clsx from 'clsx';
 import { Contrast, LogOut, Settings2, UserRound } from 'lucide-react';
 import { useRouter } from 'next/navigation';
-import { useTranslations } from 'use-intl';
+import { useFormatter, useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useConnection, useRows } from '../../live/live.tsx';
@@ -12,11 +13,43 @@ import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts'
 import { Button } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { Overlays } from '../../ui/popups/overlays.tsx';
+import { Tooltip } from '../../ui/popups/tooltip.tsx';
 import { Mark } from '../../ui/status/slot-bar.tsx';
 import { PaletteButton } from '../palette/palette-button.tsx';
 import { useMe, useSession } from '../session/session.tsx';
 import { ActivityBell } from './activity-bell.tsx';
-import { FreshnessPill } from './freshness-pill.tsx';
+
+const DOTS = {
+  connecting: 'bg-wait animate-pulse-soft',
+  live: 'bg-ok',
+  'catching-up': 'bg-warn',
+  reconnecting: 'bg-warn animate-pulse-soft',
+  offline: 'bg-bad',
+} as const;
+
+/** How far the page may be trusted: a green dot when live, words when not. Announced politely. */
+function FreshnessPill() {
+  const t = useTranslations('shell.freshness');
+  const format = useFormatter();
+  const { freshness, asOfMs, lagMs } = useConnection();
+  const time = asOfMs === 0 ? '' : format.dateTime(asOfMs, { timeStyle: 'medium', hourCycle: 'h23' });
+  const text = t(freshness, { time, lag: format.number(lagMs / 1_000, { maximumFractionDigits: 1 }) });
+  return (
+    <Tooltip text={t(`${freshness}Hint`, { time })}>
+      <span
+        role="status"
+        tabIndex={0}
+        className={clsx(
+          'inline-flex h-6 items-center gap-1.5 rounded-full px-2 text-xs whitespace-nowrap',
+          freshness === 'live' ? 'text-muted' : 'border border-line bg-raised text-text',
+        )}
+      >
+        <span aria-hidden="true" className={clsx('size-2 rounded-full', DOTS[freshness])} />
+        {text}
+      </span>
+    </Tooltip>
+  );
+}
 
 /** Which cluster, through which manager, how fresh, and who is looking. */
 export function Header() {
