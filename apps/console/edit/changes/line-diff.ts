@@ -1,3 +1,5 @@
+import { diffArrays } from 'diff';
+
 /** One line of two texts side by side: in both, or in one of them. Numbers count from 1. */
 export interface DiffLine {
   readonly op: 'same' | 'added' | 'removed';
@@ -22,88 +24,40 @@ function linesOf(text: string): readonly string[] {
   return lines.at(-1) === '' ? lines.slice(0, -1) : lines;
 }
 
-/** The fewest lines that go and come between two texts; what goes stands before what comes in its place. */
+/** Returns a minimal line diff. Removed lines come before the lines that replace them. */
 export function lineDiff(before: string, after: string): readonly DiffLine[] {
   const [a, b] = [linesOf(before), linesOf(after)];
-  let start = 0;
-  while (start < a.length && start < b.length && a[start] === b[start]) {
-    start += 1;
+  const changes = diffArrays([...a], [...b], { maxEditLength: CHANGES_MAX }) ?? replaceMiddle(a, b);
+  let [x, y] = [0, 0];
+  return changes.flatMap(({ added, removed, value }) =>
+    value.map((text): DiffLine => {
+      x += added ? 0 : 1;
+      y += removed ? 0 : 1;
+      if (added) {
+        return { op: 'added', text, after: y };
+      }
+      return removed ? { op: 'removed', text, before: x } : { op: 'same', text, before: x, after: y };
+    }),
+  );
+}
+
+/** Keeps the common first and last lines, and replaces everything between them. */
+function replaceMiddle(a: readonly string[], b: readonly string[]) {
+  const shorter = Math.min(a.length, b.length);
+  let head = 0;
+  while (head < shorter && a[head] === b[head]) {
+    head += 1;
   }
   let tail = 0;
-  while (tail < Math.min(a.length, b.length) - start && a[a.length - 1 - tail] === b[b.length - 1 - tail]) {
+  while (tail < shorter - head && a.at(-1 - tail) === b.at(-1 - tail)) {
     tail += 1;
   }
-  const kept = keptPairs(a.slice(start, a.length - tail), b.slice(start, b.length - tail));
-  const pairs = [
-    ...Array.from({ length: start }, (_, at) => [at, at] as const),
-    ...kept.map(([x, y]) => [x + start, y + start] as const),
-    ...Array.from({ length: tail }, (_, at) => [a.length - tail + at, b.length - tail + at] as const),
-    [a.length, b.length] as const,
+  return [
+    { added: false, removed: false, value: a.slice(0, head) },
+    { added: false, removed: true, value: a.slice(head, a.length - tail) },
+    { added: true, removed: false, value: b.slice(head, b.length - tail) },
+    { added: false, removed: false, value: a.slice(a.length - tail) },
   ];
-  const found: DiffLine[] = [];
-  let [x, y] = [0, 0];
-  for (const [nextX, nextY] of pairs) {
-    for (; x < nextX; x += 1) {
-      found.push({ op: 'removed', text: a[x] ?? '', before: x + 1 });
-    }
-    for (; y < nextY; y += 1) {
-      found.push({ op: 'added', text: b[y] ?? '', after: y + 1 });
-    }
-    if (x < a.length && y < b.length) {
-      found.push({ op: 'same', text: a[x] ?? '', before: x + 1, after: y + 1 });
-      x += 1;
-      y += 1;
-    }
-  }
-  return found;
-}
-
-/** The most lines that both have, in order, as pairs of places (E. Myers, "An O(ND) difference algorithm", 1986). */
-function keptPairs(a: readonly string[], b: readonly string[]): readonly (readonly [number, number])[] {
-  /**
-   * By the number of changes: how far along `a` each diagonal `x - y` gets with them. With `n` changes the diagonals are
-   * `-n`, `-n + 2` … `n`, so that entry `at` is of diagonal `2 * at - n`.
-   */
-  const reached: Int32Array[] = [];
-  for (let changes = 0; changes <= CHANGES_MAX; changes += 1) {
-    const row = new Int32Array(changes + 1);
-    for (let at = 0; at <= changes; at += 1) {
-      const diagonal = 2 * at - changes;
-      let { x } = entryOf(reached[changes - 1], at);
-      while (x < a.length && x - diagonal < b.length && a[x] === b[x - diagonal]) {
-        x += 1;
-      }
-      row[at] = x;
-      if (x >= a.length && x - diagonal >= b.length) {
-        return wayBack([...reached, row], at);
-      }
-    }
-    reached.push(row);
-  }
-  return [];
-}
-
-/** Where a diagonal is entered, with one change more: by a line of `b` that comes, or by one of `a` that goes. */
-function entryOf(last: Int32Array | undefined, at: number): { readonly x: number; readonly from: number } {
-  if (last === undefined) {
-    return { x: 0, from: 0 };
-  }
-  const left = last[at - 1] ?? -1;
-  const above = last[at] ?? -1;
-  return left < above ? { x: above, from: at } : { x: left + 1, from: at - 1 };
-}
-
-function wayBack(reached: readonly Int32Array[], end: number): readonly (readonly [number, number])[] {
-  const pairs: (readonly [number, number])[] = [];
-  let at = end;
-  for (let changes = reached.length - 1; changes >= 0; changes -= 1) {
-    const entry = entryOf(reached[changes - 1], at);
-    for (let x = (reached[changes]?.[at] ?? 0) - 1; x >= entry.x; x -= 1) {
-      pairs.push([x, x - (2 * at - changes)]);
-    }
-    at = entry.from;
-  }
-  return pairs.toReversed();
 }
 
 /** Lines in parts: those within `near` lines of a change, and the quiet ones between them. */
