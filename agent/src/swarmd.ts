@@ -40,7 +40,7 @@ import { answers } from './supervise/socket-probe.ts';
 import { SwarmMembership } from './supervise/swarm-membership.ts';
 import { isOrdered } from './upgrade/manager-order.ts';
 import { HostUpgrade } from './upgrade/host-upgrade.ts';
-import { attachmentsLine } from './worker/attachments-line.ts';
+import { managerClient } from './worker/manager-client.ts';
 import { IdentityStore } from './worker/identity-store.ts';
 import { describeNode } from './worker/node-description.ts';
 import { NodeConditions } from './worker/node-conditions.ts';
@@ -431,17 +431,17 @@ export class Swarmd {
   ): Worker {
     const { hostname, labels, parallelStarts, upgradeCommand } = this.#config;
     this.#hostUpgrade?.stop();
+    const client = managerClient(callbacks.state, () => identity.readTls());
     const upgrade = new HostUpgrade({
       folder: agentPaths(this.#config).upgradeDir,
       command: upgradeCommand,
       program: process.argv[1] ?? '',
       isService: this.#host.service.isThere,
-      managers: () => callbacks.state().managers.map(({ addr }) => addr),
-      identity: () => identity.readTls(),
+      client,
       log: this.#log.child({ component: 'upgrade' }),
     });
     this.#hostUpgrade = upgrade;
-    this.#attachments?.joined(attachmentsLine(callbacks.state, () => identity.readTls()));
+    this.#attachments?.joined(client, () => callbacks.state().nodeId);
     this.#worker = new Worker({
       ...parts,
       ...callbacks,

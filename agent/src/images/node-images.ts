@@ -4,7 +4,7 @@ import { Mutex } from '@skep/io/concurrency';
 import { sleep } from '@skep/io/timers';
 import { SwarmError, errorMessage, every, isSwarmError, type Timers } from '@skep/kernel';
 import { MEDIA_TYPES } from '@skep/oci';
-import type { AgentMessage, ImageSource } from '@skep/wire';
+import type { AgentMessage, ImageSource, RpcResponse } from '@skep/wire';
 
 import type { EventApi } from '../engine/api/engine-api.ts';
 import type { PullOptions, PullResult } from '../engine/api/image-api.ts';
@@ -15,11 +15,12 @@ import type {
   SharedImages,
 } from '../engine/api/shared-images.ts';
 import type { MembershipState, NodeTls } from '../worker/identity-store.ts';
+import { managerClient } from '../worker/manager-client.ts';
 import { ImageDoor, type NodeRoute } from './image-door.ts';
+import { ImageLocator } from './image-locator.ts';
 import { ImageReporter } from './image-reporter.ts';
 import { sourceNode } from './node-identity.ts';
 import { obtainImage } from './obtain-image.ts';
-import { PlaceLine, type PlaceAnswer } from './place-line.ts';
 
 /** So often the door looks for a renewed certificate, and tries again where it could not listen. */
 const CHECK_MS = 30_000;
@@ -139,32 +140,32 @@ export class NodeImages implements ClusterImages {
   }
 
   async resolve(image: string): Promise<ResolvedImage | undefined> {
-    const line = this.#newLine();
+    const locator = this.#newLocator();
     try {
-      let named = await line.ask({ t: 'nameImage', image });
+      let named = await locator.call('resolveImage', { image });
       for (let waits = 0; named?.t === 'wait' && waits < WAITS_MAX; waits += 1) {
         await this.#pause(named.afterMs);
-        named = await line.ask({ t: 'nameImage', image });
+        named = await locator.call('resolveImage', { image });
       }
       const digest = named?.t === 'named' ? named.manifest : undefined;
       if (digest === undefined) {
         return undefined;
       }
-      const found = line.ask({ t: 'findImage', image, failedNodes: [], hasRegistryFailed: true });
+      const found = locator.call('findImage', { image, failedNodes: [], hasRegistryFailed: true });
       const known = await this.#describe(image, digest, found);
       return known ?? { digest, mediaType: MEDIA_TYPES.ociManifest, sizeBytes: 0, platforms: [] };
     } finally {
-      line.close();
+      locator.close();
     }
   }
 
   async spare(imageIds: readonly string[], isRequested = false): Promise<ReadonlySet<string> | undefined> {
-    const line = this.#newLine();
+    const locator = this.#newLocator();
     try {
-      const answer = await line.ask({ t: 'spareImages', images: imageIds.slice(0, 10_000), isRequested });
-      return answer?.t === 'spare' ? new Set(answer.images) : undefined;
+      const answer = await locator.call('spareImages', { images: imageIds.slice(0, 10_000), isRequested });
+      return answer === undefined ? undefined : new Set(answer.images);
     } finally {
-      line.close();
+      locator.close();
     }
   }
 
@@ -177,7 +178,7 @@ export class NodeImages implements ClusterImages {
     },
   ): Promise<PullResult> {
     const { pull, options, refusal } = how;
-    const line = this.#newLine();
+    const locator = this.#newLocator();
     let hasToldWait = false;
     try {
       return await obtainImage(
@@ -187,7 +188,7 @@ export class NodeImages implements ClusterImages {
             if (options.signal?.aborted === true) {
               throw new SwarmError('cancelled', 'the transfer was cancelled');
             }
-            return line.ask(question);
+            return locator.call('findImage', question);
           },
           fetch: (manifest, sources, failed) => {
             const from = refusal === undefined ? '' : ', because the pull from the registry failed';
@@ -208,7 +209,7 @@ export class NodeImages implements ClusterImages {
     } finally {
       // Others wait for what became of it: they are told of the image before they hear that this line is over.
       void (this.#reporter?.told() ?? Promise.resolve()).then(() => {
-        line.close();
+        locator.close();
       });
     }
   }
@@ -216,7 +217,7 @@ export class NodeImages implements ClusterImages {
   async #describe(
     reference: string,
     manifest: string,
-    found: Promise<PlaceAnswer | undefined>,
+    found: Promise<RpcResponse<'findImage'> | undefined>,
   ): Promise<ResolvedImage | undefined> {
     try {
       const answer = await found;
@@ -262,9 +263,9 @@ export class NodeImages implements ClusterImages {
     return { reference: image, manifest, nodes: sources.map((source) => sourceNode(source, own, nowMs)) };
   }
 
-  #newLine(): PlaceLine {
+  #newLocator(): ImageLocator {
     const { state, identity } = this.#options;
-    return new PlaceLine(() => state().managers.map(({ addr }) => addr), identity);
+    return new ImageLocator(managerClient(state, identity));
   }
 
   #pause(durationMs: number): Promise<void> {

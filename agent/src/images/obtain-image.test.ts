@@ -1,17 +1,16 @@
 import { SwarmError } from '@skep/kernel';
-import type { ImageQuestion } from '@skep/wire';
+import type { RpcRequest, RpcResponse } from '@skep/wire';
 import { expect, test } from 'vitest';
 
 import { obtainImage } from './obtain-image.ts';
-import type { PlaceAnswer } from './place-line.ts';
 
 const MANIFEST = `sha256:${'a'.repeat(64)}`;
-const nodes = (...ids: readonly string[]): PlaceAnswer => ({
+const nodes = (...ids: readonly string[]): RpcResponse<'findImage'> => ({
   t: 'nodes',
   manifest: MANIFEST,
   sources: ids.map((nodeId) => ({ nodeId, addr: `${nodeId}:7946` })),
 });
-const REGISTRY: PlaceAnswer = { t: 'registry' };
+const REGISTRY: RpcResponse<'findImage'> = { t: 'registry' };
 const MISSING = new SwarmError('not_found', 'no such manifest');
 const PRIVATE = new SwarmError('unauthenticated', 'log in', { details: { reason: 'image.login' } });
 const GONE = new SwarmError('not_found', 'no node has it any more', { details: { reason: 'image.gone' } });
@@ -19,7 +18,7 @@ const FULL = new SwarmError('resource_exhausted', 'no space left', { details: { 
 
 interface Setting {
   /** What the leader says, one after the other; then nothing. */
-  readonly answers: readonly (PlaceAnswer | SwarmError | undefined)[];
+  readonly answers: readonly (RpcResponse<'findImage'> | SwarmError | undefined)[];
   readonly broken?: readonly string[];
   readonly registry?: SwarmError;
   readonly disk?: SwarmError;
@@ -37,11 +36,9 @@ async function run({
   const steps: string[] = [];
   const left = [...answers];
   const end = await obtainImage(image, {
-    ask: (question: ImageQuestion) => {
-      if (question.t === 'findImage') {
-        const failed = [...question.failedNodes, ...(question.hasRegistryFailed ? ['registry'] : [])];
-        steps.push(failed.length === 0 ? 'ask' : `ask without ${failed.join()}`);
-      }
+    ask: (question: RpcRequest<'findImage'>) => {
+      const failed = [...question.failedNodes, ...(question.hasRegistryFailed ? ['registry'] : [])];
+      steps.push(failed.length === 0 ? 'ask' : `ask without ${failed.join()}`);
       const answer = left.shift();
       return answer instanceof SwarmError ? Promise.reject(answer) : Promise.resolve(answer);
     },

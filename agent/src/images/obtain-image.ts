@@ -1,7 +1,5 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import type { ImageQuestion, ImageSource } from '@skep/wire';
-
-import type { PlaceAnswer } from './place-line.ts';
+import type { ImageSource, RpcRequest, RpcResponse } from '@skep/wire';
 
 /** Of an image that the leader keeps naming, so many ways are tried. */
 const FAILURES_MAX = 20;
@@ -9,7 +7,7 @@ const FAILURES_MAX = 20;
 /** How an image comes to this node. */
 export interface ImageWays<T> {
   /** Undefined: there is nobody to ask. */
-  ask(question: ImageQuestion): Promise<PlaceAnswer | undefined>;
+  ask(question: RpcRequest<'findImage'>): Promise<RpcResponse<'findImage'> | undefined>;
   /** `failed` is told of nodes that did not give what they should. */
   fetch(manifest: string, sources: readonly ImageSource[], failed: (nodeId: string) => void): Promise<T>;
   /** From its registry. */
@@ -56,10 +54,9 @@ class Search<T> {
     throw this.#refusal === undefined ? this.#lastFailure : this.#refusal.cause;
   }
 
-  async #ask(): Promise<PlaceAnswer | undefined> {
+  async #ask(): Promise<RpcResponse<'findImage'> | undefined> {
     try {
       return await this.#ways.ask({
-        t: 'findImage',
         image: this.#image,
         failedNodes: [...this.#failedNodes],
         hasRegistryFailed: this.#refusal !== undefined,
@@ -74,7 +71,7 @@ class Search<T> {
   }
 
   /** Undefined: the leader is asked again. */
-  async #follow(answer: PlaceAnswer | undefined): Promise<{ readonly image: T } | undefined> {
+  async #follow(answer: RpcResponse<'findImage'> | undefined): Promise<{ readonly image: T } | undefined> {
     if (answer?.t === 'wait') {
       await this.#ways.pause(answer.afterMs);
       return undefined;

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { SwarmError, toErrorRecord } from '@skep/kernel';
-import type { AttachmentPlace, WireContainer } from '@skep/wire';
+import type { AttachmentPlace, RpcClient, WireContainer } from '@skep/wire';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
@@ -83,11 +83,13 @@ class World {
         },
       },
     });
-    attachments.joined({
-      isMember: () => true,
-      tell: (list) => this.#answer(list),
-      find: () => Promise.reject(new SwarmError('unavailable', 'no leader')),
-    });
+    const call = async (name: string, { containers }: { containers: WireContainer[] }): Promise<object> => {
+      if (name !== 'setAttachments') {
+        throw new SwarmError('unavailable', 'no leader');
+      }
+      return { places: await this.#answer(containers) };
+    };
+    attachments.joined({ call } as unknown as RpcClient, () => 'n1');
     return attachments;
   }
 

@@ -1,7 +1,12 @@
 import { Mutex } from '@skep/io/concurrency';
 import { sleep } from '@skep/io/timers';
 import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
-import { ATTACHED_CONTAINERS_MAX, type AttachmentPlace, type WireContainer } from '@skep/wire';
+import {
+  ATTACHED_CONTAINERS_MAX,
+  type AttachmentPlace,
+  type RpcClient,
+  type WireContainer,
+} from '@skep/wire';
 import type { Logger } from 'pino';
 import { z } from 'zod';
 
@@ -14,7 +19,6 @@ import type {
   NetworkRequest,
   PreparedNetwork,
 } from '../engine/api/network-provider.ts';
-import type { AttachmentsLine } from '../worker/attachments-line.ts';
 import { TASK_ID_LABEL } from './container-plan.ts';
 import { clusterView, findByReference } from './local-networks.ts';
 import type { NetworkApi, NetworkDetails } from './network-api.ts';
@@ -77,7 +81,7 @@ export class ClusterAttachments implements NetworkProvider {
   /** Whether the managers may have something of this host. */
   #isUsed = false;
   #told: string | undefined;
-  #line: AttachmentsLine | undefined;
+  #cluster: { readonly client: RpcClient; readonly nodeId: () => string } | undefined;
   #containers: Containers | undefined;
   /** What running containers are about to join: the engine notes it when it is done. */
   readonly #joining = new Set<Wish>();
@@ -114,9 +118,18 @@ export class ClusterAttachments implements NetworkProvider {
   }
 
   /** The node is, or may be, in another swarm than before. */
-  joined(line: AttachmentsLine): void {
-    this.#line = line;
+  joined(client: RpcClient, nodeId: () => string): void {
+    this.#cluster = { client, nodeId };
     this.tellAnew();
+  }
+
+  /** False once the node has left the cluster: reading its ID then throws. */
+  #isMember(): boolean {
+    try {
+      return (this.#cluster?.nodeId() ?? '') !== '';
+    } catch {
+      return false;
+    }
   }
 
   /** Whoever leads now may know less than the last one, as after a restore. */
@@ -154,7 +167,8 @@ export class ClusterAttachments implements NetworkProvider {
   /** A network of the cluster that this host is not on, and that containers can join; undefined also without managers. */
   async find(reference: string): Promise<NetworkDetails | undefined> {
     try {
-      const network = this.#line?.isMember() === true ? await this.#line.find(reference) : undefined;
+      const client = this.#isMember() ? this.#cluster?.client : undefined;
+      const network = (await client?.call('findNetwork', { network: reference }))?.network;
       return network === undefined ? undefined : clusterView(network);
     } catch (error) {
       this.#options.log.debug({ err: errorMessage(error) }, 'failed to look up a network on the managers');
@@ -242,7 +256,7 @@ export class ClusterAttachments implements NetworkProvider {
       const { ipv4Address = place?.address } = attachment;
       return place !== undefined && place.address === ipv4Address && this.#knows(place.networkId);
     });
-    if (!isSettled && this.#line?.isMember() === true) {
+    if (!isSettled && this.#isMember()) {
       await this.#mutex.run(() => this.#ask({ containerId, attachments }));
     }
     return wish.attachments.map((attachment) => {
@@ -314,7 +328,7 @@ export class ClusterAttachments implements NetworkProvider {
   }
 
   async #tell(): Promise<void> {
-    if (this.#line?.isMember() !== true || this.#isClosed) {
+    if (!this.#isMember() || this.#isClosed) {
       return;
     }
     const list = listToTell(await this.#seen(), this.#held);
@@ -330,7 +344,8 @@ export class ClusterAttachments implements NetworkProvider {
       this.#remember();
     }
     this.#told = undefined;
-    const answer = (await this.#line?.tell(list)) ?? [];
+    const answer =
+      (await this.#cluster?.client.call('setAttachments', { containers: [...list] }))?.places ?? [];
     this.#held = placesAfter(answer, this.#held);
     this.#remember();
     for (const { containerId, network, error } of answer) {

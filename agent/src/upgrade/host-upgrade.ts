@@ -1,11 +1,10 @@
 import { existsSync } from 'node:fs';
 
 import { UPGRADE_LABEL, type UpgradeMeans } from '@skep/model';
+import type { RpcClient } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import type { NodeTls } from '../worker/identity-store.ts';
 import { Installer } from './installer.ts';
-import { openLeaderLine } from './leader-line.ts';
 import { meansOfUpgrade } from './means.ts';
 import { UpgradeFollower } from './upgrade-follower.ts';
 
@@ -17,8 +16,7 @@ export interface HostUpgradeOptions {
   /** The file that runs. */
   readonly program: string;
   readonly isService: boolean;
-  readonly managers: () => readonly string[];
-  readonly identity: () => Promise<NodeTls>;
+  readonly client: RpcClient;
   readonly log: Logger;
 }
 
@@ -28,7 +26,7 @@ export class HostUpgrade {
   readonly #follower: UpgradeFollower | undefined;
 
   constructor(options: HostUpgradeOptions) {
-    const { folder, managers, identity, log } = options;
+    const { folder, client, log } = options;
     const means = meansOfUpgrade(options, existsSync);
     this.#means = means;
     this.#follower =
@@ -37,7 +35,7 @@ export class HostUpgrade {
         : new UpgradeFollower({
             folder,
             installer: new Installer({ ...options, means }),
-            open: async (report) => openLeaderLine(managers(), await identity(), report),
+            connect: () => client.connect(),
             log,
           });
   }

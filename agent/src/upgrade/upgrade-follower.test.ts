@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { SwarmError } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
 import type { UpgradeOrder, UpgradePackage, UpgradeReport } from '@skep/model';
+import type { RpcConnection } from '@skep/wire';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
@@ -62,23 +63,23 @@ function aFollower(installer: Pick<Installer, 'check' | 'start' | 'last'>): Upgr
     reports.push(report);
     return Promise.resolve(order);
   };
+  const read = (offset: number): Promise<Uint8Array> => {
+    partsLeft -= 1;
+    return partsLeft < 0
+      ? Promise.reject(new SwarmError('unavailable', 'lost'))
+      : Promise.resolve(sent.subarray(offset, offset + 10));
+  };
   return new UpgradeFollower({
     folder,
     installer,
     askAgainMs: 5,
     log: pino({ level: 'silent' }),
-    open: async (report) => ({
-      order: await hear(report),
-      line: {
-        report: hear,
-        read: (_digest, offset) => {
-          partsLeft -= 1;
-          return partsLeft < 0
-            ? Promise.reject(new SwarmError('unavailable', 'lost'))
-            : Promise.resolve(sent.subarray(offset, offset + 10));
-        },
-        close: () => undefined,
-      },
+    connect: () => ({
+      call: (async (name: string, request: { report: UpgradeReport; offset: number }) =>
+        name === 'reportUpgrade'
+          ? { order: await hear(request.report) }
+          : { data: await read(request.offset) }) as RpcConnection['call'],
+      close: () => undefined,
     }),
   });
 }

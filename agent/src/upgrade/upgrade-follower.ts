@@ -15,10 +15,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { UpgradeOrder, UpgradePackage, UpgradeReport } from '@skep/model';
+import type { RpcConnection } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import { assertRoom, type Installer } from './installer.ts';
-import type { LeaderLine } from './leader-line.ts';
 
 const ASK_AGAIN_MS = 1_500;
 /** The leader changed, or its mind did: no fault of the package. */
@@ -26,14 +26,13 @@ const GONE: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'permiss
 /** Marks a package that is whole and fit for this host. */
 const READY = '.ready';
 
+type LeaderConnection = Pick<RpcConnection, 'call' | 'close'>;
+
 export interface UpgradeFollowerPorts {
   /** Of root alone. */
   readonly folder: string;
   readonly installer: Pick<Installer, 'check' | 'start' | 'last'>;
-  /** Tells the leader how far this node is, and keeps the connection. */
-  readonly open: (
-    report: UpgradeReport,
-  ) => Promise<{ readonly line: LeaderLine; readonly order: UpgradeOrder }>;
+  readonly connect: () => LeaderConnection;
   readonly log: Pick<Logger, 'info' | 'warn' | 'debug'>;
   readonly askAgainMs?: number;
 }
@@ -67,17 +66,17 @@ export class UpgradeFollower {
   }
 
   async #run(): Promise<void> {
-    const { open, log, askAgainMs = ASK_AGAIN_MS } = this.#ports;
+    const { connect, log, askAgainMs = ASK_AGAIN_MS } = this.#ports;
     const { signal } = this.#stopped;
-    let line: LeaderLine | undefined;
+    const leader = connect();
+    const nextOrder = async (): Promise<UpgradeOrder> =>
+      (await leader.call('reportUpgrade', { report: await this.#report() })).order;
     try {
-      const opened = await open(await this.#report());
-      line = opened.line;
-      let { order } = opened;
+      let order = await nextOrder();
       while (!signal.aborted && order.do !== 'end') {
-        await this.#obey(order, line);
+        await this.#obey(order, leader);
         await delay(askAgainMs, undefined, { signal });
-        order = await line.report(await this.#report());
+        order = await nextOrder();
       }
       if (order.do === 'end') {
         this.#end();
@@ -87,7 +86,7 @@ export class UpgradeFollower {
         log.debug({ err: errorMessage(error) }, 'lost the connection to the leader during an upgrade');
       }
     } finally {
-      line?.close();
+      leader.close();
     }
   }
 
@@ -119,10 +118,10 @@ export class UpgradeFollower {
     };
   }
 
-  async #obey(order: UpgradeOrder, line: LeaderLine): Promise<void> {
+  async #obey(order: UpgradeOrder, leader: LeaderConnection): Promise<void> {
     const { installer, log } = this.#ports;
     if (order.do === 'fetch') {
-      await this.#fetch(order.package, line);
+      await this.#fetch(order.package, leader);
       return;
     }
     // The leader has heard of it; the next try begins anew.
@@ -137,7 +136,7 @@ export class UpgradeFollower {
   }
 
   /** Gets a package that is not here yet. What is wrong with it goes into the next report; a lost connection is no fault. */
-  async #fetch(wanted: UpgradePackage, line: LeaderLine): Promise<void> {
+  async #fetch(wanted: UpgradePackage, leader: LeaderConnection): Promise<void> {
     const ready = join(this.#packages, `${wanted.digest}${READY}`);
     if (existsSync(ready) || this.#problem?.digest === wanted.digest) {
       return;
@@ -147,7 +146,7 @@ export class UpgradeFollower {
     try {
       mkdirSync(this.#packages, { recursive: true, mode: 0o700 });
       assertRoom(this.#packages, wanted.sizeBytes);
-      await this.#download(wanted, part, line);
+      await this.#download(wanted, part, leader);
       renameSync(part, path);
       await this.#ports.installer.check(path, wanted);
       writeFileSync(ready, '');
@@ -165,10 +164,15 @@ export class UpgradeFollower {
   }
 
   /** Goes on where an earlier try ended. */
-  async #download({ digest, sizeBytes }: UpgradePackage, part: string, line: LeaderLine): Promise<void> {
+  async #download(
+    { digest, sizeBytes }: UpgradePackage,
+    part: string,
+    leader: LeaderConnection,
+  ): Promise<void> {
     for (;;) {
       const offset = statSync(part, { throwIfNoEntry: false })?.size ?? 0;
-      const data = offset < sizeBytes ? await line.read(digest, offset) : new Uint8Array();
+      const data =
+        offset < sizeBytes ? (await leader.call('readPackage', { digest, offset })).data : new Uint8Array();
       if (data.byteLength === 0) {
         break;
       }

@@ -1,28 +1,22 @@
 import { X509Certificate } from 'node:crypto';
-import { TLSSocket, type ConnectionOptions, type DetailedPeerCertificate } from 'node:tls';
+import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from 'node:tls';
 
-import { WebSocket } from 'ws';
-
-import { SwarmError, errorMessage, fromErrorRecord, type ErrorRecord } from '@skep/kernel';
+import { processTimers } from '@skep/io/timers';
+import { SwarmError } from '@skep/kernel';
 import {
-  CertificateAnswer,
+  RpcClient,
   caDigest,
-  decodeFrame,
   digestOfToken,
-  encodeFrame,
   isMerelyExpired,
   toPem,
-  type CertificateRequest,
+  type RpcRequest,
+  type RpcResponse,
 } from '@skep/wire';
 
 import type { NodeTls } from './identity-store.ts';
-import { managerTlsOptions } from './manager-tls.ts';
+import { managerTlsOptions, openManagerSocket } from './manager-client.ts';
 
-const TIMEOUT_MS = 10_000;
-/** How often an answer may point at another manager. */
-const REDIRECTS_MAX = 5;
-
-export type IssuedIdentity = Extract<CertificateAnswer, { t: 'certificate' }>;
+export type IssuedIdentity = RpcResponse<'join'>;
 
 /** The last certificate of the chain a server sent. */
 function rootOf(certificate: DetailedPeerCertificate): DetailedPeerCertificate {
@@ -56,105 +50,30 @@ function checkServer(socket: TLSSocket, expected: string): void {
   }
 }
 
-interface AskOptions {
-  readonly addr: string;
-  readonly path: '/ca/join' | '/ca/renew';
-  readonly request: Omit<CertificateRequest, 't'>;
-  readonly connect: object;
-  readonly checkSocket: (socket: TLSSocket) => void;
-}
-
-function unreachable(addr: string, error: unknown): SwarmError {
-  return new SwarmError(
-    'unavailable',
-    `no response from a manager at ${addr} within ${String(TIMEOUT_MS / 1000)} s: ${errorMessage(error)}`,
-    { cause: error },
-  );
-}
-
-function ask(options: AskOptions): Promise<IssuedIdentity> {
-  const { addr } = options;
-  return new Promise((resolve, reject) => {
-    const socket = new WebSocket(`wss://${addr}${options.path}`, {
-      handshakeTimeout: TIMEOUT_MS,
-      perMessageDeflate: false,
-      ...options.connect,
-    });
-    const timer = setTimeout(() => {
-      reject(unreachable(addr, 'timed out'));
-      socket.terminate();
-    }, TIMEOUT_MS);
-    const fail = (error: unknown): void => {
-      reject(error instanceof SwarmError ? error : unreachable(addr, error));
-      socket.terminate();
-    };
-    socket.on('upgrade', (response) => {
-      try {
-        if (response.socket instanceof TLSSocket) {
-          options.checkSocket(response.socket);
-        } else {
-          fail(new SwarmError('unauthenticated', 'the connection to the manager is not encrypted'));
-        }
-      } catch (error) {
-        fail(error);
-      }
-    });
-    socket.on('error', fail);
-    socket.on('close', () => {
-      clearTimeout(timer);
-      reject(unreachable(addr, 'the connection was closed without a response'));
-    });
-    socket.on('open', () => {
-      socket.send(encodeFrame({ t: 'certificateRequest', ...options.request } satisfies CertificateRequest));
-    });
-    socket.on('message', (data: Buffer) => {
-      try {
-        const answer = decodeFrame(CertificateAnswer, data);
-        if (answer.t === 'refused') {
-          reject(fromErrorRecord(answer.error as ErrorRecord));
-        } else {
-          resolve(answer);
-        }
-      } catch (error) {
-        reject(error instanceof Error ? error : new SwarmError('internal', String(error)));
-      }
-      socket.close();
-    });
-  });
-}
-
-async function askFollowing(options: AskOptions, redirects = 0): Promise<IssuedIdentity> {
-  try {
-    return await ask(options);
-  } catch (error) {
-    const leaderAddr = error instanceof SwarmError ? error.details['leaderAddr'] : undefined;
-    if (typeof leaderAddr !== 'string' || leaderAddr === options.addr || redirects >= REDIRECTS_MAX) {
-      throw error;
-    }
-    return askFollowing({ ...options, addr: leaderAddr }, redirects + 1);
-  }
-}
-
-/** Tries the addresses in turn; the last error counts, one that names the token or the root ends the search. */
-async function askAny(
+/** Returns a client that verifies the manager with `verify`, which throws, before it sends anything. */
+function verifyingClient(
   addrs: readonly string[],
-  askOne: (addr: string) => Promise<IssuedIdentity>,
-): Promise<IssuedIdentity> {
-  let last: unknown = new SwarmError('invalid_argument', 'no manager address specified');
-  for (const addr of addrs) {
-    try {
-      return await askOne(addr);
-    } catch (error) {
-      last = error;
-      const isFinal =
-        error instanceof SwarmError &&
-        ['permission_denied', 'unauthenticated', 'invalid_argument'].includes(error.code);
-      if (isFinal) {
-        break;
-      }
-    }
+  tls: ConnectionOptions,
+  verify: (socket: TLSSocket) => void,
+): RpcClient {
+  if (addrs.length === 0) {
+    throw new SwarmError('invalid_argument', 'no manager address specified');
   }
-  throw last;
+  return new RpcClient({
+    timers: processTimers,
+    managers: () => addrs,
+    dialer: () => (addr, endpoint) => {
+      const socket = openManagerSocket(addr, endpoint, tls);
+      return socket.on('upgrade', (response) => {
+        try {
+          verify(response.socket as TLSSocket);
+        } catch (error) {
+          socket.emit('error', error);
+          socket.terminate();
+        }
+      });
+    },
+  });
 }
 
 /**
@@ -162,25 +81,14 @@ async function askAny(
  * @throws SwarmError `invalid_argument` "invalid join token", `unauthenticated` when the root is another one,
  *   `permission_denied` for a token that is not (any more) valid, `unavailable` when nobody answers.
  */
-export function joinWithToken(
+export async function joinWithToken(
   addrs: readonly string[],
-  request: { readonly token: string; readonly csrPem: string } & Pick<
-    CertificateRequest,
-    'availability' | 'hostname'
-  >,
+  request: RpcRequest<'join'> & { readonly token: string },
 ): Promise<IssuedIdentity> {
   const digest = digestOfToken(request.token);
-  return askAny(addrs, (addr) =>
-    askFollowing({
-      addr,
-      path: '/ca/join',
-      request: { ...request, token: request.token.trim() },
-      connect: { rejectUnauthorized: false, minVersion: 'TLSv1.3' },
-      checkSocket: (socket) => {
-        checkServer(socket, digest);
-      },
-    }),
-  );
+  const tls = { rejectUnauthorized: false, minVersion: 'TLSv1.3' } as const;
+  const client = verifyingClient(addrs, tls, (socket) => checkServer(socket, digest));
+  return client.call('join', { ...request, token: request.token.trim() });
 }
 
 /**
@@ -190,21 +98,14 @@ export function joinWithToken(
 export async function renewCertificate(
   addrs: readonly string[],
   tls: NodeTls,
-  request: Pick<CertificateRequest, 'csrPem' | 'hostname'>,
+  request: Pick<RpcRequest<'renewCertificate'>, 'csrPem' | 'hostname'>,
 ): Promise<IssuedIdentity> {
   const isReturning = hasMerelyExpired(tls.certificatePem, tls.caPem);
   const connect = managerTlsOptions(tls);
-  const issued = await askAny(addrs, (addr) =>
-    askFollowing({
-      addr,
-      path: '/ca/renew',
-      request,
-      connect: { ...connect, rejectUnauthorized: !isReturning },
-      checkSocket: (socket) => {
-        checkReturn(socket, tls.caPem, connect);
-      },
-    }),
+  const client = verifyingClient(addrs, { ...connect, rejectUnauthorized: !isReturning }, (socket) =>
+    checkReturn(socket, tls.caPem, connect),
   );
+  const issued = await client.call('renewCertificate', request);
   checkRenewed(issued, tls);
   return issued;
 }

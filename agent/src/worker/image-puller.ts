@@ -6,8 +6,7 @@ import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kerne
 import type { ImageApi } from '../engine/api/image-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
 import { ExpiringKeys } from './expiring-keys.ts';
-import { pullLoggedIn, type NeededImage } from './logged-in-pull.ts';
-import type { AskPullLogin } from './pull-login.ts';
+import { pullLoggedIn, type NeededImage, type AskPullLogin } from './logged-in-pull.ts';
 
 /** An image with a tag that is here already is looked up again at most this often, and not longer than this. */
 const FRESH_MS = 10_000;

@@ -1,9 +1,11 @@
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { imagePlaceOf } from '@skep/model';
-import type { PullLogin } from '@skep/wire';
+import type { PullLogin, RpcRequest } from '@skep/wire';
 
 import type { ImageApi, PullResult } from '../engine/api/image-api.ts';
-import type { AskPullLogin } from './pull-login.ts';
+
+/** Returns the next credentials for a pull, or undefined if none are left. */
+export type AskPullLogin = (request: RpcRequest<'pullCredentials'>) => Promise<PullLogin | undefined>;
 
 /** An image that a task of this node needs. */
 export interface NeededImage {

@@ -5,10 +5,16 @@ import { describe, expect, test } from 'vitest';
 
 import type { Timers } from '@skep/kernel';
 import type { NodeDescription } from '@skep/model';
-import { AgentMessage, decodeFrame, encodeFrame, type ManagerAddress, type ManagerMessage } from '@skep/wire';
+import {
+  AgentMessage,
+  decodeFrame,
+  encodeFrame,
+  type ManagerAddress,
+  type ManagerMessage,
+  type RpcSocket,
+} from '@skep/wire';
 
 import type { NodeTls } from './identity-store.ts';
-import type { ManagerSocket } from './manager-socket.ts';
 import { SessionClient } from './session-client.ts';
 
 const DESCRIPTION: NodeDescription = {
@@ -51,7 +57,7 @@ class TestManagers {
   /** Close codes of connections that the agent ended. */
   readonly goodbyes: (number | undefined)[] = [];
 
-  readonly dial = (addr: string): ManagerSocket => {
+  readonly dial = (addr: string): RpcSocket => {
     const events = new EventEmitter();
     let isClosed = false;
     const close = (code?: number): void => {
@@ -76,7 +82,8 @@ class TestManagers {
           setImmediate(() => events.emit('message', Buffer.from(encodeFrame(answer))));
         }
       },
-      on: (event: string, listener: (data: never) => void) => events.on(event, listener as () => void),
+      on: (event: string, listener: (...args: never[]) => void) =>
+        events.on(event, listener as (...args: unknown[]) => void),
     };
   };
 

@@ -5,16 +5,18 @@ import { backoffMs, errorMessage, every, type Timers } from '@skep/kernel';
 import {
   CLOSE_RESTART,
   ManagerMessage,
+  RPC_TABLE,
+  RpcClient,
   decodeFrame,
   encodeFrame,
   type AgentMessage,
   type ManagerAddress,
+  type RpcSocket,
 } from '@skep/wire';
 
-import { askLeader } from './ask-leader.ts';
 import type { NodeTls } from './identity-store.ts';
 import { otherPlaces, searchLeader, type LeaderAnswer } from './leader-search.ts';
-import { dialManager, type DialManager, type ManagerSocket } from './manager-socket.ts';
+import { dialManager, type DialManager } from './manager-client.ts';
 
 /** From dialling on. The welcome comes after a Raft entry; a leader that cannot write any more says nothing. */
 const WELCOME_TIMEOUT_MS = 8_000;
@@ -31,8 +33,6 @@ const ELECTION_RETRY_MS = 100;
 const UNANSWERED_MAX = 3;
 /** After this much of a heartbeat's time without its answer the other managers are asked who leads. */
 const SUSPECT_AFTER = 0.5;
-/** A search for the leader takes no longer. */
-const SEARCH_TIMEOUT_MS = 2_000;
 /** How long the goodbye of an agent that stops may take. */
 const GOODBYE_MS = 500;
 const BUFFERED_BYTES_MAX = 8 * 1024 * 1024;
@@ -69,7 +69,7 @@ export class SessionClient {
   readonly #ports: SessionPorts;
   readonly #timers: Timers;
   readonly #dial: DialManager;
-  #socket: ManagerSocket | undefined;
+  #socket: RpcSocket | undefined;
   #isRunning = false;
   #isOpen = false;
   #leaderHint: string | undefined;
@@ -178,9 +178,6 @@ export class SessionClient {
     isWanted: (leaderAddr: string) => boolean,
   ): Promise<LeaderAnswer | undefined> {
     const over = new AbortController();
-    const stopTimer = this.#timers.after(SEARCH_TIMEOUT_MS, () => {
-      over.abort();
-    });
     this.#endSearch = () => {
       over.abort();
     };
@@ -188,7 +185,12 @@ export class SessionClient {
       const tls = await this.#ports.identity();
       const found = await searchLeader({
         addrs,
-        ask: (addr, signal) => askLeader(addr, () => this.#dial(addr, tls), signal),
+        ask: (addr, signal) =>
+          new RpcClient({
+            timers: this.#timers,
+            managers: () => [addr],
+            dialer: () => (_addr, endpoint) => this.#dial(addr, tls, endpoint),
+          }).call('findLeader', {}, signal),
         isEnough: ({ leaderAddr }) => leaderAddr !== undefined && isWanted(leaderAddr),
         signal: over.signal,
       });
@@ -197,8 +199,6 @@ export class SessionClient {
     } catch (error) {
       this.#ports.log.error({ err: errorMessage(error) }, 'failed to find the leader');
       return undefined;
-    } finally {
-      stopTimer();
     }
   }
 
@@ -235,7 +235,7 @@ export class SessionClient {
     if (this.#isStopping()) {
       return false;
     }
-    const socket = this.#dial(addr, tls);
+    const socket = this.#dial(addr, tls, RPC_TABLE.session.endpoint);
     this.#socket = socket;
     return new Promise((resolve) => {
       let wasOpen = false;
@@ -249,7 +249,7 @@ export class SessionClient {
       socket.on('open', () => {
         socket.send(encodeFrame(hello));
       });
-      socket.on('message', (data: Buffer) => {
+      socket.on('message', (data: Uint8Array) => {
         const message = this.#decode(socket, data);
         if (message?.t === 'welcome' && !wasOpen) {
           wasOpen = true;
@@ -273,7 +273,7 @@ export class SessionClient {
     });
   }
 
-  #decode(socket: ManagerSocket, data: Buffer): ManagerMessage | undefined {
+  #decode(socket: RpcSocket, data: Uint8Array): ManagerMessage | undefined {
     try {
       return decodeFrame(ManagerMessage, data);
     } catch (error) {
@@ -284,7 +284,7 @@ export class SessionClient {
   }
 
   /** Answers the function that ends the heartbeats. */
-  #opened(socket: ManagerSocket, addr: string, welcome: Welcome): () => void {
+  #opened(socket: RpcSocket, addr: string, welcome: Welcome): () => void {
     this.#isOpen = true;
     this.#refusals = 0;
     this.#unanswered = 0;
@@ -310,7 +310,7 @@ export class SessionClient {
    * The leader was silent for a moment. When its host has vanished, nothing ends this connection for a long time; the
    * other managers know sooner. As long as they name the same leader, the session stays.
    */
-  async #lookElsewhere(socket: ManagerSocket, addr: string): Promise<void> {
+  async #lookElsewhere(socket: RpcSocket, addr: string): Promise<void> {
     if (this.#isLookingElsewhere) {
       return;
     }

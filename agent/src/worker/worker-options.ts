@@ -10,7 +10,7 @@ import type { NetworkApi } from '../network/network-api.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import type { MembershipState, NodeTls } from './identity-store.ts';
-import type { DialManager } from './manager-socket.ts';
+import type { DialManager } from './manager-client.ts';
 import type { NodeConditions } from './node-conditions.ts';
 import type { Welcome } from './session-client.ts';
 import type { WorkerStore } from './worker-store.ts';

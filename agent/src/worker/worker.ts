@@ -16,10 +16,9 @@ import {
   type AssignmentState,
 } from './assignment-state.ts';
 import { ImagePuller, type ImagePullerOptions } from './image-puller.ts';
-import { dialManager } from './manager-socket.ts';
+import { dialManager, managerClient } from './manager-client.ts';
 import { NetworkFollower } from './network-follower.ts';
 import { portConflictParams } from './port-conflicts.ts';
-import { pullLoginFrom } from './pull-login.ts';
 import { Reporter } from './reporter.ts';
 import { SessionClient } from './session-client.ts';
 import { TASK_ID_LABEL } from './task-container.ts';
@@ -276,8 +275,10 @@ export class Worker {
   /** A simulated cluster has no logins: its worker comes with a runtime of its own. */
   #pullLogins(): Pick<ImagePullerOptions, 'askLogin'> {
     const { runtime, identity, state } = this.#options;
-    const managers = (): string[] => state().managers.map(({ addr }) => addr);
-    return runtime === undefined ? { askLogin: pullLoginFrom(managers, identity) } : {};
+    const client = managerClient(state, identity);
+    return runtime === undefined
+      ? { askLogin: async (request) => (await client.call('pullCredentials', request)).login }
+      : {};
   }
 
   #nodeFacts(): NodeFacts {

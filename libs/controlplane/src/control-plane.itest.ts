@@ -1,17 +1,16 @@
+import { decodeCbor } from '@skep/kernel';
 import { SESSION_LEVEL, type Task } from '@skep/model';
 import { afterEach, describe, expect, test } from 'vitest';
 
 import {
   HOST_FIGURES,
-  IMAGE_PLACE_PATH,
-  ImageAnswer,
+  RPC_ENDPOINTS,
   ManagerMessage,
   TASK_FIGURES,
   decodeFrame,
   encodeFrame,
   packFigures,
   type AgentMessage,
-  type ImageQuestion,
 } from '@skep/wire';
 
 import type { ControlPlane, UpdateContext } from './control-plane-api.ts';
@@ -61,11 +60,11 @@ async function agent(token: string, via: string, level?: number): Promise<FakeAg
 async function imageLine(
   { tls, clusterId }: JoinedNode,
   addr: string,
-): Promise<(question: ImageQuestion) => Promise<ImageAnswer>> {
-  const channel = await dialChannel({ addr, path: IMAGE_PLACE_PATH, tls, clusterId });
-  let heard: (answer: ImageAnswer) => void = () => undefined;
+): Promise<(question: object) => Promise<unknown>> {
+  const channel = await dialChannel({ addr, endpoint: RPC_ENDPOINTS.images, tls, clusterId });
+  let heard: (answer: unknown) => void = () => undefined;
   channel.onFrame((frame) => {
-    heard(decodeFrame(ImageAnswer, frame));
+    heard(decodeCbor(frame));
   });
   return (question) =>
     new Promise((resolve) => {
@@ -132,14 +131,19 @@ describe('a new cluster', () => {
     await expect(
       dialChannel({
         addr,
-        path: '/channel',
+        endpoint: RPC_ENDPOINTS.followers,
         tls: worker.tls,
         clusterId: worker.clusterId,
         query: { kind: 'forward' },
       }),
     ).rejects.toThrow();
     await expect(
-      dialChannel({ addr, path: '/raft' as '/channel', tls: worker.tls, clusterId: worker.clusterId }),
+      dialChannel({
+        addr,
+        endpoint: { ...RPC_ENDPOINTS.followers, path: '/raft' },
+        tls: worker.tls,
+        clusterId: worker.clusterId,
+      }),
     ).rejects.toThrow();
     // A renewal gives the role that the store says, not the one that is asked for.
     const renewed = await requestCertificate(addr, { csrPem, token: tokens(manager).manager }, worker.tls);
@@ -273,7 +277,7 @@ describe('three managers', () => {
     for (const manager of [first, second]) {
       const channel = await dialChannel({
         addr: group.addr(manager.nodeId),
-        path: '/session',
+        endpoint: RPC_ENDPOINTS.session,
         tls: worker.tls,
         clusterId: worker.clusterId,
       });
@@ -297,7 +301,7 @@ describe('three managers', () => {
       digests: [],
     };
     holder.send({ t: 'images', port: 7946, images: [{ ...image, platform: 'linux/amd64', sizeBytes: 1 }] });
-    const question: ImageQuestion = {
+    const question = {
       t: 'findImage',
       image: 'app',
       failedNodes: [],
@@ -399,7 +403,7 @@ describe('three managers', () => {
     const tls = cluster.tlsIn(folder);
     const channel = await dialChannel({
       addr: cluster.addr(first.nodeId),
-      path: '/channel',
+      endpoint: RPC_ENDPOINTS.followers,
       tls,
       clusterId: first.status().clusterId,
       query: { kind: 'forward' },

@@ -78,7 +78,7 @@ class Manager implements ControlPlane {
     const { options, newId } = this.#setting;
     const { listen, log, nodeDir, raftDir, origin, keyEncryptionKey } = options;
     const { raft, identity } = this.#parts;
-    serveChannels(raft.channels, this.#parts);
+    serveChannels(this.#parts, log);
     raft.onStatus((status) => {
       this.#observe(status);
     });
@@ -224,7 +224,7 @@ class Manager implements ControlPlane {
     if (leader === undefined) {
       throw new SwarmError('unavailable', 'the cluster has no leader; try again in a moment');
     }
-    return openRemoteStream(await this.#parts.dial(leader, 'stream'), request);
+    return openRemoteStream(await this.#parts.dial(leader, 'relay'), request);
   }
 
   promoteNode(context: UpdateContext<void>, nodeId: string): Promise<UpdateResult<void>> {

@@ -6,6 +6,7 @@ import type { Logger } from 'pino';
 
 import { type Clock } from '@skep/kernel';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+import { RPC_TABLE, type RpcStreamName } from '@skep/wire';
 
 import { AttachmentService } from './attachments/attachment-service.ts';
 import { ClusterBackups } from './backups/cluster-backups.ts';
@@ -51,7 +52,7 @@ import { makeBackup } from './recovery/make-backup.ts';
 import { nodeVolumes } from './recovery/node-volumes.ts';
 import { Replica } from './replica.ts';
 import type { Channel } from './transport/channel.ts';
-import { dialChannel, type DialOptions } from './transport/dial-channel.ts';
+import { dialChannel, peerClient } from './transport/dial-channel.ts';
 import { PackageCopier } from './upgrades/package-copier.ts';
 import { PackageStore } from './upgrades/package-store.ts';
 import { UpgradeService } from './upgrades/upgrade-service.ts';
@@ -118,10 +119,9 @@ export class ManagerParts {
     this.certificates = new CertificateService({ ...ports, log: log.child({ component: 'ca' }) });
     const audit = systemCredentialAudit({ ...ports, nodeId: this.nodeId, log });
     this.logins = new LoginService({ ...ports, log: log.child({ component: 'logins' }), askHelper, audit });
-    this.attachments = new AttachmentService({ ...ports, log: log.child({ component: 'attachments' }) });
+    this.attachments = new AttachmentService(ports);
     this.images = new ImageService({
       ...ports,
-      log: log.child({ component: 'images' }),
       book: this.dispatcher.images,
       random: () => Math.random(),
       readCopy: options.readStackCopy ?? (() => ''),
@@ -132,7 +132,7 @@ export class ManagerParts {
     const copier = new PackageCopier({
       ...upgradePorts,
       nodeId: this.nodeId,
-      dial: (manager) => this.#dial(manager, { path: '/upgrade' }),
+      clientOf: ({ addr, nodeId }) => peerClient([addr], { ...this.identity, nodeId }),
     });
     this.upgrades = new UpgradeService({
       ...upgradePorts,
@@ -255,7 +255,6 @@ export class ManagerParts {
       log: this.#log.child({ component: 'broker' }),
       isLeader: () => this.leadership.isLeading,
       term: () => this.raft.status().term,
-      isManager: (nodeId) => this.view((tx) => tx.get('node', nodeId))?.spec.role === 'manager',
       handler: () => this.handler,
       openStream: (request) => this.streams.open(request),
       announced: (nodeId, announcement) => {
@@ -392,12 +391,16 @@ export class ManagerParts {
     );
   }
 
-  dial(leader: LeaderAddress, kind: 'forward' | 'stream'): Promise<Channel> {
-    return this.#dial(leader, { path: '/channel', query: { kind, level: String(MANAGER_LEVEL) } });
-  }
-
-  #dial({ addr, nodeId }: LeaderAddress, to: Pick<DialOptions, 'path' | 'query'>): Promise<Channel> {
+  dial({ addr, nodeId }: LeaderAddress, stream: Exclude<RpcStreamName, 'session'>): Promise<Channel> {
+    const { endpoint, kind } = RPC_TABLE[stream];
     const { tls, clusterId } = this.identity;
-    return dialChannel({ ...to, addr, nodeId, tls, clusterId });
+    return dialChannel({
+      addr,
+      endpoint,
+      query: { kind, level: String(MANAGER_LEVEL) },
+      nodeId,
+      tls,
+      clusterId,
+    });
   }
 }

@@ -1,60 +1,41 @@
-import { ATTACHMENTS_PATH } from '@skep/wire';
+import type { Logger } from 'pino';
 
-import type { AttachmentService } from './attachments/attachment-service.ts';
-import type { FollowerServer } from './broker/follower-server.ts';
-import type { CertificateService } from './ca/certificate-service.ts';
-import type { Dispatcher } from './dispatcher/dispatcher.ts';
-import type { RaftHandle } from './driver/raft-handle.ts';
-import type { ImageService } from './images/image-service.ts';
-import type { LoginService } from './logins/login-service.ts';
-import { CLOSE_POLICY } from './transport/channel.ts';
-import type { UpgradeService } from './upgrades/upgrade-service.ts';
+import { processTimers } from '@skep/io/timers';
 
-/** Leads each channel that is opened on the manager port to the part that serves it. */
-export function serveChannels(
-  channels: RaftHandle['channels'],
-  parts: {
-    readonly dispatcher: Dispatcher;
-    readonly followers: FollowerServer;
-    readonly certificates: CertificateService;
-    readonly logins: LoginService;
-    readonly attachments: AttachmentService;
-    readonly images: ImageService;
-    readonly upgrades: UpgradeService;
-  },
-): void {
-  channels.on('/session', (channel) => {
-    parts.dispatcher.accept(channel);
-  });
-  // A clone has the certificate of its original. It must not release the original's addresses or act in its name.
-  const onOriginal: typeof channels.on = (path, accept) => {
-    channels.on(path, (channel) => {
-      if (parts.dispatcher.clones.isKnownClone(channel)) {
-        channel.close(CLOSE_POLICY, 'this host is a clone of another node');
-      } else {
-        accept(channel);
-      }
-    });
+import type { ManagerParts } from './manager-parts.ts';
+import { notLeader } from './not-leader.ts';
+import { serveRpc, type RpcHandlers } from './transport/rpc-server.ts';
+
+/** The session's message loop and the Raft thread serve these calls. */
+type ServedElsewhere = 'findLeader' | 'addMember' | 'setMemberAddress';
+
+/** Registers the handler of each call and stream on the manager port. */
+export function serveChannels(parts: ManagerParts, log: Logger): void {
+  const { raft, dispatcher, followers, certificates, logins, attachments, images, upgrades } = parts;
+  const handlers: Omit<RpcHandlers, ServedElsewhere> = {
+    session: (channel) => dispatcher.accept(channel),
+    forward: (channel) => followers.acceptRequests(channel),
+    relay: (channel) => followers.acceptStream(channel),
+    join: (request, { channel }) => certificates.join(request, channel.remoteAddress),
+    renewCertificate: (request, { channel }) => certificates.renew(request, channel),
+    pullCredentials: (request, { nodeId }) => logins.nextCredentials(request, nodeId),
+    setAttachments: (request, context) => attachments.set(request, context),
+    findNetwork: ({ network }) => ({ t: 'network', network: attachments.find(network) }),
+    findImage: (request, context) => images.find(request, context),
+    resolveImage: (request, { nodeId }) => images.resolve(request, nodeId),
+    spareImages: (request, { nodeId }) => images.spare(request, nodeId),
+    reportUpgrade: (request, { nodeId }) => upgrades.server.report(request, nodeId),
+    readPackage: (request, { nodeId }) => upgrades.server.readPackage(request, nodeId),
   };
-  onOriginal('/registry/login', (channel) => {
-    parts.logins.accept(channel);
-  });
-  onOriginal(ATTACHMENTS_PATH, (channel) => {
-    parts.attachments.accept(channel);
-  });
-  onOriginal('/images/place', (channel) => {
-    parts.images.accept(channel);
-  });
-  onOriginal('/upgrade', (channel) => {
-    parts.upgrades.server.accept(channel);
-  });
-  onOriginal('/channel', (channel) => {
-    parts.followers.accept(channel);
-  });
-  channels.on('/ca/join', (channel) => {
-    parts.certificates.acceptJoin(channel);
-  });
-  onOriginal('/ca/renew', (channel) => {
-    parts.certificates.acceptRenewal(channel);
+  serveRpc(raft.channels, handlers, {
+    log,
+    timers: processTimers,
+    isClone: (channel) => dispatcher.clones.isKnownClone(channel),
+    isManager: (nodeId) => parts.view((tx) => tx.get('node', nodeId))?.spec.role === 'manager',
+    assertLeader: () => {
+      if (!parts.leadership.isLeading) {
+        throw notLeader(raft.status().leader?.addr);
+      }
+    },
   });
 }

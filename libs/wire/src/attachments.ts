@@ -3,12 +3,6 @@ import { z } from 'zod';
 import { ErrorRecordSchema } from './error-record.ts';
 import { WireNetwork } from './network-state.ts';
 
-/**
- * Path of the manager port where a node tells which of its containers, tasks aside, are on networks of the cluster, and is
- * told their addresses: one question and its answer, as for `PULL_LOGIN_PATH`.
- */
-export const ATTACHMENTS_PATH = '/networks/attachments';
-
 /** Containers of one node on networks of the cluster at most: the node and all of them must go in one entry of the log. */
 export const ATTACHED_CONTAINERS_MAX = 190;
 
@@ -38,14 +32,9 @@ export const AttachmentsRequest = z.object({
   t: z.literal('attachments'),
   containers: z.array(WireContainer).max(ATTACHED_CONTAINERS_MAX),
 });
-export type AttachmentsRequest = z.infer<typeof AttachmentsRequest>;
 
 /** Which network a name or an id means, for a host that is not on it. Every manager answers. */
-export const NetworkQuestion = z.object({ t: z.literal('network'), network: Name });
-export type NetworkQuestion = z.infer<typeof NetworkQuestion>;
-
-export const AttachmentsQuestion = z.discriminatedUnion('t', [AttachmentsRequest, NetworkQuestion]);
-export type AttachmentsQuestion = z.infer<typeof AttachmentsQuestion>;
+export const FindNetworkRequest = z.object({ t: z.literal('network'), network: Name });
 
 /** What became of a container's wish for a network, which is named as in the question. */
 export const AttachmentPlace = z.object({
@@ -57,10 +46,10 @@ export const AttachmentPlace = z.object({
 });
 export type AttachmentPlace = z.infer<typeof AttachmentPlace>;
 
-export const AttachmentsAnswer = z.discriminatedUnion('t', [
-  z.object({ t: z.literal('attached'), places: z.array(AttachmentPlace) }),
-  /** Without a network when there is none that containers can join. */
-  z.object({ t: z.literal('network'), network: z.object(WireNetwork.shape).optional() }),
-  z.object({ t: z.literal('refused'), error: ErrorRecordSchema }),
-]);
-export type AttachmentsAnswer = z.infer<typeof AttachmentsAnswer>;
+export const AttachmentsResponse = z.object({ t: z.literal('attached'), places: z.array(AttachmentPlace) });
+
+/** Has no network if none matches, or if the match is not attachable. */
+export const FindNetworkResponse = z.object({
+  t: z.literal('network'),
+  network: z.object(WireNetwork.shape).optional(),
+});

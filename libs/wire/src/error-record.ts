@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { ERROR_CODES, toErrorRecord } from '@skep/kernel';
+import { ERROR_CODES, fromErrorRecord, toErrorRecord, type ErrorRecord, type SwarmError } from '@skep/kernel';
 
 /** Wire form of kernel's ErrorRecord. */
 export const ErrorRecordSchema = z.strictObject({
@@ -15,4 +15,8 @@ export const ErrorRecordSchema = z.strictObject({
 export function toWireError(error: unknown): z.infer<typeof ErrorRecordSchema> {
   const { fields, ...record } = toErrorRecord(error);
   return fields === undefined ? record : { ...record, fields: [...fields] };
+}
+
+export function fromWireError(record: z.infer<typeof ErrorRecordSchema>): SwarmError {
+  return fromErrorRecord(record as ErrorRecord);
 }

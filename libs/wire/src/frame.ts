@@ -22,7 +22,12 @@ export function decodeFrame<S extends z.ZodType>(schema: S, bytes: Uint8Array): 
   if (bytes.byteLength > FRAME_BYTES_MAX) {
     throw new SwarmError('too_large', `frame of ${String(bytes.byteLength)} bytes exceeds the size limit`);
   }
-  const result = schema.safeParse(decodeCbor(bytes));
+  return parseMessage(schema, decodeCbor(bytes));
+}
+
+/** Validates a decoded frame. @throws SwarmError as {@link decodeFrame}. */
+export function parseMessage<S extends z.ZodType>(schema: S, message: unknown): z.infer<S> {
+  const result = schema.safeParse(message);
   if (!result.success) {
     const issue = result.error.issues[0];
     throw new SwarmError(

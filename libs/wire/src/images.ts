@@ -1,12 +1,7 @@
 import { z } from 'zod';
 
-import { ErrorRecordSchema } from './error-record.ts';
-
 /** Where a node gives images to others, unless it is configured otherwise. */
 export const IMAGE_PORT_DEFAULT = 7946;
-
-/** Path of the manager port where a node asks about images: one question after the other, for as long as it needs. */
-export const IMAGE_PLACE_PATH = '/images/place';
 
 const Digest = z.string().max(200);
 const Reference = z.string().min(1).max(1024);
@@ -39,27 +34,25 @@ export const ImageReport = z.object({
 });
 export type ImageReport = z.infer<typeof ImageReport>;
 
-/** A node's question to the leader about images. */
-export const ImageQuestion = z.discriminatedUnion('t', [
-  /** Where to get an image from. Asked again after a wait, and when what the answer named has failed. */
-  z.object({
-    t: z.literal('findImage'),
-    image: Reference,
-    /** Nodes that did not give it, and whether its registry did not. */
-    failedNodes: z.array(z.string()).max(1000),
-    hasRegistryFailed: z.boolean(),
-  }),
-  /** Which image a name means, for whoever wants to write it down by its digest. */
-  z.object({ t: z.literal('nameImage'), image: Reference }),
-  /** Which of these images (ids) the cluster can do without on this node. */
-  z.object({
-    t: z.literal('spareImages'),
-    images: z.array(Digest).max(10_000),
-    /** A user wants to remove them, so a name alone does not keep an image. */
-    isRequested: z.boolean().optional(),
-  }),
-]);
-export type ImageQuestion = z.infer<typeof ImageQuestion>;
+/** Asks where to pull an image from. The node repeats it after a wait, and after a source has failed. */
+export const FindImageRequest = z.object({
+  t: z.literal('findImage'),
+  image: Reference,
+  /** Nodes that failed to provide the image. */
+  failedNodes: z.array(z.string()).max(1000),
+  hasRegistryFailed: z.boolean(),
+});
+
+/** Resolves a name to a manifest digest, for pinning. */
+export const ResolveImageRequest = z.object({ t: z.literal('nameImage'), image: Reference });
+
+/** Asks which of these images (by ID) the cluster does not need on this node. */
+export const SpareImagesRequest = z.object({
+  t: z.literal('spareImages'),
+  images: z.array(Digest).max(10_000),
+  /** A user wants to remove them, so a name alone does not keep an image. */
+  isRequested: z.boolean().optional(),
+});
 
 export const ImageSource = z.object({
   nodeId: z.string(),
@@ -68,17 +61,21 @@ export const ImageSource = z.object({
 });
 export type ImageSource = z.infer<typeof ImageSource>;
 
-export const ImageAnswer = z.discriminatedUnion('t', [
-  /** Other nodes have it; the nearest first. Behind them those that are getting it, which give on what they have so far. */
+/** Repeat the request after this time: another node is pulling the image, or some nodes have not reported yet. */
+const Wait = z.object({ t: z.literal('wait'), afterMs: z.int().positive().max(60_000) });
+
+export const FindImageResponse = z.discriminatedUnion('t', [
+  /** Nodes that have the image, best first, then nodes that are pulling it and serve the layers they have so far. */
   z.object({ t: z.literal('nodes'), manifest: Digest, sources: z.array(ImageSource).min(1).max(16) }),
-  /** The node may ask the registry. Its turn lasts as long as this connection, or until it has the image. */
+  /** Grants the registry pull lease, until the node reports the image or closes this connection. */
   z.object({ t: z.literal('registry') }),
-  /** Another node is asking the registry for it: ask here again after this time. */
-  z.object({ t: z.literal('wait'), afterMs: z.int().positive().max(60_000) }),
-  /** The answer to `nameImage`; absent: no node has such an image, or only as its registry has it. */
-  z.object({ t: z.literal('named'), manifest: Digest.optional() }),
-  z.object({ t: z.literal('spare'), images: z.array(Digest).max(10_000) }),
-  /** `failed_precondition` with the reason `image.ambiguous`: the name means different images on different nodes. */
-  z.object({ t: z.literal('refused'), error: ErrorRecordSchema }),
+  Wait,
 ]);
-export type ImageAnswer = z.infer<typeof ImageAnswer>;
+
+export const ResolveImageResponse = z.discriminatedUnion('t', [
+  /** Has no manifest if no node has the image, or if the nodes have only the registry's version. */
+  z.object({ t: z.literal('named'), manifest: Digest.optional() }),
+  Wait,
+]);
+
+export const SpareImagesResponse = z.object({ t: z.literal('spare'), images: z.array(Digest).max(10_000) });

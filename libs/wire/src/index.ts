@@ -1,11 +1,4 @@
-export {
-  ATTACHED_CONTAINERS_MAX,
-  ATTACHMENTS_PATH,
-  AttachmentPlace,
-  AttachmentsAnswer,
-  AttachmentsQuestion,
-  WireContainer,
-} from './attachments.ts';
+export { ATTACHED_CONTAINERS_MAX, AttachmentPlace, WireContainer } from './attachments.ts';
 export {
   ASSIGNMENT_KINDS,
   AssignmentChange,
@@ -14,7 +7,7 @@ export {
   type AssignmentKind,
 } from './assignments.ts';
 export { encodeAssignments } from './assignments-frame.ts';
-export { ErrorRecordSchema, toWireError } from './error-record.ts';
+export { ErrorRecordSchema, fromWireError, toWireError } from './error-record.ts';
 export { isMerelyExpired } from './expired-certificate.ts';
 export { FRAME_BYTES_MAX, decodeFrame, isFrameRejected, encodeFrame } from './frame.ts';
 export { BootstrapIdentity, BootstrapSettings, NODE_FILE, RAFT_FILE, RemovalMark } from './host-files.ts';
@@ -30,19 +23,21 @@ export {
   VolumeFile,
   type HostAnswer,
 } from './host-question.ts';
-export {
-  IMAGE_PLACE_PATH,
-  IMAGE_PORT_DEFAULT,
-  ImageAnswer,
-  ImageQuestion,
-  ImageReport,
-  ImageSource,
-  NodeImage,
-} from './images.ts';
-export { CertificateAnswer, CertificateRequest } from './join.ts';
+export { IMAGE_PORT_DEFAULT, ImageReport, ImageSource, NodeImage } from './images.ts';
 export { SHELL_OUTPUT_BYTES, ShellEnded, ShellPlace, ShellWish } from './kept-shell.ts';
 export { WireEndpoint, WireNetwork, WirePeer, WireService } from './network-state.ts';
-export { PULL_LOGIN_PATH, PullLogin, PullLoginAnswer, PullLoginRequest } from './pull-login.ts';
+export { PullLogin } from './pull-login.ts';
+export { RpcClient, type RpcClientPorts, type RpcConnection, type RpcSocket } from './rpc/client.ts';
+export { RPC_ENDPOINTS, type RpcEndpoint } from './rpc/endpoints.ts';
+export {
+  RPC_TABLE,
+  type RpcCall,
+  type RpcCallName,
+  type RpcRequest,
+  type RpcResponse,
+  type RpcStream,
+  type RpcStreamName,
+} from './rpc/table.ts';
 export {
   AgentMessage,
   CLOSE_RESTART,
@@ -64,7 +59,7 @@ export {
   type TaskFigures,
   type UsageReport,
 } from './usage.ts';
-export { PACKAGE_PART_BYTES, UPGRADE_PATH, UpgradeAnswer, UpgradeQuestion } from './upgrade.ts';
+export { PACKAGE_PART_BYTES } from './upgrade.ts';
 export {
   BackupHooks,
   NodeVolume,

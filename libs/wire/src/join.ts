@@ -1,6 +1,5 @@
 import { z } from 'zod';
 
-import { ErrorRecordSchema } from './error-record.ts';
 import { ManagerAddress } from './session.ts';
 
 /** Sent on `/ca/join` (with a token) or `/ca/renew` (with a client certificate). One request, one answer, then close. */
@@ -12,19 +11,33 @@ export const CertificateRequest = z.strictObject({
   availability: z.enum(['active', 'pause', 'drain']).optional(),
   hostname: z.string().max(255).optional(),
 });
-export type CertificateRequest = z.infer<typeof CertificateRequest>;
 
-export const CertificateAnswer = z.discriminatedUnion('t', [
-  z.strictObject({
-    t: z.literal('certificate'),
-    nodeId: z.string(),
-    role: z.enum(['worker', 'manager']),
-    clusterId: z.string(),
-    certificatePem: z.string(),
-    caPem: z.string(),
-    managers: z.array(ManagerAddress).max(64),
-    expiresAtMs: z.int(),
-  }),
-  z.strictObject({ t: z.literal('refused'), error: ErrorRecordSchema }),
-]);
-export type CertificateAnswer = z.infer<typeof CertificateAnswer>;
+export const CertificateResponse = z.strictObject({
+  t: z.literal('certificate'),
+  nodeId: z.string(),
+  role: z.enum(['worker', 'manager']),
+  clusterId: z.string(),
+  certificatePem: z.string(),
+  caPem: z.string(),
+  managers: z.array(ManagerAddress).max(64),
+  expiresAtMs: z.int(),
+});
+
+const RaftId = z.int().positive();
+const MemberAddress = z.string().min(3).max(300);
+
+/** Adds the calling manager to the Raft group. */
+export const MemberJoinRequest = z.strictObject({ op: z.literal('join'), addr: MemberAddress });
+
+/** Reports a new address of the calling member. */
+export const MemberAddressRequest = z.strictObject({
+  op: z.literal('address'),
+  raftId: RaftId,
+  addr: MemberAddress,
+});
+
+/** The caller's Raft ID, and the members of the group. */
+export const MemberResponse = z.strictObject({
+  raftId: RaftId,
+  members: z.array(z.strictObject({ raftId: RaftId, nodeId: z.string(), addr: z.string() })),
+});

@@ -2,3 +2,8 @@
 export function isLegacyFrameRejection(message: string): boolean {
   return message.startsWith('frame refused');
 }
+
+/** Whether a manager rejected a request for its tag, which means that it lacks the call. No version sends a code for this. */
+export function isUnknownCall(message: string): boolean {
+  return /^frame refused: (t|op): /.test(message);
+}

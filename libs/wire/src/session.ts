@@ -134,6 +134,16 @@ export const StreamPart = z.strictObject({
 });
 export type StreamPart = z.infer<typeof StreamPart>;
 
+/** Sent to any manager instead of `hello`, to discover the leader. */
+export const LeaderRequest = z.strictObject({ t: z.literal('whoLeads') });
+
+/** Has no address if this manager knows of no leader. */
+export const LeaderResponse = z.strictObject({
+  t: z.literal('leader'),
+  leaderAddr: z.string().optional(),
+  managers: z.array(ManagerAddress).max(64),
+});
+
 /** Agent to manager. */
 export const AgentMessage = z.discriminatedUnion('t', [
   z.strictObject({
@@ -148,8 +158,7 @@ export const AgentMessage = z.discriminatedUnion('t', [
     holds: z.string().optional(),
   }),
   z.strictObject({ t: z.literal('heartbeat') }),
-  /** Asked of any manager instead of `hello`, when the session's own has fallen silent; answered by `leader`. */
-  z.strictObject({ t: z.literal('whoLeads') }),
+  LeaderRequest,
   z.strictObject({
     t: z.literal('status'),
     /** Echoed in `statusAck`: the agent keeps a status until it is acknowledged as committed. */
@@ -192,12 +201,7 @@ export const ManagerMessage = z.discriminatedUnion('t', [
     leaderAddr: z.string().optional(),
     managers: z.array(ManagerAddress).max(64),
   }),
-  /** The answer to `whoLeads`; without an address there is no leader that this manager knows of. */
-  z.strictObject({
-    t: z.literal('leader'),
-    leaderAddr: z.string().optional(),
-    managers: z.array(ManagerAddress).max(64),
-  }),
+  LeaderResponse,
   z.strictObject({ t: z.literal('heartbeatAck') }),
   z.strictObject({ t: z.literal('managers'), managers: z.array(ManagerAddress).max(64) }),
   /** The wanted role of this node changed: renew the certificate, start or stop the manager process. */
@@ -212,7 +216,7 @@ export const ManagerMessage = z.discriminatedUnion('t', [
   z.strictObject({ t: z.literal('cloned'), addr: z.string(), cloneAddr: z.string() }),
   /** Wants a `usage` at this pace from now on. Only for agents of session level 2 or later. */
   z.strictObject({ t: z.literal('measure'), everyMs: z.int().min(1_000) }),
-  /** An upgrade of the cluster is under way: see `UPGRADE_PATH`. Only for agents of session level 3 or later. */
+  /** An upgrade of the cluster is under way: see the call `reportUpgrade`. Only for agents of session level 3 or later. */
   z.strictObject({ t: z.literal('upgrade') }),
   StreamPart,
 ]);

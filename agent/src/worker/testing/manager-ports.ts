@@ -5,10 +5,14 @@ import { createServer as createTcpServer, type AddressInfo, type Server } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { encodeFrame } from '@skep/wire';
+import { encodeFrame, toWireError, type RpcClient } from '@skep/wire';
 import { WebSocketServer } from 'ws';
 
 import type { NodeTls } from '../identity-store.ts';
+import { managerClient } from '../manager-client.ts';
+
+/** Returns a responder that fails every request with `error`. */
+export const refusing = (error: Error) => (): object => ({ t: 'refused', error: toWireError(error) });
 
 /** Manager ports on this machine's loopback, on which only nodes of the cluster are heard. */
 export class ManagerPorts {
@@ -30,7 +34,13 @@ export class ManagerPorts {
   /** A manager that answers each frame that comes on `path`, and knows no other. Answers its address. */
   open(path: string, answer: (frame: Buffer) => object): Promise<string> {
     const { certificatePem: cert, keyPem: key, caPem: ca } = this.tls;
-    const server = createServer({ cert, key, ca, requestCert: true, rejectUnauthorized: true });
+    const server = createServer({
+      cert,
+      key,
+      ca,
+      requestCert: true,
+      rejectUnauthorized: path !== '/ca/join',
+    });
     const sockets = new WebSocketServer({ noServer: true });
     server.on('upgrade', (request, stream, head) => {
       if (request.url !== path) {
@@ -49,6 +59,14 @@ export class ManagerPorts {
       });
     });
     return this.#listen(server);
+  }
+
+  client(...addrs: readonly string[]): RpcClient {
+    const managers = addrs.map((addr) => ({ addr }));
+    return managerClient(
+      () => ({ managers }),
+      () => Promise.resolve(this.tls),
+    );
   }
 
   /** One that hangs up on everybody. */

@@ -1,13 +1,14 @@
 import { allocateNetwork, createNetwork } from '@skep/orchestrator';
 import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
 import type { WireContainer } from '@skep/wire';
-import { pino } from 'pino';
 import { expect, test } from 'vitest';
 
-import { AttachmentService, type AttachmentPorts } from './attachment-service.ts';
+import type { RpcServerPorts } from '../transport/rpc-server.ts';
+import { RpcLoopback, following } from '../transport/testing/rpc-loopback.ts';
+import { AttachmentService } from './attachment-service.ts';
 
 /** Nodes n1 and n2, and the attachable network `open`. */
-function aCluster(ports: Partial<AttachmentPorts> = {}) {
+function aCluster(ports: Partial<RpcServerPorts> = {}) {
   const store = new Store();
   let ids = 0;
   const newId = (): string => `id${String((ids += 1))}`;
@@ -31,16 +32,20 @@ function aCluster(ports: Partial<AttachmentPorts> = {}) {
     allocateNetwork(tx, createNetwork(tx, { name: 'open', attachable: true, ipam: { configs } }, { newId }));
   });
   const service = new AttachmentService({
-    log: pino({ level: 'silent' }),
     newId,
     view: (fn) => fn(store.view()),
     update: (_context, fn) => Promise.resolve().then(() => run(fn)),
-    isLeader: () => true,
-    leaderAddr: () => undefined,
-    ...ports,
   });
-  const tell = (nodeId: string, containers: readonly WireContainer[], isWaiting = true) =>
-    service.answer({ nodeId, from: '' }, containers, () => isWaiting);
+  const tell = async (nodeId: string, containers: readonly WireContainer[], isOpen = true) => {
+    const loopback = new RpcLoopback(
+      {
+        setAttachments: (request, { channel }) =>
+          service.set(request, { nodeId, channel: { ...channel, isOpen } }),
+      },
+      ports,
+    );
+    return (await loopback.client(nodeId).call('setAttachments', { containers: [...containers] })).places;
+  };
   return { store, tell, service };
 }
 
@@ -81,7 +86,7 @@ test('a list whose node has hung up changes nothing, and a follower names the le
   const { store, tell } = aCluster();
   await expect(tell('n1', [aContainer('a')], false)).rejects.toThrow('has disconnected');
   expect(store.view().count('attachment')).toBe(0);
-  const follower = aCluster({ isLeader: () => false, leaderAddr: () => '10.0.0.1:2377' });
+  const follower = aCluster(following('10.0.0.1:2377'));
   await expect(follower.tell('n1', [])).rejects.toMatchObject({
     code: 'not_leader',
     details: { leaderAddr: '10.0.0.1:2377' },
@@ -89,7 +94,7 @@ test('a list whose node has hung up changes nothing, and a follower names the le
 });
 
 test('a host is told of networks that it can join, by every manager', () => {
-  const { service } = aCluster({ isLeader: () => false });
+  const { service } = aCluster(following());
   expect(service.find('open')).toMatchObject({ name: 'open', isAttachable: true });
   expect([service.find('closed'), service.find('nowhere')]).toEqual([undefined, undefined]);
 });

@@ -15,8 +15,6 @@ export interface FollowerServerPorts {
   isLeader(): boolean;
   /** Raft's term here and now. */
   term(): number;
-  /** Whether a node is to be a manager: a certificate outlives a demotion. */
-  isManager(nodeId: string): boolean;
   handler(): ForwardedRequestHandler | undefined;
   openStream(request: StreamRequest): StreamChannel;
   announced(nodeId: string, announcement: Announcement): void;
@@ -39,20 +37,15 @@ export class FollowerServer {
     this.#ports = ports;
   }
 
-  accept(channel: Channel): void {
-    const nodeId = channel.peer?.nodeId;
-    // The transport lets only managers here; a broken rule there must not open the API.
-    if (nodeId === undefined || channel.peer?.role !== 'manager' || !this.#ports.isManager(nodeId)) {
-      channel.close(1008, 'only managers may use this endpoint');
-      return;
-    }
-    if (channel.query['kind'] === 'stream') {
-      serveStream(channel, (request) => {
-        this.#assertLeader();
-        return this.#ports.openStream(request);
-      });
-      return;
-    }
+  acceptStream(channel: Channel): void {
+    serveStream(channel, (request) => {
+      this.#assertLeader();
+      return this.#ports.openStream(request);
+    });
+  }
+
+  acceptRequests(channel: Channel): void {
+    const nodeId = channel.peer?.nodeId ?? '';
     this.#channels.set(nodeId, channel);
     channel.onClose(() => {
       if (this.#channels.get(nodeId) === channel) {

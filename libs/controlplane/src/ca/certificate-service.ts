@@ -1,21 +1,12 @@
-import { SwarmError, defined, errorMessage, type Clock } from '@skep/kernel';
+import { SwarmError, defined, type Clock } from '@skep/kernel';
 import { DEFAULT_NODE_CERT_EXPIRY_NS, type Cluster, type NodeRole } from '@skep/model';
-import {
-  CertificateRequest,
-  decodeFrame,
-  digestOfToken,
-  encodeFrame,
-  toWireError,
-  type CertificateAnswer,
-  type ManagerAddress,
-} from '@skep/wire';
+import { digestOfToken, type ManagerAddress, type RpcRequest, type RpcResponse } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import { wantedRole } from '../dispatcher/registration.ts';
 import { notLeader } from '../not-leader.ts';
 import type { ChangesState } from '../state-access.ts';
-import { answerOne } from '../transport/answer-one.ts';
-import type { Channel, ChannelPeer } from '../transport/channel.ts';
+import type { Channel } from '../transport/channel.ts';
 import { issueNodeCertificate, mayRenewExpired, type IssuedCertificate } from './authority.ts';
 import { roleOfToken } from './role-of-token.ts';
 
@@ -28,8 +19,10 @@ export interface CertificatePorts extends ChangesState {
   readonly newId: () => string;
   managers(): readonly ManagerAddress[];
   leaderAddr(): string | undefined;
-  isLeader(): boolean;
 }
+
+type CertificateRequest = RpcRequest<'join'>;
+type CertificateResponse = RpcResponse<'join'>;
 
 interface Grant {
   readonly nodeId: string;
@@ -48,51 +41,15 @@ export class CertificateService {
     this.#ports = ports;
   }
 
-  /** Takes a connection to `/ca/join`. */
-  acceptJoin(channel: Channel): void {
-    this.#answerOne(channel, (request) => this.#join(request, channel.remoteAddress));
-  }
-
-  /** Takes a connection to `/ca/renew`. */
-  acceptRenewal(channel: Channel): void {
-    const { peer, remoteAddress } = channel;
-    this.#answerOne(channel, (request) => {
-      if (peer === undefined) {
-        throw new SwarmError('unauthenticated', 'renewal requires a node certificate');
-      }
-      return this.#renew(request, peer, remoteAddress);
-    });
-  }
-
-  #answerOne(channel: Channel, answer: (request: CertificateRequest) => Promise<CertificateAnswer>): void {
-    answerOne(channel, async (frame) => encodeFrame(await this.#answerOrRefuse(channel, frame, answer)));
-  }
-
-  async #answerOrRefuse(
-    channel: Channel,
-    frame: Uint8Array,
-    answer: (request: CertificateRequest) => Promise<CertificateAnswer>,
-  ): Promise<CertificateAnswer> {
-    try {
-      return await answer(decodeFrame(CertificateRequest, frame));
-    } catch (error) {
-      this.#ports.log.warn(
-        { from: channel.remoteAddress, nodeId: channel.peer?.nodeId, err: errorMessage(error) },
-        'certificate request rejected',
-      );
-      return { t: 'refused', error: toWireError(error) };
-    }
-  }
-
   #cluster(): Cluster {
     const cluster = this.#ports.view((tx) => tx.cluster());
-    if (!this.#ports.isLeader() || cluster === undefined) {
+    if (cluster === undefined) {
       throw notLeader(this.#ports.leaderAddr());
     }
     return cluster;
   }
 
-  async #join(request: CertificateRequest, remoteAddress: string): Promise<CertificateAnswer> {
+  async join(request: CertificateRequest, remoteAddress: string): Promise<CertificateResponse> {
     const cluster = this.#cluster();
     const token = request.token ?? '';
     digestOfToken(token);
@@ -127,11 +84,13 @@ export class CertificateService {
     return this.#answer(cluster, issued, { nodeId, role });
   }
 
-  async #renew(
+  async renew(
     request: CertificateRequest,
-    peer: ChannelPeer,
-    remoteAddress: string,
-  ): Promise<CertificateAnswer> {
+    { peer, remoteAddress }: Pick<Channel, 'peer' | 'remoteAddress'>,
+  ): Promise<CertificateResponse> {
+    if (peer === undefined) {
+      throw new SwarmError('unauthenticated', 'renewal requires a node certificate');
+    }
     const cluster = this.#cluster();
     const { nodeId } = peer;
     const node = this.#ports.view((tx) => tx.get('node', nodeId));
@@ -171,7 +130,7 @@ export class CertificateService {
     });
   }
 
-  #answer(cluster: Cluster, issued: IssuedCertificate, { nodeId, role }: Grant): CertificateAnswer {
+  #answer(cluster: Cluster, issued: IssuedCertificate, { nodeId, role }: Grant): CertificateResponse {
     this.#ports.log.info({ nodeId, role, expiresAtMs: issued.expiresAtMs }, 'certificate issued');
     return {
       t: 'certificate',

@@ -2,9 +2,8 @@ import type { Logger } from 'pino';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { isJoint, type Member, type MembershipChange, type RaftNode } from '@skep/raft';
+import type { RpcRequest, RpcResponse } from '@skep/wire';
 
-import type { ChannelPeer } from '../transport/channel.ts';
-import type { ManagerAnswer, ManagerRequest } from '../transport/manager-rpc.ts';
 import { learnerToPromote, planJoin, planMembershipRequest } from './membership-plan.ts';
 import type { MembershipRequest } from './raft-handle.ts';
 import type { RaftLoop } from './raft-loop.ts';
@@ -64,27 +63,30 @@ export class GroupAdmin {
     );
   }
 
-  /** Answers a question of another manager. */
-  async serve(request: ManagerRequest, peer: ChannelPeer): Promise<ManagerAnswer> {
-    const { node, loop } = this.#options;
+  /** @throws SwarmError `not_leader`, with the leader's address if it is known. */
+  assertLeader(): void {
     if (!this.#isLeader) {
-      const error = new SwarmError('not_leader', 'this manager is not the leader');
-      throw loop.withLeader(error);
+      throw this.#options.loop.withLeader(new SwarmError('not_leader', 'this manager is not the leader'));
     }
-    if (request.op === 'address') {
-      const member = node.membership.members.find((item) => item.raftId === request.raftId);
-      if (member?.nodeId !== peer.nodeId) {
-        throw new SwarmError('permission_denied', 'a manager may only change its own address');
-      }
-      await this.#change({ kind: 'updateAddress', nodeId: peer.nodeId, addr: request.addr });
-      return { raftId: member.raftId, members: [...node.membership.members] };
+  }
+
+  async setMemberAddress(
+    { raftId, addr }: RpcRequest<'setMemberAddress'>,
+    nodeId: string,
+  ): Promise<RpcResponse<'setMemberAddress'>> {
+    const { node } = this.#options;
+    if (node.membership.members.find((member) => member.raftId === raftId)?.nodeId !== nodeId) {
+      throw new SwarmError('permission_denied', 'a manager may only change its own address');
     }
-    this.#assertAdmitted(peer.nodeId);
-    const joining: Member = { raftId: this.#options.newRaftId(), nodeId: peer.nodeId, addr: request.addr };
-    this.#options.logger.info(
-      { peer: peer.nodeId, addr: request.addr },
-      'received a join request from a manager',
-    );
+    await this.#change({ kind: 'updateAddress', nodeId, addr });
+    return { raftId, members: [...node.membership.members] };
+  }
+
+  async addMember({ addr }: RpcRequest<'addMember'>, nodeId: string): Promise<RpcResponse<'addMember'>> {
+    const { node, logger, newRaftId } = this.#options;
+    this.#assertAdmitted(nodeId);
+    const joining: Member = { raftId: newRaftId(), nodeId, addr };
+    logger.info({ peer: nodeId, addr }, 'received a join request from a manager');
     await this.#change({ kind: 'change', change: planJoin(node.membership, joining) });
     return { raftId: joining.raftId, members: [...node.membership.members] };
   }
@@ -107,15 +109,13 @@ export class GroupAdmin {
    * @throws SwarmError when it is refused at once.
    */
   change(request: MembershipRequest, answer: (error?: unknown) => void): void {
-    const { node, loop } = this.#options;
+    const { node } = this.#options;
     const status = node.status();
     const heard = new Set(
       status.followers.filter((item) => item.isRecentlyActive).map((item) => item.raftId),
     );
     const isReachable = (raftId: number): boolean => raftId === node.raftId || heard.has(raftId);
-    if (!this.#isLeader) {
-      throw loop.withLeader(new SwarmError('not_leader', 'this manager is not the leader'));
-    }
+    this.assertLeader();
     this.#propose(
       planMembershipRequest({ membership: status.membership, leaderId: node.raftId, isReachable }, request),
       answer,

@@ -8,14 +8,16 @@ import { pino, type Logger } from 'pino';
 import { processTimers } from '@skep/io/timers';
 import { Prng, every, isJournal, journalLine, logFile, present, toErrorRecord } from '@skep/kernel';
 import { RAFT_CONFIG_DEFAULTS, RaftNode, type Member } from '@skep/raft';
+import { RPC_ENDPOINTS } from '@skep/wire';
 
 import { ChannelBridge } from '../transport/channel-bridge.ts';
-import { ManagerServer, type ServerPath } from '../transport/manager-server.ts';
-import { RPC_FRAME_BYTES_MAX, askManager, serveManagerRequest } from '../transport/manager-rpc.ts';
+import { SocketChannel, peerClient } from '../transport/dial-channel.ts';
+import { ManagerServer, serverPath, type ServerPath } from '../transport/manager-server.ts';
 import { OwnAddress } from '../transport/own-address.ts';
 import { hasMerelyExpired } from '../transport/peer-identity.ts';
 import { RaftTransport } from '../transport/raft-transport.ts';
 import { RAFT_FRAME_BYTES_MAX } from '../transport/raft-wire.ts';
+import { CallServer } from '../transport/rpc-server.ts';
 import { GroupAdmin } from './group-admin.ts';
 import type { RaftStartOptions, RaftStatus, TlsMaterial } from './raft-handle.ts';
 import { KeyRotation } from './key-rotation.ts';
@@ -116,10 +118,10 @@ class RaftThread {
       self: () => this.#self,
       newRaftId,
       tellAddress: ({ addr: to }, { raftId, addr }) =>
-        askManager(
-          { addr: to, clusterId: options.clusterId, tls: this.#tls },
-          { op: 'address', raftId, addr },
-        ),
+        peerClient([to], { clusterId: options.clusterId, tls: this.#tls }).call('setMemberAddress', {
+          raftId,
+          addr,
+        }),
       isOpenToAll: options.admission !== 'named',
       logger,
     });
@@ -147,7 +149,7 @@ class RaftThread {
     await server.listen(options.listen.host, options.listen.port);
     const member = await startMember(options, storage, logger);
     const thread = new RaftThread({ options, logger, bridge, storage }, server, member);
-    thread.#servePaths(paths);
+    thread.#servePaths(paths, logger);
     thread.#begin(member);
     return thread;
   }
@@ -204,24 +206,29 @@ class RaftThread {
     this.#tellStatus();
   }
 
-  #servePaths(paths: Map<string, ServerPath>): void {
-    const managersOnly = { roles: ['manager'], isOpenToAll: false } as const;
+  #servePaths(paths: Map<string, ServerPath>, log: Logger): void {
     paths.set('/raft', {
-      ...managersOnly,
+      roles: ['manager'],
+      isOpenToAll: false,
       takesExpired: () => this.#takesExpired(),
       frameBytesMax: RAFT_FRAME_BYTES_MAX,
       accept: (accepted) => {
         this.#transport.accept(accepted);
       },
     });
-    paths.set('/raft/rpc', {
-      ...managersOnly,
-      takesExpired: () => false,
-      frameBytesMax: RPC_FRAME_BYTES_MAX,
-      accept: (accepted) => {
-        serveManagerRequest(accepted, (request, peer) => this.#admin.serve(request, peer));
+    const endpoint = RPC_ENDPOINTS.membership;
+    const calls = new CallServer(
+      endpoint,
+      {
+        addMember: (request, { nodeId }) => this.#admin.addMember(request, nodeId),
+        setMemberAddress: (request, { nodeId }) => this.#admin.setMemberAddress(request, nodeId),
       },
-    });
+      { log, timers: processTimers, assertLeader: () => this.#admin.assertLeader() },
+    );
+    paths.set(
+      endpoint.path,
+      serverPath(endpoint, (accepted) => calls.accept(new SocketChannel(accepted))),
+    );
   }
 
   #begin(member: MemberStart): void {

@@ -1,11 +1,11 @@
 import { levelOf } from '@skep/model';
-import { type ImageAnswer, type ImageQuestion, type NodeImage } from '@skep/wire';
-import { pino } from 'pino';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import type { NodeImage, RpcRequest, RpcResponse } from '@skep/wire';
+import { beforeEach, expect, test } from 'vitest';
 
 import { MiniCluster } from '../loops/testing/mini-cluster.ts';
+import type { RpcContext } from '../transport/rpc-server.ts';
+import { RpcLoopback } from '../transport/testing/rpc-loopback.ts';
 import { ImageBook } from './image-book.ts';
-import { ImageLines, type ImageLine } from './image-lines.ts';
 import { ImageService } from './image-service.ts';
 import { PULLED, anImage } from './testing/copies.ts';
 
@@ -23,30 +23,32 @@ beforeEach(() => {
   });
   service = new ImageService({
     clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },
-    log: pino({ level: 'silent' }),
     book,
     random: () => 0,
     view: (fn) => fn(cluster.store.view()),
-    isLeader: () => true,
-    leaderAddr: () => undefined,
     readCopy: (packed) => packed,
   });
 });
 
-afterEach(() => {
-  vi.restoreAllMocks();
+const lineOf = (nodeId: string): RpcContext => ({
+  nodeId,
+  channel: {
+    id: Number(nodeId.slice(1)),
+    peer: undefined,
+    remoteAddress: '',
+    isOpen: true,
+    onClose: () => undefined,
+  },
 });
-
-const lineOf = (nodeId: string): ImageLine => ({ id: Number(nodeId.slice(1)), nodeId });
 const has = (nodeId: string, ...images: NodeImage[]): void => {
   book.take(nodeId, { t: 'images', port: 7946, images });
 };
 const find = (
-  line: ImageLine,
+  line: RpcContext,
   image: string,
-  changes: Partial<Extract<ImageQuestion, { t: 'findImage' }>> = {},
-): ImageAnswer =>
-  service.answer(line, { t: 'findImage', image, failedNodes: [], hasRegistryFailed: false, ...changes });
+  changes: Partial<RpcRequest<'findImage'>> = {},
+): RpcResponse<'findImage'> =>
+  service.find({ image, failedNodes: [], hasRegistryFailed: false, ...changes }, line);
 
 test('one node asks the registry, and the others get the image from it', () => {
   const [first, second] = [lineOf('n1'), lineOf('n2')];
@@ -68,7 +70,6 @@ test('who comes later is told of those that are getting it too, behind the one t
   });
   has('n3', anImage('a'));
   const lines = [lineOf('n1'), lineOf('n2')];
-  vi.spyOn(ImageLines.prototype, 'all').mockImplementation(() => lines.values());
   const sources = lines.map((line) => find(line, 'app'));
   expect(sources).toMatchObject([
     { sources: [{ nodeId: 'n3' }] },
@@ -88,9 +89,9 @@ test('an image is nowhere only once every node has told, and one that is down ha
 
 test('a node that never tells is waited for no longer than it takes', () => {
   book.expect('n2', levelOf('imageSharing'), nowMs);
-  expect(service.answer(lineOf('n1'), { t: 'nameImage', image: 'app' })).toMatchObject({ t: 'wait' });
+  expect(service.resolve({ image: 'app' }, 'n1')).toMatchObject({ t: 'wait' });
   nowMs += 10_000;
-  expect(service.answer(lineOf('n1'), { t: 'nameImage', image: 'app' })).toEqual({ t: 'named' });
+  expect(service.resolve({ image: 'app' }, 'n1')).toEqual({ t: 'named' });
 });
 
 test('what a service would go back to stays, as does what a revision of a stack names', () => {
@@ -108,18 +109,27 @@ test('what a service would go back to stays, as does what a revision of a stack 
     tx.create('stack', { id: 'k1', name: 'shop', revision: 2, deployedBy: 'ada', copies });
   });
   const images = ['sha256:a', 'sha256:b', 'sha256:c'];
-  const answer = service.answer(lineOf('n1'), { t: 'spareImages', images });
+  const answer = service.spare({ images }, 'n1');
   expect(answer).toEqual({ t: 'spare', images: ['sha256:c'] });
 
   const named = (id: string, tag: string): NodeImage =>
     anImage(id, { names: [`docker.io/library/app:${tag}`] });
   has('n1', named('a', '1'), named('b', '2'), named('c', '3'));
-  const spare = (isRequested: boolean) =>
-    service.answer(lineOf('n1'), { t: 'spareImages', images, isRequested });
+  const spare = (isRequested: boolean) => service.spare({ images, isRequested }, 'n1');
   expect(spare(false)).toEqual({ t: 'spare', images: [] });
   expect(spare(true)).toEqual({ t: 'spare', images: ['sha256:c'] });
 });
 
 test('a node that was removed is told nothing', () => {
   expect(() => find(lineOf('n9'), 'app')).toThrow('removed');
+});
+
+test('the registry pull lease ends when its connection closes', async () => {
+  const loopback = new RpcLoopback({ findImage: (request, context) => service.find(request, context) });
+  const request = { image: 'app', failedNodes: [], hasRegistryFailed: false };
+  const holder = loopback.client('n1').connect();
+  expect(await holder.call('findImage', request)).toEqual({ t: 'registry' });
+  expect(await loopback.client('n2').call('findImage', request)).toMatchObject({ t: 'wait' });
+  holder.close();
+  expect(await loopback.client('n2').call('findImage', request)).toEqual({ t: 'registry' });
 });

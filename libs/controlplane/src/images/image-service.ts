@@ -1,22 +1,12 @@
-import { SwarmError, defined, errorMessage, formatHostPort, hostOf, type Clock } from '@skep/kernel';
+import { SwarmError, formatHostPort, hostOf, type Clock } from '@skep/kernel';
 import type { Node } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
-import {
-  ImageQuestion,
-  decodeFrame,
-  encodeFrame,
-  toWireError,
-  type ImageAnswer,
-  type ImageSource,
-} from '@skep/wire';
-import type { Logger } from 'pino';
+import type { ImageSource, RpcRequest, RpcResponse } from '@skep/wire';
 
-import { notLeader } from '../not-leader.ts';
-import type { Channel } from '../transport/channel.ts';
+import type { RpcContext } from '../transport/rpc-server.ts';
 import { SOURCES_MAX, findImage, type Finding } from './find-image.ts';
 import { isReady, readyCopies, type Copy, type ImageBook } from './image-book.ts';
-import { ImageLines, type ImageLine } from './image-lines.ts';
 import { copiesFor, platformName } from './image-meaning.ts';
 import { fullTag, readImageName, type ImageName } from './image-name.ts';
 import { ambiguousImage, nameImage } from './name-image.ts';
@@ -29,78 +19,81 @@ const WAIT_MS = 1_000;
 
 export interface ImagePorts {
   readonly clock: Clock;
-  readonly log: Logger;
   readonly book: ImageBook;
   /** From 0 up to 1. */
   readonly random: () => number;
   view<T>(fn: (tx: ReadTx) => T): T;
-  isLeader(): boolean;
-  leaderAddr(): string | undefined;
   /** The text of a stack's kept revision. */
   readCopy(packed: string): string;
 }
 
-type Question<T extends ImageQuestion['t']> = Extract<ImageQuestion, { t: T }>;
+/** The state of a connection on which a node searches for an image. */
+interface ImageLine {
+  readonly id: number;
+  readonly nodeId: string;
+  /** The image, as the key of its registry pull lease. */
+  key?: string | undefined;
+  /** The transfer from another node that is in progress. */
+  fetching?: { readonly manifest: string; readonly nodeId: string } | undefined;
+}
 
 /** Answers the nodes' questions about images by what the book and the store say. */
 export class ImageService {
   readonly #ports: ImagePorts;
   readonly #turns = new RegistryTurns();
-  readonly #lines: ImageLines;
+  readonly #lines = new Map<number, ImageLine>();
 
   constructor(ports: ImagePorts) {
     this.#ports = ports;
-    this.#lines = new ImageLines({
-      answer: (line, frame) => encodeFrame(this.#answerOrRefuse(line, frame)),
-      ended: (line) => {
-        this.#turns.end(line.id, this.#held, this.#nowMs());
-      },
-    });
     ports.book.onReport.add((nodeId) => {
       this.#told(nodeId);
     });
   }
 
-  /** Takes a connection to `/images/place`. */
-  accept(channel: Channel): void {
-    this.#lines.accept(channel);
+  /** @throws SwarmError `permission_denied`, `not_found`, `failed_precondition` for an ambiguous name. */
+  find(request: RpcRequest<'findImage'>, context: RpcContext): RpcResponse<'findImage'> {
+    return this.#viewAs(context.nodeId, (tx, node) =>
+      this.#find(tx, { line: this.#lineOf(context), node }, request),
+    );
   }
 
-  #answerOrRefuse(line: ImageLine, frame: Uint8Array): ImageAnswer {
-    try {
-      return this.answer(line, decodeFrame(ImageQuestion, frame));
-    } catch (error) {
-      this.#ports.log.debug({ nodeId: line.nodeId, err: errorMessage(error) }, 'rejected an image request');
-      return { t: 'refused', error: toWireError(error) };
-    }
+  resolve({ image }: RpcRequest<'resolveImage'>, nodeId: string): RpcResponse<'resolveImage'> {
+    return this.#viewAs(nodeId, (tx) => this.#name(tx, image));
   }
 
-  /** @throws SwarmError `not_leader`, `permission_denied`, `failed_precondition` for a name of several images, `not_found`. */
-  answer(line: ImageLine, question: ImageQuestion): ImageAnswer {
-    if (!this.#ports.isLeader()) {
-      throw notLeader(this.#ports.leaderAddr());
-    }
+  spare(request: RpcRequest<'spareImages'>, nodeId: string): RpcResponse<'spareImages'> {
+    return this.#viewAs(nodeId, (tx, node) => this.#spare(tx, node, request));
+  }
+
+  #viewAs<T>(nodeId: string, fn: (tx: ReadTx, node: Node) => T): T {
     return this.#ports.view((tx) => {
-      const node = tx.get('node', line.nodeId);
+      const node = tx.get('node', nodeId);
       if (node === undefined) {
         throw new SwarmError('permission_denied', 'this node was removed from the cluster');
       }
-      switch (question.t) {
-        case 'findImage':
-          return this.#find(tx, { line, node }, question);
-        case 'nameImage':
-          return this.#name(tx, question);
-        case 'spareImages':
-          return this.#spare(tx, node, question);
-      }
+      return fn(tx, node);
     });
+  }
+
+  #lineOf({ nodeId, channel }: RpcContext): ImageLine {
+    const { id } = channel;
+    let line = this.#lines.get(id);
+    if (line === undefined) {
+      line = { id, nodeId };
+      this.#lines.set(id, line);
+      channel.onClose(() => {
+        this.#lines.delete(id);
+        this.#turns.end(id, this.#held, this.#nowMs());
+      });
+    }
+    return line;
   }
 
   #find(
     tx: ReadTx,
     { line, node }: { readonly line: ImageLine; readonly node: Node },
-    { image, failedNodes, hasRegistryFailed }: Question<'findImage'>,
-  ): ImageAnswer {
+    { image, failedNodes, hasRegistryFailed }: RpcRequest<'findImage'>,
+  ): RpcResponse<'findImage'> {
     const nowMs = this.#nowMs();
     const name = readImageName(image);
     const { os = 'linux', architecture } = node.description?.platform ?? {};
@@ -139,7 +132,7 @@ export class ImageService {
       readonly name: ImageName;
       readonly copies: readonly Copy[];
     },
-  ): ImageAnswer {
+  ): RpcResponse<'findImage'> {
     const { nodeId } = line;
     switch (finding.do) {
       case 'wait':
@@ -185,7 +178,7 @@ export class ImageService {
         givers.set(nodeId, 0);
       }
     }
-    for (const { fetching } of this.#lines.all()) {
+    for (const { fetching } of this.#lines.values()) {
       const load = givers.get(fetching?.nodeId ?? '');
       if (fetching !== undefined && load !== undefined) {
         givers.set(fetching.nodeId, load + 1);
@@ -196,7 +189,7 @@ export class ImageService {
 
   /** Other nodes that are getting an image now: they give on the layers that they have. */
   #getting(manifest: string, except: readonly string[]): readonly string[] {
-    const getting = [...this.#lines.all()]
+    const getting = [...this.#lines.values()]
       .filter((line) => line.fetching?.manifest === manifest)
       .map((line) => line.nodeId);
     return [...new Set(getting)].filter(
@@ -209,17 +202,21 @@ export class ImageService {
     return { nodeId, addr: formatHostPort(host, this.#ports.book.portOf(nodeId) ?? 0) };
   }
 
-  #name(tx: ReadTx, { image }: Question<'nameImage'>): ImageAnswer {
+  #name(tx: ReadTx, image: string): RpcResponse<'resolveImage'> {
     const { book } = this.#ports;
     const name = readImageName(image);
     if (name.digest === undefined && !book.isComplete(this.#nowMs())) {
       return { t: 'wait', afterMs: WAIT_MS };
     }
     const manifest = nameImage(name, readyCopies(tx, book, name), (id) => nodeTitle(tx, id));
-    return defined<ImageAnswer>({ t: 'named', manifest });
+    return { t: 'named', manifest };
   }
 
-  #spare(tx: ReadTx, node: Node, { images, isRequested }: Question<'spareImages'>): ImageAnswer {
+  #spare(
+    tx: ReadTx,
+    node: Node,
+    { images, isRequested }: RpcRequest<'spareImages'>,
+  ): RpcResponse<'spareImages'> {
     const { book } = this.#ports;
     const asked = new Set(images);
     const needs = neededImages(tx, (packed) => this.#ports.readCopy(packed));
@@ -240,7 +237,7 @@ export class ImageService {
 
   #told(nodeId: string): void {
     this.#turns.told(nodeId, this.#held, this.#nowMs());
-    for (const line of this.#lines.all()) {
+    for (const line of this.#lines.values()) {
       const manifest = line.nodeId === nodeId ? line.fetching?.manifest : undefined;
       if (manifest !== undefined && this.#holds(nodeId, manifest) !== undefined) {
         line.fetching = undefined;

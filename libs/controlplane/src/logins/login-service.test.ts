@@ -1,16 +1,22 @@
 import { SwarmError } from '@skep/kernel';
 import type { Login, Task } from '@skep/model';
 import { Store, encodeEntry, toEntry, type NewObject, type WriteTx } from '@skep/store';
-import type { PullLoginAnswer } from '@skep/wire';
+import type { RpcResponse } from '@skep/wire';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 
+import type { RpcServerPorts } from '../transport/rpc-server.ts';
+import { RpcLoopback, following } from '../transport/testing/rpc-loopback.ts';
 import { LoginService, type LoginPorts } from './login-service.ts';
 
 const IMAGE = 'registry.example.com/team/web:1';
 
 /** Node n1 has the task t1 of the service s1. */
-function aCluster(logins: readonly Partial<Login>[], ports: Partial<LoginPorts> = {}) {
+function aCluster(
+  logins: readonly Partial<Login>[],
+  ports: Partial<LoginPorts> = {},
+  server: Partial<RpcServerPorts> = {},
+) {
   const store = new Store();
   const run = (fn: (tx: WriteTx) => unknown): void => {
     const planned = store.plan(fn, { nowMs: 1 });
@@ -39,14 +45,16 @@ function aCluster(logins: readonly Partial<Login>[], ports: Partial<LoginPorts> 
     clock: { nowMs: () => 0, monotonicMs: () => 0 },
     log: pino({ level: 'silent' }),
     view: (fn) => fn(store.view()),
-    isLeader: () => true,
     audit: () => undefined,
-    leaderAddr: () => undefined,
     askHelper: () => Promise.reject(new SwarmError('failed_precondition', 'no login')),
     ...ports,
   });
-  const ask = (changes: object = {}, nodeId = 'n1'): Promise<PullLoginAnswer> =>
-    service.answer(nodeId, { t: 'pullLogin', taskId: 't1', image: IMAGE, refused: [], ...changes });
+  const loopback = new RpcLoopback(
+    { pullCredentials: (request, { nodeId }) => service.nextCredentials(request, nodeId) },
+    server,
+  );
+  const ask = (changes: object = {}, nodeId = 'n1'): Promise<RpcResponse<'pullCredentials'>> =>
+    loopback.client(nodeId).call('pullCredentials', { taskId: 't1', image: IMAGE, refused: [], ...changes });
   return { ask, run };
 }
 
@@ -89,7 +97,7 @@ test('a helper that fails is told only when no other login is left', async () =>
 });
 
 test('a follower names the leader', async () => {
-  const { ask } = aCluster([], { isLeader: () => false, leaderAddr: () => '10.0.0.1:2377' });
+  const { ask } = aCluster([], {}, following('10.0.0.1:2377'));
   await expect(ask()).rejects.toMatchObject({ code: 'not_leader', details: { leaderAddr: '10.0.0.1:2377' } });
 });
 

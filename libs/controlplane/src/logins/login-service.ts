@@ -1,4 +1,4 @@
-import { SwarmError, errorMessage, type Clock } from '@skep/kernel';
+import { SwarmError, type Clock } from '@skep/kernel';
 import {
   imagesOf,
   compareTaskStates,
@@ -8,13 +8,10 @@ import {
 } from '@skep/model';
 import { credentialsFor } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
-import { PullLoginRequest, decodeFrame, encodeFrame, toWireError, type PullLoginAnswer } from '@skep/wire';
+import type { RpcRequest, RpcResponse } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import type { CredentialUse } from '../credential-audit.ts';
-import { notLeader } from '../not-leader.ts';
-import { answerOne } from '../transport/answer-one.ts';
-import type { Channel } from '../transport/channel.ts';
 
 /** Nodes that pull at the same time share one answer of a helper. */
 const HELPER_ANSWER_MS = 30_000;
@@ -23,8 +20,6 @@ export interface LoginPorts {
   readonly clock: Clock;
   readonly log: Logger;
   view<T>(fn: (tx: ReadTx) => T): T;
-  isLeader(): boolean;
-  leaderAddr(): string | undefined;
   /** @throws SwarmError when the helper has no login. */
   askHelper(name: string, registry: string): Promise<RegistryCredentials>;
   audit(use: CredentialUse): void;
@@ -44,27 +39,15 @@ export class LoginService {
     this.#ports = ports;
   }
 
-  /** Takes a connection to `/registry/login`. */
-  accept(channel: Channel): void {
-    answerOne(channel, async (frame) => encodeFrame(await this.#answerOrRefuse(channel, frame)));
-  }
-
-  async #answerOrRefuse(channel: Channel, frame: Uint8Array): Promise<PullLoginAnswer> {
-    const nodeId = channel.peer?.nodeId ?? '';
-    try {
-      return await this.answer(nodeId, decodeFrame(PullLoginRequest, frame));
-    } catch (error) {
-      this.#ports.log.info({ nodeId, err: errorMessage(error) }, 'failed to provide registry credentials');
-      return { t: 'refused', error: toWireError(error) };
-    }
-  }
-
   /**
    * The first login for the image that was not refused yet.
-   * @throws SwarmError `not_leader`, `permission_denied` when no task of the node needs the image now, and what a helper says
+   * @throws SwarmError `permission_denied` when no task of the node needs the image now, and what a helper says
    *   when no other login is left.
    */
-  async answer(nodeId: string, request: PullLoginRequest): Promise<PullLoginAnswer> {
+  async nextCredentials(
+    request: RpcRequest<'pullCredentials'>,
+    nodeId: string,
+  ): Promise<RpcResponse<'pullCredentials'>> {
     const logins = this.#loginsOf(nodeId, request);
     const failures: unknown[] = [];
     for (const login of logins) {
@@ -91,10 +74,7 @@ export class LoginService {
     return { t: 'login' };
   }
 
-  #loginsOf(nodeId: string, { taskId, image, refused }: PullLoginRequest): readonly Login[] {
-    if (!this.#ports.isLeader()) {
-      throw notLeader(this.#ports.leaderAddr());
-    }
+  #loginsOf(nodeId: string, { taskId, image, refused }: RpcRequest<'pullCredentials'>): readonly Login[] {
     return this.#ports.view((tx) => {
       const task = tx.get('task', taskId);
       const isNeeded =

@@ -1,6 +1,7 @@
 import { SESSION_LEVEL_LABEL, type Task, type TaskState } from '@skep/model';
 import {
   ManagerMessage,
+  RPC_ENDPOINTS,
   SESSION_PROTOCOL_VERSION,
   decodeFrame,
   encodeFrame,
@@ -70,10 +71,9 @@ export class FakeAgent {
   async #session(addr: string): Promise<void> {
     const channel = await dialChannel({
       addr,
-      path: '/session',
+      endpoint: { ...RPC_ENDPOINTS.session, connectTimeoutMs: 1_000 },
       tls: this.node.tls,
       clusterId: this.node.clusterId,
-      timeoutMs: 1_000,
     });
     this.#channel = channel;
     const closed = new Promise<void>((resolve) => {

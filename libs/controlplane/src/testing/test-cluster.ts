@@ -8,9 +8,10 @@ import { join } from 'node:path';
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import { pino } from 'pino';
 import { WebSocket } from 'ws';
+import { z } from 'zod';
 
 import { reservePort } from '@skep/kernel/testing';
-import { encodeFrame, decodeFrame, CertificateAnswer, type CertificateRequest } from '@skep/wire';
+import { encodeFrame, decodeFrame, ErrorRecordSchema, RPC_TABLE, type RpcRequest } from '@skep/wire';
 
 import type { ControlPlane } from '../control-plane-api.ts';
 import type { ControlPlaneOptions } from '../control-plane-options.ts';
@@ -35,12 +36,16 @@ export async function newNodeKey(): Promise<{ readonly keyPem: string; readonly 
   return { keyPem: key.export({ format: 'pem', type: 'pkcs8' }).toString(), csrPem: csr.toString('pem') };
 }
 
+const CertificateReply = RPC_TABLE.join.response.or(
+  z.strictObject({ t: z.literal('refused'), error: ErrorRecordSchema }),
+);
+
 /** Asks for a certificate on `/ca/join` (no client certificate) or `/ca/renew`. */
 export async function requestCertificate(
   addr: string,
-  request: Omit<CertificateRequest, 't'>,
+  request: RpcRequest<'join'>,
   tls?: TlsMaterial,
-): Promise<CertificateAnswer> {
+): Promise<z.infer<typeof CertificateReply>> {
   const socket = new WebSocket(`wss://${addr}${tls === undefined ? '/ca/join' : '/ca/renew'}`, {
     rejectUnauthorized: false,
     minVersion: 'TLSv1.3',
@@ -52,7 +57,7 @@ export async function requestCertificate(
       reject(new Error('connection closed without an answer'));
     });
     socket.on('message', (data: Buffer) => {
-      resolve(decodeFrame(CertificateAnswer, data));
+      resolve(decodeFrame(CertificateReply, data));
       socket.close();
     });
     socket.on('open', () => {

@@ -11,7 +11,6 @@ import {
   HIGH_WATER_BYTES,
   QUEUE_BYTES_MAX,
   type Channel,
-  type ChannelPath,
   type ChannelPeer,
   type ChannelServer,
 } from './channel.ts';
@@ -125,7 +124,7 @@ export class BridgedChannels implements ChannelServer {
     this.#logger = logger;
   }
 
-  on(path: ChannelPath, handler: (channel: Channel) => void): void {
+  on(path: string, handler: (channel: Channel) => void): void {
     this.#handlers.set(path, handler);
     this.#post({ op: 'serve', path });
   }
@@ -137,7 +136,7 @@ export class BridgedChannels implements ChannelServer {
       this.#onEvent(event);
     });
     for (const path of this.#handlers.keys()) {
-      this.#post({ op: 'serve', path: path as ChannelPath });
+      this.#post({ op: 'serve', path });
     }
   }
 

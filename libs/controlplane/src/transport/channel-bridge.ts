@@ -3,16 +3,12 @@ import type { MessagePort } from 'node:worker_threads';
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
 
-import {
-  CHANNEL_PATHS,
-  CLOSE_OVERLOADED,
-  FRAME_BYTES_MAX,
-  QUEUE_BYTES_MAX,
-  type ChannelPath,
-} from './channel.ts';
+import { RPC_ENDPOINTS } from '@skep/wire';
+
+import { CLOSE_OVERLOADED, QUEUE_BYTES_MAX } from './channel.ts';
 import { RECEIVE_WINDOW_BYTES, type ChannelCommand, type ChannelEvent } from './channel-protocol.ts';
 import { watchLiveness } from './liveness.ts';
-import type { AcceptedSocket, ServerPath } from './manager-server.ts';
+import { serverPath, type AcceptedSocket, type ServerPath } from './manager-server.ts';
 import { Receipts } from './receipts.ts';
 
 interface Bridged {
@@ -41,16 +37,10 @@ export class ChannelBridge {
 
   /** The rules of a channel path; undefined while the main thread does not serve it. */
   pathOf(path: string): ServerPath | undefined {
-    if (!this.#served.has(path)) {
-      return undefined;
-    }
-    return {
-      ...CHANNEL_PATHS[path as ChannelPath],
-      frameBytesMax: FRAME_BYTES_MAX,
-      accept: (accepted) => {
-        this.#accept(accepted);
-      },
-    };
+    const endpoint = Object.values(RPC_ENDPOINTS).find((each) => each.path === path);
+    return endpoint !== undefined && this.#served.has(path)
+      ? serverPath(endpoint, (accepted) => this.#accept(accepted))
+      : undefined;
   }
 
   #post(event: ChannelEvent): void {

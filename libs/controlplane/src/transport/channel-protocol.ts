@@ -1,4 +1,4 @@
-import type { ChannelPath, ChannelPeer } from './channel.ts';
+import type { ChannelPeer } from './channel.ts';
 
 /** What the Raft thread tells the main thread about connections. */
 export type ChannelEvent =
@@ -17,7 +17,7 @@ export type ChannelEvent =
 
 /** What the main thread tells the Raft thread about connections. */
 export type ChannelCommand =
-  | { readonly op: 'serve'; readonly path: ChannelPath }
+  | { readonly op: 'serve'; readonly path: string }
   | { readonly op: 'send'; readonly id: number; readonly data: Uint8Array }
   /** So many more bytes of earlier `frame`s were taken by the handler. */
   | { readonly op: 'consumed'; readonly id: number; readonly bytes: number }

@@ -3,6 +3,7 @@ import { WebSocket } from 'ws';
 import { afterEach, describe, expect, test } from 'vitest';
 
 import type { SwarmError } from '@skep/kernel';
+import { RPC_ENDPOINTS } from '@skep/wire';
 
 import { TestAuthority, TestGroup, type TestMember } from '../driver/testing/test-group.ts';
 import { HIGH_WATER_BYTES, type Channel } from './channel.ts';
@@ -116,7 +117,7 @@ describe('channels', () => {
     const tls = await authority.issue('m2', 'manager');
     const client = await dialChannel({
       addr: manager.addr,
-      path: '/channel',
+      endpoint: RPC_ENDPOINTS.followers,
       query: { kind: 'test', name: 'é' },
       tls,
       clusterId: authority.clusterId,
@@ -208,7 +209,7 @@ describe('channels', () => {
     await manager.handle.setTls(fresh);
     const channel = await dialChannel({
       addr: manager.addr,
-      path: '/channel',
+      endpoint: RPC_ENDPOINTS.followers,
       tls,
       clusterId: authority.clusterId,
     });
@@ -222,7 +223,7 @@ describe('channels', () => {
     const { addr } = members.get('n1') as TestMember;
     const refused = await dialChannel({
       addr,
-      path: '/channel',
+      endpoint: RPC_ENDPOINTS.followers,
       tls,
       clusterId: authority.clusterId,
       nodeId: 'n9',

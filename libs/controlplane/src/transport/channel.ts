@@ -44,35 +44,11 @@ export interface Channel {
   onClose(callback: (code: number, reason: string) => void): void;
 }
 
-/** Connections to the manager port that are not Raft's own, by path; see {@link CHANNEL_PATHS}. */
+/** Connections to the manager port that are not Raft's own, by the path of their `RpcEndpoint`. */
 export interface ChannelServer {
   /** Sets the handler of a path. Connections to a path without one are refused with 404. */
-  on(path: ChannelPath, handler: (channel: Channel) => void): void;
+  on(path: string, handler: (channel: Channel) => void): void;
 }
-
-/** Who may come to a path of the manager port. */
-export interface PathRules {
-  readonly roles: readonly PeerRole[];
-  /** Whether a connection without a client certificate may come. */
-  readonly isOpenToAll: boolean;
-  /** Whether a certificate may come that was good once. */
-  readonly takesExpired: () => boolean;
-}
-
-/** The paths that are handed to the main thread, and who may come there. */
-export const CHANNEL_PATHS = {
-  '/session': { roles: ['manager', 'worker'], isOpenToAll: false, takesExpired: () => false },
-  '/registry/login': { roles: ['manager', 'worker'], isOpenToAll: false, takesExpired: () => false },
-  '/networks/attachments': { roles: ['manager', 'worker'], isOpenToAll: false, takesExpired: () => false },
-  '/images/place': { roles: ['manager', 'worker'], isOpenToAll: false, takesExpired: () => false },
-  '/upgrade': { roles: ['manager', 'worker'], isOpenToAll: false, takesExpired: () => false },
-  '/channel': { roles: ['manager'], isOpenToAll: false, takesExpired: () => false },
-  '/ca/join': { roles: ['manager', 'worker'], isOpenToAll: true, takesExpired: () => false },
-  // Whoever was off for longer than its certificate lasts has nothing else to show.
-  '/ca/renew': { roles: ['manager', 'worker'], isOpenToAll: false, takesExpired: () => true },
-} as const satisfies Record<string, PathRules>;
-
-export type ChannelPath = keyof typeof CHANNEL_PATHS;
 
 /** Largest frame of a channel. */
 export const FRAME_BYTES_MAX = 16 * 1024 * 1024;

@@ -2,7 +2,9 @@ import type { TLSSocket } from 'node:tls';
 
 import { WebSocket } from 'ws';
 
-import { SwarmError, defined, errorMessage } from '@skep/kernel';
+import { processTimers } from '@skep/io/timers';
+import { SwarmError, errorMessage } from '@skep/kernel';
+import { RpcClient, type RpcClientPorts, type RpcEndpoint } from '@skep/wire';
 
 import type { TlsMaterial } from '../driver/raft-handle.ts';
 import {
@@ -17,26 +19,26 @@ import {
 import { CloseSignal } from './close-signal.ts';
 import { FrameInbox } from './frame-inbox.ts';
 import { watchLiveness } from './liveness.ts';
+import type { AcceptedSocket } from './manager-server.ts';
 import { identityOf } from './peer-identity.ts';
-import { clientOptions } from './tls-options.ts';
+import { clientOptions, type ExpectedManager } from './tls-options.ts';
 
-export interface DialOptions {
+/** The caller's certificate, and the manager that it expects to reach. */
+interface DialIdentity extends ExpectedManager {
+  readonly tls: TlsMaterial;
+}
+
+export interface DialOptions extends DialIdentity {
   /** `host:port` of a manager port. */
   readonly addr: string;
-  readonly path: '/channel' | '/session' | '/ca/renew' | '/upgrade' | '/images/place';
+  readonly endpoint: RpcEndpoint;
   readonly query?: Readonly<Record<string, string>>;
-  readonly tls: TlsMaterial;
-  readonly clusterId: string;
-  /** Refuse any other node at this address. */
-  readonly nodeId?: string;
-  /** Default 5,000. */
-  readonly timeoutMs?: number;
 }
 
 let lastId = 0;
 
-/** A connection that this thread dialled itself. */
-class SocketChannel implements Channel {
+/** A channel on a socket that this thread owns. */
+export class SocketChannel implements Channel {
   readonly id: number;
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
@@ -49,11 +51,11 @@ class SocketChannel implements Channel {
   #wantsDrain = false;
   #onDrain: (() => void)[] = [];
 
-  constructor(socket: WebSocket, options: DialOptions, peer: ChannelPeer, remoteAddress: string) {
+  constructor({ socket, path, query, peer, remoteAddress }: AcceptedSocket) {
     lastId += 1;
     this.id = lastId;
-    this.path = options.path;
-    this.query = options.query ?? {};
+    this.path = path;
+    this.query = query;
     this.peer = peer;
     this.remoteAddress = remoteAddress;
     this.#socket = socket;
@@ -130,40 +132,50 @@ class SocketChannel implements Channel {
   }
 }
 
-/**
- * Opens a channel to another manager from the main thread.
- * @throws SwarmError `unavailable` when it cannot be reached, `unauthenticated` when it is not who it should be.
- */
-export async function dialChannel(options: DialOptions): Promise<Channel> {
-  const query = new URLSearchParams(options.query ?? {}).toString();
-  const socket = new WebSocket(`wss://${options.addr}${options.path}${query === '' ? '' : `?${query}`}`, {
-    ...clientOptions(
-      options.tls,
-      defined({
-        clusterId: options.clusterId,
-        nodeId: options.nodeId,
-      }),
-    ),
-    handshakeTimeout: options.timeoutMs ?? 5_000,
+function openSocket({ addr, endpoint, query, tls, ...expected }: DialOptions): WebSocket {
+  const search = new URLSearchParams(query).toString();
+  return new WebSocket(`wss://${addr}${endpoint.path}${search === '' ? '' : `?${search}`}`, {
+    ...clientOptions(tls, expected),
+    handshakeTimeout: endpoint.connectTimeoutMs,
     maxPayload: FRAME_BYTES_MAX,
     perMessageDeflate: false,
   });
+}
+
+/** Returns an RPC client for calls from this manager to the managers at `addrs`. */
+export function peerClient(
+  addrs: readonly string[],
+  identity: DialIdentity,
+  hooks: Pick<RpcClientPorts, 'onRetry'> = {},
+): RpcClient {
+  return new RpcClient({
+    ...hooks,
+    timers: processTimers,
+    managers: () => addrs,
+    dialer: () => (addr, endpoint) => {
+      const socket = openSocket({ ...identity, addr, endpoint });
+      return socket.on('open', () => watchLiveness(socket));
+    },
+  });
+}
+
+/**
+ * Opens a stream to another manager.
+ * @throws SwarmError `unavailable` if it is unreachable, `unauthenticated` if it is not the expected manager.
+ */
+export async function dialChannel(options: DialOptions): Promise<Channel> {
+  const { addr, endpoint, query = {} } = options;
+  const { path } = endpoint;
+  const socket = openSocket(options);
   return new Promise<Channel>((resolve, reject) => {
-    let made: { peer: ChannelPeer; remoteAddress: string } | undefined;
     socket.on('upgrade', (response) => {
-      const { socket: tlsSocket } = response as typeof response & { socket: TLSSocket };
-      made = {
-        peer: identityOf(tlsSocket.getPeerCertificate()),
-        remoteAddress: tlsSocket.remoteAddress ?? '',
-      };
-    });
-    socket.on('open', () => {
-      if (made !== undefined) {
-        resolve(new SocketChannel(socket, options, made.peer, made.remoteAddress));
-      }
+      const tlsSocket = response.socket as TLSSocket;
+      const peer = identityOf(tlsSocket.getPeerCertificate());
+      const remoteAddress = tlsSocket.remoteAddress ?? '';
+      socket.on('open', () => resolve(new SocketChannel({ socket, path, query, peer, remoteAddress })));
     });
     socket.on('error', (error) => {
-      const message = `cannot open ${options.path} on manager ${options.addr}: ${errorMessage(error)}`;
+      const message = `cannot open ${path} on manager ${addr}: ${errorMessage(error)}`;
       const code = error instanceof SwarmError ? error.code : 'unavailable';
       reject(new SwarmError(code, message, { cause: error }));
     });

@@ -8,9 +8,10 @@ import type { Logger } from 'pino';
 import { WebSocketServer, type WebSocket } from 'ws';
 
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
+import type { RpcEndpoint } from '@skep/wire';
 
 import type { TlsMaterial } from '../driver/raft-handle.ts';
-import type { ChannelPeer, PathRules } from './channel.ts';
+import type { ChannelPeer, PeerRole } from './channel.ts';
 import { peerOf } from './peer-identity.ts';
 import { contextOptions } from './tls-options.ts';
 
@@ -24,9 +25,26 @@ export interface AcceptedSocket {
 }
 
 /** What a path of the port allows. */
-export interface ServerPath extends PathRules {
+export interface ServerPath {
+  readonly roles: readonly PeerRole[];
+  /** Whether a client may connect without a certificate. */
+  readonly isOpenToAll: boolean;
+  /** Whether an expired certificate is accepted. */
+  readonly takesExpired: () => boolean;
   readonly frameBytesMax: number;
   readonly accept: (accepted: AcceptedSocket) => void;
+}
+
+export function serverPath(endpoint: RpcEndpoint, accept: ServerPath['accept']): ServerPath {
+  const { roles, frameBytesMax, clientCertificate } = endpoint;
+  const isOpenToAll = clientCertificate === 'optional';
+  return {
+    roles,
+    frameBytesMax,
+    isOpenToAll,
+    takesExpired: () => clientCertificate === 'mayBeExpired',
+    accept,
+  };
 }
 
 export interface ManagerServerOptions {

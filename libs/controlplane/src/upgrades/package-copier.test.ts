@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { SwarmError } from '@skep/kernel';
 import type { Upgrade, UpgradePackage } from '@skep/model';
 import type { ReadTx } from '@skep/store';
-import { UpgradeQuestion, decodeFrame, encodeFrame, type UpgradeAnswer } from '@skep/wire';
+import type { RpcClient, RpcResponse } from '@skep/wire';
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 
-import type { Channel } from '../transport/channel.ts';
+import { RpcLoopback } from '../transport/testing/rpc-loopback.ts';
 import { PackageCopier } from './package-copier.ts';
 import { PackageStore, sha256Of } from './package-store.ts';
 
@@ -22,38 +22,23 @@ let data: Uint8Array<ArrayBuffer>;
 let packages: PackageStore;
 let step: 'fetching' | 'ready';
 /** What each manager does when it is asked. */
-let managers: Record<string, (offset: number) => UpgradeAnswer | 'gone'>;
+let managers: Record<string, (offset: number) => RpcResponse<'readPackage'> | 'gone'>;
 let asked: string[];
 
-/** A connection to a manager that answers at once. */
-function connection(nodeId: string): Channel {
-  let [receive, closed] = [(_frame: Uint8Array): void => undefined, (): void => undefined];
-  let isOpen = true;
-  const channel = {
-    get isOpen() {
-      return isOpen;
-    },
-    send: (frame: Uint8Array) => {
-      const question = decodeFrame(UpgradeQuestion, frame);
-      const offset = question.t === 'read' ? question.offset : -1;
+/** The manager `off` is unreachable. */
+function clientOf(nodeId: string): RpcClient {
+  const loopback: RpcLoopback = new RpcLoopback({
+    readPackage: ({ offset }) => {
       asked.push(`${nodeId} ${String(offset)}`);
-      const answer = managers[nodeId]?.(offset) ?? 'gone';
-      queueMicrotask(() => {
-        if (answer === 'gone') {
-          channel.close();
-        } else {
-          receive(encodeFrame(answer));
-        }
-      });
+      const response = managers[nodeId]?.(offset) ?? 'gone';
+      if (response !== 'gone') {
+        return response;
+      }
+      loopback.channels.forEach((channel) => channel.close());
+      return new Promise(() => undefined);
     },
-    onFrame: (callback: typeof receive) => (receive = callback),
-    onClose: (callback: typeof closed) => (closed = callback),
-    close: () => {
-      isOpen = false;
-      closed();
-    },
-  };
-  return channel as unknown as Channel;
+  });
+  return loopback.client('self', nodeId === 'off' ? { managers: () => [] } : {});
 }
 
 const copier = (): PackageCopier =>
@@ -62,17 +47,14 @@ const copier = (): PackageCopier =>
     nodeId: 'self',
     packages,
     managers: () => ['self', ...Object.keys(managers)].map((nodeId) => ({ nodeId, addr: nodeId })),
-    dial: ({ nodeId }) =>
-      nodeId === 'off'
-        ? Promise.reject(new SwarmError('unavailable', 'off'))
-        : Promise.resolve(connection(nodeId)),
+    clientOf: ({ nodeId }) => clientOf(nodeId),
     view: (fn) => {
       const upgrade = { state: 'running', packages: [wanted], nodes: [{ step }] } as unknown as Upgrade;
       return fn({ list: () => [upgrade] } as unknown as ReadTx);
     },
   });
 
-const part = (offset: number): UpgradeAnswer => ({
+const part = (offset: number): RpcResponse<'readPackage'> => ({
   t: 'part',
   data: data.subarray(offset, offset + PART_BYTES),
 });
@@ -99,8 +81,10 @@ afterAll(() => {
 });
 
 test('a package comes from the first manager that has it, and once', async () => {
-  const error = { code: 'unavailable', message: 'not here' } as const;
-  managers = { off: part, empty: () => ({ t: 'refused', error }) as UpgradeAnswer, full: part, other: part };
+  const empty = (): never => {
+    throw new SwarmError('unavailable', 'not here');
+  };
+  managers = { off: part, empty, full: part, other: part };
   await copier().look();
   expect(packages.find(wanted.digest)).toEqual(wanted);
   expect(asked.slice(0, 2)).toEqual(['empty 0', 'full 0']);

@@ -101,32 +101,32 @@ beforeEach(() => {
   run((tx) => beginUpgrade(tx, input, { newId }));
 });
 
-const report = (more: object = {}) => ({ t: 'report' as const, report: { holds: [], ...more } });
+const report = (more: object = {}) => ({ report: { holds: [], ...more } });
 
 test('a node is called, fetches, installs, and is told of as upgraded; another leader goes on', async () => {
   const service = newLeader();
   await reconcile(service);
   expect(called).toEqual(['n1']);
-  expect(await service.server.handle('n1', report())).toMatchObject({ order: { do: 'fetch', package: DEB } });
-  expect(await service.server.handle('n1', { t: 'read', digest: DEB.digest, offset: 2 })).toEqual({
+  expect(service.server.report(report(), 'n1')).toMatchObject({ order: { do: 'fetch', package: DEB } });
+  expect(await service.server.readPackage({ digest: DEB.digest, offset: 2 }, 'n1')).toEqual({
     t: 'part',
     data: Buffer.from('le'),
   });
-  await service.server.handle('n1', report({ holds: [DEB.digest] }));
+  service.server.report(report({ holds: [DEB.digest] }), 'n1');
   await reconcile(service);
   await reconcile(service);
-  const { order } = (await service.server.handle('n1', report({ holds: [DEB.digest] }))) as { order: object };
+  const { order } = service.server.report(report({ holds: [DEB.digest] }), 'n1');
   expect(order).toMatchObject({ do: 'install', attempt: 1 });
 
   version('n1', '0.2.0');
   const next = newLeader();
   const { run: id } = latestUpgrade(store.view())!;
-  await next.server.handle('n1', report({ installation: { run: id, attempt: 1, exitCode: 0, words: '' } }));
+  next.server.report(report({ installation: { run: id, attempt: 1, exitCode: 0, words: '' } }), 'n1');
   for (let index = 0; index < 3; index += 1) {
     await reconcile(next);
   }
   expect(events).toEqual(['Node host-n1 upgraded to 0.2.0', 'Upgrade completed']);
-  expect(await next.server.handle('n1', report())).toEqual({ t: 'order', order: { do: 'end' } });
+  expect(next.server.report(report(), 'n1')).toEqual({ t: 'order', order: { do: 'end' } });
 });
 
 test('a new leader waits one interval before it acts', async () => {
@@ -140,16 +140,18 @@ test('a new leader waits one interval before it acts', async () => {
 });
 
 test('a node reads only what it was told to fetch, and a follower names the leader', async () => {
-  const read = { t: 'read' as const, digest: DEB.digest, offset: 0 };
-  await expect(newLeader().server.handle('n1', read)).rejects.toThrow('no pending upgrade');
-  await expect(newService().server.handle('n1', report())).rejects.toMatchObject({
+  const read = { digest: DEB.digest, offset: 0 };
+  await expect(newLeader().server.readPackage(read, 'n1')).rejects.toThrow('no pending upgrade');
+  await expect(
+    Promise.resolve().then(() => newService().server.report(report(), 'n1')),
+  ).rejects.toMatchObject({
     code: 'not_leader',
     details: { leaderAddr: '10.0.0.1:2377' },
   });
 });
 
 test('managers read any package of the upgrade, from any manager that has it', async () => {
-  const read = { t: 'read' as const, digest: DEB.digest, offset: 0 };
+  const read = { digest: DEB.digest, offset: 0 };
   run((tx) =>
     tx.create('node', {
       id: 'm2',
@@ -158,12 +160,12 @@ test('managers read any package of the upgrade, from any manager that has it', a
     }),
   );
   for (const service of [newLeader(), newService()]) {
-    expect(await service.server.handle('m2', read)).toEqual({ t: 'part', data: Buffer.from('file') });
+    expect(await service.server.readPackage(read, 'm2')).toEqual({ t: 'part', data: Buffer.from('file') });
   }
   const other = { ...read, digest: 'b'.repeat(64) };
-  await expect(newLeader().server.handle('m2', other)).rejects.toThrow('no pending upgrade');
+  await expect(newLeader().server.readPackage(other, 'm2')).rejects.toThrow('no pending upgrade');
   hasPackage = false;
-  await expect(newLeader().server.handle('m2', read)).rejects.toMatchObject({ code: 'unavailable' });
+  await expect(newLeader().server.readPackage(read, 'm2')).rejects.toMatchObject({ code: 'unavailable' });
 });
 
 test('a node that says nothing is called again and again, and told of when the time is over', async () => {
@@ -179,7 +181,7 @@ test('a node that says nothing is called again and again, and told of when the t
 test('a node whose agent was restarted is called at once', async () => {
   const service = newLeader();
   await reconcile(service);
-  await service.server.handle('n1', report());
+  service.server.report(report(), 'n1');
   await reconcile(service);
   expect(called).toEqual(['n1']);
   service.loop.current?.onSession('n1');

@@ -1,30 +1,22 @@
 import { SwarmError } from '@skep/kernel';
 import { orderFor, latestUpgrade } from '@skep/orchestrator';
-import {
-  PACKAGE_PART_BYTES,
-  UpgradeQuestion,
-  decodeFrame,
-  encodeFrame,
-  toWireError,
-  type UpgradeAnswer,
-} from '@skep/wire';
+import { PACKAGE_PART_BYTES, type RpcRequest, type RpcResponse } from '@skep/wire';
 
 import { notLeader } from '../not-leader.ts';
 import type { ReadsState } from '../state-access.ts';
-import type { Channel } from '../transport/channel.ts';
 import type { PackageStore } from './package-store.ts';
 import { isActive, type UpgradeController } from './upgrade-controller.ts';
+
+type Controller = Pick<UpgradeController, 'onReport' | 'onDownload'>;
 
 export interface UpgradeServerPorts extends ReadsState {
   readonly packages: Pick<PackageStore, 'find' | 'read'>;
   /** Returns undefined unless this manager is the leader. */
-  controller(): Pick<UpgradeController, 'onReport' | 'onDownload'> | undefined;
+  controller(): Controller | undefined;
   leaderAddr(): string | undefined;
 }
 
-type PackageRead = Extract<UpgradeQuestion, { t: 'read' }>;
-
-/** Serves `/upgrade`: receives the reports of nodes, returns their orders, and serves package downloads. */
+/** Receives the reports of nodes, returns their orders, and serves package downloads. */
 export class UpgradeServer {
   readonly #ports: UpgradeServerPorts;
 
@@ -32,45 +24,47 @@ export class UpgradeServer {
     this.#ports = ports;
   }
 
-  accept(channel: Channel): void {
-    const nodeId = channel.peer?.nodeId ?? '';
-    let isBusy = false;
-    channel.onFrame((frame) => {
-      if (isBusy) {
-        channel.close(1008, 'only one request at a time is allowed');
-        return;
-      }
-      isBusy = true;
-      void this.#handleFrame(nodeId, frame).then((response) => {
-        isBusy = false;
-        channel.send(encodeFrame(response));
-      });
-    });
+  /** @throws SwarmError `not_leader`. */
+  report({ report }: RpcRequest<'reportUpgrade'>, nodeId: string): RpcResponse<'reportUpgrade'> {
+    const controller = this.#controller();
+    const order = orderFor(this.#ports.view(latestUpgrade), nodeId);
+    if (order.do !== 'end') {
+      controller.onReport(nodeId, report);
+    }
+    return { t: 'order', order };
   }
 
-  /**
-   * Handles a report, or a read of a package that the node was ordered to fetch.
-   * @throws SwarmError `not_leader`, `permission_denied`, `unavailable`.
-   */
-  async handle(nodeId: string, request: UpgradeQuestion): Promise<UpgradeAnswer> {
-    if (request.t === 'read' && this.#mayCopy(nodeId, request.digest)) {
-      return this.#read(nodeId, request);
+  /** @throws SwarmError `not_leader`, `unavailable`, or `permission_denied` without an order to fetch the package. */
+  async readPackage(
+    { digest, offset }: RpcRequest<'readPackage'>,
+    nodeId: string,
+  ): Promise<RpcResponse<'readPackage'>> {
+    const { packages } = this.#ports;
+    const controller = this.#mayCopy(nodeId, digest)
+      ? this.#ports.controller()
+      : this.#authorizeFetch(nodeId, digest);
+    if (packages.find(digest) === undefined) {
+      throw new SwarmError('unavailable', 'this manager does not have the package yet');
     }
+    controller?.onDownload(nodeId);
+    return { t: 'part', data: await packages.read(digest, offset, PACKAGE_PART_BYTES) };
+  }
+
+  #controller(): Controller {
     const controller = this.#ports.controller();
     if (controller === undefined) {
       throw notLeader(this.#ports.leaderAddr());
     }
+    return controller;
+  }
+
+  #authorizeFetch(nodeId: string, digest: string): Controller {
+    const controller = this.#controller();
     const order = orderFor(this.#ports.view(latestUpgrade), nodeId);
-    if (request.t === 'report') {
-      if (order.do !== 'end') {
-        controller.onReport(nodeId, request.report);
-      }
-      return { t: 'order', order };
-    }
-    if (order.do !== 'fetch' || order.package.digest !== request.digest) {
+    if (order.do !== 'fetch' || order.package.digest !== digest) {
       throw new SwarmError('permission_denied', 'this node has no pending upgrade to that package');
     }
-    return this.#read(nodeId, request);
+    return controller;
   }
 
   /** A manager may read any package of the active upgrade, from any other manager. */
@@ -80,22 +74,5 @@ export class UpgradeServer {
       const isIncluded = isActive(upgrade) && upgrade.packages.some((each) => each.digest === digest);
       return isIncluded && tx.get('node', nodeId)?.spec.role === 'manager';
     });
-  }
-
-  async #read(nodeId: string, { digest, offset }: PackageRead): Promise<UpgradeAnswer> {
-    const { packages } = this.#ports;
-    if (packages.find(digest) === undefined) {
-      throw new SwarmError('unavailable', 'this manager does not have the package yet');
-    }
-    this.#ports.controller()?.onDownload(nodeId);
-    return { t: 'part', data: await packages.read(digest, offset, PACKAGE_PART_BYTES) };
-  }
-
-  async #handleFrame(nodeId: string, frame: Uint8Array): Promise<UpgradeAnswer> {
-    try {
-      return await this.handle(nodeId, decodeFrame(UpgradeQuestion, frame));
-    } catch (error) {
-      return { t: 'refused', error: toWireError(error) };
-    }
   }
 }

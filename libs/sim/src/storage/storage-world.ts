@@ -1,4 +1,3 @@
-import type { ManagerSocket } from '@skep/agent/worker';
 import { ControllerLoop } from '@skep/controlplane';
 import { InventoryController, TransferController, type TransferPorts } from '@skep/controlplane/parts';
 import { Prng } from '@skep/kernel';
@@ -13,7 +12,7 @@ import {
 } from '@skep/model';
 import { overlappingTransfer } from '@skep/orchestrator';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
-import { type HostAnswer, type VolumeRequest } from '@skep/wire';
+import { type HostAnswer, type VolumeRequest, type RpcSocket } from '@skep/wire';
 
 import { AnytimeDataIsKept, type Writer } from '../checkers/anytime-data-is-kept.ts';
 import type { StoragePlant } from '../plants.ts';
@@ -165,7 +164,7 @@ export class StorageWorld implements WorldExtension {
     return this.#users.next(this.#backups.copies);
   }
 
-  onDial(agent: SimHost, manager: SimHost, socket: ManagerSocket): void {
+  onDial(agent: SimHost, manager: SimHost, socket: RpcSocket): void {
     this.#sessions.onDial(agent, manager, socket);
   }
 

@@ -1,6 +1,5 @@
-import type { ManagerSocket } from '@skep/agent/worker';
 import { SwarmError, type Prng } from '@skep/kernel';
-import { ManagerMessage, decodeFrame, encodeFrame, type VolumeReport } from '@skep/wire';
+import { ManagerMessage, decodeFrame, encodeFrame, type VolumeReport, type RpcSocket } from '@skep/wire';
 
 import type { SimHost } from '../swarm/sim-host.ts';
 import type { SwarmWorld } from '../swarm/swarm-world.ts';
@@ -10,7 +9,7 @@ import type { StorageScenario } from './storage-scenario.ts';
 const TIMEOUT_MS = 10_000;
 
 interface Session {
-  readonly socket: ManagerSocket;
+  readonly socket: RpcSocket;
   readonly manager: SimHost;
   readonly life: number;
   isReportDue: boolean;
@@ -43,7 +42,7 @@ export class VolumeSessions {
     this.#ports = ports;
   }
 
-  onDial({ nodeId, agent }: SimHost, manager: SimHost, socket: ManagerSocket): void {
+  onDial({ nodeId, agent }: SimHost, manager: SimHost, socket: RpcSocket): void {
     const session = { socket, manager, life: agent.process.life, isReportDue: false };
     let isWelcomed = false;
     socket.on('message', (frame: Uint8Array) => {

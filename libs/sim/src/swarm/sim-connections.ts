@@ -1,9 +1,9 @@
 import { EventEmitter } from 'node:events';
 
-import type { ManagerSocket } from '@skep/agent/worker';
 import type { Channel } from '@skep/controlplane/parts';
 import type { Prng } from '@skep/kernel';
 import type { NodeRole } from '@skep/model';
+import type { RpcSocket } from '@skep/wire';
 
 import type { EventQueue } from '../event-queue.ts';
 import type { SimProcess } from '../sim-process.ts';
@@ -98,7 +98,7 @@ class Pipe {
 }
 
 /** The agent's end. */
-class AgentEnd extends EventEmitter implements ManagerSocket {
+class AgentEnd extends EventEmitter implements RpcSocket {
   readonly bufferedAmount = 0;
   pipe: Pipe | undefined;
   #isOpen = false;
@@ -245,7 +245,7 @@ export class SimConnections {
     return this.#count;
   }
 
-  dial(dialling: Dialling): ManagerSocket {
+  dial(dialling: Dialling): RpcSocket {
     const { queue, random, latencyMs } = this.#ports;
     const { agent, manager } = dialling;
     const socket = new AgentEnd();

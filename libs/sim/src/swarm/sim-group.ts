@@ -77,13 +77,9 @@ export class SimGroup {
 
   /** Takes another manager in; answers its raft id. */
   async takeIn(joining: { readonly nodeId: string; readonly addr: string }): Promise<number> {
-    const peer = {
-      nodeId: joining.nodeId,
-      role: 'manager',
-      clusterId: 'cluster',
-      certificatePem: '',
-    } as const;
-    const { raftId } = await this.#present().serve({ op: 'join', addr: joining.addr }, peer);
+    const admin = this.#present();
+    admin.assertLeader();
+    const { raftId } = await admin.addMember({ addr: joining.addr }, joining.nodeId);
     return raftId;
   }
 

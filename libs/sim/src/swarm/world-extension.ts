@@ -1,8 +1,8 @@
-import type { ManagerSocket } from '@skep/agent/worker';
 import type { ControlPlane, ControllerPorts, DutyRole } from '@skep/controlplane';
 import type { Dispatcher, LeaderDuty, RaftStatus, leaderLoops } from '@skep/controlplane/parts';
 import type { NodeDescription } from '@skep/model';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+import type { RpcSocket } from '@skep/wire';
 
 import type { SimProcess } from '../sim-process.ts';
 import type { Problem } from './coming-right.ts';
@@ -41,7 +41,7 @@ export interface WorldExtension {
   loopTx?(tx: WriteTx): WriteTx;
   /** Replaces the users of the swarm world. */
   nextCommand?(): Command;
-  onDial?(agent: SimHost, manager: SimHost, socket: ManagerSocket): void;
+  onDial?(agent: SimHost, manager: SimHost, socket: RpcSocket): void;
   /** A container was created, started or has ended. */
   onContainer?(host: number, container: SimContainer): void;
   /** Called by every manager for every entry, so also for entries that are replayed after a crash. */

@@ -1,0 +1,55 @@
+import { SwarmError } from '@skep/kernel';
+import { RPC_TABLE, decodeFrame, type RpcRequest } from '@skep/wire';
+import { afterAll, expect, test } from 'vitest';
+
+import { ManagerPorts, refusing } from '../worker/testing/manager-ports.ts';
+import { ImageLocator } from './image-locator.ts';
+
+const ports = new ManagerPorts();
+afterAll(() => {
+  ports.close();
+});
+
+const REQUEST: RpcRequest<'findImage'> = { image: 'app', failedNodes: [], hasRegistryFailed: false };
+const aLocator = (...managers: string[]): ImageLocator => new ImageLocator(ports.client(...managers));
+const aManager = (respond: (request: RpcRequest<'findImage'>) => object): Promise<string> =>
+  ports.open('/images/place', (frame) => respond(decodeFrame(RPC_TABLE.findImage.request, frame)));
+
+test('the leader is found, and asked one question after the other', async () => {
+  let asked = 0;
+  const leader = await aManager(() => {
+    asked += 1;
+    return asked === 1 ? { t: 'wait', afterMs: 10 } : { t: 'registry' };
+  });
+  const details = { leaderAddr: leader };
+  let followerAsked = 0;
+  const follower = await aManager(() => {
+    followerAsked += 1;
+    return refusing(new SwarmError('not_leader', 'not the leader', { details }))();
+  });
+  const locator = aLocator(await ports.openBroken(), follower);
+  expect(await locator.call('findImage', REQUEST)).toEqual({ t: 'wait', afterMs: 10 });
+  expect(await locator.call('findImage', REQUEST)).toEqual({ t: 'registry' });
+  expect(followerAsked).toBe(1);
+  locator.close();
+});
+
+test('nobody to ask: no manager, one that is not there, one of an earlier version, one with a fault', async () => {
+  expect(await aLocator().call('findImage', REQUEST)).toBeUndefined();
+  expect(await aLocator(await ports.openBroken()).call('findImage', REQUEST)).toBeUndefined();
+  expect(await aLocator(await ports.open('/session', () => ({}))).call('findImage', REQUEST)).toBeUndefined();
+  expect(
+    await aLocator(await aManager(refusing(new SwarmError('internal', 'a fault')))).call(
+      'findImage',
+      REQUEST,
+    ),
+  ).toBeUndefined();
+});
+
+test('what people have to decide is told', async () => {
+  const details = { reason: 'image.ambiguous' };
+  const ambiguous = new SwarmError('failed_precondition', 'app means different images', { details });
+  await expect(aLocator(await aManager(refusing(ambiguous))).call('findImage', REQUEST)).rejects.toThrow(
+    /different images/,
+  );
+});
