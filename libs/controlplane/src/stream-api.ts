@@ -1,77 +1,64 @@
+import { z } from 'zod';
+
 import type { SwarmError } from '@skep/kernel';
-import type { HostStreamOpen, LogLine, ShellPlace, ShellWish, TaskStats } from '@skep/wire';
+import { ExecOpen, HostStreamOpen, LogLine, LogsOpen, ShellPlace, StatsOpen, TaskStats } from '@skep/wire';
 
-interface LogSelection {
-  readonly follow: boolean;
-  /** Last lines per task to begin with; -1 for all. */
-  readonly tail: number;
-  readonly sinceMs?: number;
-  readonly untilMs?: number;
-  readonly stdout: boolean;
-  readonly stderr: boolean;
-}
+export const Bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array, 'must be bytes');
 
-/** What {@link ControlPlane.openStream} can open. */
-export type StreamRequest =
-  /** Logs of one task. */
-  | ({ readonly kind: 'logs'; readonly taskId: string } & LogSelection)
-  /** Logs of all tasks of a service; with `follow` also of tasks that appear later. */
-  | ({ readonly kind: 'logs'; readonly serviceId: string } & LogSelection)
-  | {
-      readonly kind: 'exec';
-      readonly taskId: string;
-      /** Empty: the first of bash, ash, sh that exists. */
-      readonly command: readonly string[];
-      readonly tty: boolean;
-      readonly cols?: number;
-      readonly rows?: number;
-      readonly user?: string;
-      readonly env?: readonly string[];
-      readonly workingDir?: string;
-      /** Its terminal waits for its person; only on nodes with the gate `resumableExec`, and with a leader of one. */
-      readonly shell?: ShellWish;
-    }
+/** The streams that {@link ControlPlane.openStream} can open. */
+export const StreamRequest = z.union([
+  LogsOpen,
+  /** Logs of all tasks of a service. With `follow`, this includes tasks that start later. */
+  LogsOpen.omit({ taskId: true }).extend({ serviceId: z.string() }),
+  ExecOpen,
   /** Samples of the given tasks, or of all running tasks of a service or node. */
-  | {
-      readonly kind: 'stats';
-      readonly taskIds?: readonly string[];
-      readonly serviceId?: string;
-      readonly nodeId?: string;
-      readonly everyMs: number;
-    }
-  /** About a host rather than its tasks. Its errors are the node's own. */
-  | { readonly kind: 'host'; readonly nodeId: string; readonly open: HostStreamOpen };
+  StatsOpen.partial({ taskIds: true }).extend({
+    serviceId: z.string().optional(),
+    nodeId: z.string().optional(),
+  }),
+  /** A stream of a host rather than of its tasks. The node's errors pass through unchanged. */
+  z.strictObject({ kind: z.literal('host'), nodeId: z.string(), open: HostStreamOpen }),
+]);
+export type StreamRequest = z.infer<typeof StreamRequest>;
 
-/** What arrives on a stream. */
-export type StreamItem =
-  | {
-      readonly type: 'lines';
-      readonly taskId: string;
-      readonly nodeId: string;
-      readonly lines: readonly LogLine[];
-    }
-  | { readonly type: 'stats'; readonly nodeId: string; readonly stats: readonly TaskStats[] }
-  | { readonly type: 'output'; readonly channel: 'stdout' | 'stderr'; readonly data: Uint8Array }
-  | { readonly type: 'exit'; readonly exitCode: number }
-  /** First of a command with `shell`. One that ends without an exit code and without an error is shown elsewhere now. */
-  | { readonly type: 'shell'; readonly place: ShellPlace }
-  /** Something a person should know while the stream goes on: a task or node that could not be reached. */
-  | {
-      readonly type: 'notice';
-      readonly taskId?: string;
-      readonly nodeId?: string;
-      readonly code: string;
-      readonly message: string;
-    };
+export const StreamItem = z.discriminatedUnion('type', [
+  z.strictObject({
+    type: z.literal('lines'),
+    taskId: z.string(),
+    nodeId: z.string(),
+    lines: z.array(LogLine).readonly(),
+  }),
+  z.strictObject({ type: z.literal('stats'), nodeId: z.string(), stats: z.array(TaskStats) }),
+  z.strictObject({ type: z.literal('output'), channel: z.enum(['stdout', 'stderr']), data: Bytes }),
+  z.strictObject({ type: z.literal('exit'), exitCode: z.int() }),
+  /** The first item of a resumable exec session. If it ends without an exit code or error, another client has resumed it. */
+  z.strictObject({ type: z.literal('shell'), place: ShellPlace }),
+  /** A warning that does not end the stream, such as an unreachable task or node. */
+  z.strictObject({
+    type: z.literal('notice'),
+    taskId: z.string().optional(),
+    nodeId: z.string().optional(),
+    code: z.string(),
+    message: z.string(),
+  }),
+]);
+export type StreamItem = z.infer<typeof StreamItem>;
 
-/** What the opener of an `exec`, or of a `containerExec` on a host, may send. */
-export type StreamInput =
-  | { readonly type: 'stdin'; readonly data: Uint8Array }
-  | { readonly type: 'stdinEnd' }
-  | { readonly type: 'resize'; readonly cols: number; readonly rows: number }
-  /** The next two are for a command with `shell`: so many more bytes of output were shown; the person ends it. */
-  | { readonly type: 'shown'; readonly bytes: number }
-  | { readonly type: 'hangUp' };
+/** The input of `exec` and `containerExec`, as a follower sends it to the leader. */
+export const StreamInputMessage = z.discriminatedUnion('t', [
+  z.strictObject({ t: z.literal('stdin'), data: Bytes }),
+  z.strictObject({ t: z.literal('stdinEnd') }),
+  z.strictObject({ t: z.literal('resize'), cols: z.int().positive(), rows: z.int().positive() }),
+  /** Acknowledges output of a resumable exec session. */
+  z.strictObject({ t: z.literal('shown'), bytes: z.int().positive() }),
+  /** Ends a resumable exec session. */
+  z.strictObject({ t: z.literal('hangUp') }),
+]);
+
+type WithTypeTag<M> = M extends { t: infer T } ? Omit<M, 't'> & { type: T } : never;
+
+/** In process, input has the tag `type`, as items do. */
+export type StreamInput = WithTypeTag<z.infer<typeof StreamInputMessage>>;
 
 /**
  * An open stream. Items are held back (bounded, the producer is slowed down) until `onItem` is set, and between

@@ -68,15 +68,19 @@ export const HostStreamOpen = z.discriminatedUnion('kind', [
 ]);
 export type HostStreamOpen = z.infer<typeof HostStreamOpen>;
 
+export const LogsOpen = z.strictObject({ kind: z.literal('logs'), taskId: z.string(), ...logSelection });
+export const ExecOpen = z.strictObject({ kind: z.literal('exec'), taskId: z.string(), ...execution });
+export const StatsOpen = z.strictObject({
+  kind: z.literal('stats'),
+  taskIds: z.array(z.string()).max(10_000),
+  everyMs: z.int().min(500),
+});
+
 /** Kinds of streams a manager may open on an agent through its session. */
 export const StreamOpen = z.discriminatedUnion('kind', [
-  z.strictObject({ kind: z.literal('logs'), taskId: z.string(), ...logSelection }),
-  z.strictObject({ kind: z.literal('exec'), taskId: z.string(), ...execution }),
-  z.strictObject({
-    kind: z.literal('stats'),
-    taskIds: z.array(z.string()).max(10_000),
-    everyMs: z.int().min(500),
-  }),
+  LogsOpen,
+  ExecOpen,
+  StatsOpen,
   /** For backups, as the next two are: names of the volumes whose files are on the host itself, as JSON. Session level 4. */
   z.strictObject({ kind: z.literal('listVolumes') }),
   /** What is in a volume, as a tar. */

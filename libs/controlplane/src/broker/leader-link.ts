@@ -1,5 +1,5 @@
-import { SwarmError, defined, errorMessage, fromErrorRecord, type ErrorRecord } from '@skep/kernel';
-import { decodeFrame, encodeFrame } from '@skep/wire';
+import { SwarmError, defined, errorMessage } from '@skep/kernel';
+import { decodeFrame, encodeFrame, fromWireError } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import type { ForwardedAnswer, ForwardedRequest } from '../control-plane-api.ts';
@@ -212,7 +212,7 @@ export class LeaderLink {
       this.#pending.delete(message.id);
       clearTimeout(pending.timer);
       if (message.t === 'error') {
-        pending.reject(fromErrorRecord(message.error as ErrorRecord));
+        pending.reject(fromWireError(message.error));
       } else {
         pending.resolve({ status: message.status, headers: message.headers, body: message.body });
       }

@@ -78,11 +78,7 @@ export class LeaderStreams {
       );
     }
     const merged = new MergedStream({ endsWithSources: true });
-    const stream = this.#ports.openOnNode(task.nodeId, {
-      ...request,
-      command: [...request.command],
-      env: [...(request.env ?? [])],
-    });
+    const stream = this.#ports.openOnNode(task.nodeId, { ...request, env: request.env ?? [] });
     merged.add({ stream, nodeId: task.nodeId });
     return merged;
   }

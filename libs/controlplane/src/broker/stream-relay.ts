@@ -1,5 +1,5 @@
-import { SwarmError, errorMessage, fromErrorRecord, type ErrorRecord } from '@skep/kernel';
-import { decodeFrame, encodeFrame, toWireError } from '@skep/wire';
+import { SwarmError, errorMessage } from '@skep/kernel';
+import { decodeFrame, encodeFrame, fromWireError, toWireError } from '@skep/wire';
 
 import type { StreamChannel, StreamInput, StreamItem, StreamRequest } from '../stream-api.ts';
 import { HIGH_WATER_BYTES, type Channel } from '../transport/channel.ts';
@@ -28,14 +28,15 @@ export function serveStream(channel: Channel, open: (request: StreamRequest) => 
     try {
       const message = decodeFrame(StreamClientMessage, frame);
       if (message.t !== 'open') {
-        if (stream?.send(toInput(message)) === false && message.t === 'stdin' && !isOver) {
+        const { t: type, ...content } = message;
+        if (stream?.send({ type, ...content } as StreamInput) === false && message.t === 'stdin' && !isOver) {
           backlogBytes += message.data.byteLength;
           if (backlogBytes > backlogBytesMax) {
             channel.pause();
           }
         }
       } else if (stream === undefined) {
-        const request = message.request as StreamRequest;
+        const { request } = message;
         backlogBytesMax = isKeptTerminal(request) ? TERMINAL_BACKLOG_BYTES : 0;
         stream = open(request);
         stream.onDrain(() => {
@@ -91,21 +92,6 @@ function closeLater(channel: Channel): void {
   channel.onClose(() => {
     clearTimeout(timer);
   });
-}
-
-function toInput(message: Exclude<StreamClientMessage, { t: 'open' }>): StreamInput {
-  switch (message.t) {
-    case 'stdin':
-      return { type: 'stdin', data: message.data };
-    case 'stdinEnd':
-      return { type: 'stdinEnd' };
-    case 'resize':
-      return { type: 'resize', cols: message.cols, rows: message.rows };
-    case 'shown':
-      return { type: 'shown', bytes: message.bytes };
-    case 'hangUp':
-      return { type: 'hangUp' };
-  }
 }
 
 /** A stream that the leader serves over a connection of ours. */
@@ -214,13 +200,13 @@ export function openRemoteStream(channel: Channel, request: StreamRequest): Prom
             resolve(stream);
             return;
           case 'item':
-            stream.deliver(message.item as StreamItem);
+            stream.deliver(message.item);
             return;
           case 'end':
             stream.close();
             return;
           case 'error': {
-            const error = fromErrorRecord(message.error as ErrorRecord);
+            const error = fromWireError(message.error);
             stream.finish(error);
             reject(error);
             channel.close();
