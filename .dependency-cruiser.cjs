@@ -171,9 +171,26 @@ const roomRules = Object.entries(rooms).flatMap(([whole, names]) =>
   })),
 );
 
+/** Modules that product code uses only through their wrapper in libs/io. */
+const wrapperRules = [
+  ['child-process', '^(node:)?child_process$', 'process\\.ts$'],
+  ['koffi', '(^|node_modules/)koffi(/|$)', 'libc/'],
+  ['undici', '(^|node_modules/)undici(/|$)', 'http/pool\\.ts$'],
+].map(([name, path, wrapper]) => ({
+  name: `${name}-only-in-io`,
+  comment: 'See libs/io/README.md.',
+  severity: 'error',
+  from: {
+    path: '^(agent|libs|apps/(cli|manager))/',
+    pathNot: ['\\.(test|itest)\\.ts$|/(test|testing|bench)/', `^libs/io/src/${wrapper}`],
+  },
+  to: { path },
+}));
+
 module.exports = {
   forbidden: [
     ...layerRules,
+    ...wrapperRules,
     ...roomRules,
     {
       name: 'no-cycles',

@@ -78,6 +78,14 @@ const tests = [
   '**/test/**',
 ];
 
+const noFetch = { name: 'fetch', message: 'Use @skep/io/http.' };
+const noSetInterval = { name: 'setInterval', message: 'Use a Controller, or every() with a Timers port.' };
+const httpClients = ['node:http', 'node:https', 'http', 'https'].map((name) => ({
+  name,
+  importNames: ['default', 'request', 'get', 'Agent'],
+  message: 'Use @skep/io/http.',
+}));
+
 const config: OxlintConfig = {
   plugins: ['typescript'],
   jsPlugins: ['./tools/lint-syntax.ts'],
@@ -239,6 +247,20 @@ const config: OxlintConfig = {
       files: ['{agent,apps,libs}/**/*.{ts,tsx}'],
       excludeFiles: [...tests, '**/legacy-*.ts', ...textParsers],
       rules: { 'skep/no-text-matching': ['error', ...textMatching] },
+    },
+    {
+      // The stricter rules for pure packages replace these, so they must come later.
+      files: ['{agent,apps/cli,apps/manager,libs}/**/*.ts'],
+      excludeFiles: [...tests, '**/bench/**', 'libs/io/src/http/request.ts'],
+      rules: {
+        'no-restricted-globals': ['error', noFetch],
+        'no-restricted-imports': ['error', { paths: httpClients }],
+      },
+    },
+    {
+      files: ['{apps/manager,libs/controlplane}/**/*.ts'],
+      excludeFiles: [...tests, '**/bench/**'],
+      rules: { 'no-restricted-globals': ['error', noFetch, noSetInterval] },
     },
     {
       files: purePackages,
