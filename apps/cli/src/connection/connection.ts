@@ -105,7 +105,7 @@ export function connect(target: Target): Connection {
       .request(
         `http://localhost${path}`,
         defined({
-          method: method as 'GET',
+          method,
           ...(body === undefined
             ? {}
             : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }),

@@ -2,7 +2,8 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShut
 import type { Logger } from 'pino';
 
 import type { ControlPlane } from '@skep/controlplane';
-import { errorMessage, type Clock } from '@skep/kernel';
+import { processTimers } from '@skep/io/timers';
+import { errorMessage, every, type Clock } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
 
 import { Ids } from '../core/ids.ts';
@@ -21,7 +22,7 @@ const LOOKS_MAX = 4;
 /** Looks at the repositories that stacks follow when it is time, and deploys with the rights of those who set that up. */
 @Injectable()
 export class GitWatch implements OnApplicationBootstrap, OnApplicationShutdown {
-  #timer: NodeJS.Timeout | undefined;
+  #stopTimer: (() => void) | undefined;
   #looks = 0;
 
   constructor(
@@ -34,13 +35,13 @@ export class GitWatch implements OnApplicationBootstrap, OnApplicationShutdown {
   ) {}
 
   onApplicationBootstrap(): void {
-    this.#timer = setInterval(() => {
+    this.#stopTimer = every(processTimers, TICK_MS, () => {
       this.tick();
-    }, TICK_MS).unref();
+    });
   }
 
   onApplicationShutdown(): void {
-    clearInterval(this.#timer);
+    this.#stopTimer?.();
   }
 
   /** A webhook called: its stack is looked at soon, however often it calls. */

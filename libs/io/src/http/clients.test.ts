@@ -21,7 +21,7 @@ const echo: RequestListener = (request, response) => {
 
 function serverOf(listener: RequestListener): Server {
   const server = createServer(listener);
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   return server;
 }
 

@@ -1,5 +1,5 @@
 import { sleep } from '@skep/io/timers';
-import { backoffMs, defined } from '@skep/kernel';
+import { backoffMs } from '@skep/kernel';
 import { discard, headerOf, limited, type RegistryResponse } from './registry-response.ts';
 import { parseRetryAfter } from './retry-after.ts';
 
