@@ -57,6 +57,7 @@ const mayImport = {
   ],
   'apps/cli': ['kernel', 'io', 'model', 'reasons', 'contract', 'compose', 'templates', 'buildkit'],
   'apps/console': ['kernel', 'contract', 'model', 'reasons', 'compose', 'templates'],
+  'packaging/machine': ['kernel'],
   'docker-dev': ['kernel', 'model', 'contract', 'oci'],
 };
 

@@ -31,6 +31,7 @@ export default defineConfig({
             'agent/**/*.test.ts',
             'apps/**/*.test.{ts,tsx}',
             'docker-dev/**/*.test.ts',
+            'packaging/**/*.test.ts',
             'tools/**/*.test.ts',
             'tests/**/*.test.ts',
           ],

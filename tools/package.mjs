@@ -387,7 +387,7 @@ function makeNpm(work, program, { version, out }) {
 
 /** The image for swarm machine, with the `deb` in it. */
 async function makeMachine(deb, work, { architecture, version, out, quick }) {
-  const { buildMachineImage } = await import('../docker-dev/machine/build.ts');
+  const { buildMachineImage } = await import('../packaging/machine/build.ts');
   const scratch = join(work, 'machine');
   mkdirSync(scratch);
   const interruption = new AbortController();

@@ -157,7 +157,7 @@ describe('texts', () => {
 
 describe('packages', () => {
   const packages = tracked.filter((path) =>
-    /^(libs|apps)\/[^/]+\/package\.json$|^(agent|docker-dev)\/package\.json$/.test(path),
+    /^(libs|apps|packaging)\/[^/]+\/package\.json$|^(agent|docker-dev)\/package\.json$/.test(path),
   );
 
   test('say in a README what they are', () => {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 
-import { shellWord } from '../vm/guest-script.ts';
-import { bootstrapArguments } from '../vm/image-recipe.ts';
+import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
+import { bootstrapArguments } from '@skep/machine-image';
 
 /** Debian 12 and 13. */
 export type ServerRelease = 'bookworm' | 'trixie';
@@ -45,11 +45,11 @@ export function serverArguments(
 export function customizeScript({ deb, key }: { readonly deb: string; readonly key: string }): string {
   return `#!/bin/sh
 set -e
-cp ${shellWord(deb)} "$1/skep.deb"
+cp ${shellQuoteIfNeeded(deb)} "$1/skep.deb"
 DEBIAN_FRONTEND=noninteractive chroot "$1" apt-get install --yes --no-install-recommends --download-only /skep.deb
 rm "$1/skep.deb"
 mkdir -p -m 700 "$1/root/.ssh"
-cp ${shellWord(`${key}.pub`)} "$1/root/.ssh/authorized_keys"
+cp ${shellQuoteIfNeeded(`${key}.pub`)} "$1/root/.ssh/authorized_keys"
 chroot "$1" systemctl enable systemd-networkd.service systemd-network-generator.service ssh.service
 chroot "$1" systemctl mask apt-daily.timer apt-daily-upgrade.timer systemd-networkd-wait-online.service \\
   getty-static.service getty@tty1.service serial-getty@ttyS0.service

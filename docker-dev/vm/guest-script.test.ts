@@ -2,12 +2,16 @@ import { execFileSync } from 'node:child_process';
 
 import { expect, test } from 'vitest';
 
-import { guestScript, shellWord } from './guest-script.ts';
+import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
+
+import { guestScript } from './guest-script.ts';
 
 test.each(['plain', "it's", '$(id)', 'a b', '', '*', 'a\nb'])(
   'a shell reads the word %j as it is',
   (word) => {
-    expect(execFileSync('sh', ['-c', `printf %s ${shellWord(word)}`], { encoding: 'utf8' })).toBe(word);
+    expect(execFileSync('sh', ['-c', `printf %s ${shellQuoteIfNeeded(word)}`], { encoding: 'utf8' })).toBe(
+      word,
+    );
   },
 );
 

@@ -1,12 +1,9 @@
+import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
+
 import { PROJECT_ROOT, REBOOTS, TARGET } from './image-recipe.ts';
 
 /** Rounds of the tests that kill the engine at random moments: a tenth of the usual speed has to do. */
 const ROUNDS = '4';
-
-/** A word for a shell, whatever is in it. */
-export function shellWord(text: string): string {
-  return /^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
-}
 
 /** On the machine's disk: what it must know after a reboot. */
 const STATE = '/var/lib/skep-guest';
@@ -48,7 +45,7 @@ sync ${STATE}/boot
 if [ $SKEP_BOOT = 1 ]; then
   echo "Linux $(uname -r), $(crun --version | head -1), $(runc --version | head -1), $(conmon --version | head -1)"
   echo "cgroups: $(stat -f -c %T /sys/fs/cgroup) with $(cat /sys/fs/cgroup/cgroup.controllers)"
-  set -- ${tests.map(shellWord).join(' ')}
+  set -- ${tests.map(shellQuoteIfNeeded).join(' ')}
 elif [ -s $SKEP_AFTER_REBOOT ]; then
   set -- $(sort -u $SKEP_AFTER_REBOOT)
   rm $SKEP_AFTER_REBOOT
@@ -57,7 +54,7 @@ else
   end 1
 fi
 # To a pipe: a terminal would be drawn on.
-{ unshare --mount --propagation private ${vitest.map(shellWord).join(' ')} "$@" 2>&1; echo $? > /run/code; } | cat
+{ unshare --mount --propagation private ${vitest.map(shellQuoteIfNeeded).join(' ')} "$@" 2>&1; echo $? > /run/code; } | cat
 code=$(cat /run/code)
 { cat /run/report.json; echo; } > ${STATE}/report-$SKEP_BOOT
 if [ $code = 0 ] && [ -s $SKEP_AFTER_REBOOT ]; then

@@ -1,8 +1,6 @@
 import { createHash } from 'node:crypto';
 
-/** Debian 12. */
-const RELEASE = 'bookworm';
-const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
+import { EXCLUDED_PATHS, RELEASE, type Bootstrap } from '@skep/machine-image';
 
 /** An init with cgroup version 2, a small kernel, and every program that swarmd and its tests start. */
 const PACKAGES: readonly string[] = [
@@ -53,64 +51,11 @@ After=basic.target
 `,
 };
 
-/** Documentation and translations: a third of the disk. */
-const LEFT_OUT: readonly string[] = ['doc/*', 'man/*', 'locale/*', 'info/*'];
-
-/**
- * Lines for a sources.list with Debian 12, or another release that is named: the mirrors that this host's apt has for
- * Debian 12. None when it has none: then mmdebstrap takes Debian's own.
- * `targets` is what `apt-get indextargets` prints in the format `$(REPO_URI) $(RELEASE) $(COMPONENT)`.
- */
-export function sourcesFor(targets: string, release = RELEASE): readonly string[] {
-  const wanted = ['', '-updates', '-security'].map((suffix) => `${RELEASE}${suffix}`);
-  const lines = targets.split('\n').flatMap((line) => {
-    const [uri = '', suite = '', component = ''] = line.trim().split(/\s+/);
-    const isDebian = /\/debian(-security)?\/?$/.test(uri);
-    return isDebian && wanted.includes(suite) && component === 'main' ? [sourceLine(uri, suite)] : [];
-  });
-  const hasRelease = lines.some((line) => line.includes(` ${RELEASE} `));
-  return hasRelease ? [...new Set(lines)].map((line) => line.replace(` ${RELEASE}`, ` ${release}`)) : [];
-}
-
-function sourceLine(uri: string, suite: string): string {
-  return `deb [signed-by=${KEYRING}] ${uri} ${suite} main`;
-}
-
-/** What a file system is made of. */
-export interface Bootstrap {
-  /** Debian's; 12 when absent. */
-  readonly release?: string;
-  readonly architecture: string;
-  readonly packages: readonly string[];
-  /** More options of mmdebstrap. */
-  readonly options: readonly string[];
-}
-
-const TESTS: Bootstrap = { architecture: 'amd64', packages: PACKAGES, options: [] };
-
-/** Arguments of mmdebstrap that make the file system in `directory`. */
-export function bootstrapArguments(
-  directory: string,
-  sources: readonly string[],
-  { release = RELEASE, architecture, packages, options }: Bootstrap = TESTS,
-): readonly string[] {
-  return [
-    '--quiet',
-    '--mode=root',
-    '--variant=minbase',
-    `--architectures=${architecture}`,
-    '--format=directory',
-    ...LEFT_OUT.map((path) => `--dpkgopt=path-exclude=/usr/share/${path}`),
-    ...options,
-    `--include=${packages.join(',')}`,
-    release,
-    directory,
-    ...sources,
-  ];
-}
+/** The root filesystem of the test machine. */
+export const TEST_SYSTEM: Bootstrap = { architecture: 'amd64', packages: PACKAGES, options: [] };
 
 /** Names a disk by what it is made of: another recipe makes another disk. */
 export function recipeDigest(): string {
-  const recipe = JSON.stringify([RELEASE, PACKAGES, FILES, LEFT_OUT]);
+  const recipe = JSON.stringify([RELEASE, PACKAGES, FILES, EXCLUDED_PATHS]);
   return createHash('sha256').update(recipe).digest('hex').slice(0, 16);
 }

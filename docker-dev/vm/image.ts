@@ -5,8 +5,8 @@ import { SwarmError } from '@skep/kernel';
 
 import { must } from '../lab/command.ts';
 import { imageFolder } from './cache.ts';
-import { runLong } from './command.ts';
-import { FILES, bootstrapArguments, recipeDigest, sourcesFor } from './image-recipe.ts';
+import { bootstrapArguments, runLong, sourcesFor } from '@skep/machine-image';
+import { FILES, TEST_SYSTEM, recipeDigest } from './image-recipe.ts';
 
 const BOOTSTRAP_MINUTES = 20;
 const DISK_BYTES = 6 * 1024 ** 3;
@@ -39,7 +39,11 @@ export interface DiskPlan {
 /** The disk of the machine for tests. */
 export function provideImage(work: ImageWork): Promise<MachineImage> {
   return provideDisk(
-    { folder: imageFolder(recipeDigest()), bootstrap: bootstrapArguments, files: FILES },
+    {
+      folder: imageFolder(recipeDigest()),
+      bootstrap: (directory, sources) => bootstrapArguments(directory, sources, TEST_SYSTEM),
+      files: FILES,
+    },
     work,
   );
 }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { isSwarmError, lacksHardwareVirtualization } from '@skep/kernel';
 
 import { run } from '../lab/command.ts';
-import { runLong } from './command.ts';
+import { runLong } from '@skep/machine-image';
 import type { Accelerator } from './options.ts';
 import { machineArguments, probeArguments, type MachineDisks, type MachineShape } from './qemu-arguments.ts';
 

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, statSync, truncateSync, writeFileS
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { runLong } from './command.ts';
+import { runLong } from '@skep/machine-image';
 import { guestScript, type GuestWork } from './guest-script.ts';
 import { RUN_SCRIPT } from './image-recipe.ts';
 import { foldersNeededBy, type LockedPackage } from './project-files.ts';

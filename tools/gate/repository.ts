@@ -55,7 +55,7 @@ export function changedSince(commit: string, root = ROOT): readonly string[] {
 export function readDependencies(files: readonly string[], root = ROOT): Dependencies {
   const read = (path: string): string => readFileSync(join(root, path), 'utf8');
   const manifests = files
-    .filter((path) => /^((libs|apps)\/)?[^/]+\/package\.json$/.test(path))
+    .filter((path) => /^((libs|apps|packaging)\/)?[^/]+\/package\.json$/.test(path))
     .map((path) => ({ folder: dirname(path), ...(JSON.parse(read(path)) as Manifest) }));
   const folders = new Map(manifests.map(({ name, folder }) => [name, folder]));
   return {

@@ -62,7 +62,7 @@ const BUILD = [
   command('build', 'clients', [...NODE, 'docker-dev/clients/main.ts']),
 ];
 
-const CODE = ['libs', 'apps', 'agent', 'docker-dev', 'tests', 'tools'];
+const CODE = ['libs', 'apps', 'agent', 'docker-dev', 'packaging/machine', 'tests', 'tools'];
 
 /**
  * Longest first, and after the build, which writes files that they read. The type checkers get one thread each, because

@@ -1,6 +1,6 @@
 import type { Accelerator, ImageArchitecture, MachinePorts, MachineRecord, SharedFolder } from './record.ts';
 
-/** The network between laptop and machine. Its addresses are those of packaging/machine. */
+/** The network between laptop and machine. Its addresses are those of packaging/machine/rootfs. */
 export const MACHINE_ADDRESS = '192.168.127.15';
 const NETWORK = '192.168.127.0/24';
 /** Ports of the machine that the laptop's own lead to. */

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 
 import { describe, expect, test } from 'vitest';
 
-import { bootstrapArguments } from '../vm/image-recipe.ts';
+import { bootstrapArguments } from './bootstrap.ts';
 import { customizeScript, essentialScript, machineBootstrap } from './recipe.ts';
 
 const scripts = { essential: '/s/essential', customize: '/s/customize' };
@@ -53,6 +53,6 @@ describe("the machine's disk", () => {
 });
 
 test('the setup inside is a script that a shell can read', () => {
-  const setup = fileURLToPath(new URL('../../packaging/machine/usr/lib/skep-machine/setup', import.meta.url));
+  const setup = fileURLToPath(new URL('./rootfs/usr/lib/skep-machine/setup', import.meta.url));
   expect(spawnSync('sh', ['-n', setup], { encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' });
 });

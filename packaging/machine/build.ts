@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
   copyFileSync,
@@ -13,12 +14,11 @@ import { fileURLToPath } from 'node:url';
 
 import { SwarmError } from '@skep/kernel';
 
-import { must } from '../lab/command.ts';
-import { runLong } from '../vm/command.ts';
-import { bootstrapArguments, sourcesFor } from '../vm/image-recipe.ts';
+import { runLong } from './long-command.ts';
+import { bootstrapArguments, sourcesFor } from './bootstrap.ts';
 import { customizeScript, essentialScript, machineBootstrap, type MachineArchitecture } from './recipe.ts';
 
-const GUEST_FILES = fileURLToPath(new URL('../../packaging/machine', import.meta.url));
+const GUEST_FILES = fileURLToPath(new URL('./rootfs', import.meta.url));
 const MINUTE_MS = 60_000;
 /** Room for the system; the machine's own disk is larger, and the file system grows at its first start. */
 const DISK_BYTES = 3 * 1024 ** 3;
@@ -57,7 +57,11 @@ export async function buildMachineImage(build: MachineBuild): Promise<string> {
     env: { ...process.env, TMPDIR: scratch, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` },
   };
   say('installing Debian and Skep on the machine disk');
-  const targets = await must(['apt-get', 'indextargets', '--format', '$(REPO_URI) $(RELEASE) $(COMPONENT)']);
+  const targets = execFileSync(
+    'apt-get',
+    ['indextargets', '--format', '$(REPO_URI) $(RELEASE) $(COMPONENT)'],
+    { encoding: 'utf8' },
+  );
   const bootstrap = bootstrapArguments(
     tree,
     sourcesFor(targets),

@@ -1,5 +1,6 @@
-import { shellWord } from '../vm/guest-script.ts';
-import type { Bootstrap } from '../vm/image-recipe.ts';
+import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
+
+import type { Bootstrap } from './bootstrap.ts';
 
 /** Debian's names of architectures, and the kernel's package of each: the cloud's small one cannot share folders. */
 const KERNELS = { amd64: 'linux-image-amd64', arm64: 'linux-image-arm64' } as const;
@@ -81,10 +82,10 @@ printf '%s\\n' ${INITRD_MODULES.join(' ')} > "$1/usr/share/initramfs-tools/modul
 export function customizeScript(made: { readonly deb: string; readonly files: string }): string {
   return `#!/bin/sh
 set -e
-cp ${shellWord(made.deb)} "$1/skep.deb"
+cp ${shellQuoteIfNeeded(made.deb)} "$1/skep.deb"
 DEBIAN_FRONTEND=noninteractive chroot "$1" apt-get install --yes --no-install-recommends /skep.deb
 rm "$1/skep.deb"
-cp -R ${shellWord(made.files)}/. "$1/"
+cp -R ${shellQuoteIfNeeded(made.files)}/. "$1/"
 chroot "$1" systemctl enable systemd-networkd.service skep-machine.service skep-gate.service
 chroot "$1" systemctl mask apt-daily.timer apt-daily-upgrade.timer e2scrub_all.timer e2scrub_reap.service
 # Nobody sits at its consoles.
