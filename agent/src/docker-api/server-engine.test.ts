@@ -75,8 +75,8 @@ describe('containers', () => {
     );
     await create({ HostConfig: { AutoRemove: true, NetworkMode: 'theirs' } }, 'network');
     await create({}, 'staying');
-    expect(harness.engine.containers.readied.map(({ ref }) => ref)).toEqual([autoRemoved]);
-    const [{ until: end } = {}] = harness.engine.containers.readied;
+    expect(harness.engine.containers.prepared.map(({ ref }) => ref)).toEqual([autoRemoved]);
+    const [{ until: end } = {}] = harness.engine.containers.prepared;
     await until(() => end?.aborted === true);
   });
 

@@ -342,7 +342,10 @@ describe('services', () => {
       headers: { 'x-registry-auth': auth },
     });
     expect(created.json.Warnings).toBeUndefined();
-    expect(harness.swarm.registryLogins.get(created.json.ID)).toEqual({ username: 'u', password: 'hunter2' });
+    expect(harness.swarm.registryCredentials.get(created.json.ID)).toEqual({
+      username: 'u',
+      password: 'hunter2',
+    });
     const inspected = await harness.call('GET', `/services/${String(created.json.ID)}`);
     expect(created.text + inspected.text).not.toContain('hunter2');
   });
@@ -355,7 +358,7 @@ describe('services', () => {
       details: { nodes: ['h2'] },
     }),
   ])('omits the credentials with a warning if the managers do not support them: $code', async (error) => {
-    harness.swarm.loginRefusal = error;
+    harness.swarm.credentialsError = error;
     const headers = {
       'x-registry-auth': Buffer.from('{"username":"u","password":"p"}').toString('base64url'),
     };
@@ -365,7 +368,7 @@ describe('services', () => {
     const path = `/services/${String(ID)}/update?version=${String(Version.Index)}`;
     const updated = await harness.call('POST', path, { body: SPEC, headers });
     expect(updated.json.Warnings).toEqual(created.json.Warnings);
-    expect(harness.swarm.registryLogins.size).toBe(0);
+    expect(harness.swarm.registryCredentials.size).toBe(0);
   });
 
   test('returns Docker’s message when there is no leader', async () => {

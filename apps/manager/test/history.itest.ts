@@ -445,14 +445,14 @@ describe('hours of use', () => {
     const ports = { status: () => ({ clusterId }) as ControlPlaneStatus };
     const history = new UsageHistory();
     for (let atMs = nowMs - 5 * HOUR; atMs < nowMs; atMs += 30_000) {
-      history.tidy(atMs);
-      history.take('node', 'n1', atMs, [Math.floor((nowMs - atMs - 1) / HOUR) + 1]);
-      history.take('task', 't1', atMs, [1]);
+      history.prune(atMs);
+      history.record('node', 'n1', atMs, [Math.floor((nowMs - atMs - 1) / HOUR) + 1]);
+      history.record('task', 't1', atMs, [1]);
     }
     const managers = [new UsageHours(ports, database), new UsageHours(ports, database)];
     await Promise.all(managers.map((manager) => write(manager, replicaOf(history), nowMs)));
     const other = new UsageHistory();
-    other.take('node', 'n1', nowMs - HOUR, [99]);
+    other.record('node', 'n1', nowMs - HOUR, [99]);
     await write(new UsageHours(ports, database), replicaOf(other), nowMs);
     const read = async (days: number): Promise<(number | null)[]> => {
       const span = { fromMs: nowMs - days * 24 * HOUR, untilMs: nowMs };
@@ -483,7 +483,7 @@ describe('hours of use', () => {
       return steps.column(0, 0).filter((value) => value !== null).length;
     };
     expect(await known()).toBe(0);
-    history.take('node', 'n1', nowMs - 2 * HOUR, [1]);
+    history.record('node', 'n1', nowMs - 2 * HOUR, [1]);
     expect(await known()).toBe(0);
     await replica.backfill({ untilMs: nowMs, widths: {}, series: [] });
     expect(await known()).toBe(1);

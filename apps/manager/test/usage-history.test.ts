@@ -195,7 +195,7 @@ test('a new leader has the earlier history', async () => {
 function pastOf(hours: number): UsageHistory {
   const history = new UsageHistory();
   for (let atMs = START - hours * HOUR; atMs < START; atMs += 30_000) {
-    history.take(
+    history.record(
       'cluster',
       'all',
       atMs,
@@ -343,13 +343,13 @@ test('recommends a lower reservation after a day of low usage', async () => {
   ): Promise<{ status: number; headers: Record<string, string>; body: Buffer }> => {
     const history = new UsageHistory();
     for (let atMs = START - hours * HOUR; atMs < START; atMs += 10 * MINUTE) {
-      history.take(
+      history.record(
         'service',
         'web',
         atMs,
         USAGE_METRICS.service.map(() => 0.3),
       );
-      history.tidy(atMs);
+      history.prune(atMs);
     }
     const changes = history.changes({ sinceMs: 0 }, { nowMs: START, bytesMax: 2 ** 20 });
     return Promise.resolve({ status: 200, headers: {}, body: Buffer.from(encodeCbor(changes)) });

@@ -32,7 +32,7 @@ export function campaign(state: RaftState, kind: CampaignKind): void {
     if (voter !== state.id) {
       const { lastIndex: lastLogIndex, lastTerm: lastLogTerm } = state.log;
       const isTransfer = kind === 'transfer';
-      state.send(voter, { type, lastLogIndex, lastLogTerm, isTransfer, ...state.commitNews }, term);
+      state.send(voter, { type, lastLogIndex, lastLogTerm, isTransfer, ...state.commitInfo }, term);
     }
   }
   if (kind === 'preVote') {
@@ -45,7 +45,7 @@ function becomePreCandidate(state: RaftState): void {
   state.role = 'preCandidate';
   state.leaderId = NO_NODE;
   state.electionElapsed = 0;
-  state.drawElectionTimeout();
+  state.randomizeElectionTimeout();
   state.votes.clear();
 }
 

@@ -80,7 +80,7 @@ export function handleAppend(state: RaftState, message: MessageOf<'append'>): vo
     reply(state, from, matched);
     return;
   }
-  const hint = log.findAgreement(Math.min(prevLogIndex, log.lastIndex), prevLogTerm);
+  const hint = log.findConflictByTerm(Math.min(prevLogIndex, log.lastIndex), prevLogTerm);
   state.send(from, {
     type: 'appendReply',
     logIndex: prevLogIndex,

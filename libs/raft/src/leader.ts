@@ -229,8 +229,8 @@ function onAppendReply(state: RaftState, message: MessageOf<'appendReply'>): voi
   }
   progress.isRecentlyActive = true;
   if (message.isRejected) {
-    const hint = state.log.findAgreement(message.hintIndex, message.hintTerm);
-    if (progress.stepBack(message.logIndex, hint.logIndex)) {
+    const hint = state.log.findConflictByTerm(message.hintIndex, message.hintTerm);
+    if (progress.decrementNext(message.logIndex, hint.logIndex)) {
       if (progress.state === 'replicate') {
         progress.becomeProbe();
       }

@@ -16,7 +16,7 @@ interface Host {
   nextTickMs: number;
   stored: StoredState;
   node: RaftNode;
-  life: number;
+  incarnation: number;
 }
 
 /**
@@ -48,7 +48,13 @@ class LeaseWorld {
       };
       const tickMs = TICK_MS * (1 + drift);
       const nextTickMs = this.#random.nextInt(TICK_MS);
-      this.#hosts.set(raftId, { tickMs, nextTickMs, stored, life: 0, node: this.#start(raftId, 0, stored) });
+      this.#hosts.set(raftId, {
+        tickMs,
+        nextTickMs,
+        stored,
+        incarnation: 0,
+        node: this.#start(raftId, 0, stored),
+      });
     }
   }
 
@@ -81,8 +87,8 @@ class LeaseWorld {
     if (this.#random.chance(STEP_MS / 5_000)) {
       const raftId = 1 + this.#random.nextInt(3);
       const host = present(this.#hosts.get(raftId), 'host');
-      host.life += 1;
-      host.node = this.#start(raftId, host.life, host.stored);
+      host.incarnation += 1;
+      host.node = this.#start(raftId, host.incarnation, host.stored);
     }
   }
 

@@ -49,7 +49,7 @@ export class Progress {
   }
 
   /** Whether the follower responded in this quorum check period or the previous one. */
-  get isHeard(): boolean {
+  get isActive(): boolean {
     return this.isRecentlyActive || this.wasActive;
   }
 
@@ -92,7 +92,7 @@ export class Progress {
   }
 
   /** Lowers the next index after a rejection. `hintIndex` is where the logs may match. Returns false if it is stale. */
-  stepBack(rejectedIndex: number, hintIndex: number): boolean {
+  decrementNext(rejectedIndex: number, hintIndex: number): boolean {
     if (this.state === 'replicate') {
       if (rejectedIndex <= this.match) {
         return false;
@@ -109,7 +109,7 @@ export class Progress {
   }
 
   /** Records an append of `count` entries up to `lastIndex`. */
-  noteSent(count: number, lastIndex: number, sizeBytes: number): void {
+  recordSent(count: number, lastIndex: number, sizeBytes: number): void {
     switch (this.state) {
       case 'replicate':
         if (count > 0) {

@@ -102,7 +102,7 @@ describe('compaction', () => {
     log.append(entries([2], 10));
     log.commitTo(10);
     const { snapshot, entries: written } = log.startWrite();
-    expect([snapshot?.meta.logIndex, written.length, log.hasCommittedToHandOut]).toEqual([9, 1, false]);
+    expect([snapshot?.meta.logIndex, written.length, log.hasCommittedToApply]).toEqual([9, 1, false]);
     log.finishWrite(9);
     expect(log.takeCommitted(1000).map((entry) => entry.logIndex)).toEqual([10]);
   });
@@ -113,7 +113,7 @@ test.each([
   [[1, 1, 1, 4, 4, 4], 9, 4, 6],
   [[2, 2], 2, 1, 0],
 ])('in %j, a log that ends at %i with term %i matches at most up to %i', (terms, index, term, expected) => {
-  expect(logOf(terms).findAgreement(index, term).logIndex).toBe(expected);
+  expect(logOf(terms).findConflictByTerm(index, term).logIndex).toBe(expected);
 });
 
 test('a size limit still returns at least one entry', () => {

@@ -69,7 +69,7 @@ export class RaftLog {
     return this.#stable;
   }
 
-  get hasIncomingSnapshot(): boolean {
+  get hasPendingSnapshot(): boolean {
     return this.#pendingSnapshot !== undefined;
   }
 
@@ -143,7 +143,7 @@ export class RaftLog {
    * Returns the last entry at or below `logIndex` whose term is at most `term`, where two logs may still match. This
    * lets a probe skip an entire term per rejection (paper, end of section 5.3).
    */
-  findAgreement(logIndex: number, term: number): { readonly logIndex: number; readonly term: number } {
+  findConflictByTerm(logIndex: number, term: number): { readonly logIndex: number; readonly term: number } {
     for (let i = Math.min(logIndex, this.lastIndex); i > this.#baseIndex; i -= 1) {
       const found = this.termAt(i);
       if (found !== undefined && found <= term) {
@@ -163,13 +163,13 @@ export class RaftLog {
     return true;
   }
 
-  get hasCommittedToHandOut(): boolean {
+  get hasCommittedToApply(): boolean {
     return this.#pendingSnapshot === undefined && this.#applied < Math.min(this.#commit, this.#stable);
   }
 
   /** Returns up to `limitBytes` of committed, locally durable entries, and marks them as applied. */
   takeCommitted(limitBytes: number): readonly Entry[] {
-    if (!this.hasCommittedToHandOut) {
+    if (!this.hasCommittedToApply) {
       return [];
     }
     const entries = this.slice(this.#applied + 1, Math.min(this.#commit, this.#stable), limitBytes);

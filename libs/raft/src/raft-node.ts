@@ -125,7 +125,7 @@ export class RaftNode {
     const commit = Math.max(hardState.commit, snapshot?.logIndex ?? 0);
     const log = new RaftLog(snapshot, stored?.entries ?? [], commit);
     this.#state = new RaftState({ config, log, hardState, membership });
-    this.#state.drawElectionTimeout();
+    this.#state.randomizeElectionTimeout();
     this.#lastHardState = hardState;
     this.#history = [{ logIndex: snapshot?.logIndex ?? 0, membership }];
   }
@@ -217,7 +217,7 @@ export class RaftNode {
 
   /** Keeps this member from becoming the leader while its host cannot serve as one. It still follows and votes. */
   setCampaignDisabled(isDisabled: boolean): void {
-    this.#state.isHeldBack = isDisabled;
+    this.#state.isCampaignDisabled = isDisabled;
     abortStaleCampaign(this.#state);
   }
 
@@ -233,7 +233,7 @@ export class RaftNode {
   broadcastCommit(): void {
     const state = this.#state;
     if (state.role === 'leader') {
-      state.isCommitNewsDue = true;
+      state.isCommitBroadcastDue = true;
       state.isReplicationDue = true;
     }
   }
@@ -265,7 +265,7 @@ export class RaftNode {
       state.outboxAfterWrite.length > 0 ||
       state.readStates.length > 0 ||
       state.log.hasUnstable ||
-      (state.log.hasCommittedToHandOut && !state.isHandOutPaused) ||
+      (state.log.hasCommittedToApply && !state.isApplyPaused) ||
       this.#isLeaderWorkDue() ||
       this.#changedHardState() !== undefined ||
       this.#changedSoftState() !== undefined
@@ -348,7 +348,7 @@ export class RaftNode {
 
   #takeCommitted(): readonly Entry[] {
     const state = this.#state;
-    if (state.isHandOutPaused) {
+    if (state.isApplyPaused) {
       return [];
     }
     const committed = state.log.takeCommitted(state.config.committedBytesMax);
@@ -395,8 +395,8 @@ export class RaftNode {
   }
 
   /** Pauses or resumes the delivery of committed entries, as backpressure from a slow application. */
-  pauseHandOut(isPaused: boolean): void {
-    this.#state.isHandOutPaused = isPaused;
+  setApplyPaused(isPaused: boolean): void {
+    this.#state.isApplyPaused = isPaused;
   }
 
   /** Frees the in-memory snapshot data, for a host that sends snapshots from a file. */
@@ -411,7 +411,7 @@ export class RaftNode {
       return state.leaderId !== NO_NODE;
     }
     const isActive = (raftId: number): boolean =>
-      raftId === state.id || state.progress.get(raftId)?.isHeard === true;
+      raftId === state.id || state.progress.get(raftId)?.isActive === true;
     return hasQuorum(state.membership, isActive);
   }
 
@@ -456,7 +456,7 @@ export class RaftNode {
         match: progress.match,
         next: progress.next,
         state: progress.state,
-        isRecentlyActive: progress.isHeard,
+        isRecentlyActive: progress.isActive,
         inflightCount: progress.inflights.count,
       })),
     };

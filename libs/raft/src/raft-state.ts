@@ -43,7 +43,7 @@ export class RaftState {
   /** The next `Ready` must check for entries or commit updates to send. */
   isReplicationDue = false;
   /** The commit index must be sent even without entries to piggyback on. */
-  isCommitNewsDue = false;
+  isCommitBroadcastDue = false;
 
   /** The last persisted term. Responses that depend only on the term need not wait for a write. */
   durableTerm: number;
@@ -51,9 +51,9 @@ export class RaftState {
   /** Remaining ticks after a restart in which vote requests are ignored, because a leader may still hold a lease. */
   quietTicks: number;
   /** The host has disabled campaigns. */
-  isHeldBack = false;
+  isCampaignDisabled = false;
   /** Delivery of committed entries is paused. */
-  isHandOutPaused = false;
+  isApplyPaused = false;
   /** Messages that may be sent in parallel with the write, and those that must wait for it. */
   outbox: Message[] = [];
   outboxAfterWrite: Message[] = [];
@@ -75,7 +75,7 @@ export class RaftState {
 
   /** Whether this node is a voter, has no pending snapshot, and is allowed to campaign by its host. */
   get canCampaign(): boolean {
-    return isVoter(this.membership, this.id) && !this.log.hasIncomingSnapshot && !this.isHeldBack;
+    return isVoter(this.membership, this.id) && !this.log.hasPendingSnapshot && !this.isCampaignDisabled;
   }
 
   /** Resets the volatile state for a new term or role. */
@@ -87,7 +87,7 @@ export class RaftState {
     this.leaderId = NO_NODE;
     this.electionElapsed = 0;
     this.heartbeatElapsed = 0;
-    this.drawElectionTimeout();
+    this.randomizeElectionTimeout();
     this.votes.clear();
     this.progress.clear();
     this.reads.clear();
@@ -95,20 +95,20 @@ export class RaftState {
     this.pendingMembershipIndex = 0;
     this.uncommittedBytes = 0;
     this.isReplicationDue = false;
-    this.isCommitNewsDue = false;
+    this.isCommitBroadcastDue = false;
     this.leaderTicks = 0;
     this.leaseUntilTick = 0;
     this.hasForfeitedLease = false;
   }
 
   /** Randomizes the timeout in [electionTicks, 2 * electionTicks) to avoid split votes (paper, section 5.2). */
-  drawElectionTimeout(): void {
+  randomizeElectionTimeout(): void {
     const { electionTicks, random } = this.config;
     this.electionTimeout = electionTicks + random.nextInt(electionTicks);
   }
 
   /** The last committed entry, for election messages. */
-  get commitNews(): CommitInfo {
+  get commitInfo(): CommitInfo {
     const { commit } = this.log;
     return { commit, commitTerm: this.log.termAt(commit) ?? 0 };
   }

@@ -6,9 +6,9 @@ import type { RaftState } from './raft-state.ts';
 
 /** Sends each follower its missing entries. Runs once per `Ready`, which batches proposals and acknowledgements. */
 export function replicate(state: RaftState): void {
-  const shouldSendCommit = state.isCommitNewsDue || !state.config.piggybackCommit;
+  const shouldSendCommit = state.isCommitBroadcastDue || !state.config.piggybackCommit;
   state.isReplicationDue = false;
-  state.isCommitNewsDue = false;
+  state.isCommitBroadcastDue = false;
   for (const [raftId, progress] of state.progress) {
     if (raftId !== state.id) {
       sendPending(state, raftId, progress, shouldSendCommit);
@@ -45,7 +45,7 @@ function sendAppend(state: RaftState, raftId: number, progress: Progress, limitB
   const entries = hasEntries ? log.slice(progress.next, log.lastIndex, limitBytes) : [];
   state.send(raftId, { type: 'append', prevLogIndex, prevLogTerm, entries, commit: log.commit });
   const lastIndex = prevLogIndex + entries.length;
-  progress.noteSent(
+  progress.recordSent(
     entries.length,
     lastIndex,
     entries.reduce((sum, entry) => sum + entrySizeBytes(entry), 0),

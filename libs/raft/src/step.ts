@@ -123,7 +123,7 @@ function handleStaleTerm(state: RaftState, message: Message): void {
   } else if (message.type === 'preVote' || message.type === 'vote') {
     // Send a stale candidate the current term and commit index.
     const type = message.type === 'preVote' ? 'preVoteReply' : 'voteReply';
-    state.send(message.from, { type, isRejected: true, ...state.commitNews });
+    state.send(message.from, { type, isRejected: true, ...state.commitInfo });
   }
 }
 
@@ -137,12 +137,12 @@ function handleVote(state: RaftState, message: MessageOf<'vote' | 'preVote'>): v
   const isUpToDate = state.log.isUpToDate(message.lastLogIndex, message.lastLogTerm);
   const type = isPreVote ? 'preVoteReply' : 'voteReply';
   if (!canVote || !isUpToDate) {
-    state.send(message.from, { type, isRejected: true, ...state.commitNews });
+    state.send(message.from, { type, isRejected: true, ...state.commitInfo });
     return;
   }
   if (!isPreVote) {
     state.electionElapsed = 0;
     state.vote = message.from;
   }
-  state.send(message.from, { type, isRejected: false, ...state.commitNews }, message.term);
+  state.send(message.from, { type, isRejected: false, ...state.commitInfo }, message.term);
 }

@@ -58,7 +58,7 @@ export function applyEntry(state: StoreState, entry: Entry, logIndex: number): A
   const overlay = new Overlay(state, entry.atMs);
   try {
     entry.actions.forEach((action) => applyAction(overlay, action));
-    assertReferences(overlay, overlay.touches());
+    assertReferences(overlay, overlay.changes());
   } catch (error) {
     if (!isSwarmError(error) || error.code === 'unimplemented') {
       throw error;
@@ -158,7 +158,7 @@ function applySet(overlay: Overlay, action: SetAction): void {
 /** Commits the overlay to the state. Releases all old claims before acquiring any new ones. */
 function commit(state: StoreState, overlay: Overlay, logIndex: number): StoreEvent[] {
   const events: StoreEvent[] = [];
-  for (const { kind, id, base, next } of overlay.touches()) {
+  for (const { kind, id, base, next } of overlay.changes()) {
     if (next === base) {
       continue;
     }
@@ -195,7 +195,7 @@ function stamp(state: StoreState, { kind, base, next, logIndex, nowMs }: Stamp):
   const stored = { ...next, version: logIndex, updatedAtMs: nowMs };
   stored.createdAtMs = base?.createdAtMs ?? nowMs;
   if (kind === 'task' && (base === undefined || (base as Task).nodeId !== (stored as Task).nodeId)) {
-    state.shareParts(stored as Task);
+    state.internTask(stored as Task);
   }
   return deepFreeze(stored);
 }

@@ -25,7 +25,7 @@ export class StateDigest {
   >();
   readonly #specHashes = new WeakMap<object, string>();
 
-  note(events: readonly StoreEvent[]): void {
+  markDirty(events: readonly StoreEvent[]): void {
     for (const { kind, id, old } of events) {
       const key = `${kind}/${id}`;
       if (!isMerged(kind) && !this.#dirty.has(key)) {

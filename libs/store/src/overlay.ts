@@ -27,7 +27,7 @@ export interface PendingChange {
   version?: number;
   when?: Record<string, Scalar>;
   /** The status was changed with `setTaskStatus`, not patched as a field. */
-  isStatusMoved?: boolean;
+  isStatusChange?: boolean;
 }
 
 const changeKey = (kind: Kind, id: string): string => `${kind}/${id}`;
@@ -58,7 +58,7 @@ export class Overlay extends ReadQueries implements WriteTx {
   }
 
   /** Returns the pending changes, in the order in which the objects were first changed. */
-  touches(): Iterable<PendingChange> {
+  changes(): Iterable<PendingChange> {
     return this.#changes.values();
   }
 
@@ -156,7 +156,7 @@ export class Overlay extends ReadQueries implements WriteTx {
     if (isTerminalState(status.state) && task.endedAtMs === undefined) {
       next.endedAtMs = this.nowMs;
     }
-    this.put('task', deepFreeze(next)).isStatusMoved = true;
+    this.put('task', deepFreeze(next)).isStatusChange = true;
     return true;
   }
 

@@ -44,7 +44,7 @@ const OP_ORDER: Readonly<Record<StoreAction['op'], number>> = {
 /** Compiles an overlay's changes to actions. */
 export function compileActions(overlay: Overlay): StoreAction[] {
   const actions: StoreAction[] = [];
-  for (const change of overlay.touches()) {
+  for (const change of overlay.changes()) {
     compileChange(change, actions);
   }
   if (overlay.trimUpTo !== undefined) {
@@ -75,7 +75,7 @@ function compileChange(change: PendingChange, actions: StoreAction[]): void {
     actions.push({ op: 'del', k: kind, id, ...ver });
     return;
   }
-  if (change.isStatusMoved === true && kind === 'task') {
+  if (change.isStatusChange === true && kind === 'task') {
     actions.push({ op: 'status', k: 'task', id, s: (next as Task).status });
   }
   const set = compileSet(change, base, next);
@@ -98,7 +98,7 @@ function compileSet(change: PendingChange, base: AnyObject, next: AnyObject): Se
   const before = base as unknown as Readonly<Record<string, unknown>>;
   const after = next as unknown as Readonly<Record<string, unknown>>;
   const isOmitted = (field: string): boolean =>
-    META_FIELDS.has(field) || (change.isStatusMoved === true && STATUS_FIELDS.has(field));
+    META_FIELDS.has(field) || (change.isStatusChange === true && STATUS_FIELDS.has(field));
   const fields: Record<string, unknown> = {};
   const unset: string[] = [];
   const when: Record<string, Scalar> = { ...change.when };

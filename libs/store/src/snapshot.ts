@@ -141,7 +141,7 @@ function restoreTable(state: StoreState, kind: unknown, objects: unknown[], spec
         throw corruptSnapshot(`task ${object.id} has no spec`);
       }
       task.spec = spec as Task['spec'];
-      state.shareParts(task);
+      state.internTask(task);
       // Later tasks with this spec then share the service's object without a deep comparison.
       specs[index] = task.spec;
     }

@@ -142,7 +142,7 @@ export class StoreState {
   }
 
   /** Interns the values that a task shares with its service and node, so that many tasks hold one spec in memory. */
-  shareParts(task: Task): void {
+  internTask(task: Task): void {
     const service = this.tables.service.get(task.serviceId);
     if (service !== undefined) {
       task.serviceId = service.id;

@@ -82,7 +82,7 @@ export class Store {
   }
 
   /** The number of entries buffered for watchers. */
-  get waitingEntries(): number {
+  get bufferedEntries(): number {
     return this.#ring.size;
   }
 
@@ -119,7 +119,7 @@ export class Store {
   }
 
   #publish(applied: AppliedEntry): AppliedEntry {
-    this.#digest.note(applied.events);
+    this.#digest.markDirty(applied.events);
     this.#ring.append(applied);
     this.#listeners.forEach((listener) => listener(applied));
     return applied;

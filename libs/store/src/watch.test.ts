@@ -35,16 +35,16 @@ test('releases entries once every watcher has read them', () => {
   const [quick, slow] = [store.watch(), store.watch()];
   create(driver, 'a');
   quick.poll();
-  expect(store.waitingEntries).toBe(1);
+  expect(store.bufferedEntries).toBe(1);
   slow.poll();
-  expect(store.waitingEntries).toBe(0);
+  expect(store.bufferedEntries).toBe(0);
   create(driver, 'b');
   expect(quick.poll()).toMatchObject({ entries: [{ logIndex: 2 }] });
   slow.close();
-  expect(store.waitingEntries).toBe(0);
+  expect(store.bufferedEntries).toBe(0);
   quick.close();
   create(driver, 'c');
-  expect(store.waitingEntries).toBe(0);
+  expect(store.bufferedEntries).toBe(0);
   expect(store.watch().poll()).toEqual({ type: 'entries', entries: [] });
 });
 
@@ -56,10 +56,10 @@ test('a slow watcher must resync, and the buffer stays bounded', () => {
   for (let i = 0; i < WATCH_ENTRIES_MAX * 1.2; i += 1) {
     driver.run((tx) => tx.patch('service', 'a', { jobIteration: i }));
   }
-  expect(store.waitingEntries).toBeLessThanOrEqual(WATCH_ENTRIES_MAX * 1.1);
+  expect(store.bufferedEntries).toBeLessThanOrEqual(WATCH_ENTRIES_MAX * 1.1);
   expect(watch.poll()).toEqual({ type: 'resync', logIndex: store.logIndex });
   expect(watch.poll()).toEqual({ type: 'entries', entries: [] });
-  expect(store.waitingEntries).toBe(0);
+  expect(store.bufferedEntries).toBe(0);
 });
 
 test('a restored snapshot makes every watcher resync', () => {

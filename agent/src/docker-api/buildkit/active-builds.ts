@@ -15,7 +15,7 @@ export class ActiveBuilds {
   }
 
   /** Registers a session, and resolves when the client closes it. */
-  async keepSession(session: ClientSession): Promise<void> {
+  async holdSession(session: ClientSession): Promise<void> {
     this.sessions.put(session.id, session);
     await new Promise<void>((resolve) => {
       if (session.signal.aborted) {

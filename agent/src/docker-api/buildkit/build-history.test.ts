@@ -29,7 +29,9 @@ async function restart(): Promise<void> {
 
 /** Starts a build. The returned function prints its lines and completes it. */
 async function start(ref: string, frontendAttrs = {}): Promise<(...lines: string[]) => void> {
-  const { board, log } = new BuildRun(CONTROL.solveRequest.decode(CONTROL.solveRequest.encode({ ref })));
+  const { progress: board, log } = new BuildRun(
+    CONTROL.solveRequest.decode(CONTROL.solveRequest.encode({ ref })),
+  );
   const complete = await history.begin({ ref, frontend: '', frontendAttrs, exporters: [] }, log);
   const step = board.begin('RUN make');
   return (...lines) => {

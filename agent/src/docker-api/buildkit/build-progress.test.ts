@@ -56,7 +56,7 @@ test('applies backpressure for a slow reader, but not after it disconnects', asy
     step.log('stdout', 'line\n');
   }
   let isUnblocked = false;
-  const waiting = progress.settled().then(() => (isUnblocked = true));
+  const waiting = progress.drained().then(() => (isUnblocked = true));
   await new Promise((resolve) => setImmediate(resolve));
   expect(isUnblocked).toBe(false);
   disconnect.abort();
@@ -72,7 +72,7 @@ test('drops output but not steps when there is no reader', async () => {
   }
   step.end();
   progress.close();
-  await progress.settled();
+  await progress.drained();
   const [update] = await readAll(progress);
   expect(update?.logs?.length).toBeLessThan(2_100);
   expect(update?.vertexes).toHaveLength(3);

@@ -72,7 +72,7 @@ export class BuildProgress {
   }
 
   /** Resolves once the reader has caught up (backpressure). */
-  async settled(): Promise<void> {
+  async drained(): Promise<void> {
     while (this.#hasReader && !this.#isClosed && this.#queue.length > QUEUE_LENGTH_MAX) {
       await new Promise<void>((resolve) => this.#wakeWriters.push(resolve));
     }

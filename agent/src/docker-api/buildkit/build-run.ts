@@ -11,10 +11,10 @@ export class BuildRun {
   readonly request: SolveRequest;
   readonly ref: string;
   readonly sessionId: string;
-  readonly board: BuildProgress;
+  readonly progress: BuildProgress;
   readonly log = new BuildLog();
   /** The first Status call reads the live progress. Later calls read the history. */
-  isBoardTaken = false;
+  isProgressClaimed = false;
   /** Aborts when the build is cancelled or has finished. */
   readonly signal: AbortSignal;
   /** IDs of the images sent to the client. Its Return call names the one to export. */
@@ -32,7 +32,7 @@ export class BuildRun {
     this.ref = request.ref;
     this.sessionId = request.session;
     this.signal = this.#abortController.signal;
-    this.board = new BuildProgress({
+    this.progress = new BuildProgress({
       nowMs: Date.now,
       newId: () => newHexId(randomBytes),
       onMessage: (message) => this.log.append(message),
@@ -62,6 +62,6 @@ export class BuildRun {
   end(reason: unknown): void {
     this.fail(reason);
     this.#abortController.abort(reason);
-    this.board.close();
+    this.progress.close();
   }
 }

@@ -113,7 +113,7 @@ export class ClientSession {
   /** Makes a unary call. Returns undefined if the item is not found or the client does not implement the service. */
   async #callOptional(path: string, request: Uint8Array): Promise<Uint8Array | undefined> {
     try {
-      return await this.#client.ask(path, request);
+      return await this.#client.unary(path, request);
     } catch (error) {
       if (isGrpcError(error, GRPC.notFound) || isGrpcError(error, GRPC.unimplemented)) {
         return undefined;

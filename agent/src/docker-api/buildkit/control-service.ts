@@ -120,7 +120,7 @@ async function solve(
       );
     }
     for (const message of solveWarnings(request)) {
-      const step = run.board.begin('[internal] check build options');
+      const step = run.progress.begin('[internal] check build options');
       step.warn(message);
       step.end();
     }
@@ -165,14 +165,14 @@ async function sendProgress(
   { send, signal }: GrpcCall,
 ): Promise<void> {
   const run = (await history.has(ref)) ? runs.peek(ref) : await runs.find(ref, signal);
-  if (run === undefined || run.isBoardTaken) {
+  if (run === undefined || run.isProgressClaimed) {
     for await (const message of history.logs(ref, signal)) {
       await send(message);
     }
     return;
   }
-  run.isBoardTaken = true;
-  for await (const update of run.board.read(signal)) {
+  run.isProgressClaimed = true;
+  for await (const update of run.progress.read(signal)) {
     await send(CONTROL.statusResponse.encode(update));
   }
 }
@@ -183,7 +183,7 @@ async function tunnelSession(builds: ActiveBuilds, call: GrpcCall): Promise<void
   if (id === '') {
     throw new GrpcError(GRPC.invalidArgument, 'the session has no id');
   }
-  await builds.keepSession(new ClientSession(id, openTunnel(call), call.metadata[SHARED_KEY_HEADER]?.[0]));
+  await builds.holdSession(new ClientSession(id, openTunnel(call), call.metadata[SHARED_KEY_HEADER]?.[0]));
 }
 
 /** Returns the host's address on the default bridge network. */

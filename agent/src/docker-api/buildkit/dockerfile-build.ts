@@ -58,8 +58,8 @@ async function runBuild(
   }
   const contexts = Object.entries(options.contexts);
   const session = await files.session();
-  const steps = new StepReporter(run.board);
-  options.warnings.forEach((text) => steps.take({ kind: 'warning', text }));
+  const steps = new StepReporter(run.progress);
+  options.warnings.forEach((text) => steps.handleEvent({ kind: 'warning', text }));
   const dockerfileOptions = defined({ dockerfileText: dockerfile?.text, isFiltered: true });
   try {
     const request: BuildRequest = {
@@ -77,11 +77,11 @@ async function runBuild(
       sshAgent: (id) => session.sshAgent(id),
       credentials: (registry) => session.credentials(registry === HUB.domain ? HUB.host : registry),
       onEvent: (event) => {
-        steps.take(event);
-        return run.board.settled();
+        steps.handleEvent(event);
+        return run.progress.drained();
       },
       onProgress: (progress) => steps.transfer(progress),
-      onWarnings: (warnings, text) => showWarnings(run.board, warnings, { name: options.filename, text }),
+      onWarnings: (warnings, text) => showWarnings(run.progress, warnings, { name: options.filename, text }),
       signal,
     };
     if (options.call !== undefined) {
@@ -125,7 +125,7 @@ class ClientFiles {
     if (directory === undefined) {
       return undefined;
     }
-    const step = this.#build.run.board.begin(`[internal] load build definition from ${filename}`);
+    const step = this.#build.run.progress.begin(`[internal] load build definition from ${filename}`);
     try {
       // Like Docker, fall back to `dockerfile` for the default name.
       const names = [filename, ...(filename === 'Dockerfile' ? ['dockerfile'] : [])];
@@ -219,7 +219,7 @@ class ClientFiles {
     const session = await this.session(directory);
     const { run, signal } = this.#build;
     const isMain = directory === 'context';
-    const step = run.board.begin(
+    const step = run.progress.begin(
       isMain ? '[internal] load build context' : `[internal] load build context ${directory}`,
     );
     const { dataRoot } = await this.#build.engine.info();
@@ -232,7 +232,7 @@ class ClientFiles {
   }
 
   async #ignoreFile(directory: string): Promise<string> {
-    const step = this.#build.run.board.begin(`[internal] load ${DOCKERIGNORE}`);
+    const step = this.#build.run.progress.begin(`[internal] load ${DOCKERIGNORE}`);
     try {
       const found = await this.#read(directory, [DOCKERIGNORE], step);
       step.end();

@@ -96,8 +96,8 @@ describe('BuildKit API', () => {
     const metadata = { 'buildkit-controlapi-buildid': [ref] };
     const { session, options = {}, exporters = [{ type: 'moby', attrs: { name: 'app,app:2' } }] } = spec;
     const callGateway = async (method: string, message: Uint8Array): Promise<Uint8Array> =>
-      client.ask(`${GATEWAY_SERVICE}/${method}`, message, { metadata });
-    const solved = client.ask(
+      client.unary(`${GATEWAY_SERVICE}/${method}`, message, { metadata });
+    const solved = client.unary(
       `${CONTROL_SERVICE}/Solve`,
       CONTROL.solveRequest.encode({ ref, session, exporters }),
     );
@@ -148,7 +148,7 @@ describe('BuildKit API', () => {
       }
     })();
     const solve = { ref, session, frontend: 'dockerfile.v0', exporters: [{ type: 'moby', attrs: {} }] };
-    await client.ask(`${CONTROL_SERVICE}/Solve`, CONTROL.solveRequest.encode(solve));
+    await client.unary(`${CONTROL_SERVICE}/Solve`, CONTROL.solveRequest.encode(solve));
     await watching;
     expect([...names]).toEqual(
       expect.arrayContaining([
@@ -234,9 +234,9 @@ describe('BuildKit API', () => {
   ])('both Solve calls reject %j by name', async (fields, name) => {
     const client = new GrpcClient(await upgraded('/grpc'));
     const solve = CONTROL.solveRequest.encode({ ref: 'r', ...fields });
-    await expect(client.ask(`${CONTROL_SERVICE}/Solve`, solve)).rejects.toThrow(name);
+    await expect(client.unary(`${CONTROL_SERVICE}/Solve`, solve)).rejects.toThrow(name);
     const metadata = { 'buildkit-controlapi-buildid': ['r'] };
-    await expect(client.ask(`${GATEWAY_SERVICE}/Solve`, new Uint8Array(), { metadata })).rejects.toThrow(
+    await expect(client.unary(`${GATEWAY_SERVICE}/Solve`, new Uint8Array(), { metadata })).rejects.toThrow(
       name,
     );
   });
@@ -253,12 +253,12 @@ describe('BuildKit API', () => {
 
   test('a remote source offers no policy file, and reading a bake file from it fails', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
-    const solved = client.ask(
+    const solved = client.unary(
       `${CONTROL_SERVICE}/Solve`,
       CONTROL.solveRequest.encode({ ref: 'r', internal: true }),
     );
     const callGateway = (method: string, message: Uint8Array): Promise<Uint8Array> =>
-      client.ask(`${GATEWAY_SERVICE}/${method}`, message, {
+      client.unary(`${GATEWAY_SERVICE}/${method}`, message, {
         metadata: { 'buildkit-controlapi-buildid': ['r'] },
       });
     const def = [
@@ -278,7 +278,7 @@ describe('BuildKit API', () => {
     const client = new GrpcClient(await upgraded('/grpc'));
     const count = async (ageLimit: number): Promise<number> =>
       CONTROL.usage.decode(
-        await client.ask(`${CONTROL_SERVICE}/DiskUsage`, CONTROL.usageFilter.encode({ ageLimit })),
+        await client.unary(`${CONTROL_SERVICE}/DiskUsage`, CONTROL.usageFilter.encode({ ageLimit })),
       ).records.length;
     expect([await count(1e9), await count(9e18)]).toEqual([1, 0]);
   });
@@ -299,11 +299,11 @@ describe('BuildKit API', () => {
 
   test('rejects unknown methods and invalid sessions, and does not advertise a snapshotter', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
-    await expect(client.ask(`${CONTROL_SERVICE}/NoSuchMethod`, new Uint8Array())).rejects.toMatchObject({
+    await expect(client.unary(`${CONTROL_SERVICE}/NoSuchMethod`, new Uint8Array())).rejects.toMatchObject({
       code: GRPC.unimplemented,
     });
     const workers = CONTROL.workers.decode(
-      await client.ask(`${CONTROL_SERVICE}/ListWorkers`, new Uint8Array()),
+      await client.unary(`${CONTROL_SERVICE}/ListWorkers`, new Uint8Array()),
     );
     // With this label, clients would request features of the containerd image store.
     expect(Object.keys(workers.workers[0]?.labels ?? {})).not.toContain(

@@ -43,7 +43,7 @@ export function buildkitRoutes(context: DockerApiContext, builds: ActiveBuilds):
         if (id === undefined || id === '') {
           throw new SwarmError('invalid_argument', `the header ${SESSION_ID_HEADER} is missing`);
         }
-        await builds.keepSession(
+        await builds.holdSession(
           new ClientSession(id, await upgradeToHttp2(exchange), exchange.header(SHARED_KEY_HEADER)),
         );
       },

@@ -33,7 +33,7 @@ export async function exportImage(request: ExportRequest): Promise<Record<string
   const { run, exporters } = request;
   let response: Record<string, string> = {};
   for (const [index, exporter] of exporters.entries()) {
-    const step = run.board.begin(
+    const step = run.progress.begin(
       IMAGE_TYPES.includes(exporter.type) ? 'exporting to image' : 'exporting to client',
     );
     try {

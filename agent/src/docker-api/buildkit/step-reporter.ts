@@ -15,7 +15,7 @@ export class StepReporter {
     this.#progress = progress;
   }
 
-  take(event: BuildEvent): void {
+  handleEvent(event: BuildEvent): void {
     switch (event.kind) {
       case 'step':
         this.#latest = this.#progress.begin(event.name);

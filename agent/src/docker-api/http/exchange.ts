@@ -56,7 +56,7 @@ export class Exchange {
   }
 
   /** Returns a signal that aborts after `ms` or when the connection, which can outlive this request, closes. */
-  connectionEnds(ms: number): AbortSignal {
+  connectionSignal(ms: number): AbortSignal {
     const controller = new AbortController();
     const end = (): void => {
       clearTimeout(timer);

@@ -237,7 +237,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       await host.ok('run', '-d', '--rm', '--name', 'brief', ...trap);
       await host.ok('exec', 'brief', 'sleep', '0.2');
       await host.ok(...verb, 'brief');
-      expect(await host.refused(...state)).toContain('No such object');
+      expect(await host.fails(...state)).toContain('No such object');
     }
     await host.ok('run', '-d', '--rm', '--name', 'brief', ...trap);
     await host.ok('restart', '-t', '0', 'brief');
@@ -321,13 +321,11 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       ['history', ...other, 'busybox'],
       ['image', 'inspect', ...other, 'busybox'],
     ]) {
-      expect(await host.refused(...command)).toContain(
-        'does not provide the specified platform (linux/s390x)',
-      );
+      expect(await host.fails(...command)).toContain('does not provide the specified platform (linux/s390x)');
     }
     const own = await host.ok('version', '--format', '{{.Server.Os}}/{{.Server.Arch}}');
     await host.ok('save', '--platform', own, '-o', archive, 'busybox');
-    expect(await host.refused('load', ...other, '-i', archive)).toContain('has no image for linux/s390x');
+    expect(await host.fails('load', ...other, '-i', archive)).toContain('has no image for linux/s390x');
     expect(await host.ok('load', '--platform', own, '-i', archive)).toBe('Loaded image: busybox:latest');
   });
 

@@ -28,8 +28,8 @@ test('docker import downloads a URL, hides its credentials and leaves no tempora
   expect(await host.ok('inspect', '--format', '{{.Comment}} {{.Size}} {{.Config.Cmd}}', 'app')).toContain(
     `Imported from http://${address}/a.tgz 5 [x]`,
   );
-  expect(await host.refused('import', `http://${address}/missing`, 'bad')).toContain('status 404');
-  expect(await host.refused('import', `http://${address}/text`, 'bad')).toMatch(/tar|archive/);
+  expect(await host.fails('import', `http://${address}/missing`, 'bad')).toContain('status 404');
+  expect(await host.fails('import', `http://${address}/text`, 'bad')).toMatch(/tar|archive/);
   expect(await host.ok('images', '--quiet', 'bad')).toBe('');
   expect((await readdir(host.root, { recursive: true })).filter((path) => path.includes('/import-'))).toEqual(
     [],

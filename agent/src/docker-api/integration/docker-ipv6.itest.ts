@@ -109,7 +109,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     [['--ipv6', '--subnet', 'fd00:72::/64', '--subnet', 'fd00:73::/64'], 'at most one IPv6 subnet'],
     [['--ipv4=false'], 'IPv4 or IPv6 must be enabled'],
   ])('rejects %o', async (options, message) => {
-    expect(await host.refused('network', 'create', ...options, 'bad')).toContain(message);
+    expect(await host.fails('network', 'create', ...options, 'bad')).toContain(message);
   });
 
   test('containers immediately reach each other, the gateway and external hosts', async () => {
@@ -140,10 +140,10 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     expect(await inside('old', 'cat /proc/net/if_inet6 | grep -c eth0; true')).toBe('0');
     expect(await host.ok('port', 'old')).toBe('80/tcp -> 0.0.0.0:8084');
     expect(
-      await host.refused('run', '--rm', '--network', 'four', '--ip6', 'fd00:74::9', 'busybox', 'true'),
+      await host.fails('run', '--rm', '--network', 'four', '--ip6', 'fd00:74::9', 'busybox', 'true'),
     ).toContain('network four has no IPv6 subnet');
     expect(
-      await host.refused('run', '--rm', '--network', 'four', '-p', '[::1]:8085:80/sctp', 'busybox', 'true'),
+      await host.fails('run', '--rm', '--network', 'four', '-p', '[::1]:8085:80/sctp', 'busybox', 'true'),
     ).toContain('SCTP cannot be proxied to an IPv4-only container');
     await host.ok('rm', '-f', 'old');
     await host.ok('network', 'rm', 'four');
@@ -154,10 +154,10 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     await host.ok(...run, ...SLEEP);
     expect(await endpoint('wish', 'six')).toMatchObject({ GlobalIPv6Address: 'fd00:71::ff' });
     expect(
-      await host.refused('run', '--rm', '--network', 'six', '--ip6', 'fd00:71::2', 'busybox', 'true'),
+      await host.fails('run', '--rm', '--network', 'six', '--ip6', 'fd00:71::2', 'busybox', 'true'),
     ).toContain('already in use');
     expect(
-      await host.refused('run', '--rm', '--network', 'six', '--ip6', 'fd00:72::2', 'busybox', 'true'),
+      await host.fails('run', '--rm', '--network', 'six', '--ip6', 'fd00:72::2', 'busybox', 'true'),
     ).toContain('fd00:72::2');
     await host.ok('rm', '-f', 'wish');
   });
@@ -274,14 +274,14 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
       await expect.poll(() => outside(read(HOST, 8084)), POLL).toBe('chosen');
       expect(outside(read('10.99.0.1', 8084))).not.toContain('chosen');
       expect(
-        await host.refused('run', '--rm', '--network', 'six', '-p', '[2001:db8::9]:80:80', 'busybox', 'true'),
+        await host.fails('run', '--rm', '--network', 'six', '-p', '[2001:db8::9]:80:80', 'busybox', 'true'),
       ).toContain('2001:db8::9 is not an address of this host');
       await host.ok('rm', '-f', 'chosen');
     });
 
     test('conflict on either address family, and get the same ephemeral port on both', async () => {
       const run = ['run', '--rm', '--network', 'six'];
-      expect(await host.refused(...run, '-p', '[::]:8080:80', 'busybox', 'true')).toContain(
+      expect(await host.fails(...run, '-p', '[::]:8080:80', 'busybox', 'true')).toContain(
         'Bind for [::]:8080 failed: port is already allocated',
       );
       await host.ok('run', '-d', '--name', 'free', '--network', 'six', '-p', '80', ...SLEEP);
@@ -322,7 +322,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     expect(await inside('box', lookUp('www'))).toBe('fd00:71::2');
     expect(await endpoint('web', 'six')).toMatchObject({ GlobalIPv6Address: 'fd00:71::2' });
     const taken = ['run', '--rm', '--network', 'six', '--ip6', 'fd00:71::2', 'busybox', 'true'];
-    expect(await host.refused(...taken)).toContain('already in use');
+    expect(await host.fails(...taken)).toContain('already in use');
     await host.ok('restart', '-t', '0', 'web');
     await expect.poll(() => outside(read(HOST, 8080)), POLL).toBe('web');
   });
@@ -338,7 +338,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     await host.ok('network', 'rm', 'six');
     expect(host.onHost('nft list tables')).not.toContain('ip6 skep');
     host.onHost('sysctl -qw net.ipv6.conf.all.disable_ipv6=1');
-    expect(await host.refused('network', 'create', '--ipv6', 'late')).toContain(
+    expect(await host.fails('network', 'create', '--ipv6', 'late')).toContain(
       'IPv6 is disabled on this host (net.ipv6.conf.all.disable_ipv6 is 1)',
     );
     host.onHost('sysctl -qw net.ipv6.conf.all.disable_ipv6=0');

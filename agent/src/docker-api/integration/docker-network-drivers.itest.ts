@@ -80,9 +80,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('network d
   });
 
   test('bridge.name cannot take over an interface that is not a bridge', async () => {
-    expect(await host.refused(`network create -o ${BRIDGE}.name=eth0 clash`)).toContain(
-      'eth0 is not a bridge',
-    );
+    expect(await host.fails(`network create -o ${BRIDGE}.name=eth0 clash`)).toContain('eth0 is not a bridge');
     expect(host.onHost('ip -4 addr show eth0')).toBe('');
   });
 
@@ -131,13 +129,13 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('network d
     const state = (): Promise<string> => inside('m1', 'ls /sys/class/net; ip route');
     const before = await state();
     expect(
-      await host.refused(`network connect ${option}.sysctls=net.ipv4.conf.IFNAME.nope=1 bridge m1`),
+      await host.fails(`network connect ${option}.sysctls=net.ipv4.conf.IFNAME.nope=1 bridge m1`),
     ).toContain('cannot set sysctl net.ipv4.conf.eth1.nope=1');
-    expect(await host.refused(`network connect ${option}.ifname=eth0 bridge m1`)).toContain(
+    expect(await host.fails(`network connect ${option}.ifname=eth0 bridge m1`)).toContain(
       'already has an interface eth0',
     );
     await serve('rival', '-p 8061:80');
-    expect(await host.refused('network connect bridge m1')).toContain('port is already allocated');
+    expect(await host.fails('network connect bridge m1')).toContain('port is already allocated');
     expect(await state()).toBe(before);
     await host.ok(
       `network connect ${option}.ifname=back ${option}.sysctls=net.ipv4.conf.IFNAME.arp_ignore=2 private rival`,
@@ -173,8 +171,8 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('network d
     expect(host.onHost('ip link show eth0')).toContain(
       `ether ${await host.ok('inspect -f {{.NetworkSettings.Networks.direct.MacAddress}} only')} `,
     );
-    expect(await host.refused('run --rm --network direct busybox true')).toContain('allows one container');
-    expect(await host.refused('network create -d macvlan -o parent=eth0 second')).toContain(
+    expect(await host.fails('run --rm --network direct busybox true')).toContain('allows one container');
+    expect(await host.fails('network create -d macvlan -o parent=eth0 second')).toContain(
       'already using parent',
     );
   });
@@ -227,7 +225,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('network d
     expect(await inside('m2', read('m1'))).toBe('m1');
     expect(await inside('s2', read('s1'))).toBe('s1');
     expect(onLan(read(HOST6, 8064))).toBe('four');
-    expect(await host.refused('run --rm --network lan --ip 10.99.0.50 busybox true')).toContain(
+    expect(await host.fails('run --rm --network lan --ip 10.99.0.50 busybox true')).toContain(
       'already in use',
     );
   });

@@ -109,7 +109,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         '1400\ndefault via 10.20.0.254 dev eth0 ',
       );
       const taken = ['--network', 'planned', '--ip', '10.20.5.1', 'busybox', 'true'];
-      expect(await host.refused('run', '--rm', ...taken)).toMatch(/address 10\.20\.5\.1 .*already in use/i);
+      expect(await host.fails('run', '--rm', ...taken)).toMatch(/address 10\.20\.5\.1 .*already in use/i);
       await host.ok('rm', '-f', 'first');
       await host.ok('network', 'rm', 'planned');
     });
@@ -131,23 +131,23 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       [['-d', 'nosuch'], 'plugin "nosuch" not found'],
       [['-d', 'host'], 'only one instance of "host" network is allowed'],
     ])('rejects %o', async (options, message) => {
-      expect(await host.refused('network', 'create', ...options, 'bad')).toContain(message);
+      expect(await host.fails('network', 'create', ...options, 'bad')).toContain(message);
       expect(await host.ok('network', 'ls', '-q', '--filter', 'name=bad')).toBe('');
     });
 
     test('rejects duplicate and predefined names', async () => {
       const id = await host.ok('network', 'create', 'once');
-      expect(await host.refused('network', 'create', 'once')).toContain(
+      expect(await host.fails('network', 'create', 'once')).toContain(
         'network with name once already exists',
       );
-      expect(await host.refused('network', 'create', 'host')).toContain(
+      expect(await host.fails('network', 'create', 'host')).toContain(
         'operation is not permitted on predefined host network',
       );
-      expect(await host.refused('network', 'rm', 'bridge')).toContain(
+      expect(await host.fails('network', 'rm', 'bridge')).toContain(
         'bridge is a pre-defined network and cannot be removed',
       );
       expect(await host.ok('network', 'rm', id.slice(0, 12))).toBe(id.slice(0, 12));
-      expect(await host.refused('network', 'rm', 'once')).toContain('network once not found');
+      expect(await host.fails('network', 'rm', 'once')).toContain('network once not found');
     });
 
     test('accepts a name with spaces and a leading dot', async () => {
@@ -175,13 +175,13 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       expect(await host.ok('network', 'ls', '--filter', 'name=two', '--no-trunc', '--format', format)).toBe(
         `${id} bridge local true false false tier=web`,
       );
-      expect(await host.refused('network', 'ls', '--filter', 'colour=red')).toContain(
+      expect(await host.fails('network', 'ls', '--filter', 'colour=red')).toContain(
         "invalid filter 'colour'",
       );
       expect(await host.ok('network', 'prune', '-f', '--filter', 'until=1h')).toBe('');
       expect(await host.ok('network', 'prune', '-f', '--filter', 'label!=tier')).toBe('');
       expect(await host.ok('network', 'prune', '-f')).toBe('Deleted Networks:\ntwo\n');
-      const refused = await host.refused('network', 'rm', 'one');
+      const refused = await host.fails('network', 'rm', 'one');
       expect(refused).toContain('error while removing network: network one has active endpoints');
       expect(refused).toContain('user');
       await host.ok('rm', '-f', 'user');
@@ -280,13 +280,13 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       expect(
         await host.ok('network', 'inspect', '-f', '{{range .Containers}}{{.Name}} {{end}}', 'right'),
       ).toMatch(/^(mover stayer|stayer mover) $/);
-      expect(await host.refused(...connect)).toMatch(/already (exists in|attached to) network/);
+      expect(await host.fails(...connect)).toMatch(/already (exists in|attached to) network/);
       await host.ok('restart', '-t', '0', 'mover');
       expect(await addressOf('mover', 'right')).toBe('10.42.0.77');
       await host.ok('network', 'disconnect', 'right', 'mover');
       expect(await inside('mover', ping('10.42.0.2'))).toBe('lost');
       expect(await inside('stayer', 'nslookup -type=a guest 127.0.0.11 >/dev/null 2>&1; echo $?')).toBe('1');
-      expect(await host.refused('network', 'disconnect', 'right', 'mover')).toContain(
+      expect(await host.fails('network', 'disconnect', 'right', 'mover')).toContain(
         'is not connected to network right',
       );
     });
@@ -338,7 +338,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       [['connect', 'host', 'mover'], 'container cannot be'],
       [['connect', 'none', 'mover'], 'container cannot be'],
     ])('rejects %o', async (command, message) => {
-      expect(await host.refused('network', ...command)).toContain(message);
+      expect(await host.fails('network', ...command)).toContain(message);
     });
   });
 
@@ -378,10 +378,10 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         .toMatch(/^owner\n([0-9a-f]{12})\n\1$/);
       expect(await host.ok(...share, 'nslookup -type=a owner 127.0.0.11 | grep -c ^Address')).not.toBe('0');
       const ports = ['run', '--rm', '--network', 'container:owner', '-p', '80:80', 'busybox', 'true'];
-      expect(await host.refused(...ports)).toContain(
+      expect(await host.fails(...ports)).toContain(
         'conflicting options: port publishing and the container type network mode',
       );
-      expect(await host.refused('run', '--rm', '--network', 'container:nosuch', 'busybox', 'true')).toContain(
+      expect(await host.fails('run', '--rm', '--network', 'container:nosuch', 'busybox', 'true')).toContain(
         'No such container: nosuch',
       );
       await host.ok('rm', '-f', 'owner');
@@ -441,7 +441,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       await expect.poll(() => host.onHost(read('10.99.0.1', 8081)), POLL).toBe('here');
       await expect.poll(() => outside(read('10.99.0.1', 8081)), POLL).toBe('here');
       expect(outside(read('10.99.0.1', 8080))).not.toContain('here');
-      expect(await host.refused('run', '--rm', '-p', '203.0.113.9:80:80', 'busybox', 'true')).toContain(
+      expect(await host.fails('run', '--rm', '-p', '203.0.113.9:80:80', 'busybox', 'true')).toContain(
         '203.0.113.9 is not an address of this host',
       );
       await host.ok('rm', '-f', 'chosen');
@@ -472,7 +472,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       await host.ok('run', '-d', '--name', 'pick', '-p', '8004-8010:80', ...sender('picked'));
       expect(await host.ok('port', 'pick', '80')).toBe('0.0.0.0:8006');
       await expect.poll(() => outside(read('10.99.0.1', 8006)), POLL).toBe('picked');
-      expect(await host.refused('run', '--rm', '-p', '8000-8005:80', 'busybox', 'true')).toContain(
+      expect(await host.fails('run', '--rm', '-p', '8000-8005:80', 'busybox', 'true')).toContain(
         'port is already allocated',
       );
       await host.ok('rm', '-f', 'range', 'pick');
@@ -518,10 +518,10 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     await host.startDaemon();
     await expect.poll(() => outside(read('10.99.0.1', 8099)), POLL).toBe('lasting');
     expect(await inside('lasting-box', ping('www'))).toBe('reached');
-    expect(await host.refused('run', '--rm', '-p', '8099:80', 'busybox', 'true')).toContain(
+    expect(await host.fails('run', '--rm', '-p', '8099:80', 'busybox', 'true')).toContain(
       'port is already allocated',
     );
-    expect(await host.refused('network', 'rm', 'lasting')).toContain('has active endpoints');
+    expect(await host.fails('network', 'rm', 'lasting')).toContain('has active endpoints');
     await host.ok('rm', '-f', 'lasting-web', 'lasting-box');
     await host.ok('network', 'rm', 'lasting');
     expect(host.onHost('ip -br link | grep -c "^sk[bvp]"')).toBe('1');

@@ -231,7 +231,7 @@ describe.skipIf(!hasDockerCli())('docker run flags', () => {
       ]),
     );
     expect(await host.ok('exec', 'app', 'cat', '/etc/hosts')).toContain(`${address}\tmy-db `);
-    expect(await host.refused('rm', '--link', 'app/nobody')).toContain('No such container: app/nobody');
+    expect(await host.fails('rm', '--link', 'app/nobody')).toContain('No such container: app/nobody');
     await host.ok('rm', '--link', '/app/my-db');
     expect(await host.ok('inspect', '-f', '{{.HostConfig.Links}}', 'app')).toBe('[]');
     expect(await host.ok('exec', 'app', 'cat', '/etc/hosts')).not.toContain('my-db');

@@ -66,9 +66,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       expect(await host.ok('volume', 'ls', '--filter', 'name=plain', '--format', format)).toBe(
         `plain|local|local|db|${directoryOf('plain')}`,
       );
-      expect(await host.refused('volume', 'ls', '--filter', 'colour=red')).toContain(
-        "invalid filter 'colour'",
-      );
+      expect(await host.fails('volume', 'ls', '--filter', 'colour=red')).toContain("invalid filter 'colour'");
       await host.ok('rm', 'user');
       expect(await host.ok('volume', 'rm', 'plain', 'other')).toBe('plain\nother');
       expect(existsSync(directoryOf('plain'))).toBe(false);
@@ -90,7 +88,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       [['rm', 'nosuch'], 'get nosuch: no such volume'],
       [['inspect', 'nosuch'], 'get nosuch: no such volume'],
     ])("rejects %o with Docker's message", async (command, message) => {
-      expect(await host.refused('volume', ...command)).toContain(message);
+      expect(await host.fails('volume', ...command)).toContain(message);
     });
 
     test('rm -f ignores a missing volume', async () => {
@@ -103,7 +101,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       expect(await host.ok('volume', 'create', '-o', 'device=tmpfs', '-o', 'type=tmpfs', 'made')).toBe(
         'made',
       );
-      expect(await host.refused('volume', 'create', ...options, '-o', 'o=ro', 'made')).toContain(
+      expect(await host.fails('volume', 'create', ...options, '-o', 'o=ro', 'made')).toContain(
         'volume made already exists with other options',
       );
       await host.ok('volume', 'rm', 'made');
@@ -279,19 +277,19 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     test("a failed mount reports Docker's message and leaves nothing behind", async () => {
       const bind = ['-o', 'type=none', '-o', 'device=/nosuch/directory', '-o', 'o=bind'];
       await host.ok('volume', 'create', ...bind, 'gone');
-      const refused = await host.refused('run', '--name', 'never', '-v', 'gone:/g', 'busybox', 'true');
+      const refused = await host.fails('run', '--name', 'never', '-v', 'gone:/g', 'busybox', 'true');
       expect(refused).toContain(
         `error while mounting volume '${directoryOf('gone')}': failed to mount local volume: ` +
           `mount /nosuch/directory:${directoryOf('gone')}, flags: 0x1000: no such file or directory`,
       );
       await host.ok('rm', 'never');
       await host.ok('volume', 'create', '-o', 'type=nosuchfs', '-o', 'device=/dev/null', 'strange');
-      expect(await host.refused('run', '--rm', '-v', 'strange:/g', 'busybox', 'true')).toContain(
+      expect(await host.fails('run', '--rm', '-v', 'strange:/g', 'busybox', 'true')).toContain(
         `mount /dev/null:${directoryOf('strange')}: no such device`,
       );
       const nfs = ['-o', 'type=nfs', '-o', 'device=:/exports', '-o', 'o=addr=nosuch.invalid,rw'];
       await host.ok('volume', 'create', ...nfs, 'remote');
-      expect(await host.refused('run', '--rm', '-v', 'remote:/g', 'busybox', 'true')).toContain(
+      expect(await host.fails('run', '--rm', '-v', 'remote:/g', 'busybox', 'true')).toContain(
         'failed to mount local volume: error resolving passed in network volume address:',
       );
       await host.ok('volume', 'rm', 'gone', 'strange', 'remote');
@@ -325,10 +323,10 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       await host.ok('cp', sent, 'cupboard:/stock/');
       await host.ok('cp', sent, 'cupboard:/stock/renamed');
       expect(await shell('cat /s/sent /s/renamed', '-v', 'cp-stock:/s')).toBe('contentcontent');
-      expect(await host.refused('cp', sent, 'cupboard:/locked/')).toContain(
+      expect(await host.fails('cp', sent, 'cupboard:/locked/')).toContain(
         'mounted volume is marked read-only',
       );
-      expect(await host.refused('cp', sent, 'cupboard:/stock/nosuch/x')).toContain(
+      expect(await host.fails('cp', sent, 'cupboard:/stock/nosuch/x')).toContain(
         'Could not find the file /stock/nosuch in container cupboard',
       );
     });
@@ -356,10 +354,10 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     test('does not remove a volume in use, even if forced or if the container is stopped', async () => {
       const id = await host.ok('run', '-d', '--name', 'has', '-v', 'kept:/data', 'busybox', 'sleep', '1000');
       const message = `remove kept: volume is in use - [${id}]`;
-      expect(await host.refused('volume', 'rm', 'kept')).toContain(message);
-      expect(await host.refused('volume', 'rm', '-f', 'kept')).toContain(message);
+      expect(await host.fails('volume', 'rm', 'kept')).toContain(message);
+      expect(await host.fails('volume', 'rm', '-f', 'kept')).toContain(message);
       await host.ok('stop', '-t', '0', 'has');
-      expect(await host.refused('volume', 'rm', 'kept')).toContain(message);
+      expect(await host.fails('volume', 'rm', 'kept')).toContain(message);
       expect(await host.ok('volume', 'prune', '-a', '-f')).toBe('Total reclaimed space: 0B');
       await host.ok('rm', 'has');
       expect(await host.ok('volume', 'rm', 'kept')).toBe('kept');
@@ -382,7 +380,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       expect(
         await host.ok('volume', 'prune', '-f', '--filter', 'all=1', '--filter', 'label=keep=1'),
       ).toContain('Deleted Volumes:\nlabelled');
-      expect(await host.refused('volume', 'prune', '-f', '--filter', 'until=1h')).toMatch(
+      expect(await host.fails('volume', 'prune', '-f', '--filter', 'until=1h')).toMatch(
         /invalid filter|not supported/,
       );
     });
@@ -411,7 +409,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     await host.startDaemon();
     expect(await host.ok('exec', 'survivor', 'cat', '/ram/x')).toBe('kept');
     expect([mountsOf('ram').split('\n').length, mountsOf('bind').split('\n').length]).toEqual([1, 1]);
-    expect(await host.refused('volume', 'rm', 'ram')).toContain('volume is in use');
+    expect(await host.fails('volume', 'rm', 'ram')).toContain('volume is in use');
     // A new container shares the existing mount.
     expect(await shell('cat /ram/x', '-v', 'ram:/ram')).toBe('kept');
     expect(mountsOf('ram').split('\n')).toHaveLength(1);

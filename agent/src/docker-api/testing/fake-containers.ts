@@ -65,7 +65,7 @@ export class FakeContainers implements ContainerApi {
   }
 
   /** Records the calls that prepare a start. */
-  readonly readied: { readonly ref: string; readonly until: AbortSignal | undefined }[] = [];
+  readonly prepared: { readonly ref: string; readonly until: AbortSignal | undefined }[] = [];
 
   async create(config: ContainerConfig): Promise<{ id: string; warnings: readonly string[] }> {
     if (!this.hasImage(config.image)) {
@@ -100,7 +100,7 @@ export class FakeContainers implements ContainerApi {
   }
 
   makeReady(ref: string, until?: AbortSignal): Promise<void> {
-    this.readied.push({ ref, until });
+    this.prepared.push({ ref, until });
     return Promise.resolve();
   }
 

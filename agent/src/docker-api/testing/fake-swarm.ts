@@ -52,9 +52,9 @@ export class FakeSwarm implements SwarmApi {
   /** Secret data in base64, by ID. */
   readonly payloads = new Map<string, string>();
   /** Registry credentials, by service ID. */
-  readonly registryLogins = new Map<string, RegistryCredentials>();
+  readonly registryCredentials = new Map<string, RegistryCredentials>();
   /** Thrown for every change that includes credentials. */
-  loginRefusal: SwarmError | undefined;
+  credentialsError: SwarmError | undefined;
   usage: TaskUsage[] = [];
   logLines: LogLine[] = [];
   lastLogOptions: SwarmLogOptions | undefined;
@@ -333,14 +333,14 @@ export class FakeSwarm implements SwarmApi {
   };
 
   #checkCredentials(credentials: RegistryCredentials | undefined): void {
-    if (credentials !== undefined && this.loginRefusal !== undefined) {
-      throw this.loginRefusal;
+    if (credentials !== undefined && this.credentialsError !== undefined) {
+      throw this.credentialsError;
     }
   }
 
   #storeCredentials(serviceId: string, credentials: RegistryCredentials | undefined): void {
     if (credentials !== undefined) {
-      this.registryLogins.set(serviceId, credentials);
+      this.registryCredentials.set(serviceId, credentials);
     }
   }
 

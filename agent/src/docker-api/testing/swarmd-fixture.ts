@@ -308,7 +308,7 @@ export class SwarmdFixture {
   }
 
   /** Runs a docker command that must fail, and returns its stderr without the final newline. */
-  async refused(...args: string[]): Promise<string> {
+  async fails(...args: string[]): Promise<string> {
     const result = await this.docker(commandWords(args));
     if (result.code === 0) {
       throw new Error(`docker ${args.join(' ')} was not refused: ${result.stdout}`);

@@ -29,9 +29,9 @@ export class PastUse extends UsageHistory {
     this.#world = world;
   }
 
-  override take(...args: Parameters<UsageHistory['take']>): void {
+  override record(...args: Parameters<UsageHistory['record']>): void {
     this.#make();
-    super.take(...args);
+    super.record(...args);
   }
 
   override read(...args: Parameters<UsageHistory['read']>): UsageSteps | undefined {

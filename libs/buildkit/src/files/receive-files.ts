@@ -19,7 +19,7 @@ export interface ReceivedFile {
 
 interface PendingFile {
   readonly chunks: Uint8Array[];
-  isWhole: boolean;
+  isComplete: boolean;
 }
 
 export function isRegularFile({ mode }: FileStat): boolean {
@@ -62,7 +62,7 @@ export async function* receiveFiles(
       }
       requestedCount += 1;
       prefetchedBytes += size;
-      pending.set(id, { chunks: [], isWhole: false });
+      pending.set(id, { chunks: [], isComplete: false });
       await send({ type: PACKET.request, id });
     }
   };
@@ -74,7 +74,7 @@ export async function* receiveFiles(
       return;
     }
     if (data.length === 0) {
-      file.isWhole = true;
+      file.isComplete = true;
     } else {
       file.chunks.push(data);
       bufferedBytes += data.length;
@@ -87,7 +87,7 @@ export async function* receiveFiles(
     }
   };
   async function* contentOf(id: number, file: PendingFile): AsyncGenerator<Uint8Array, void, undefined> {
-    while (!file.isWhole || file.chunks.length > 0) {
+    while (!file.isComplete || file.chunks.length > 0) {
       const chunk = file.chunks.shift();
       if (chunk === undefined) {
         await receivePacket();

@@ -77,7 +77,7 @@ export class GrpcClient {
   }
 
   /** Makes a unary call. @throws GrpcError with the status of the call. */
-  async ask(path: string, message: Uint8Array, options: CallOptions = {}): Promise<Buffer> {
+  async unary(path: string, message: Uint8Array, options: CallOptions = {}): Promise<Buffer> {
     const call = this.open(path, options);
     await call.send(message);
     call.end();

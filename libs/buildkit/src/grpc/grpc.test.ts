@@ -35,14 +35,14 @@ describe('gRPC over a duplex stream', () => {
     const client = connectTo({ '/echo': echo });
     for (const size of [0, 1, 100_000, 5_000_000]) {
       const message = Buffer.alloc(size, size % 251);
-      expect((await client.ask('/echo', message)).equals(message)).toBe(true);
+      expect((await client.unary('/echo', message)).equals(message)).toBe(true);
     }
   });
 
   test('keeps the messages of concurrent calls apart', async () => {
     const client = connectTo({ '/echo': echo });
     const texts = Array.from({ length: 50 }, (_, index) => `call ${String(index)}`);
-    const responses = await Promise.all(texts.map((text) => client.ask('/echo', Buffer.from(text))));
+    const responses = await Promise.all(texts.map((text) => client.unary('/echo', Buffer.from(text))));
     expect(responses.map(String)).toEqual(texts);
   });
 
@@ -55,7 +55,7 @@ describe('gRPC over a duplex stream', () => {
       },
     });
     const metadata = { followpaths: ['a, b', 'c'], 'dir-name': ['bücher', 'x'] };
-    await client.ask('/look', Buffer.alloc(0), { metadata });
+    await client.unary('/look', Buffer.alloc(0), { metadata });
     expect(seen).toEqual({
       followpaths: ['a, b', 'c'],
       'dir-name': ['b%C3%BCcher', 'x'],
@@ -69,7 +69,7 @@ describe('gRPC over a duplex stream', () => {
       '/break': () => Promise.reject(new Error('broken')),
     });
     const failureOf = (path: string): Promise<unknown> =>
-      client.ask(path, Buffer.alloc(3)).catch((error: unknown) => error);
+      client.unary(path, Buffer.alloc(3)).catch((error: unknown) => error);
     expect(await failureOf('/nothing')).toMatchObject({ code: GRPC.unimplemented });
     expect(await failureOf('/refuse')).toMatchObject({ code: GRPC.notFound, message: '100 % weg\nüberall' });
     expect(await failureOf('/break')).toMatchObject({ code: GRPC.unknown, message: 'broken' });
@@ -89,20 +89,20 @@ describe('gRPC over a duplex stream', () => {
         }),
     });
     const controller = new AbortController();
-    const pending = client.ask('/wait', Buffer.alloc(0), { signal: controller.signal });
-    await client.ask('/echo', Buffer.alloc(0));
+    const pending = client.unary('/wait', Buffer.alloc(0), { signal: controller.signal });
+    await client.unary('/echo', Buffer.alloc(0));
     controller.abort();
     await expect(pending).rejects.toMatchObject({ code: GRPC.cancelled });
     await aborted;
-    expect(String(await client.ask('/echo', Buffer.from('still here')))).toBe('still here');
+    expect(String(await client.unary('/echo', Buffer.from('still here')))).toBe('still here');
   });
 
   test('fails calls when the connection closes', async () => {
     const client = connectTo({ '/wait': () => new Promise(() => undefined) });
-    const pending = client.ask('/wait', Buffer.alloc(0));
+    const pending = client.unary('/wait', Buffer.alloc(0));
     setImmediate(() => client.close());
     await expect(pending).rejects.toMatchObject({ name: 'GrpcError' });
-    await expect(client.ask('/wait', Buffer.alloc(0))).rejects.toMatchObject({ code: GRPC.unavailable });
+    await expect(client.unary('/wait', Buffer.alloc(0))).rejects.toMatchObject({ code: GRPC.unavailable });
   });
 
   test('tunnels a reverse connection through a call', async () => {
@@ -110,7 +110,7 @@ describe('gRPC over a duplex stream', () => {
     const client = connectTo({
       '/reverse': async (stream) => {
         const reverseClient = new GrpcClient(openTunnel(stream));
-        response = String(await reverseClient.ask('/echo', Buffer.from('hello')));
+        response = String(await reverseClient.unary('/echo', Buffer.from('hello')));
         reverseClient.close();
       },
     });

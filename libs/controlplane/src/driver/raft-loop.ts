@@ -208,7 +208,7 @@ export class RaftLoop {
 
   #onApplied(logIndex: number): void {
     this.#deliveries.onApplied(logIndex);
-    this.#node.pauseHandOut(this.#deliveries.isFull);
+    this.#node.setApplyPaused(this.#deliveries.isFull);
     this.snapshotKeeper.onApplied(logIndex);
   }
 
@@ -287,7 +287,7 @@ export class RaftLoop {
     const packed = packEntries(entries);
     this.#deliveries.add(entries.at(-1)?.logIndex ?? 0, packed.length);
     this.snapshotKeeper.onDelivered(packed.length);
-    this.#node.pauseHandOut(this.#deliveries.isFull);
+    this.#node.setApplyPaused(this.#deliveries.isFull);
     this.#options.post({ op: 'committed', packed, snapshot: undefined, resolved });
     if (lost.length > 0) {
       const replaced = 'the change was not applied: another change was committed at its log index';

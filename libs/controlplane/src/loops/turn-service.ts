@@ -41,7 +41,7 @@ export function turnService(tx: WriteTx, serviceId: string, context: ServiceCont
   const plan = reconcileService({
     service,
     tasks,
-    heldBy: wait?.service,
+    blockedBy: wait?.service,
     eviction: (task) => evictionOf(context.volumes, service, task),
     canOverlap: () => canStoreRolloutState(tx),
     node: (id) => tx.get('node', id),

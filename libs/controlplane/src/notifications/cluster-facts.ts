@@ -21,7 +21,7 @@ export function clusterFacts(
     nodes: tx.list('node'),
     services: tx.list('service').map((service) => ({ service, summary: serviceSummary(tx, service, nowMs) })),
     diskOf: (nodeId) => usage.node(nodeId)?.figures,
-    rootEndsMs: cluster === undefined ? undefined : certificateExpiryMs(cluster.ca.certificatePem),
+    caExpiryMs: cluster === undefined ? undefined : certificateExpiryMs(cluster.ca.certificatePem),
     backup:
       backup === undefined || !isScheduled
         ? undefined

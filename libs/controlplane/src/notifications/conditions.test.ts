@@ -39,7 +39,7 @@ function evaluate({ services = [], nodes = [], ...more }: Given) {
     nodes,
     services: services.map((each) => ({ service: each, summary: summarise(each, [], () => undefined, NOW) })),
     diskOf: () => ({ diskBytes: 100e9, diskFreeBytes: 50e9 }),
-    rootEndsMs: NOW + 1000 * DAY,
+    caExpiryMs: NOW + 1000 * DAY,
     backup: undefined,
     isRecovering: false,
     incidents: [],
@@ -88,7 +88,7 @@ test('reports the outcome of a recent rollout', () => {
   // An update may fix a service that is down.
   const updating = evaluate({ services: [service('web', 2, status('updating'))] });
   expect(updating.conditions).toEqual([]);
-  expect([...updating.unsure]).toContain('service:web');
+  expect([...updating.indeterminate]).toContain('service:web');
 });
 
 test('reports a rollout that a failed dependency blocks as an error at once', () => {
@@ -110,7 +110,7 @@ test('reports an unreachable manager and its node as one alert', () => {
     node('w1', { status }),
   ];
   expect(alerts({ nodes }).sort()).toEqual(['error manager:m3 manager.lost', 'error node:w1 node.down']);
-  expect([...evaluate({ nodes }).unsure]).toContain('node:m3');
+  expect([...evaluate({ nodes }).indeterminate]).toContain('node:m3');
 });
 
 test('reports expiring certificates, full disks and failed backups', () => {
@@ -123,7 +123,7 @@ test('reports expiring certificates, full disks and failed backups', () => {
   });
   const nodes = [node('w1', certificate(40)), node('w2', certificate(20))];
   expect(alerts({ nodes })).toEqual(['warning certificate:w2 cluster.certificate']);
-  expect(alerts({ rootEndsMs: NOW + 29 * DAY })).toEqual(['warning certificate:root cluster.root']);
+  expect(alerts({ caExpiryMs: NOW + 29 * DAY })).toEqual(['warning certificate:root cluster.root']);
   const disk = (diskFreeBytes: number) => ({
     nodes: [node('w1')],
     diskOf: () => ({ diskBytes: 100, diskFreeBytes }),
@@ -131,7 +131,7 @@ test('reports expiring certificates, full disks and failed backups', () => {
   expect(alerts(disk(10))).toEqual([]);
   expect(alerts(disk(9))).toEqual(['warning disk:w1 cluster.disk']);
   expect(alerts(disk(2))).toEqual(['error disk:w1 cluster.disk']);
-  expect([...evaluate({ nodes: [node('w1')], diskOf: () => undefined }).unsure]).toEqual(['disk:w1']);
+  expect([...evaluate({ nodes: [node('w1')], diskOf: () => undefined }).indeterminate]).toEqual(['disk:w1']);
   const backup = { rev: 5, error: undefined, missing: [] };
   expect(alerts({ backup })).toEqual([]);
   expect(alerts({ backup: { ...backup, missing: ['volume data: gone'] } })).toEqual([
@@ -159,5 +159,5 @@ test('each condition of a node is one alert, which does not end while the node i
     'error node:w1:node.cloned node.cloned',
     'error disk:w1 node.diskPressure',
   ]);
-  expect([...evaluate({ nodes: nodes('down') }).unsure]).toEqual(['node:w1:node.cloned', 'disk:w1']);
+  expect([...evaluate({ nodes: nodes('down') }).indeterminate]).toEqual(['node:w1:node.cloned', 'disk:w1']);
 });

@@ -42,7 +42,7 @@ export interface Condition extends Subject {
 export interface Evaluation {
   readonly conditions: readonly Condition[];
   /** Keys of conditions that cannot be evaluated now. Their alerts neither fire nor resolve. */
-  readonly unsure: ReadonlySet<string>;
+  readonly indeterminate: ReadonlySet<string>;
   /** Returns the subject of a key, or undefined if it was removed. */
   readonly subjectOf: (key: string) => Subject | undefined;
 }
@@ -59,7 +59,7 @@ export interface ClusterFacts {
   readonly nodes: readonly NodeFacts[];
   readonly services: readonly SummarisedService[];
   readonly diskOf: (nodeId: string) => DiskFacts | undefined;
-  readonly rootEndsMs: number | undefined;
+  readonly caExpiryMs: number | undefined;
   /** The newest scheduled backup and its missing parts. */
   readonly backup:
     | (Pick<BackupRecord, 'rev' | 'error'> & { readonly missing: readonly string[] })
@@ -119,7 +119,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
       ...disks.flatMap((found) => (typeof found === 'object' ? found : [])),
       ...backupConditions(facts),
     ],
-    unsure: new Set([
+    indeterminate: new Set([
       ...nodes.filter((_, at) => disks[at] === 'unknown').map(({ id }) => `disk:${id}`),
       ...nodes.filter(({ status }) => status.state !== 'ready').flatMap(conditionKeys),
       // One alert per host: an unreachable manager implies its node.
@@ -262,7 +262,7 @@ function rolloutEvent(service: ServiceFacts, nowMs: number): Condition | undefin
     : undefined;
 }
 
-function certificateConditions({ nodes, rootEndsMs, nowMs }: ClusterFacts): readonly Condition[] {
+function certificateConditions({ nodes, caExpiryMs, nowMs }: ClusterFacts): readonly Condition[] {
   const daysLeft = (expiryMs: number): string => String(Math.max(0, Math.floor((expiryMs - nowMs) / DAY_MS)));
   const common = { kind: 'certificate', severity: 'warning', holdMs: 0 } as const;
   const overdue = nodes.flatMap((node): Condition[] => {
@@ -276,10 +276,10 @@ function certificateConditions({ nodes, rootEndsMs, nowMs }: ClusterFacts): read
     const finding = { code: 'cluster.certificate', params };
     return isOverdue ? [{ ...common, key: `certificate:${node.id}`, name, finding, holdMs: 3_600_000 }] : [];
   });
-  if (rootEndsMs === undefined || rootEndsMs - nowMs > CA_EXPIRY_DAYS * DAY_MS) {
+  if (caExpiryMs === undefined || caExpiryMs - nowMs > CA_EXPIRY_DAYS * DAY_MS) {
     return overdue;
   }
-  const finding = { code: 'cluster.root', params: { days: daysLeft(rootEndsMs) } };
+  const finding = { code: 'cluster.root', params: { days: daysLeft(caExpiryMs) } };
   return [...overdue, { ...common, key: 'certificate:root', name: 'CA', finding }];
 }
 

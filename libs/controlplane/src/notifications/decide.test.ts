@@ -15,8 +15,8 @@ class Leaders {
   notified: Notified | undefined;
   watch: Observations = new Map();
   writes = 0;
-  readonly told: Notice[] = [];
-  readonly gone = new Set<string>();
+  readonly sent: Notice[] = [];
+  readonly removed = new Set<string>();
   isWanted: (notice: Notice) => boolean = () => true;
 
   /** Evaluates for a duration. `conditions` gets the time since the start. */
@@ -25,22 +25,22 @@ class Leaders {
     conditions: (atMs: number) => readonly Condition[],
     unsure: readonly string[] = [],
   ): Notice[] {
-    const from = this.told.length;
+    const from = this.sent.length;
     for (const endMs = this.nowMs + forMs; this.nowMs < endMs; this.nowMs += 10 * SECOND) {
       const evaluation: Evaluation = {
         conditions: conditions(this.nowMs - START),
-        unsure: new Set(unsure),
-        subjectOf: (key) => (this.gone.has(key) ? undefined : { kind: 'service', name: nameOf(key) }),
+        indeterminate: new Set(unsure),
+        subjectOf: (key) => (this.removed.has(key) ? undefined : { kind: 'service', name: nameOf(key) }),
       };
       const { notices, notified, watch } = decide(evaluation, this, this.nowMs, this.isWanted);
       this.watch = watch;
-      this.told.push(...notices);
+      this.sent.push(...notices);
       if (notified !== undefined) {
         this.notified = notified;
         this.writes += 1;
       }
     }
-    return this.told.slice(from);
+    return this.sent.slice(from);
   }
 
   elect(): void {
@@ -149,7 +149,7 @@ test('an indeterminate alert stays open, and the alert of a removed object ends 
   const leaders = started();
   leaders.run(5 * MINUTE, () => [down('web')]);
   expect(leaders.run(30 * MINUTE, () => [], ['service:web'])).toEqual([]);
-  leaders.gone.add('service:web');
+  leaders.removed.add('service:web');
   expect(leaders.run(30 * MINUTE, () => [])).toEqual([]);
 });
 

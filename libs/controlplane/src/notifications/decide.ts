@@ -185,7 +185,7 @@ function dampenedMs(baseMs: number, { times = 0 }: Pick<ToldThing, 'times'> = {}
 type AlertRecords = ReadonlyMap<string, ToldThing>;
 
 function observe(
-  { conditions, unsure }: Evaluation,
+  { conditions, indeterminate: unsure }: Evaluation,
   { things: records, before }: { readonly things: AlertRecords; readonly before: Observations },
   nowMs: number,
 ): Observations {

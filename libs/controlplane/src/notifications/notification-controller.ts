@@ -80,13 +80,13 @@ export class NotificationController implements Controller {
   }
 
   deliveryStatus(name: string): DeliveryStatus {
-    return this.#outbox.stateOf(name);
+    return this.#outbox.statusOf(name);
   }
 
   /** Resets the backoff of a channel that was updated, or drops the queue of one that was removed. */
   onChannelChanged(name: string): void {
     const exists = this.#channels().some((channel) => channel.name === name);
-    this.#outbox.renew(name, exists);
+    this.#outbox.reset(name, exists);
   }
 
   /** Sends a test message at once, without retries. @throws SwarmError that describes the failure. */
@@ -95,10 +95,10 @@ export class NotificationController implements Controller {
     const envelope = this.#envelope({ id: this.#ports.newId(), atMs: this.#ports.clock.nowMs() });
     try {
       await this.#deliver(channel, testMessage(name, envelope, readerFor(channel.language)));
-      this.#outbox.noteResult(name);
+      this.#outbox.recordResult(name);
       return channel;
     } catch (error) {
-      this.#outbox.noteResult(name, error);
+      this.#outbox.recordResult(name, error);
       throw error;
     }
   }
@@ -122,7 +122,7 @@ export class NotificationController implements Controller {
     }
     this.#observations = decision.watch;
     for (const { name, notice } of decision.notices.flatMap((each) => receiversOf(each, channels))) {
-      this.#outbox.put(name, { id: this.#ports.newId(), atMs: nowMs, notice });
+      this.#outbox.enqueue(name, { id: this.#ports.newId(), atMs: nowMs, notice });
     }
   }
 

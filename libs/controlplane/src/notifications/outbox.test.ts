@@ -26,7 +26,11 @@ class Fixture {
   });
 
   put(id: string): void {
-    this.box.put('team', { id, atMs: this.nowMs, notice: { state: 'held', severity: 'error', items: [] } });
+    this.box.enqueue('team', {
+      id,
+      atMs: this.nowMs,
+      notice: { state: 'held', severity: 'error', items: [] },
+    });
   }
 
   async pass(minutes: number): Promise<void> {
@@ -43,7 +47,7 @@ test('a message that some recipients received is reported, and not sent again', 
   fixture.put('a');
   await fixture.pass(20);
   expect([fixture.log, fixture.failures]).toEqual([['team a 0'], ['team: rejected bob']]);
-  expect(fixture.box.stateOf('team')).toMatchObject({ waiting: 0, error: 'rejected bob' });
+  expect(fixture.box.statusOf('team')).toMatchObject({ waiting: 0, error: 'rejected bob' });
 });
 
 test('retries a failing channel with backoff, and reports the failure once', async () => {
@@ -52,12 +56,12 @@ test('retries a failing channel with backoff, and reports the failure once', asy
   await fixture.pass(20);
   expect(fixture.log.map((line) => Number(line.split(' ')[2]))).toEqual([0, 0, 1, 6]);
   expect(fixture.failures).toEqual(['team: no answer']);
-  expect(fixture.box.stateOf('team')).toMatchObject({ waiting: 1, error: 'no answer' });
+  expect(fixture.box.statusOf('team')).toMatchObject({ waiting: 1, error: 'no answer' });
   fixture.isDown = false;
   fixture.put('b');
   await fixture.pass(5);
   expect(fixture.log.slice(4).map((line) => line.split(' ')[1])).toEqual(['a', 'b']);
-  expect(fixture.box.stateOf('team')).toEqual({ waiting: 0, sentAtMs: expect.any(Number) as number });
+  expect(fixture.box.statusOf('team')).toEqual({ waiting: 0, sentAtMs: expect.any(Number) as number });
 });
 
 test('queues at most 50 messages, and drops a message after its last retry', async () => {
@@ -65,9 +69,9 @@ test('queues at most 50 messages, and drops a message after its last retry', asy
   for (let index = 0; index < 60; index += 1) {
     fixture.put(String(index));
   }
-  expect(fixture.box.stateOf('team').waiting).toBe(50);
+  expect(fixture.box.statusOf('team').waiting).toBe(50);
   await fixture.pass(90);
-  expect(fixture.box.stateOf('team').waiting).toBe(49);
+  expect(fixture.box.statusOf('team').waiting).toBe(49);
 });
 
 test('retries at once when a channel is updated, and stops when it is removed', async () => {
@@ -75,11 +79,11 @@ test('retries at once when a channel is updated, and stops when it is removed', 
   fixture.put('a');
   await fixture.pass(2);
   const before = fixture.log.length;
-  fixture.box.renew('team', true);
+  fixture.box.reset('team', true);
   fixture.box.tick();
   expect(fixture.log).toHaveLength(before + 1);
   await setImmediate();
-  fixture.box.renew('team', false);
+  fixture.box.reset('team', false);
   await fixture.pass(90);
   expect(fixture.log).toHaveLength(before + 1);
 });

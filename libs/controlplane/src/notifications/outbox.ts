@@ -21,8 +21,8 @@ export interface DeliveryStatus {
 }
 
 interface ChannelQueue {
-  letters: QueuedNotice[];
-  tries: number;
+  entries: QueuedNotice[];
+  retries: number;
   dueMs: number;
   isBusy: boolean;
   sentAtMs?: number;
@@ -47,9 +47,9 @@ export class Outbox {
     this.#ports = ports;
   }
 
-  put(channel: string, entry: QueuedNotice): void {
+  enqueue(channel: string, entry: QueuedNotice): void {
     const queue = this.#queueOf(channel);
-    queue.letters = [...queue.letters, entry].slice(-QUEUE_LENGTH_MAX);
+    queue.entries = [...queue.entries, entry].slice(-QUEUE_LENGTH_MAX);
     void this.#drain(channel, queue);
   }
 
@@ -61,13 +61,13 @@ export class Outbox {
   }
 
   /** Resets the backoff of a channel that was updated, or drops the queue of one that was removed. */
-  renew(channel: string, exists: boolean): void {
+  reset(channel: string, exists: boolean): void {
     const queue = this.#queues.get(channel);
     if (!exists) {
       this.#queues.delete(channel);
     } else if (queue !== undefined) {
       queue.dueMs = 0;
-      queue.tries = 0;
+      queue.retries = 0;
     }
   }
 
@@ -75,10 +75,10 @@ export class Outbox {
     this.#queues.clear();
   }
 
-  stateOf(channel: string): DeliveryStatus {
-    const { letters = [], sentAtMs, error, failedAtMs } = this.#queues.get(channel) ?? {};
+  statusOf(channel: string): DeliveryStatus {
+    const { entries = [], sentAtMs, error, failedAtMs } = this.#queues.get(channel) ?? {};
     return {
-      waiting: letters.length,
+      waiting: entries.length,
       ...(sentAtMs === undefined ? {} : { sentAtMs }),
       ...(error === undefined ? {} : { error }),
       ...(failedAtMs === undefined ? {} : { failedAtMs }),
@@ -86,7 +86,7 @@ export class Outbox {
   }
 
   /** Records the result of a test message, which bypasses the queue. */
-  noteResult(channel: string, error?: unknown): void {
+  recordResult(channel: string, error?: unknown): void {
     const queue = this.#queueOf(channel);
     this.#updateStatus(queue, error === undefined ? undefined : errorMessage(error));
     if (error === undefined) {
@@ -97,7 +97,7 @@ export class Outbox {
   }
 
   #queueOf(channel: string): ChannelQueue {
-    const queue = this.#queues.get(channel) ?? { letters: [], tries: 0, dueMs: 0, isBusy: false };
+    const queue = this.#queues.get(channel) ?? { entries: [], retries: 0, dueMs: 0, isBusy: false };
     this.#queues.set(channel, queue);
     return queue;
   }
@@ -105,7 +105,7 @@ export class Outbox {
   async #drain(channel: string, queue: ChannelQueue): Promise<void> {
     const { send, nowMs, onFailure } = this.#ports;
     while (!queue.isBusy && queue.dueMs <= nowMs() && this.#queues.get(channel) === queue) {
-      const [entry] = queue.letters;
+      const [entry] = queue.entries;
       if (entry === undefined) {
         return;
       }
@@ -124,13 +124,13 @@ export class Outbox {
       if (error !== undefined && wasHealthy) {
         onFailure(channel, error);
       }
-      if (isSent || queue.tries >= RETRY_DELAYS_MS.length) {
-        queue.letters = queue.letters.filter((each) => each !== entry);
-        queue.tries = 0;
+      if (isSent || queue.retries >= RETRY_DELAYS_MS.length) {
+        queue.entries = queue.entries.filter((each) => each !== entry);
+        queue.retries = 0;
         continue;
       }
-      queue.dueMs = nowMs() + (RETRY_DELAYS_MS[queue.tries] ?? 0);
-      queue.tries += 1;
+      queue.dueMs = nowMs() + (RETRY_DELAYS_MS[queue.retries] ?? 0);
+      queue.retries += 1;
     }
   }
 

@@ -30,7 +30,7 @@ function messages(factsAt: (nowMs: number) => Partial<ClusterFacts>): (Message &
   let memory: AlertState = { notified: { things: {}, sentMs: [] }, watch: new Map() };
   return Array.from({ length: 120 }, (_, tick) => tick * 10).flatMap((afterS) => {
     const nowMs = START + afterS * 1000;
-    const empty = { nodes: [], services: [], incidents: [], rootEndsMs: undefined, backup: undefined };
+    const empty = { nodes: [], services: [], incidents: [], caExpiryMs: undefined, backup: undefined };
     const facts = { ...empty, diskOf: () => undefined, isRecovering: false, nowMs, ...factsAt(nowMs) };
     const { notices, notified = memory.notified, watch } = decide(evaluateConditions(facts), memory, nowMs);
     memory = { notified, watch };

@@ -21,9 +21,9 @@ function setUp(insert: UsageArchive['insert']) {
 test('inserts thousands of services in batches, and skips hours without samples', async () => {
   const sizes: number[] = [];
   const { history, archiver } = setUp((rows) => Promise.resolve(void sizes.push(rows.length)));
-  history.take('cluster', 'all', NOW - HOUR, [1]);
+  history.record('cluster', 'all', NOW - HOUR, [1]);
   for (let index = 0; index < SERVICES; index += 1) {
-    history.take('service', `s${String(index)}`, NOW - HOUR, [1]);
+    history.record('service', `s${String(index)}`, NOW - HOUR, [1]);
   }
   const read = vi.spyOn(history, 'read');
   await archiver.reconcile();
@@ -34,8 +34,8 @@ test('inserts thousands of services in batches, and skips hours without samples'
 
 test('archives older hours that are backfilled during an insert', async () => {
   const older = new UsageHistory();
-  older.take('cluster', 'all', NOW - 5 * HOUR, [1]);
-  older.take('cluster', 'all', NOW - 4 * HOUR, [1]);
+  older.record('cluster', 'all', NOW - 5 * HOUR, [1]);
+  older.record('cluster', 'all', NOW - 4 * HOUR, [1]);
   const hoursAgo = new Set<number>();
   const { replica, history, archiver } = setUp(async (rows) => {
     if (hoursAgo.size === 0) {
@@ -43,8 +43,8 @@ test('archives older hours that are backfilled during an insert', async () => {
     }
     rows.forEach(({ at }) => hoursAgo.add((NOW - at.getTime()) / HOUR));
   });
-  history.take('cluster', 'all', NOW - 2 * HOUR, [1]);
-  history.take('cluster', 'all', NOW - HOUR, [1]);
+  history.record('cluster', 'all', NOW - 2 * HOUR, [1]);
+  history.record('cluster', 'all', NOW - HOUR, [1]);
   await archiver.reconcile();
   await archiver.reconcile();
   expect(hoursAgo).toContain(5.5);

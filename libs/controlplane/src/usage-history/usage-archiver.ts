@@ -51,7 +51,7 @@ export class UsageArchiver implements Controller {
     const { clock, archive } = this.#ports;
     const replica = this.#replica;
     const nowMs = clock.nowMs();
-    replica.history.tidy(nowMs);
+    replica.history.prune(nowMs);
     const lastHour = Math.floor((nowMs - REPLICATION_LAG_MS) / HOUR_MS) - 1;
     if (replica.position.untilMs > 0 && replica.archivedHour < lastHour && archive.isAvailable()) {
       await this.#archiveUpTo(lastHour, nowMs);

@@ -22,8 +22,8 @@ function fill(
   used: (atMs: number) => number,
 ): void {
   for (let atMs = from; atMs < until; atMs += 10_000) {
-    history.tidy(atMs);
-    history.take('node', id, atMs, cpus(used(atMs)));
+    history.prune(atMs);
+    history.record('node', id, atMs, cpus(used(atMs)));
   }
 }
 
@@ -113,7 +113,7 @@ test('a re-elected leader restarts the average of the current step', () => {
   // The clock of the second manager is ahead, so the next step is complete there.
   fill(second, { from: START + 30_000, until: START + MINUTE }, () => 2);
   first.merge(second.changes({ sinceMs: 0 }, { nowMs: START + MINUTE, bytesMax: 1e6 }));
-  first.take('node', 'n1', START + 50_000, cpus(4));
+  first.record('node', 'n1', START + 50_000, cpus(4));
   const range = { fromMs: START, untilMs: START + MINUTE, nowMs: START + MINUTE };
   expect(rounded(first.read('node', 'n1', range))).toEqual([8, 4]);
 });
@@ -163,7 +163,7 @@ test('replicates the full history in pages, and then the changes', () => {
   copy(first, second, 1e6);
   // Merging is idempotent.
   copy(first, second, 1e6);
-  other.tidy(second);
+  other.prune(second);
   for (const id of ['a', 'b', 'c']) {
     for (const span of [HOUR, 24 * HOUR]) {
       const range = { fromMs: second - span, untilMs: second, nowMs: second };
@@ -179,19 +179,19 @@ test('detects that a restarted manager has less history, and backfills it', () =
   const nowMs = START + 30 * HOUR + 7 * MINUTE;
   const run = (history: UsageHistory, fromMs: number): void => {
     for (let atMs = fromMs; atMs < nowMs; atMs += 10_000) {
-      history.take('cluster', 'all', atMs, cpus(3));
+      history.record('cluster', 'all', atMs, cpus(3));
     }
   };
   run(longer, START);
   run(shorter, nowMs - 3 * MINUTE);
   const exported = (history: UsageHistory) => history.changes({ sinceMs: 0 }, { nowMs, bytesMax: 1e6 });
-  expect(longer.reachBeside(exported(shorter))).toBe('longer');
-  expect(shorter.reachBeside(exported(longer))).toBe('shorter');
-  expect(longer.reachBeside(exported(empty))).toBe('longer');
-  expect(empty.reachBeside(exported(longer))).toBe('shorter');
-  expect(empty.reachBeside(exported(new UsageHistory()))).toBe('same');
+  expect(longer.compareCoverage(exported(shorter))).toBe('longer');
+  expect(shorter.compareCoverage(exported(longer))).toBe('shorter');
+  expect(longer.compareCoverage(exported(empty))).toBe('longer');
+  expect(empty.compareCoverage(exported(longer))).toBe('shorter');
+  expect(empty.compareCoverage(exported(new UsageHistory()))).toBe('same');
   shorter.merge(exported(longer));
-  expect(shorter.reachBeside(exported(longer))).toBe('same');
+  expect(shorter.compareCoverage(exported(longer))).toBe('same');
   for (const span of [HOUR, 24 * HOUR]) {
     const steps = shorter.read('cluster', 'all', { fromMs: nowMs - span, untilMs: nowMs, nowMs });
     expect(new Set(rounded(steps))).toEqual(new Set([3]));
@@ -224,11 +224,11 @@ test('ignores the additional metrics and kinds of a newer manager', () => {
 test('lists the eviction candidates once for any number of new services', () => {
   const history = new UsageHistory(2000 * bytesOfSeries('task'));
   for (let index = 0; index < 2000; index += 1) {
-    history.take('task', `t${String(index)}`, START, cpus(1));
+    history.record('task', `t${String(index)}`, START, cpus(1));
   }
   const listIds = vi.spyOn(history, 'idsOf');
   for (let index = 0; index < 500; index += 1) {
-    history.take('service', `s${String(index)}`, START, cpus(1));
+    history.record('service', `s${String(index)}`, START, cpus(1));
   }
   expect(listIds).toHaveBeenCalledTimes(1);
   expect(history.idsOf('service')).toHaveLength(500);
@@ -238,7 +238,7 @@ test('lists the eviction candidates once for any number of new services', () => 
 test('at the memory limit, evicts ended tasks first and then the newest, but never nodes', () => {
   const history = new UsageHistory(3 * bytesOfSeries('task') + bytesOfSeries('node'));
   const take = (kind: 'node' | 'task', id: string, atMs: number): void => {
-    history.take(kind, id, atMs, cpus(1));
+    history.record(kind, id, atMs, cpus(1));
   };
   take('node', 'n1', START);
   ['a', 'b', 'c', 'd'].forEach((id) => {
@@ -249,13 +249,13 @@ test('at the memory limit, evicts ended tasks first and then the newest, but nev
   ['a', 'c'].forEach((id) => {
     take('task', id, later);
   });
-  history.tidy(later);
+  history.prune(later);
   take('task', 'd', later);
   take('task', 'e', later);
   expect(history.idsOf('task')).toEqual(['a', 'c', 'd']);
   take('node', 'n2', later);
   expect([history.idsOf('node'), history.idsOf('task')]).toEqual([['n1', 'n2'], ['a']]);
   expect(history.bytes).toBeLessThanOrEqual(3 * bytesOfSeries('task') + bytesOfSeries('node'));
-  history.tidy(later + 30 * HOUR);
+  history.prune(later + 30 * HOUR);
   expect([history.size, history.bytes]).toEqual([0, 0]);
 });

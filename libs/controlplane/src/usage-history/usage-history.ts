@@ -64,12 +64,12 @@ export class UsageHistory {
     return this.#series.size;
   }
 
-  take(kind: UsageKind, id: string, atMs: number, values: ArrayLike<number>): void {
-    this.#seriesOf(kind, id)?.take(atMs, values);
+  record(kind: UsageKind, id: string, atMs: number, values: ArrayLike<number>): void {
+    this.#seriesOf(kind, id)?.record(atMs, values);
   }
 
   /** Drops series that are older than a day, and marks ended tasks for eviction. Call it periodically. */
-  tidy(nowMs: number): void {
+  prune(nowMs: number): void {
     const ended: { readonly key: string; readonly untilMs: number }[] = [];
     for (const [key, series] of this.#series) {
       const { kind, untilMs } = series;
@@ -153,7 +153,7 @@ export class UsageHistory {
   }
 
   /** Compares how far back this history and that of another manager go. A difference of one coarse step is normal. */
-  reachBeside({ beginMs = Number.POSITIVE_INFINITY }: Pick<UsageChanges, 'beginMs'>): Coverage {
+  compareCoverage({ beginMs = Number.POSITIVE_INFINITY }: Pick<UsageChanges, 'beginMs'>): Coverage {
     // NaN if both are empty.
     const differenceMs = beginMs - (this.#beginMs ?? Number.POSITIVE_INFINITY);
     const [, { stepMs }] = RESOLUTIONS.cluster;

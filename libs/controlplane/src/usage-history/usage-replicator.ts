@@ -80,7 +80,7 @@ export class UsageReplicator implements Controller {
    * each start that a leader reports, because a second attempt would have the same result.
    */
   async #align(term: number, page: UsageChanges): Promise<void> {
-    const coverage = this.#replica.history.reachBeside(page);
+    const coverage = this.#replica.history.compareCoverage(page);
     const leaderStart = `${String(term)}/${String(page.beginMs)}`;
     if (coverage === 'same' || leaderStart === this.#alignedWith) {
       return;

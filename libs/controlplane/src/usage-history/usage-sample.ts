@@ -55,14 +55,14 @@ export class UsageSample {
     const nodeUsage: Readonly<Partial<Record<UsageMetric, number | undefined>>> = hostUsage(measured) ?? {};
     const values = USAGE_METRICS.node.map((name) => nodeUsage[name] ?? Number.NaN);
     this.#cluster.add(values);
-    this.#history.take('node', node.id, this.#atMs, values);
+    this.#history.record('node', node.id, this.#atMs, values);
     for (const task of tx.tasksByNode(node.id)) {
       const used = task.status.state === 'running' ? usage.task(node.id, task.id) : undefined;
       if (used !== undefined) {
         for (let metric = 0; metric < READERS.length; metric += 1) {
           this.#task[metric] = READERS[metric]?.(used) ?? Number.NaN;
         }
-        this.#history.take('task', task.id, this.#atMs, this.#task);
+        this.#history.record('task', task.id, this.#atMs, this.#task);
         this.#serviceOf(task.serviceId).add(this.#task);
       }
     }
@@ -106,7 +106,7 @@ export class UsageSample {
 
   #record(kind: UsageKind, id: string, read: (name: UsageMetric) => number): void {
     const values = USAGE_METRICS[kind].map((name) => read(name));
-    this.#history.take(kind, id, this.#atMs, values);
+    this.#history.record(kind, id, this.#atMs, values);
   }
 }
 

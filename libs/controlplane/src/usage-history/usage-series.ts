@@ -81,7 +81,7 @@ export class UsageSeries {
   }
 
   /** Records a sample, in the order of the metrics. NaN is unknown. */
-  take(atMs: number, values: ArrayLike<number>): void {
+  record(atMs: number, values: ArrayLike<number>): void {
     const step = Math.floor(atMs / RESOLUTIONS[this.kind][0].stepMs);
     if (step < this.#lastFine - STEPS_BACK_MAX) {
       this.#truncateFrom(step);

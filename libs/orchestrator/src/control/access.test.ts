@@ -18,7 +18,7 @@ describe('cluster', () => {
     const store = new TestStore();
     const cluster = store.view.cluster()!;
     const spec = { ...cluster.spec, raft: { ...cluster.spec.raft, electionTick: 1 } };
-    expect(store.refusal((tx) => updateCluster(tx, { spec }))).toBe(
+    expect(store.errorOf((tx) => updateCluster(tx, { spec }))).toBe(
       'invalid_argument: election tick must be greater than heartbeat tick',
     );
     store.run((tx) => setJoinTokens(tx, { worker: 'new' }));
@@ -26,7 +26,7 @@ describe('cluster', () => {
     store.run((tx) => setSetupLink(tx, { tokenSha256: 'x', expiresAtMs: 1 }));
     store.run((tx) => setSetupLink(tx, undefined));
     expect(store.view.cluster()?.setup).toBeUndefined();
-    expect(store.refusal((tx) => createCluster(tx, { ...cluster, id: 'c2' }, store))).toBe(
+    expect(store.errorOf((tx) => createCluster(tx, { ...cluster, id: 'c2' }, store))).toBe(
       'already_exists: the cluster object already exists',
     );
   });
@@ -36,10 +36,10 @@ describe('access', () => {
   test('keeps the last administrator, and removes sessions on a role change or expiry', () => {
     const store = new TestStore();
     const admin = store.run((tx) => createUser(tx, { name: 'ann', role: 'admin', passwordHash: 'h' }, store));
-    expect(store.refusal((tx) => updateUser(tx, { user: 'ann', role: 'viewer' }))).toBe(
+    expect(store.errorOf((tx) => updateUser(tx, { user: 'ann', role: 'viewer' }))).toBe(
       'failed_precondition: user ann is the last administrator; give another user the admin role first',
     );
-    expect(store.refusal((tx) => removeUser(tx, 'ann'))).toMatch(/^failed_precondition/);
+    expect(store.errorOf((tx) => removeUser(tx, 'ann'))).toMatch(/^failed_precondition/);
     store.run((tx) => createUser(tx, { name: 'bob', role: 'admin', passwordHash: 'h' }, store));
     const session = { userId: admin.id, expiresAtMs: 5000, endsAtMs: 9000, from: 'x' };
     const opened = store.run((tx) => createSession(tx, { ...session, cookieSha256: 'c1' }, store));
@@ -70,7 +70,7 @@ describe('access', () => {
     expect(store.view.sessionBySha256('9')).toBeUndefined();
     const token = { name: 'ci', role: 'deployer', ownerId: user.id, expiresAtMs: 1e6 } as const;
     store.run((tx) => createApiToken(tx, { ...token, tokenSha256: 'a' }, store));
-    expect(store.refusal((tx) => createApiToken(tx, { ...token, tokenSha256: 'b' }, store))).toMatch(
+    expect(store.errorOf((tx) => createApiToken(tx, { ...token, tokenSha256: 'b' }, store))).toMatch(
       /^name_conflict/,
     );
     expect(store.view.apiTokenBySha256('a')?.name).toBe('ci');

@@ -23,7 +23,7 @@ class AttachmentFixture extends TestStore {
   }
 
   /** Reports a node's containers. Returns `<address>` or `<code>: <message>` for each requested network. */
-  tell(nodeId: string, ...containers: NodeContainer[]): string[] {
+  report(nodeId: string, ...containers: NodeContainer[]): string[] {
     const { places, isWhole } = this.run((tx) => setAttachments(tx, { nodeId, containers }, this));
     checkUniqueAllocations(this.view);
     expect(findAddressLeak(this.view)).toBeUndefined();
@@ -45,37 +45,37 @@ function aContainer(
 
 test('allocates unique, stable addresses across nodes', () => {
   const fixture = new AttachmentFixture();
-  expect(fixture.tell('n1', aContainer('a'), aContainer('b'))).toEqual(['10.20.0.3/29', '10.20.0.4/29']);
-  expect(fixture.tell('n2', aContainer('a'))).toEqual(['10.20.0.5/29']);
+  expect(fixture.report('n1', aContainer('a'), aContainer('b'))).toEqual(['10.20.0.3/29', '10.20.0.4/29']);
+  expect(fixture.report('n2', aContainer('a'))).toEqual(['10.20.0.5/29']);
   const { logIndex } = fixture.view;
-  expect(fixture.tell('n1', aContainer('a'), aContainer('b'))).toEqual(['10.20.0.3/29', '10.20.0.4/29']);
+  expect(fixture.report('n1', aContainer('a'), aContainer('b'))).toEqual(['10.20.0.3/29', '10.20.0.4/29']);
   expect(fixture.view.list('attachment').every(({ version }) => version <= logIndex)).toBe(true);
 });
 
 test('releases the addresses of unreported containers, and reports an exhausted network', () => {
   const fixture = new AttachmentFixture();
   const four = ['a', 'b', 'c', 'd'].map((name) => aContainer(name));
-  expect(fixture.tell('n1', ...four)).toHaveLength(4);
-  expect(fixture.tell('n2', aContainer('e'))).toEqual([
+  expect(fixture.report('n1', ...four)).toHaveLength(4);
+  expect(fixture.report('n2', aContainer('e'))).toEqual([
     'resource_exhausted: could not find an available IP on network open',
   ]);
-  fixture.tell('n1', aContainer('b'));
-  expect(fixture.tell('n2', aContainer('e'))).toEqual(['10.20.0.3/29']);
-  fixture.tell('n2');
-  fixture.tell('n1');
+  fixture.report('n1', aContainer('b'));
+  expect(fixture.report('n2', aContainer('e'))).toEqual(['10.20.0.3/29']);
+  fixture.report('n2');
+  fixture.report('n1');
   expect(fixture.view.list('attachment')).toEqual([]);
 });
 
 test('allocates a static address, or explains why it cannot', () => {
   const fixture = new AttachmentFixture();
-  expect(fixture.tell('n1', aContainer('a', { address: '10.20.0.6' }))).toEqual(['10.20.0.6/29']);
+  expect(fixture.report('n1', aContainer('a', { address: '10.20.0.6' }))).toEqual(['10.20.0.6/29']);
   const cases: [string, string][] = [
     ['10.20.0.6', 'is in use by container a; choose another address, or omit it'],
     ['10.20.0.2', "is reserved for printer by the network's aux_addresses; choose another"],
     ['10.30.0.2', "is not in the network's subnet 10.20.0.0/29; choose an address in that subnet"],
   ];
   for (const [address, reason] of cases) {
-    expect(fixture.tell('n2', aContainer('b', { address }))).toEqual([
+    expect(fixture.report('n2', aContainer('b', { address }))).toEqual([
       `invalid_argument: network open: the address ${address} ${reason}`,
     ]);
   }
@@ -84,7 +84,7 @@ test('allocates a static address, or explains why it cannot', () => {
 test('rejects non-attachable and unknown networks without affecting other containers', () => {
   const fixture = new AttachmentFixture();
   expect(
-    fixture.tell(
+    fixture.report(
       'n1',
       aContainer('a', { network: 'closed' }),
       aContainer('b', { network: 'nowhere' }),
@@ -99,17 +99,17 @@ test('rejects non-attachable and unknown networks without affecting other contai
 
 test('rejects removal of a network with containers, and lists them', () => {
   const fixture = new AttachmentFixture();
-  fixture.tell('n1', aContainer('web'));
-  expect(fixture.refusal((tx) => removeNetwork(tx, 'open'))).toBe(
+  fixture.report('n1', aContainer('web'));
+  expect(fixture.errorOf((tx) => removeNetwork(tx, 'open'))).toBe(
     'failed_precondition: network open is in use by containers: web on host-n1; remove or disconnect them first',
   );
-  fixture.tell('n1');
+  fixture.report('n1');
   fixture.run((tx) => removeNetwork(tx, 'open'));
 });
 
 test("removing a node releases its containers' addresses", () => {
   const fixture = new AttachmentFixture();
-  fixture.tell('n1', aContainer('web'));
+  fixture.report('n1', aContainer('web'));
   fixture.run((tx) => removeNode(tx, { node: 'n1', force: true }));
   expect(fixture.view.list('attachment')).toEqual([]);
   expect(findAddressLeak(fixture.view)).toBeUndefined();
@@ -126,7 +126,7 @@ test('rejects attachments while a manager is too old to store them', () => {
     level: 5,
   } as const;
   fixture.run((tx) => tx.patch('node', 'old', { manager }));
-  expect(fixture.tell('n1', aContainer('web'))).toEqual([
+  expect(fixture.report('n1', aContainer('web'))).toEqual([
     'failed_precondition: standalone containers on overlay networks require a newer version of Skep on all managers: upgrade host-old, then try again',
   ]);
   expect(fixture.view.list('attachment')).toEqual([]);

@@ -14,13 +14,13 @@ const common = { place: DESTINATION, nodeId: 'n1' };
 
 test('stores a single schedule, which keeps its passphrase until a new one is set', () => {
   const store = new TestStore();
-  expect(store.refusal((tx) => setBackupPlan(tx, plan, store))).toMatch(/passphrase/);
+  expect(store.errorOf((tx) => setBackupPlan(tx, plan, store))).toMatch(/passphrase/);
   store.run((tx) => setBackupPlan(tx, { ...plan, passphrase }, store));
   store.run((tx) => setBackupPlan(tx, { ...plan, keep: { daily: 7 } }, store));
   expect(store.view.list('backupPlan')).toMatchObject([{ keep: { daily: 7 }, passphrase }]);
   store.run(removeBackupPlan);
   expect(store.view.list('backupPlan')).toEqual([]);
-  expect(store.refusal(removeBackupPlan)).toMatch(/^not_found/);
+  expect(store.errorOf(removeBackupPlan)).toMatch(/^not_found/);
 });
 
 test('rejects a schedule while a manager is too old, and names that manager', () => {
@@ -33,7 +33,7 @@ test('rejects a schedule while a manager is too old, and names that manager', ()
       manager: { raftId: 1, addr: '10.1.0.1:2377', reachability: 'reachable', isLeader: false, level: 1 },
     }),
   );
-  expect(store.refusal((tx) => setBackupPlan(tx, { ...plan, passphrase }, store))).toMatch(
+  expect(store.errorOf((tx) => setBackupPlan(tx, { ...plan, passphrase }, store))).toMatch(
     /^failed_precondition: scheduled backups require a newer version of Skep on all managers: upgrade old-one/,
   );
 });

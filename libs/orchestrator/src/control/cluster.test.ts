@@ -10,7 +10,7 @@ test('rejects a change of deployer permissions while a manager is too old', () =
   store.run((tx) => tx.patch('node', 'm1', { manager: { ...manager, level: 3 } }));
   const { spec } = requireCluster(store.view);
   const errorOf = (deployerRights?: readonly 'host.paths'[]): string =>
-    store.refusal((tx) => updateCluster(tx, { spec, deployerRights }));
+    store.errorOf((tx) => updateCluster(tx, { spec, deployerRights }));
   expect(errorOf(['host.paths'])).toMatch(
     /^failed_precondition: host permissions for deployers .*: upgrade host-m1/,
   );

@@ -167,7 +167,7 @@ describe('services', () => {
     store.run((tx) =>
       createService(tx, withPorts('taken', port(8080), port(9090, { publishMode: 'host' }), local), store),
     );
-    expect(store.refusal((tx) => createService(tx, spec(store), store))).toBe(refusal);
+    expect(store.errorOf((tx) => createService(tx, spec(store), store))).toBe(refusal);
   });
 
   test('allows the same port on two host addresses', () => {
@@ -184,14 +184,14 @@ describe('services', () => {
     store.run((tx) => createService(tx, withPorts('b', hostPort), store));
     store.run((tx) => removeService(tx, 'a'));
     store.run((tx) => createService(tx, withPorts('c', port(8080)), store));
-    expect(store.refusal((tx) => removeService(tx, 'a'))).toBe('not_found: service a not found');
+    expect(store.errorOf((tx) => removeService(tx, 'a'))).toBe('not_found: service a not found');
   });
 
   test('checks version, name and mode on update, and starts a rollout only to replace tasks', () => {
     const store = new TestStore();
     const service = store.run((tx) => createService(tx, aSpec('web'), store));
     const update = (changes: Partial<ServiceSpec>, version?: number) =>
-      store.refusal((tx) =>
+      store.errorOf((tx) =>
         updateService(
           tx,
           defined({
@@ -228,7 +228,7 @@ describe('services', () => {
       store.run((tx) => tx.patch('service', id, { updateStatus }));
     };
     const update = (label: string, seen: number): string =>
-      store.refusal((tx) =>
+      store.errorOf((tx) =>
         updateService(tx, { service: id, spec: { ...aSpec('web'), labels: { label } }, version: seen }),
       );
     const created = version();
@@ -274,7 +274,7 @@ describe('services', () => {
   test('rollback swaps the current and previous spec, and fails without a previous spec', () => {
     const store = new TestStore();
     store.run((tx) => createService(tx, aSpec('web'), store));
-    expect(store.refusal((tx) => rollbackService(tx, { service: 'web' }))).toBe(
+    expect(store.errorOf((tx) => rollbackService(tx, { service: 'web' }))).toBe(
       'failed_precondition: service web does not have a previous spec',
     );
     store.run((tx) => scaleService(tx, { service: 'web', replicas: 4 }));
@@ -305,7 +305,7 @@ describe('services', () => {
   test('rejects scaling a global service, and restarts it with forceUpdate', () => {
     const store = new TestStore();
     store.run((tx) => createService(tx, aSpec('agent', { mode: { type: 'global' } }), store));
-    expect(store.refusal((tx) => scaleService(tx, { service: 'agent', replicas: 2 }))).toBe(
+    expect(store.errorOf((tx) => scaleService(tx, { service: 'agent', replicas: 2 }))).toBe(
       'invalid_argument: scale can only be used with replicated or replicated-job mode',
     );
     const restarted = store.run((tx) => restartService(tx, { service: 'agent' }));
@@ -355,7 +355,7 @@ describe('networks', () => {
   ])('rejects %s', (_name, spec, refusal) => {
     const store = new TestStore();
     store.run((tx) => createNetwork(tx, { name: 'taken' }, store));
-    expect(store.refusal((tx) => createNetwork(tx, spec, store))).toBe(refusal);
+    expect(store.errorOf((tx) => createNetwork(tx, spec, store))).toBe(refusal);
   });
 
   test('subnets never overlap host networks', () => {
@@ -369,7 +369,7 @@ describe('networks', () => {
       }),
     );
     const refusal = (subnet: string) =>
-      store.refusal((tx) => createNetwork(tx, { name: 'n', ipam: { configs: [{ subnet }] } }, store));
+      store.errorOf((tx) => createNetwork(tx, { name: 'n', ipam: { configs: [{ subnet }] } }, store));
     const end = 'which containers could then not reach; choose another subnet';
     expect(refusal('10.79.9.0/24')).toBe(
       `failed_precondition: subnet 10.79.9.0/24 overlaps the network 10.79.0.0/16 of host host-n1, ${end}`,
@@ -408,11 +408,11 @@ describe('networks', () => {
     const network = store.run((tx) => createNetwork(tx, { name: 'net' }, store));
     const spec = aSpec('web', { task: { container: { image: 'x' }, networks: [{ target: 'net' }] } });
     const web = store.run((tx) => createService(tx, spec, store));
-    expect(store.refusal((tx) => removeNetwork(tx, 'net'))).toBe(
+    expect(store.errorOf((tx) => removeNetwork(tx, 'net'))).toBe(
       `failed_precondition: network ${network.id} is in use by service ${web.id}`,
     );
     const api = store.run((tx) => createService(tx, withPorts('api', port(80)), store));
-    expect(store.refusal((tx) => removeNetwork(tx, 'ingress'))).toBe(
+    expect(store.errorOf((tx) => removeNetwork(tx, 'ingress'))).toBe(
       `failed_precondition: ingress network cannot be removed because service ${api.id} depends on it`,
     );
     store.run((tx) => {
@@ -421,7 +421,7 @@ describe('networks', () => {
       removeNetwork(tx, 'net');
       removeNetwork(tx, 'ingress');
     });
-    expect(store.refusal((tx) => createService(tx, withPorts('api', port(80)), store))).toBe(
+    expect(store.errorOf((tx) => createService(tx, withPorts('api', port(80)), store))).toBe(
       'failed_precondition: service needs ingress network, but no ingress network is present',
     );
   });
@@ -431,16 +431,16 @@ describe('secrets and configs', () => {
   test('enforces size limits, unique names, label-only updates and the in-use check', () => {
     const store = new TestStore();
     expect(
-      store.refusal((tx) => createSecret(tx, { spec: { name: 's' }, data: new Uint8Array(512_000) }, store)),
+      store.errorOf((tx) => createSecret(tx, { spec: { name: 's' }, data: new Uint8Array(512_000) }, store)),
     ).toBe('invalid_argument: secret data must be larger than 0 and less than 512000 bytes');
     expect(
-      store.refusal((tx) => createConfig(tx, { spec: { name: 's' }, data: new Uint8Array(0) }, store)),
+      store.errorOf((tx) => createConfig(tx, { spec: { name: 's' }, data: new Uint8Array(0) }, store)),
     ).toBe('invalid_argument: config data must be larger than 0 and less than 1024000 bytes');
     const secret = store.run((tx) => createSecret(tx, { spec: { name: 's' }, data: bytes('a') }, store));
-    expect(store.refusal((tx) => createSecret(tx, { spec: { name: 'S' }, data: bytes('a') }, store))).toBe(
+    expect(store.errorOf((tx) => createSecret(tx, { spec: { name: 'S' }, data: bytes('a') }, store))).toBe(
       'name_conflict: secret S already exists',
     );
-    expect(store.refusal((tx) => updateSecret(tx, { ref: 's', spec: { name: 't' } }))).toBe(
+    expect(store.errorOf((tx) => updateSecret(tx, { ref: 's', spec: { name: 't' } }))).toBe(
       'invalid_argument: only updates to Labels are allowed',
     );
     store.run((tx) =>
@@ -451,14 +451,14 @@ describe('secrets and configs', () => {
       createService(tx, aSpec('b', { task: { container } }), store);
       createService(tx, aSpec('a', { task: { container } }), store);
     });
-    expect(store.refusal((tx) => removeSecret(tx, 's'))).toBe(
+    expect(store.errorOf((tx) => removeSecret(tx, 's'))).toBe(
       "invalid_argument: secret 's' is in use by the following services: a, b",
     );
     store.run((tx) => removeService(tx, 'a'));
-    expect(store.refusal((tx) => removeSecret(tx, 's'))).toBe(
+    expect(store.errorOf((tx) => removeSecret(tx, 's'))).toBe(
       "invalid_argument: secret 's' is in use by the following service: b",
     );
-    expect(store.refusal((tx) => removeConfig(tx, 's'))).toBe('not_found: config s not found');
+    expect(store.errorOf((tx) => removeConfig(tx, 's'))).toBe('not_found: config s not found');
   });
 });
 
@@ -468,9 +468,9 @@ describe('nodes', () => {
     const node = store.addNode('n1', { role: 'manager' });
     store.addNode('n2');
     expect(
-      store.refusal((tx) => updateNode(tx, { node: 'n1', spec: { ...node.spec, role: 'worker' } })),
+      store.errorOf((tx) => updateNode(tx, { node: 'n1', spec: { ...node.spec, role: 'worker' } })),
     ).toBe('failed_precondition: attempting to demote the last manager of the swarm');
-    expect(store.refusal((tx) => removeNode(tx, { node: 'host-n2' }))).toBe(
+    expect(store.errorOf((tx) => removeNode(tx, { node: 'host-n2' }))).toBe(
       "failed_precondition: node n2 is not down and can't be removed",
     );
     store.run((tx) =>
@@ -478,7 +478,7 @@ describe('nodes', () => {
         manager: { raftId: 1, addr: 'a:1', reachability: 'reachable', isLeader: true },
       }),
     );
-    expect(store.refusal((tx) => removeNode(tx, { node: 'n1', force: true }))).toMatch(
+    expect(store.errorOf((tx) => removeNode(tx, { node: 'n1', force: true }))).toMatch(
       /^failed_precondition: node n1 is a cluster manager and is a member of the raft cluster/,
     );
     store.run((tx) => removeNode(tx, { node: 'n2', force: true }));

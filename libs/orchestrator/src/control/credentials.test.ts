@@ -51,7 +51,7 @@ describe('cluster credentials', () => {
     expect(namesFor(store, `${HOST}/web`)).toEqual(['new']);
     store.run((tx) => removeRegistryCredentials(tx, id));
     expect(namesFor(store, `${HOST}/web`)).toEqual([]);
-    expect(store.refusal((tx) => removeRegistryCredentials(tx, id))).toMatch(
+    expect(store.errorOf((tx) => removeRegistryCredentials(tx, id))).toMatch(
       /^not_found: registry credentials/,
     );
   });
@@ -69,7 +69,7 @@ describe('cluster credentials', () => {
       );
     }
     const set = (): string =>
-      store.refusal((tx) =>
+      store.errorOf((tx) =>
         setRegistryCredentials(tx, { registry: HOST, credentials: credentialsOf('a') }, store),
       );
     expect(set()).toMatch(/^failed_precondition: .*: upgrade host-m2/);

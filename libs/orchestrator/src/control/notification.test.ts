@@ -26,11 +26,11 @@ test('replaces a channel by name, and allows at most 16 channels', () => {
     store.run((tx) => setNotificationChannel(tx, channel(`c${String(index)}`)));
   }
   store.run((tx) => setNotificationChannel(tx, { ...channel('c3'), least: 'error' }));
-  expect(store.refusal((tx) => setNotificationChannel(tx, channel('more')))).toMatch(/^resource_exhausted/);
+  expect(store.errorOf((tx) => setNotificationChannel(tx, channel('more')))).toMatch(/^resource_exhausted/);
   const channels = requireCluster(store.view).notificationChannels ?? [];
   expect(channels).toHaveLength(16);
   expect(channels.filter(({ least }) => least === 'error').map(({ name }) => name)).toEqual(['c3']);
-  expect(store.refusal((tx) => removeNotificationChannel(tx, 'more'))).toMatch(
+  expect(store.errorOf((tx) => removeNotificationChannel(tx, 'more'))).toMatch(
     /^not_found: .*swarm notification ls/,
   );
 });
@@ -57,7 +57,7 @@ test('recording a notification does not conflict with a concurrent settings upda
     });
   }
   const change = (since: number): string =>
-    store.refusal((tx) =>
+    store.errorOf((tx) =>
       updateCluster(tx, { spec: { ...spec, name: `at-${String(since)}` }, version: since }),
     );
   expect(requireCluster(store.view).version).toBeGreaterThan(version);

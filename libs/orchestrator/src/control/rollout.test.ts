@@ -75,10 +75,10 @@ test.each<[UpdateState | undefined]>([[undefined], ['completed'], ['rollback_com
     if (state !== undefined) {
       setState(state);
     }
-    expect(store.refusal((tx) => pauseRollout(tx, ada))).toBe(
+    expect(store.errorOf((tx) => pauseRollout(tx, ada))).toBe(
       'failed_precondition: service web has no update in progress',
     );
-    expect(store.refusal((tx) => resumeRollout(tx, ada))).toBe(
+    expect(store.errorOf((tx) => resumeRollout(tx, ada))).toBe(
       'failed_precondition: service web has no paused update',
     );
   },
@@ -104,5 +104,5 @@ test('a pause does not conflict with a concurrent edit, which starts a new updat
     updateService(tx, { service: 'web', version, spec: { ...spec, task: { container: { image: 'new' } } } }),
   );
   expect(current().updateStatus).toMatchObject({ state: 'updating', message: 'update in progress' });
-  expect(store.refusal((tx) => pauseRollout(tx, { ...ada, version }))).toMatch(/^version_conflict/);
+  expect(store.errorOf((tx) => pauseRollout(tx, { ...ada, version }))).toMatch(/^version_conflict/);
 });

@@ -36,9 +36,9 @@ export function pauseRollout(tx: WriteTx, input: RolloutInput): Service {
     ? service
     : transition(tx, service, {
         states: PAUSED,
-        what: 'paused',
+        verb: 'paused',
         by: input.by,
-        refusal: 'has no update in progress',
+        errorSuffix: 'has no update in progress',
       });
 }
 
@@ -58,7 +58,7 @@ export function resumeRollout(tx: WriteTx, input: RolloutInput): Service {
   return transition(
     tx,
     { ...service, specVersion },
-    { states: RESUMED, what: 'resumed', by: input.by, refusal: 'has no paused update' },
+    { states: RESUMED, verb: 'resumed', by: input.by, errorSuffix: 'has no paused update' },
   );
 }
 
@@ -68,17 +68,13 @@ function hasFailures(tx: ReadTx, { id, specVersion }: Service): boolean {
 
 interface Transition {
   readonly states: Partial<Record<UpdateState, UpdateState>>;
-  readonly what: 'paused' | 'resumed';
+  readonly verb: 'paused' | 'resumed';
   readonly by: string;
-  readonly refusal: string;
+  readonly errorSuffix: string;
 }
 
 /** Preserves `changedFrom`: the spec is unchanged, so a concurrent edit does not conflict. */
-function transition(
-  tx: WriteTx,
-  service: Service,
-  { states, what: verb, by, refusal: errorSuffix }: Transition,
-): Service {
+function transition(tx: WriteTx, service: Service, { states, verb, by, errorSuffix }: Transition): Service {
   const { updateStatus: status } = service;
   const state = status === undefined ? undefined : states[status.state];
   if (status === undefined || state === undefined) {

@@ -53,7 +53,7 @@ test('updates the remaining services later, after which old versions can be remo
   rotate('2', 'web');
   const { payload } = rotate('3', 'web');
   expect(servicesOnOldVersions(store.view, 'secret', payload).map(({ spec }) => spec.name)).toEqual(['api']);
-  expect(store.refusal((tx) => removeSecret(tx, 'pw.1'))).toMatch(/in use by the following service: api/);
+  expect(store.errorOf((tx) => removeSecret(tx, 'pw.1'))).toMatch(/in use by the following service: api/);
   rotate(undefined, 'api');
   expect([valueOf('web'), valueOf('api')]).toEqual(['3', '3']);
   store.run((tx) => removeSecret(tx, 'pw.1'));
@@ -91,5 +91,5 @@ test.each<[string, { ref: string; data?: Uint8Array; services: string[] }, strin
   ],
 ])('rejects %s', (_name, input, error) => {
   rotate('2');
-  expect(store.refusal((tx) => rotatePayload(tx, 'secret', input, store))).toBe(error);
+  expect(store.errorOf((tx) => rotatePayload(tx, 'secret', input, store))).toBe(error);
 });

@@ -98,7 +98,7 @@ test.each<[string, string, Partial<ServiceSpec>, string]>([
   });
   expect(fixture.view.get('task', 't1')?.networks[0]?.addresses).toEqual(['10.20.0.3/28']);
   expect(
-    fixture.refusal((tx) => createService(tx, fixture.spec('dns', address, changes), fixture)),
+    fixture.errorOf((tx) => createService(tx, fixture.spec('dns', address, changes), fixture)),
   ).toContain(`invalid_argument: service dns: the address ${address} ${reason}`);
 });
 
@@ -107,11 +107,11 @@ test('rejects a static VIP on a dynamic subnet, or one held by a service being r
   const spec = aSpec('dns', {
     task: { container: { image: 'sample' }, networks: [{ target: 'auto', ipv4Address: '10.0.1.5' }] },
   });
-  expect(fixture.refusal((tx) => createService(tx, spec, fixture))).toContain('auto has none');
+  expect(fixture.errorOf((tx) => createService(tx, spec, fixture))).toContain('auto has none');
   fixture.create('dns', '10.20.0.3');
   fixture.addresses();
   fixture.run((tx) => removeService(tx, 'dns'));
-  expect(fixture.refusal((tx) => createService(tx, fixture.spec('dns', '10.20.0.3'), fixture))).toContain(
+  expect(fixture.errorOf((tx) => createService(tx, fixture.spec('dns', '10.20.0.3'), fixture))).toContain(
     'is in use by service dns, which is being removed',
   );
 });

@@ -89,7 +89,7 @@ test.each(CASES)('%s', (_name, before, after) => {
     cluster.run((tx) => createService(tx, toSpec(before), cluster));
     cluster.settle();
   }
-  const slotsBefore = cluster.places('web');
+  const slotsBefore = cluster.tasksBySlot('web');
   const existingIds = new Set(cluster.view.list('task').map(({ id }) => id));
   const forecast = cluster.run((tx) => {
     const existing = tx.byName('service', 'web');
@@ -100,7 +100,7 @@ test.each(CASES)('%s', (_name, before, after) => {
     return forecastTasks(tx, existing, changed, { nodes: NodeSet.fromStore(tx) });
   });
   cluster.settle();
-  const slotsAfter = cluster.places('web');
+  const slotsAfter = cluster.tasksBySlot('web');
   const placed = [...slotsAfter].filter(([, { status }]) => status.state !== 'pending');
   const jobs = cluster.view
     .list('task')
@@ -114,7 +114,7 @@ test.each(CASES)('%s', (_name, before, after) => {
       ([slot, { id }]) => slotsAfter.has(slot) && slotsAfter.get(slot)?.id !== id,
     ).length,
     stopped: [...slotsBefore.keys()].filter((slot) => !slotsAfter.has(slot)).length,
-    waiting: cluster.waiting('web'),
+    waiting: cluster.pendingCount('web'),
   };
   const { waiting, ...counts } = forecast;
   expect({ ...counts, waiting: waiting?.tasks ?? 0 }).toEqual(actual);

@@ -61,8 +61,8 @@ export function forecastTasks(
     nodes,
     index,
     service: after,
-    had: currentSlots,
-    wanted: addedSlots,
+    currentSlots,
+    addedSlots,
     old,
     misplaced,
   });
@@ -96,9 +96,9 @@ interface SimulatedUpdate {
   readonly index: VolumeIndex;
   readonly service: Service;
   /** The current number of slots. */
-  readonly had: number;
+  readonly currentSlots: number;
   /** The number of slots that the change adds. */
-  readonly wanted: number;
+  readonly addedSlots: number;
   /** Tasks that will be replaced. */
   readonly old: readonly Task[];
   /** IDs of the tasks that must leave their nodes. They stop at once, regardless of the update policy. */
@@ -115,8 +115,8 @@ function simulateUpdate({
   nodes,
   index,
   service,
-  had: currentSlots,
-  wanted: addedSlots,
+  currentSlots,
+  addedSlots,
   old,
   misplaced,
 }: SimulatedUpdate): {

@@ -58,7 +58,7 @@ export function reconcileGlobal(input: ReconcileInput & { readonly nodes: readon
   for (const { facts } of occupied) {
     startReadyTasks(facts, { service: input.service, nowMs: input.nowMs, plan });
   }
-  if (input.heldBy === undefined) {
+  if (input.blockedBy === undefined) {
     const facts = occupied.map((result) => result.facts);
     planUpdate(input.service, facts, { nowMs: input.nowMs, plan, createMax: input.createMax });
   }

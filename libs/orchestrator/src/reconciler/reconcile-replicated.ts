@@ -12,7 +12,11 @@ import { serviceClaims } from '../volumes/claims.ts';
 export function reconcileReplicated(base: ReconcileInput): TaskPlan {
   const plan = emptyPlan();
   const slots = slotsByNumber(base.tasks);
-  const input = { ...base, crowded: tasksOverNodeLimit(base.service, slots), judged: new Map() };
+  const input: ReconcileInput = {
+    ...base,
+    overNodeLimit: tasksOverNodeLimit(base.service, slots),
+    fitnessCache: new Map(),
+  };
   const occupied: SlotResult[] = [];
   const vacant: Slot[] = [];
   for (const slot of slots) {
@@ -32,7 +36,7 @@ export function reconcileReplicated(base: ReconcileInput): TaskPlan {
   for (const slot of facts) {
     startReadyTasks(slot, { service: input.service, nowMs: input.nowMs, plan });
   }
-  if (input.heldBy === undefined) {
+  if (input.blockedBy === undefined) {
     planUpdate(input.service, facts, { nowMs: input.nowMs, plan, createMax: input.createMax });
   }
   return plan;
@@ -98,7 +102,9 @@ function scaleDown(service: Service, slots: readonly SlotResult[], plan: TaskPla
         a.upkeep.facts.slot.slot - b.upkeep.facts.slot.slot,
     );
   const surplus = new Set(ranked.slice(replicas).map(({ upkeep }) => upkeep.facts.slot));
-  const created = new Set(slots.filter(({ facts }) => surplus.has(facts.slot)).map((upkeep) => upkeep.made));
+  const created = new Set(
+    slots.filter(({ facts }) => surplus.has(facts.slot)).map((upkeep) => upkeep.created),
+  );
   plan.create.splice(0, plan.create.length, ...plan.create.filter((task) => !created.has(task)));
   const leaving = [...surplus].slice(-STOP_MAX);
   leaving.forEach((slot) => {

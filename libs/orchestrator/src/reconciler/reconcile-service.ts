@@ -22,7 +22,7 @@ export function reconcileService(base: ReconcileInput & { readonly nodes: () => 
     return plan;
   }
   const plan = reconcileMode(input);
-  if (input.heldBy !== undefined) {
+  if (input.blockedBy !== undefined) {
     holdBack(plan, input);
   }
   return plan;

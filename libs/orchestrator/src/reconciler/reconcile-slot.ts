@@ -32,7 +32,7 @@ import { wakeAt, type NewTask, type PlannedEvent, type ReconcileInput, type Task
 export interface SlotResult {
   readonly facts: SlotFacts;
   /** The task that this plan creates in the slot. */
-  readonly made: NewTask | undefined;
+  readonly created: NewTask | undefined;
   /** The slot has or will get a task, or is permanently finished. */
   readonly isOccupied: boolean;
 }
@@ -50,7 +50,7 @@ export function reconcileSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan)
 function handOver(slot: Slot, serving: Task, input: ReconcileInput, plan: TaskPlan): SlotResult {
   const others = { ...slot, tasks: slot.tasks.filter((task) => task !== serving) };
   const scratchPlan = { ...plan, create: [] };
-  const { facts, made: retry } = reconcileTasks(others, input, scratchPlan);
+  const { facts, created: retry } = reconcileTasks(others, input, scratchPlan);
   plan.wakeAtMs = scratchPlan.wakeAtMs;
   const next = others.tasks.some(isActive)
     ? retry
@@ -61,7 +61,7 @@ function handOver(slot: Slot, serving: Task, input: ReconcileInput, plan: TaskPl
   }
   return {
     facts: { ...facts, slot, hasSuccessor: created !== undefined, isFinished: false },
-    made: created,
+    created,
     isOccupied: true,
   };
 }
@@ -108,7 +108,7 @@ function reconcileTasks(slot: Slot, input: ReconcileInput, plan: TaskPlan): Slot
   });
   return {
     facts: withDiskPressure(facts, input),
-    made: created,
+    created,
     isOccupied: kept.length > 0 || created !== undefined || isFinished,
   };
 }
@@ -143,7 +143,11 @@ const NONE: readonly Task[] = [];
 function steadyResult(slot: Slot): SlotResult {
   const current = slot.tasks.length === 1 ? slot.tasks : slot.tasks.slice(0, 1);
   const facts = { slot, current, outdated: NONE, stopping: NONE };
-  return { facts: { ...facts, hasSuccessor: false, isFinished: false }, made: undefined, isOccupied: true };
+  return {
+    facts: { ...facts, hasSuccessor: false, isFinished: false },
+    created: undefined,
+    isOccupied: true,
+  };
 }
 
 /** Keeps at most one current and one outdated task per slot. Prefers running tasks, then older ones. */
@@ -195,18 +199,21 @@ function evictionCauseOf(task: Task, input: ReconcileInput): Eviction | undefine
   if (task.nodeId === undefined) {
     return undefined;
   }
-  const isCrowded = input.crowded?.has(task.id) === true;
+  const isCrowded = input.overNodeLimit?.has(task.id) === true;
   return cachedUnfitCause(task.nodeId, input) ?? (isCrowded ? 'crowded' : input.eviction?.(task));
 }
 
 /** Caches the result per node, because many tasks share a node. */
-function cachedUnfitCause(nodeId: string, { service, node, judged }: ReconcileInput): UnfitCause | undefined {
-  const cached = judged?.get(nodeId);
+function cachedUnfitCause(
+  nodeId: string,
+  { service, node, fitnessCache }: ReconcileInput,
+): UnfitCause | undefined {
+  const cached = fitnessCache?.get(nodeId);
   if (cached !== undefined) {
     return cached === 'fit' ? undefined : cached;
   }
   const unfit = unfitCauseOf(node(nodeId), constraintsOf(service.spec.task.placement));
-  judged?.set(nodeId, unfit ?? 'fit');
+  fitnessCache?.set(nodeId, unfit ?? 'fit');
   return unfit;
 }
 

@@ -24,7 +24,7 @@ export interface SlotProgress {
   readonly doneAtMs?: number;
   readonly failedTask?: Task;
   /** When the old task can stop. Absent if there is no old task, or no new task is running. */
-  readonly relievedAtMs?: number;
+  readonly stopOldAtMs?: number;
 }
 
 /** Derives a slot's rollout progress from its tasks. */
@@ -60,7 +60,7 @@ function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: R
     phase: isDone ? 'done' : 'moving',
     ...(doneTimes.length > 0 ? { doneAtMs: Math.min(...doneTimes) } : {}),
     ...(failedTask === undefined ? {} : { failedTask }),
-    ...(stopOldAtMs === undefined ? {} : { relievedAtMs: stopOldAtMs }),
+    ...(stopOldAtMs === undefined ? {} : { stopOldAtMs }),
   };
 }
 

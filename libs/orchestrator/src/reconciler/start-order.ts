@@ -197,8 +197,8 @@ export function recordWait(tx: WriteTx, service: Service, wait: DependencyWait |
 }
 
 /** Changes a plan so that it creates and prepares tasks but starts none. */
-export function holdBack(plan: TaskPlan, { tasks, heldBy = '', nowMs }: ReconcileInput): void {
-  const reason = { code: 'sched.after', params: { service: heldBy } };
+export function holdBack(plan: TaskPlan, { tasks, blockedBy = '', nowMs }: ReconcileInput): void {
+  const reason = { code: 'sched.after', params: { service: blockedBy } };
   const held = plan.create.map((task) => ({ ...task, desiredState: 'ready' as const, reason }));
   plan.create.splice(0, plan.create.length, ...held);
   plan.start.splice(0);

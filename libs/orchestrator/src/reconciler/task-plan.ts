@@ -89,15 +89,15 @@ export interface ReconcileInput {
   /** All tasks of the service, in any order. */
   readonly tasks: readonly Task[];
   /** IDs of the tasks that exceed `maxReplicasPerNode`. */
-  readonly crowded?: ReadonlySet<string>;
+  readonly overNodeLimit?: ReadonlySet<string>;
   readonly node: (id: string) => Node | undefined;
   /** Why a task must stop because of one of its volumes; see `evictionOf`. */
   readonly eviction?: (task: Task) => TaskReason | undefined;
   /** Cache of each node's fitness, valid for one pass. */
-  readonly judged?: Map<string, UnfitCause | 'fit'>;
+  readonly fitnessCache?: Map<string, UnfitCause | 'fit'>;
   readonly nowMs: number;
   /** The dependency that blocks the service. While it is set, no task is started or replaced. */
-  readonly heldBy?: string | undefined;
+  readonly blockedBy?: string | undefined;
   /** Whether a draining task may overlap with its replacement, which older managers cannot store. */
   readonly canOverlap?: () => boolean;
   /** Maximum number of tasks created in one pass. */

@@ -75,7 +75,7 @@ export function rolloutOf(service: Service, context: Pick<Rollout, 'nowMs' | 'pl
 
 /** Stops old tasks whose replacement has taken over, and tasks that a rollback makes redundant. */
 function stopReplaced(progress: readonly SlotProgress[], { nowMs, plan }: Rollout): void {
-  for (const { facts, relievedAtMs: stopOldAtMs } of progress) {
+  for (const { facts, stopOldAtMs } of progress) {
     if (stopOldAtMs === undefined) {
       continue;
     }

@@ -48,7 +48,7 @@ const resources: Filter = {
   fits: (demand, info) =>
     info.freeNanoCpus >= demand.nanoCpus &&
     info.freeMemoryBytes >= demand.memoryBytes &&
-    info.generic.canServe(demand.generic),
+    info.generic.canSatisfy(demand.generic),
   explain: onNodes('insufficient resources'),
   reason: resourceReason,
 };

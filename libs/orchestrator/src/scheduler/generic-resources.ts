@@ -14,14 +14,14 @@ export class GenericPool {
     return (this.#counts.get(kind) ?? 0) + (this.#names.get(kind)?.size ?? 0);
   }
 
-  canServe(requested: readonly GenericResource[] | undefined): boolean {
+  canSatisfy(requested: readonly GenericResource[] | undefined): boolean {
     return (requested ?? []).every(
       ({ kind, value }) => typeof value !== 'number' || this.free(kind) >= value,
     );
   }
 
   /** Claims the requested resources: named units in name order if there are enough, or else a count. */
-  take(requested: readonly GenericResource[] | undefined): GenericResource[] {
+  claim(requested: readonly GenericResource[] | undefined): GenericResource[] {
     const taken: GenericResource[] = [];
     for (const { kind, value } of requested ?? []) {
       if (typeof value !== 'number' || value === 0) {

@@ -33,7 +33,7 @@ export class NodeInfo {
   }
 
   /** Whether this is the node's advertised or data path address. The node may have others. */
-  isKnownBy(address: string): boolean {
+  hasAddress(address: string): boolean {
     return [hostOf(this.node.status.addr), this.node.dataPathAddr].includes(address);
   }
 
@@ -90,7 +90,7 @@ export class NodeInfo {
     }
   }
 
-  noteFailure(serviceId: string, atMs: number): void {
+  recordFailure(serviceId: string, atMs: number): void {
     const recent = (this.#failures.get(serviceId) ?? []).filter((time) => atMs - time < FAILURE_WINDOW_MS);
     this.#failures.set(serviceId, [...recent, atMs].slice(-FAILURES_MAX));
   }

@@ -81,7 +81,7 @@ export class NodeSet {
     this.#set(id, before, after);
     const isReleased = before !== undefined && after === undefined;
     if (isReleased && (task?.status.state === 'failed' || task?.status.state === 'rejected')) {
-      this.#nodes.get(before.nodeId)?.noteFailure(before.serviceId, task.endedAtMs ?? task.status.atMs);
+      this.#nodes.get(before.nodeId)?.recordFailure(before.serviceId, task.endedAtMs ?? task.status.atMs);
     }
     return isReleased;
   }
@@ -89,7 +89,7 @@ export class NodeSet {
   /** Adds the nodes that own each of the demand's host IPs. An unknown address may be on any node. */
   withAddressHolders(demand: Demand): Demand {
     const holders = demand.hostAddresses.map(
-      (address) => new Set([...this.all()].filter((info) => info.isKnownBy(address)).map(({ id }) => id)),
+      (address) => new Set([...this.all()].filter((info) => info.hasAddress(address)).map(({ id }) => id)),
     );
     const addressHolders = holders.filter(({ size }) => size > 0);
     return addressHolders.length === 0 ? demand : { ...demand, addressHolders };
@@ -97,7 +97,7 @@ export class NodeSet {
 
   /** Reserves resources for a placement that is not committed yet. Returns the generic resources that it gets. */
   place(taskId: string, info: NodeInfo, demand: Demand): readonly GenericResource[] {
-    const generic = demand.generic.length === 0 ? NO_GENERIC : info.generic.take(demand.generic);
+    const generic = demand.generic.length === 0 ? NO_GENERIC : info.generic.claim(demand.generic);
     if (generic.length > 0) {
       info.generic.release(generic);
     }

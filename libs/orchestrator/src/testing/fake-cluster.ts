@@ -33,13 +33,13 @@ export class FakeCluster extends TestStore {
   }
 
   /** Returns a service's tasks by slot: the running one, or else the pending one. */
-  places(service: string): Map<string, Task> {
+  tasksBySlot(service: string): Map<string, Task> {
     const tasks = this.#activeTasks(service).sort((a, b) => Number(isPending(b)) - Number(isPending(a)));
     return new Map(tasks.map((task) => [task.slot === 0 ? (task.nodeId ?? '') : String(task.slot), task]));
   }
 
   /** Returns the number of pending tasks of a service. */
-  waiting(service: string): number {
+  pendingCount(service: string): number {
     return this.#activeTasks(service).filter(isPending).length;
   }
 
@@ -54,7 +54,7 @@ export class FakeCluster extends TestStore {
       const plan = reconcileService({
         service,
         tasks,
-        heldBy: blockingDependency(tx, service, tx.nowMs)?.service,
+        blockedBy: blockingDependency(tx, service, tx.nowMs)?.service,
         eviction: (task) => evictionOf(new VolumeIndex(tx), service, task),
         node: (id) => tx.get('node', id),
         nodes: () => tx.list('node'),

@@ -48,7 +48,7 @@ export class TestStore implements ControlEnv {
   }
 
   /** Runs a change and returns its error as `code: message`. */
-  refusal(fn: (tx: WriteTx) => unknown): string {
+  errorOf(fn: (tx: WriteTx) => unknown): string {
     try {
       this.run(fn);
     } catch (error) {

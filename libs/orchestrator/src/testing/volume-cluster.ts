@@ -82,12 +82,12 @@ export class VolumeCluster extends FakeCluster {
 
   /** The nodes on which the slots of a service run, in the order of the slots. */
   nodesOf(service: string): string[] {
-    const tasks = [...this.places(service).values()].sort((a, b) => a.slot - b.slot);
+    const tasks = [...this.tasksBySlot(service).values()].sort((a, b) => a.slot - b.slot);
     return tasks.flatMap(({ status, nodeId }) => (status.state === 'running' ? (nodeId ?? []) : []));
   }
 
   reasonOf(service: string): TaskReason | undefined {
-    return this.places(service).get('1')?.status.reason;
+    return this.tasksBySlot(service).get('1')?.status.reason;
   }
 
   events(): string[] {

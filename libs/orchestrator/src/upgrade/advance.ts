@@ -17,7 +17,7 @@ export interface ObservedNode {
   /** The version that the node reports, including the manager's if it differs. */
   readonly version: string;
   /** Whether the agent reports installations. A downgraded agent may not. */
-  readonly canTell: boolean;
+  readonly reportsInstallations: boolean;
   /** Undefined on workers. */
   readonly manager: { readonly isLeader: boolean; readonly isWell: boolean } | undefined;
   /** The tasks that have been running stably on the node. */
@@ -30,7 +30,7 @@ export interface ObservedCluster {
   /** Returns undefined if the node was removed. */
   node(nodeId: string): ObservedNode | undefined;
   /** Names of the managers that are unreachable or lag behind the log. */
-  readonly managersAway: readonly string[];
+  readonly unhealthyManagers: readonly string[];
   /** Whether this manager can serve a package. */
   holds(digest: string): boolean;
   /** Describes a task's failure. Returns undefined if it is running or was shut down. */
@@ -47,9 +47,9 @@ export function advanceUpgrade(upgrade: Upgrade, cluster: ObservedCluster, nowMs
   }
   const pass = new UpgradePass(upgrade, cluster, nowMs);
   const existing = upgrade.nodes.filter(({ nodeId }) => cluster.node(nodeId) !== undefined);
-  const checked = existing.map((node) => (node.failure === undefined ? pass.follow(node) : node));
+  const checked = existing.map((node) => (node.failure === undefined ? pass.check(node) : node));
   const isStopped = upgrade.state === 'paused' || hasFailure(checked);
-  const nodes = isStopped ? checked : pass.begin(checked);
+  const nodes = isStopped ? checked : pass.startNext(checked);
   const state = nodes.every(({ step }) => step === 'done')
     ? 'done'
     : isStopped || hasFailure(nodes)
@@ -103,7 +103,7 @@ class UpgradePass {
   }
 
   /** Checks whether a node has completed or failed its current step. */
-  follow(node: UpgradeNode): UpgradeNode {
+  check(node: UpgradeNode): UpgradeNode {
     const observed = this.#cluster.node(node.nodeId);
     if (observed === undefined) {
       return node;
@@ -121,7 +121,7 @@ class UpgradePass {
   }
 
   /** Starts the next downloads or installations that are due. */
-  begin(nodes: readonly UpgradeNode[]): readonly UpgradeNode[] {
+  startNext(nodes: readonly UpgradeNode[]): readonly UpgradeNode[] {
     const isPreparing = nodes.some(({ step }) => step === 'waiting' || step === 'fetching');
     const next = new Set(isPreparing ? this.#nextFetches(nodes) : this.#nextInstallations(nodes));
     return nodes.map((node) => {
@@ -172,8 +172,8 @@ class UpgradePass {
   }
 
   #beginInstallation(node: UpgradeNode, observed: ObservedNode): UpgradeNode {
-    const { managersAway } = this.#cluster;
-    const others = managersAway.filter((name) => name !== observed.name);
+    const { unhealthyManagers } = this.#cluster;
+    const others = unhealthyManagers.filter((name) => name !== observed.name);
     if (observed.manager !== undefined && others.length > 0) {
       // After a restart or an election, managers need a moment to reconnect.
       return this.#isProgressing()
@@ -208,7 +208,7 @@ class UpgradePass {
         failure: `the installer exited with code ${String(exitCode)}: ${installation.words}`.trimEnd(),
       };
     }
-    const problem = this.#healthProblem(node, observed, exitCode === 0 || !observed.canTell);
+    const problem = this.#healthProblem(node, observed, exitCode === 0 || !observed.reportsInstallations);
     if (problem === undefined) {
       return this.#enter(node, 'watching');
     }

@@ -31,7 +31,7 @@ export function observeCluster(tx: ReadTx, leader: UpgradeLeaderState): Observed
             name: nameOfNode(node),
             isReady: node.status.state === 'ready',
             version: versionOfNode(node),
-            canTell: upgradeMethodOf(node) !== undefined,
+            reportsInstallations: upgradeMethodOf(node) !== undefined,
             manager:
               node.manager === undefined
                 ? undefined
@@ -43,7 +43,7 @@ export function observeCluster(tx: ReadTx, leader: UpgradeLeaderState): Observed
             report: reportOf(nodeId),
           };
     },
-    managersAway: tx
+    unhealthyManagers: tx
       .list('node')
       .filter((node) => node.manager !== undefined && !isWell(node))
       .map(nameOfNode),

@@ -370,7 +370,7 @@ describe('an upgrade pauses at a node', () => {
 
 describe('upgrade preconditions', () => {
   const beginError = (changes: Partial<UpgradeInput> = {}): string =>
-    hosts.refusal((tx) => beginUpgrade(tx, { ...INPUT, ...changes }, hosts));
+    hosts.errorOf((tx) => beginUpgrade(tx, { ...INPUT, ...changes }, hosts));
 
   test('lists the nodes that cannot be upgraded, and skips them only on request', () => {
     hosts.down('w2');
@@ -415,8 +415,8 @@ describe('upgrade preconditions', () => {
     expect(orderFor(hosts.upgrade, 'm1')).toEqual({ do: 'end' });
     hosts.tick();
     expect(hosts.installed).toHaveLength(2);
-    expect(hosts.refusal((tx) => cancelUpgrade(tx, hosts))).toMatch('no upgrade in progress to cancel');
-    expect(hosts.refusal((tx) => resumeUpgrade(tx, hosts))).toMatch('no stopped upgrade to resume');
+    expect(hosts.errorOf((tx) => cancelUpgrade(tx, hosts))).toMatch('no upgrade in progress to cancel');
+    expect(hosts.errorOf((tx) => resumeUpgrade(tx, hosts))).toMatch('no stopped upgrade to resume');
     const back = hosts.begin({ packages: [{ ...DEB, version: OLD }] });
     expect(back.nodes.map(({ nodeId }) => nodeId)).toEqual(['w1', 'w2']);
   });

@@ -125,7 +125,7 @@ describe('a volume that exists before its service', () => {
       code: 'sched.volumeAmbiguous',
       params: { volume: 'data', nodes: 'host-a, host-c' },
     });
-    expect(cluster.refusal((tx) => useVolume(tx, { volume: 'data', node: 'b' }))).toContain('--empty');
+    expect(cluster.errorOf((tx) => useVolume(tx, { volume: 'data', node: 'b' }))).toContain('--empty');
     cluster.change((tx) => useVolume(tx, { volume: 'data', node: 'c' }));
     expect(cluster.nodesOf('db')).toEqual(['c']);
     cluster.change((tx) => useVolume(tx, { volume: 'data', node: 'a' }));

@@ -57,7 +57,7 @@ describe('a move', () => {
     ]);
     expect(cluster.view.get('volume', 'a/data')?.stale?.reason).toBe('moved');
 
-    expect(cluster.refusal((tx) => moveVolume(tx, { volume: 'data', to: 'a' }, cluster))).toContain(
+    expect(cluster.errorOf((tx) => moveVolume(tx, { volume: 'data', to: 'a' }, cluster))).toContain(
       '--replace',
     );
     drive(cluster, move(cluster, 'a', true));
@@ -98,7 +98,7 @@ describe('a move', () => {
   test('is rejected when a service could not run on the target', () => {
     const cluster = new VolumeCluster();
     cluster.deploy(withMounts('db', [mount('data')], {}, ['node.id != b']));
-    expect(cluster.refusal((tx) => moveVolume(tx, { volume: 'data', to: 'b' }, cluster))).toContain(
+    expect(cluster.errorOf((tx) => moveVolume(tx, { volume: 'data', to: 'b' }, cluster))).toContain(
       'db cannot run on host-b',
     );
   });
@@ -149,7 +149,7 @@ describe('a restore', () => {
 
   test('overwrites data only with replace, and affects no service under another name', () => {
     const cluster = withDatabase();
-    expect(cluster.refusal((tx) => restoreVolume(tx, { volume: 'data', copies }, cluster))).toContain(
+    expect(cluster.errorOf((tx) => restoreVolume(tx, { volume: 'data', copies }, cluster))).toContain(
       '--replace',
     );
     const renamed = cluster.run((tx) =>
@@ -171,10 +171,10 @@ describe('a restore', () => {
     const cluster = withDatabase();
     cluster.setNode('a', 'down');
     const both = [...copies, ...inBackup('3', 'host-b', 'data')];
-    expect(cluster.refusal((tx) => restoreVolume(tx, { volume: 'data', copies: both }, cluster))).toContain(
+    expect(cluster.errorOf((tx) => restoreVolume(tx, { volume: 'data', copies: both }, cluster))).toContain(
       'host-b/data, host-a/data',
     );
-    expect(cluster.refusal((tx) => restoreVolume(tx, { volume: 'date', copies }, cluster))).toContain(
+    expect(cluster.errorOf((tx) => restoreVolume(tx, { volume: 'date', copies }, cluster))).toContain(
       'not found in any backup',
     );
   });

@@ -9,7 +9,7 @@ import { RaftNode, type Ready, type StoredState } from '../raft-node.ts';
 /** One command of a script: a verb, positional arguments (`1 2`) and named arguments (`to=2`). */
 interface Command {
   readonly verb: string;
-  readonly places: readonly string[];
+  readonly args: readonly string[];
   readonly named: ReadonlyMap<string, string>;
 }
 
@@ -59,7 +59,7 @@ export class InteractionEnv {
   }
 
   #execute(command: Command): void {
-    const { verb, places: args, named } = command;
+    const { verb, args, named } = command;
     const id = Number(args[0]);
     switch (verb) {
       case 'nodes':
@@ -91,7 +91,7 @@ export class InteractionEnv {
     }
   }
 
-  #executeOnWorld({ verb, places: args, named }: Command, id: number): void {
+  #executeOnWorld({ verb, args, named }: Command, id: number): void {
     switch (verb) {
       case 'handle':
         this.#handle(id);
@@ -353,7 +353,7 @@ function parse(line: string): Command {
       args.push(item);
     }
   }
-  return { verb, places: args, named };
+  return { verb, args, named };
 }
 
 /** Simulates the host's disk write. */

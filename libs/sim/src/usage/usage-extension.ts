@@ -33,9 +33,9 @@ const USAGE: UsageView = {
 class ObservedHistory extends UsageHistory {
   onSample: ((kind: UsageKind, atMs: number) => void) | undefined;
 
-  override take(kind: UsageKind, id: string, atMs: number, values: ArrayLike<number>): void {
+  override record(kind: UsageKind, id: string, atMs: number, values: ArrayLike<number>): void {
     this.onSample?.(kind, atMs);
-    super.take(kind, id, atMs, values);
+    super.record(kind, id, atMs, values);
   }
 
   /** Whether the cluster's usage at a time is known, in the fine or in the coarse steps. */
@@ -81,7 +81,7 @@ export class UsageExtension implements ControllersExtension {
     const endMs = Math.min(...managers.map(({ nowMs }) => nowMs()));
     const past = new UsageHistory();
     for (let atMs = endMs - 2 * HOUR_MS; atMs < endMs; atMs += STEP_MS) {
-      past.take('cluster', CLUSTER_SERIES_ID, atMs, [1]);
+      past.record('cluster', CLUSTER_SERIES_ID, atMs, [1]);
     }
     const changes = past.changes({ sinceMs: 0 }, { nowMs: endMs, bytesMax: Infinity });
     const { world, random } = this.#context;

@@ -6,16 +6,16 @@ import { isMetadataAddress, lookUpStorage } from '../../transport/metadata-addre
 
 /** Restricts the hosts that a sender may connect to. */
 export interface EgressPolicy {
-  readonly isRefused: (host: string) => boolean;
+  readonly isBlocked: (host: string) => boolean;
   readonly lookup: LookupFunction;
 }
 
 /** Allows every host except cloud metadata services. */
-export const DEFAULT_EGRESS: EgressPolicy = { isRefused: isMetadataAddress, lookup: lookUpStorage };
+export const DEFAULT_EGRESS: EgressPolicy = { isBlocked: isMetadataAddress, lookup: lookUpStorage };
 
 /** @throws SwarmError `invalid_argument`. */
-export function assertAllowed(host: string, { isRefused }: EgressPolicy): void {
-  if (isRefused(host)) {
+export function assertAllowed(host: string, { isBlocked }: EgressPolicy): void {
+  if (isBlocked(host)) {
     throw new SwarmError(
       'invalid_argument',
       `${host} is a cloud metadata service; notifications cannot be sent to it`,

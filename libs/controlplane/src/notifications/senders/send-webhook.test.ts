@@ -30,7 +30,7 @@ afterAll(() => {
 });
 
 test('does not connect to a blocked host', async () => {
-  const reach = { ...DEFAULT_EGRESS, isRefused: (host: string) => host === '127.0.0.1' };
+  const reach = { ...DEFAULT_EGRESS, isBlocked: (host: string) => host === '127.0.0.1' };
   await expect(sendWebhook(destination, { url }, message, { reach, limitMs: 5000 })).rejects.toMatchObject({
     code: 'invalid_argument',
   });

@@ -62,7 +62,7 @@ describe('stacks', () => {
     expect(store.view.byName('stack', 'demo')).toMatchObject({ revision: 3, source: 'text' });
     store.run((tx) => removeStack(tx, 'demo'));
     expect(store.view.byName('network', 'demo_net')).toBeUndefined();
-    expect(store.refusal((tx) => removeStack(tx, 'demo'))).toBe('not_found: Nothing found in stack: demo');
+    expect(store.errorOf((tx) => removeStack(tx, 'demo'))).toBe('not_found: Nothing found in stack: demo');
   });
 
   test('redeploying the same file applies a new local build without undoing manual changes', () => {
@@ -95,7 +95,7 @@ describe('stacks', () => {
       ...stack('a', ['demo_web']),
       services: [aSpec('demo_web'), aSpec('demo_db', { mode: { type: 'global' } })],
     };
-    expect(store.refusal((tx) => deployStack(tx, changed, store))).toBe(
+    expect(store.errorOf((tx) => deployStack(tx, changed, store))).toBe(
       'unimplemented: service mode change is not allowed',
     );
     expect(store.store.digest()).toBe(before);
@@ -243,7 +243,7 @@ describe('stacks', () => {
   test('rejects new data for a secret that the stack does not own', () => {
     const store = new TestStore();
     store.run((tx) => createSecret(tx, { spec: { name: 'demo_pw' }, data: bytes('x') }, store));
-    expect(store.refusal((tx) => deployStack(tx, withSecret('y'), store))).toBe(
+    expect(store.errorOf((tx) => deployStack(tx, withSecret('y'), store))).toBe(
       'invalid_argument: secret demo_pw already exists with different data and does not belong to this stack; use another name',
     );
   });
@@ -251,7 +251,7 @@ describe('stacks', () => {
   test('keeps a secret that is deployed without data, and requires that it exists', () => {
     const store = new TestStore();
     const withoutData = { ...stack('a', []), secrets: [{ spec: { name: 'demo_pw', labels } }] };
-    expect(store.refusal((tx) => deployStack(tx, withoutData, store))).toBe(
+    expect(store.errorOf((tx) => deployStack(tx, withoutData, store))).toBe(
       'not_found: secret demo_pw is marked as unchanged but does not exist; provide its data',
     );
     store.run((tx) => deployStack(tx, stack('a', []), store));

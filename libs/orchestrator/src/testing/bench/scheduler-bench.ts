@@ -59,14 +59,14 @@ interface Row {
   readonly services: string;
   readonly groupSize: number;
   /** Returns the requirements of the service with this index. */
-  readonly asked: (index: number) => Requirements;
+  readonly requirements: (index: number) => Requirements;
 }
 
 const ROWS: readonly Row[] = [
   {
     services: 'constraints',
     groupSize: GROUP,
-    asked: (index) => ({
+    requirements: (index) => ({
       task: {
         placement: {
           constraints: [
@@ -82,21 +82,21 @@ const ROWS: readonly Row[] = [
   {
     services: 'two spread preferences',
     groupSize: GROUP,
-    asked: () => ({
+    requirements: () => ({
       task: { placement: { preferences: [{ spread: 'node.labels.zone' }, { spread: 'node.labels.rack' }] } },
     }),
   },
   {
     services: 'reserved devices',
     groupSize: GROUP,
-    asked: () => ({
+    requirements: () => ({
       task: { resources: { reservations: { ...RESERVED, generic: [{ kind: 'gpu', value: 1 }] } } },
     }),
   },
   {
     services: 'host ports',
     groupSize: GROUP,
-    asked: (index) => ({
+    requirements: (index) => ({
       endpoint: {
         ports: [{ protocol: 'tcp', targetPort: 80, publishedPort: 10_000 + index, publishMode: 'host' }],
       },
@@ -105,7 +105,7 @@ const ROWS: readonly Row[] = [
   {
     services: 'volumes of a driver',
     groupSize: GROUP,
-    asked: () => ({
+    requirements: () => ({
       task: {
         container: {
           image: 'sample',
@@ -114,11 +114,11 @@ const ROWS: readonly Row[] = [
       },
     }),
   },
-  { services: 'many small ones', groupSize: Math.max(1, GROUP / 10), asked: () => BASELINE },
+  { services: 'many small ones', groupSize: Math.max(1, GROUP / 10), requirements: () => BASELINE },
 ];
 
 /** Places `tasks` tasks on empty nodes. */
-function measure(tasks: number, { groupSize, asked: requirements }: Omit<Row, 'services'>) {
+function measure(tasks: number, { groupSize, requirements }: Omit<Row, 'services'>) {
   const nodes = new NodeSet();
   for (let index = 0; index < NODES; index += 1) {
     const node = nodeOf(index);
@@ -143,7 +143,7 @@ function measure(tasks: number, { groupSize, asked: requirements }: Omit<Row, 's
   };
 }
 
-const usual = measure(TASKS, { groupSize: GROUP, asked: () => BASELINE });
+const usual = measure(TASKS, { groupSize: GROUP, requirements: () => BASELINE });
 const rows = ROWS.map(({ services, ...row }) => {
   const { placed, placementsPerSecond } = measure(TASKS / 5, row);
   return { services, placed, groupSize: row.groupSize, placementsPerSecond };
