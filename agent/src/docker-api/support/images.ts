@@ -65,7 +65,7 @@ export const BUILDS: readonly Entry[] = [
        memory memswap networkmode nocache platform pull q remote shmsize t target ulimits`,
       noEffect('rm forcerm', 'as with BuildKit, there are no intermediate containers'),
       rejected('cgroupparent', 'limit the build with the memory and CPU options'),
-      rejected('it requires Windows', 'it needs Windows'),
+      rejected('securityopt isolation=process isolation=hyperv', 'it requires Windows'),
       rejectedLater('version=2 outputs', 'use docker CLI 23 or later, which builds through `/grpc`'),
       rejectedLater('squash', 'experimental in Docker'),
     ),

@@ -192,3 +192,12 @@ test('the output of inspect is accepted as a request', async () => {
     expect(status < 400 ? 'accepted' : `${endpoint}: ${text}`).toBe('accepted');
   }
 });
+
+test.each([
+  ['securityopt', 'label=disable'],
+  ['isolation', 'process'],
+  ['isolation', 'hyperv'],
+])('rejects the Windows-only build option %s=%s', async (name, value) => {
+  const { text } = await probe('POST /build', { query: { [name]: value } });
+  expect(text).toContain('it requires Windows');
+});
