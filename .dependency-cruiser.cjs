@@ -58,7 +58,7 @@ const mayImport = {
   'apps/cli': ['kernel', 'io', 'model', 'reasons', 'contract', 'compose', 'templates', 'buildkit'],
   'apps/console': ['kernel', 'contract', 'model', 'reasons', 'compose', 'templates'],
   'packaging/machine': ['kernel'],
-  'docker-dev': ['kernel', 'model', 'contract', 'oci'],
+  'docker-dev': ['kernel', 'io', 'model', 'contract', 'oci', 'packaging/machine'],
 };
 
 /**
@@ -142,7 +142,7 @@ const rooms = {
   ],
   'agent/src/network': ['address', 'state', 'dns', 'kernel', 'nft', 'flow'],
 };
-const folderOf = (name) => (name === 'agent' ? name : `libs/${name}`);
+const folderOf = (name) => (name === 'agent' || name.includes('/') ? name : `libs/${name}`);
 const allFolders = [...Object.keys(mayImport), 'tests', 'tools'];
 const escape = (text) => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 

@@ -292,6 +292,11 @@ const config: OxlintConfig = {
       },
     },
     {
+      // The RPC client awaits injected sockets and timers. The other rules of a pure package still apply.
+      files: ['libs/wire/src/rpc/{client,retry}.ts'],
+      rules: { 'skep/no-syntax': ['error', ...bannedSyntax, defaultExport] },
+    },
+    {
       files: tests,
       rules: {
         'max-lines-per-function': 'off',

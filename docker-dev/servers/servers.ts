@@ -1,11 +1,12 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { runLong } from '@skep/machine-image';
+
 import { must, run, type CommandResult } from '../lab/command.ts';
 import { signalProcess, waitUntil, type ProcessRecord } from '../lab/processes.ts';
 import { pushImage, serveRegistry } from '../lab/registry.ts';
 import { CACHE, imageFolder, makeRunFolder, removeStale } from '../vm/cache.ts';
-import { runLong } from '@skep/machine-image';
 import { provideDisk, type MachineImage } from '../vm/image.ts';
 import { chooseAccelerator } from '../vm/machine.ts';
 import { baseArguments } from '../vm/qemu-arguments.ts';

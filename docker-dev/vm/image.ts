@@ -2,10 +2,10 @@ import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, truncateSync, w
 import { dirname, join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
+import { bootstrapArguments, runLong, sourcesFor } from '@skep/machine-image';
 
 import { must } from '../lab/command.ts';
 import { imageFolder } from './cache.ts';
-import { bootstrapArguments, runLong, sourcesFor } from '@skep/machine-image';
 import { FILES, TEST_SYSTEM, recipeDigest } from './image-recipe.ts';
 
 const BOOTSTRAP_MINUTES = 20;

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 
 import { isSwarmError, lacksHardwareVirtualization } from '@skep/kernel';
+import { runLong } from '@skep/machine-image';
 
 import { run } from '../lab/command.ts';
-import { runLong } from '@skep/machine-image';
 import type { Accelerator } from './options.ts';
 import { machineArguments, probeArguments, type MachineDisks, type MachineShape } from './qemu-arguments.ts';
 

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { runLong } from '@skep/machine-image';
+
 import { guestScript, type GuestWork } from './guest-script.ts';
 import { RUN_SCRIPT } from './image-recipe.ts';
 import { foldersNeededBy, type LockedPackage } from './project-files.ts';

@@ -1,4 +1,3 @@
-import { UsageHistory } from '@skep/controlplane/usage-history';
 import 'reflect-metadata';
 
 import { randomBytes } from 'node:crypto';
@@ -7,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 
+import type { UsageHistory } from '@skep/controlplane/usage-history';
 import { until } from '@skep/kernel/testing';
 import type { Role } from '@skep/model';
 import { pino } from 'pino';
