@@ -36,7 +36,6 @@ const mayImport = {
     'store',
     'orchestrator',
     'wire',
-    'compose',
     'contract',
     'reasons',
   ],
