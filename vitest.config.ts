@@ -2,6 +2,8 @@ import { availableParallelism } from 'node:os';
 
 import { defineConfig } from 'vitest/config';
 
+import { endpointTable } from './apps/console/tools/endpoint-table.ts';
+
 /** Test files that leave something behind in the modules they load, or in the process: each gets a process of its own. */
 const ALONE = ['apps/cli/src/commands/{why,image-push}.test.ts', 'apps/console/ui/format/wall-time.test.ts'];
 
@@ -16,6 +18,8 @@ export default defineConfig({
     testTimeout: 30_000,
     hookTimeout: 30_000,
     fsModuleCache: true,
+    // The console's build inlines this value.
+    env: { CONSOLE_ENDPOINTS: endpointTable() },
     setupFiles: ['tools/seed-properties.ts'],
     // One more than the smallest machine has cores: some tests wait. The default there would be a single worker.
     maxWorkers: Math.max(3, availableParallelism() - 1),

@@ -1,16 +1,13 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 
 import { API_PREFIX, ENDPOINTS, type Operation } from '@skep/contract';
 
-import { endpointTable } from '../tools/endpoint-table.ts';
 import { endpointOf } from './operations.ts';
 
 test.each(Object.entries(ENDPOINTS))(
   '%s has the method and path of the contract',
   (name, { method, path }) => {
-    vi.stubEnv('CONSOLE_ENDPOINTS', endpointTable());
     expect(endpointOf(name as Operation)).toEqual([method, path]);
-    vi.unstubAllEnvs();
   },
 );
 
