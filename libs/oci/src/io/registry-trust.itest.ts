@@ -266,7 +266,7 @@ test('what is pushed with an account is read with it by skopeo, and by nobody wi
 });
 
 test('a registry with addresses of both families is reached over the one that works, though every connect takes long', async () => {
-  const program = fileURLToPath(new URL('testing/slow-network.ts', import.meta.url));
+  const program = fileURLToPath(new URL('../testing/slow-network.ts', import.meta.url));
   const namespaces = ['--net', '--mount', '--propagation', 'private'];
   const { stdout } = await promisify(execFile)('unshare', [...namespaces, process.execPath, program, root]);
   // Only the registry itself can tell that.
