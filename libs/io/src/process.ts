@@ -34,6 +34,8 @@ interface CommandOptions {
 export interface RunOptions extends CommandOptions {
   /** Sends SIGKILL. The call rejects with the reason of the signal. */
   readonly signal?: AbortSignal | undefined;
+  /** Replaces SIGKILL for a program that cleans up after itself. The call then waits until the program exits. */
+  readonly killSignal?: 'SIGTERM';
   /** Starts the program in its own session, and kills its children together with it. */
   readonly killGroup?: boolean;
   /** The default is 1 MiB. */
@@ -74,7 +76,7 @@ export async function run(
   options: RunOptions = {},
 ): Promise<RunResult> {
   const { cwd, env, uid, gid, input, timeoutMs, signal, discard } = options;
-  const { killGroup = false, stdoutBytesMax = STDOUT_BYTES_MAX } = options;
+  const { killGroup = false, killSignal = 'SIGKILL', stdoutBytesMax = STDOUT_BYTES_MAX } = options;
   signal?.throwIfAborted();
   const pipeIf = (isPipe: boolean): 'pipe' | 'ignore' => (isPipe ? 'pipe' : 'ignore');
   const child = spawn(program, args, {
@@ -84,7 +86,7 @@ export async function run(
     windowsHide: true,
   });
   const exited = waitForExit(child);
-  const kill = (): void => killProcess(child, killGroup);
+  const kill = (): void => killProcess(child, killGroup, killSignal);
   const timer = timeoutMs === undefined ? undefined : setTimeout(kill, timeoutMs);
   signal?.addEventListener('abort', kill, { once: true });
   const chunks: Buffer[] = [];
@@ -112,15 +114,15 @@ export async function run(
   }
 }
 
-function killProcess(child: ChildProcess, isGroup: boolean): void {
+function killProcess(child: ChildProcess, isGroup: boolean, signal: NodeJS.Signals): void {
   if (isGroup && child.pid !== undefined) {
     try {
-      process.kill(-child.pid, 'SIGKILL');
+      process.kill(-child.pid, signal);
     } catch {
       // The group has exited.
     }
   } else {
-    child.kill('SIGKILL');
+    child.kill(signal);
   }
   // A surviving grandchild would keep the pipes open.
   child.stdout?.destroy();

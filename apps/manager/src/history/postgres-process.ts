@@ -123,7 +123,8 @@ export class PostgresProcess {
       await runChecked(
         this.#binary('initdb'),
         ['-D', dataDir, '-U', USER, '--auth=trust', '--encoding=UTF8', '--locale=C', '--no-instructions'],
-        { ...this.#identity(), timeoutMs: START_MS_MAX, env: childEnvironment() },
+        // On SIGTERM, initdb removes its partial output. A leftover PG_VERSION would pass for a complete database.
+        { ...this.#identity(), timeoutMs: START_MS_MAX, killSignal: 'SIGTERM', env: childEnvironment() },
       );
     } catch (error: unknown) {
       throw new SwarmError('unavailable', `failed to create the database: ${errorMessage(error)}`, {
