@@ -56,7 +56,7 @@ const mayImport = {
   ],
   'apps/cli': ['kernel', 'io', 'model', 'reasons', 'contract', 'compose', 'templates', 'buildkit'],
   'apps/console': ['kernel', 'contract', 'model', 'reasons', 'compose', 'templates'],
-  'packaging/machine': ['kernel'],
+  'packaging/machine': ['kernel', 'io'],
   'docker-dev': ['kernel', 'io', 'model', 'contract', 'oci', 'packaging/machine'],
 };
 

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
   copyFileSync,
@@ -12,6 +11,7 @@ import {
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { runChecked } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
 import { runLong } from './long-command.ts';
@@ -57,11 +57,11 @@ export async function buildMachineImage(build: MachineBuild): Promise<string> {
     env: { ...process.env, TMPDIR: scratch, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` },
   };
   say('installing Debian and Skep on the machine disk');
-  const targets = execFileSync(
-    'apt-get',
-    ['indextargets', '--format', '$(REPO_URI) $(RELEASE) $(COMPONENT)'],
-    { encoding: 'utf8' },
-  );
+  const targets = await runChecked('apt-get', [
+    'indextargets',
+    '--format',
+    '$(REPO_URI) $(RELEASE) $(COMPONENT)',
+  ]);
   const bootstrap = bootstrapArguments(
     tree,
     sourcesFor(targets),

@@ -28,7 +28,7 @@ export { SHELL_OUTPUT_BYTES, ShellEnded, ShellPlace, ShellWish } from './kept-sh
 export { WireEndpoint, WireNetwork, WirePeer, WireService } from './network-state.ts';
 export { PullLogin } from './pull-login.ts';
 export { RpcClient, type RpcClientPorts, type RpcConnection, type RpcSocket } from './rpc/client.ts';
-export { RPC_ENDPOINTS, type RpcEndpoint } from './rpc/endpoints.ts';
+export { CHANNEL_FRAME_BYTES_MAX, RPC_ENDPOINTS, type RpcEndpoint } from './rpc/endpoints.ts';
 export {
   RPC_TABLE,
   type RpcCall,

@@ -1,3 +1,4 @@
+import type { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { backupPlaceTitle, type BackupPlan, type BackupRecord } from '@skep/model';
 import { dueBackup, newBackupName, nextBackupTime, resolveNode, requireCluster } from '@skep/orchestrator';
@@ -40,8 +41,8 @@ export type BackupJobRequest =
 /** State that outlives a term, because an operation can outlive its abort. */
 interface SharedState {
   readonly guard: HangGuard;
-  /** By destination. Settles when the last operation has returned. */
-  readonly lastOperation: Map<string, Promise<unknown>>;
+  /** By destination. A lock is held until its operation has returned. */
+  readonly locks: KeyedMutex;
 }
 
 interface OperationOptions {
@@ -216,7 +217,7 @@ export class BackupController implements Controller {
   ): Promise<T> {
     const ports = this.#ports;
     const place = backupPlaceTitle(plan.place);
-    const { guard, lastOperation } = this.#shared;
+    const { guard, locks } = this.#shared;
     return guard.run(place, this.#abort.signal, (signal, keepAlive) => {
       const onProgress = (bytes: number, current?: string): void => {
         keepAlive();
@@ -224,15 +225,11 @@ export class BackupController implements Controller {
           Object.assign(job, defined({ bytes: job.bytes + bytes, current }));
         }
       };
-      const done = (lastOperation.get(place) ?? Promise.resolve()).then(() => {
+      return locks.run(place, () => {
         signal.throwIfAborted();
         const destination = ports.open({ place: plan.place, passphrase, signal, onProgress });
         return work({ ports, plan, place, destination, signal });
       });
-      lastOperation.set(place, done.then(noop, noop));
-      return done;
     });
   }
 }
-
-const noop = (): void => undefined;

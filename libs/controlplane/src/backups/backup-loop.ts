@@ -1,3 +1,4 @@
+import { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError } from '@skep/kernel';
 
 import { ControllerLoop } from '../controller.ts';
@@ -13,7 +14,7 @@ export class BackupLoop extends ControllerLoop<BackupController> {
   readonly guard: HangGuard;
 
   constructor(ports: BackupLoopPorts) {
-    const shared = { guard: new HangGuard(ports.clock, ports.timers), lastOperation: new Map() };
+    const shared = { guard: new HangGuard(ports.clock, ports.timers), locks: new KeyedMutex() };
     super(ports, (term) => new BackupController(ports, term, shared));
     this.guard = shared.guard;
   }

@@ -1,13 +1,13 @@
 import type { MessagePort } from 'node:worker_threads';
 
 import type { Logger } from 'pino';
+import { CHANNEL_FRAME_BYTES_MAX } from '@skep/wire';
 
 import {
   CLOSE_ABNORMAL,
   CLOSE_NORMAL,
   CLOSE_OVERLOADED,
   CLOSE_POLICY,
-  FRAME_BYTES_MAX,
   HIGH_WATER_BYTES,
   QUEUE_BYTES_MAX,
   type Channel,
@@ -59,7 +59,7 @@ class BridgedChannel implements Channel {
     if (!this.isOpen) {
       return false;
     }
-    if (frame.length > FRAME_BYTES_MAX) {
+    if (frame.length > CHANNEL_FRAME_BYTES_MAX) {
       this.close(CLOSE_POLICY, 'a frame is too large');
       return false;
     }

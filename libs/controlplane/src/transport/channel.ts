@@ -26,7 +26,7 @@ export interface Channel {
   readonly remoteAddress: string;
   readonly isOpen: boolean;
   /**
-   * Queues one frame (at most {@link FRAME_BYTES_MAX}); the bytes belong to the channel from then on. False when more
+   * Queues one frame (at most `CHANNEL_FRAME_BYTES_MAX`); the bytes belong to the channel from then on. False when more
    * than {@link HIGH_WATER_BYTES} wait: stop, and go on at {@link onDrain}. A sender that does not stop is cut off at
    * {@link QUEUE_BYTES_MAX}. On a closed channel nothing happens and the answer is false.
    */
@@ -50,8 +50,6 @@ export interface ChannelServer {
   on(path: string, handler: (channel: Channel) => void): void;
 }
 
-/** Largest frame of a channel. */
-export const FRAME_BYTES_MAX = 16 * 1024 * 1024;
 /** Queued bytes at which `send` asks for a pause. */
 export const HIGH_WATER_BYTES = 1024 * 1024;
 /** Queued bytes at which a channel whose sender does not pause is closed (code 1013). */

@@ -4,13 +4,12 @@ import { WebSocket } from 'ws';
 
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { RpcClient, type RpcClientPorts, type RpcEndpoint } from '@skep/wire';
+import { CHANNEL_FRAME_BYTES_MAX, RpcClient, type RpcClientPorts, type RpcEndpoint } from '@skep/wire';
 
 import type { TlsMaterial } from '../driver/raft-handle.ts';
 import {
   CLOSE_NORMAL,
   CLOSE_OVERLOADED,
-  FRAME_BYTES_MAX,
   HIGH_WATER_BYTES,
   QUEUE_BYTES_MAX,
   type Channel,
@@ -137,7 +136,7 @@ function openSocket({ addr, endpoint, query, tls, ...expected }: DialOptions): W
   return new WebSocket(`wss://${addr}${endpoint.path}${search === '' ? '' : `?${search}`}`, {
     ...clientOptions(tls, expected),
     handshakeTimeout: endpoint.connectTimeoutMs,
-    maxPayload: FRAME_BYTES_MAX,
+    maxPayload: CHANNEL_FRAME_BYTES_MAX,
     perMessageDeflate: false,
   });
 }

@@ -6,6 +6,7 @@ import type { Logger } from 'pino';
 
 import type { ReadsState } from '../state-access.ts';
 import type { PackageStore } from './package-store.ts';
+import { isActive } from './upgrade-controller.ts';
 
 export interface PackageCopierPorts extends ReadsState {
   readonly log: Logger;
@@ -86,6 +87,5 @@ export class PackageCopier {
   }
 }
 
-const isHandingOut = ({ state, nodes }: Upgrade): boolean =>
-  (state === 'running' || state === 'paused') &&
-  nodes.some(({ step }) => step === 'waiting' || step === 'fetching');
+const isHandingOut = (upgrade: Upgrade): boolean =>
+  isActive(upgrade) && upgrade.nodes.some(({ step }) => step === 'waiting' || step === 'fetching');

@@ -26,13 +26,16 @@ export interface RpcEndpoint {
   };
 }
 
+/** The largest frame that a manager accepts on an endpoint, unless the endpoint sets a lower limit. */
+export const CHANNEL_FRAME_BYTES_MAX = 16 * 1024 * 1024;
+
 const DEFAULTS = {
   roles: ['manager', 'worker'],
   clientCertificate: 'required',
   rejectsClones: true,
   tag: 't',
   connectTimeoutMs: 3_000,
-  frameBytesMax: 16 * 1024 * 1024,
+  frameBytesMax: CHANNEL_FRAME_BYTES_MAX,
   requestsMax: Infinity,
 } as const;
 const ONE_REQUEST = { ...DEFAULTS, requestsMax: 1, idleTimeoutMs: 10_000 } as const;
