@@ -87,7 +87,7 @@ export class ClusterAttachments implements NetworkProvider {
   readonly #joining = new Set<Wish>();
   /** Containers that run, or will in a moment, by their ids. */
   readonly #up = new Set<string>();
-  /** Lists go to the managers one after another: each is the whole truth. */
+  /** Serializes the reports to the managers, because each one replaces the previous list. */
   readonly #mutex = new Mutex();
   /** Timers by their delay: one that is far away must not hold up a near one. */
   readonly #due = new Map<number, () => void>();

@@ -68,7 +68,7 @@ export function certificateTimes(certificatePem: string): { readonly fromMs: num
 export class IdentityStore {
   readonly #dir: string;
   readonly #gid: number;
-  /** The last change asked for. They go one after the other: the newest must be the one that stays. */
+  /** Serializes writes, so that the newest one wins. */
   readonly #changing = new Mutex();
   #deferredState: string | undefined;
   #deferredTls: NodeTls | undefined;

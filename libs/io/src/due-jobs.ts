@@ -1,8 +1,8 @@
-/** After so long at a stretch the event loop looks at what has arrived before it goes on. */
+/** The length of a time slice. After it, the event loop polls for I/O before the next job runs. */
 const STRETCH_MS = 5;
 
 export interface LoopPorts {
-  /** Calls back once the event loop has looked at what has arrived; in order. */
+  /** Runs a callback after the event loop's next poll for I/O. Callbacks run in order. */
   readonly afterPoll: (run: () => void) => void;
   readonly nowMs: () => number;
 }
@@ -13,14 +13,14 @@ interface Job {
 }
 
 /**
- * Runs what is due now, in order. The event loop by itself would run all of it in one go: a turn of the control loops, reports and
- * news for the nodes, which are short each, held clients and heartbeats up together.
+ * Runs zero-delay jobs in order, in time slices. Reconcile passes, reports and assignment updates are short, but running
+ * all of them without a pause would delay clients and heartbeats.
  */
 export class DueJobs {
   readonly #ports: LoopPorts;
-  /** For each there is one callback to come. */
+  /** Each job has one pending callback. */
   readonly #jobs: Job[] = [];
-  /** When the first job since the last look began; undefined before it. */
+  /** The start of the current time slice. */
   #startMs: number | undefined;
 
   constructor(ports: LoopPorts) {
@@ -37,12 +37,12 @@ export class DueJobs {
     };
   }
 
-  /** One in each callback, so that what its promises lead to comes before the next. */
+  /** Runs one job per callback, so that its microtasks finish before the next job. */
   readonly #next = (): void => {
     const nowMs = this.#ports.nowMs();
     if (this.#startMs === undefined) {
       this.#startMs = nowMs;
-      // Comes before all that is put off from now on.
+      // Ends the slice before any job that is deferred from here on.
       this.#ports.afterPoll(() => {
         this.#startMs = undefined;
       });

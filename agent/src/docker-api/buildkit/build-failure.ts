@@ -15,7 +15,7 @@ export interface SourceFile {
   readonly text: string;
 }
 
-/** Converts an error to BuildKit's format, with the Dockerfile lines that the client shows beside it. */
+/** Converts an error to BuildKit's format, with the Dockerfile lines that the client shows with it. */
 export function toGrpcError(error: unknown, file?: SourceFile): GrpcError {
   if (isGrpcError(error)) {
     return error;

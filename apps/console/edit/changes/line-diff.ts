@@ -1,22 +1,22 @@
 import { diffArrays } from 'diff';
 
-/** One line of two texts side by side: in both, or in one of them. Numbers count from 1. */
+/** One line of a diff. Line numbers start at 1. */
 export interface DiffLine {
   readonly op: 'same' | 'added' | 'removed';
   readonly text: string;
-  /** Its number in the text before, where it is there. */
+  /** The line number in the old text. Absent for an added line. */
   readonly before?: number;
-  /** Its number in the text after, where it is there. */
+  /** The line number in the new text. Absent for a removed line. */
   readonly after?: number;
 }
 
-/** Lines that stand next to each other; `isQuiet`: all of them are in both texts, and far from any change. */
+/** A run of consecutive lines. With `isQuiet`, they are unchanged and far from any change. */
 export interface DiffPart {
   readonly isQuiet: boolean;
   readonly lines: readonly DiffLine[];
 }
 
-/** Texts that differ in more lines than this are told as one that goes and one that comes. */
+/** With more changed lines than this, the diff shows one removed block and one added block. */
 const CHANGES_MAX = 1_500;
 
 function linesOf(text: string): readonly string[] {
@@ -60,7 +60,7 @@ function replaceMiddle(a: readonly string[], b: readonly string[]) {
   ];
 }
 
-/** Lines in parts: those within `near` lines of a change, and the quiet ones between them. */
+/** Splits a diff into hunks with `near` lines of context, and the unchanged runs between them. */
 export function diffParts(lines: readonly DiffLine[], near = 3): readonly DiffPart[] {
   const isNear = new Uint8Array(lines.length);
   lines.forEach(({ op }, at) => {
@@ -78,6 +78,6 @@ export function diffParts(lines: readonly DiffLine[], near = 3): readonly DiffPa
       parts.push({ isQuiet, lines: [line] });
     }
   });
-  // One line takes as much room as the words that would stand in its place.
+  // Collapsing a single line saves no space, because its placeholder is also one line.
   return parts.map((part) => (part.lines.length === 1 ? { ...part, isQuiet: false } : part));
 }

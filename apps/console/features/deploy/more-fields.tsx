@@ -18,7 +18,7 @@ export type TextKey = {
   [K in keyof ServiceForm]: ServiceForm[K] extends string ? K : never;
 }[keyof ServiceForm];
 
-/** On a field that differs from what it was: a sign, and the way back. */
+/** Marks a changed field and offers to reset it. */
 export interface ChangeMark {
   readonly isDirty: boolean;
   readonly aside: ReactNode;

@@ -21,7 +21,7 @@ interface ChannelDialogProps {
   readonly onSaved: () => void;
 }
 
-/** Who is told, of what, and in which language. */
+/** Edits a notification channel: its destination, filter and language. */
 export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialogProps) {
   const t = useTranslations('notifications');
   const locale = useLocale();

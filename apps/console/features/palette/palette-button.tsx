@@ -79,9 +79,7 @@ interface EarlyTypingProps {
   readonly onClose: () => void;
 }
 
-/**
- * Stands for a text field that is still loading: what is typed for it is kept, and is no command to the page below.
- */
+/** Type-ahead buffer for a text field that is still loading. The keys do not trigger the page's shortcuts. */
 function EarlyTyping({ onType, onClose }: EarlyTypingProps) {
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {

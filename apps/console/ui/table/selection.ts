@@ -1,7 +1,7 @@
 export interface Selection<T> {
   readonly selected: ReadonlySet<string>;
   readonly onChange: (selected: ReadonlySet<string>) => void;
-  /** What the box of a row says, and that of all rows. */
+  /** The accessible labels of a row's checkbox and of the select-all checkbox. */
   readonly labelOf: (row: T) => string;
   readonly labelOfAll: string;
 }

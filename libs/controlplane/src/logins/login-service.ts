@@ -40,9 +40,9 @@ export class LoginService {
   }
 
   /**
-   * The first login for the image that was not refused yet.
-   * @throws SwarmError `permission_denied` when no task of the node needs the image now, and what a helper says
-   *   when no other login is left.
+   * Returns the first credentials for the image that the registry has not rejected.
+   * @throws SwarmError `permission_denied` if no task of the node needs the image, or a credential helper's error
+   *   if no other credentials are left.
    */
   async nextCredentials(
     request: RpcRequest<'pullCredentials'>,

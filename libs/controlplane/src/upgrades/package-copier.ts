@@ -17,8 +17,8 @@ export interface PackageCopierPorts extends ReadsState {
 }
 
 /**
- * Gets the packages of the upgrade under way from another manager that has them. Users give them to the leader alone, and
- * this manager may be the next one.
+ * Copies the packages of the active upgrade from other managers. Users upload them only to the leader, and this manager
+ * may be the next leader.
  */
 export class PackageCopier {
   readonly #ports: PackageCopierPorts;
@@ -28,7 +28,7 @@ export class PackageCopier {
     this.#ports = ports;
   }
 
-  /** Gets what is missing, once at a time; what could not be had is tried again with the next call. */
+  /** Copies the missing packages, unless a copy is in progress. The next call retries those that failed. */
   async look(): Promise<void> {
     if (this.#isBusy) {
       return;
@@ -43,7 +43,7 @@ export class PackageCopier {
     }
   }
 
-  /** Once every node has its package nobody asks for them any more. */
+  /** Returns no packages once every node has downloaded its own. */
   #missing(): readonly UpgradePackage[] {
     const upgrade = this.#ports.view(latestUpgrade);
     return upgrade === undefined || !isHandingOut(upgrade)
@@ -66,12 +66,12 @@ export class PackageCopier {
     }
   }
 
-  /** Goes on where an earlier try ended. */
+  /** Resumes a partial copy. */
   async #copy({ digest, sizeBytes }: UpgradePackage, manager: ManagerAddress): Promise<void> {
     const connection = this.#ports.clientOf(manager).connect();
     try {
       let offset = 0;
-      // The packages says where it goes on, and takes nothing from the wrong place.
+      // The store ignores a part with the wrong offset, and returns the offset to continue from.
       for (let isWhole = false; !isWhole;) {
         const { data } = await connection.call('readPackage', { digest, offset });
         if (data.byteLength === 0) {

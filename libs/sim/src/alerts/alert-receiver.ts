@@ -1,7 +1,7 @@
 import type { Message } from '@skep/controlplane/notifications';
 import { Violation } from '@skep/orchestrator/checkers';
 
-/** A webhook receiver that checks the delivery guarantee. It deduplicates retries by message ID, as users are told to. */
+/** A webhook receiver that checks the delivery guarantee. It deduplicates retries by message ID, as the manual recommends. */
 export class AlertReceiver {
   /** By title: messages that are committed and have not arrived. */
   readonly #recorded = new Map<string, number>();
