@@ -15,7 +15,7 @@ const aLocator = (...managers: string[]): ImageLocator => new ImageLocator(ports
 const aManager = (respond: (request: RpcRequest<'findImage'>) => object): Promise<string> =>
   ports.open('/images/place', (frame) => respond(decodeFrame(RPC_TABLE.findImage.request, frame)));
 
-test('the leader is found, and asked one question after the other', async () => {
+test('finds the leader and sends it one request at a time', async () => {
   let asked = 0;
   const leader = await aManager(() => {
     asked += 1;
@@ -34,7 +34,7 @@ test('the leader is found, and asked one question after the other', async () => 
   locator.close();
 });
 
-test('nobody to ask: no manager, one that is not there, one of an earlier version, one with a fault', async () => {
+test('returns undefined if the managers are unknown, unreachable, too old or failing', async () => {
   expect(await aLocator().call('findImage', REQUEST)).toBeUndefined();
   expect(await aLocator(await ports.openBroken()).call('findImage', REQUEST)).toBeUndefined();
   expect(await aLocator(await ports.open('/session', () => ({}))).call('findImage', REQUEST)).toBeUndefined();
@@ -46,7 +46,7 @@ test('nobody to ask: no manager, one that is not there, one of an earlier versio
   ).toBeUndefined();
 });
 
-test('what people have to decide is told', async () => {
+test('throws an error that the user must resolve', async () => {
   const details = { reason: 'image.ambiguous' };
   const ambiguous = new SwarmError('failed_precondition', 'app means different images', { details });
   await expect(aLocator(await aManager(refusing(ambiguous))).call('findImage', REQUEST)).rejects.toThrow(

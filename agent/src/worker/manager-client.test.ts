@@ -16,7 +16,7 @@ const ask = async (...managers: string[]): Promise<object | undefined> =>
 const aManager = (respond: (request: RpcRequest<'pullCredentials'>) => object): Promise<string> =>
   ports.open('/registry/login', (frame) => respond(decodeFrame(RPC_TABLE.pullCredentials.request, frame)));
 
-test('the leader gives the login, wherever the question begins', async () => {
+test('gets credentials from the leader after a redirect', async () => {
   const leader = await aManager(({ image }) => ({
     t: 'login',
     login: { id: image, credentials: { username: 'ada', password: 'x' } },
@@ -26,11 +26,11 @@ test('the leader gives the login, wherever the question begins', async () => {
   expect(await ask(await ports.openBroken(), follower)).toMatchObject({ id: request.image });
 });
 
-test('a manager of version 0.1.0 has no logins', async () => {
+test('returns no credentials from a 0.1.0 manager', async () => {
   expect(await ask(await ports.open('/session', () => ({})))).toBeUndefined();
 });
 
-test('a refusal is told, also when others are asked after it', async () => {
+test('reports a rejection even if a later manager is unreachable', async () => {
   const refusal = await aManager(refusing(new SwarmError('permission_denied', 'no task of yours')));
   await expect(ask(refusal, await ports.openBroken())).rejects.toThrow('no task of yours');
   await expect(ask()).rejects.toThrow('no manager address is known');
