@@ -9,7 +9,7 @@ export { RequestBook } from './driver/request-book.ts';
 export { electionSince } from './election-since.ts';
 export { Leadership, type LeaderDuty } from './leadership.ts';
 export { leaderLoops } from './loops/leader-loops.ts';
-export { managerIds } from './manager-list.ts';
+export { isBehind, managerIds } from './manager-list.ts';
 export { MembershipKeeper } from './membership.ts';
 export { NodeAdmin } from './node-admin.ts';
 export { membershipAtEnd, soleSurvivorEntries } from './recovery/sole-survivor.ts';

@@ -59,7 +59,9 @@ const FOUND: Readonly<Record<Plant, readonly [World, number, string]>> = {
   ignoreSendFailure: ['controllers', 1, 'eventually_alertsAreDelivered'],
   followerSamplesUsage: ['controllers', 1, 'anytime_onlyLeaderSamples'],
   discardFetchedUsage: ['controllers', 1, 'anytime_newLeaderHasHistory'],
-  discardUsageBackfill: ['controllers', 1, 'eventually_usageIsReplicated'],
+  discardUsageBackfill: ['controllers', 2, 'eventually_usageIsReplicated'],
+  forgetInstallation: ['controllers', 1, 'anytime_upgradeLimitHolds'],
+  noTakeover: ['controllers', 1, 'eventually_upgradeCompletes'],
 };
 
 describe('a planted mistake is found', () => {

@@ -53,6 +53,8 @@ export const CONTROLLERS_PLANTS = [
   'followerSamplesUsage',
   'discardFetchedUsage',
   'discardUsageBackfill',
+  'forgetInstallation',
+  'noTakeover',
 ] as const;
 
 export type ControllersPlant = (typeof CONTROLLERS_PLANTS)[number];

@@ -35,6 +35,9 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
     alertEvents: 0,
     usageSamples: 20,
     usageHandovers: 0,
+    upgradedHosts: 1,
+    upgradeFailovers: 0,
+    takeovers: 0,
   },
 };
 

@@ -7,12 +7,14 @@ import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.t
 import { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
 import { UsageExtension } from '../usage/usage-extension.ts';
+import { UpgradeExtension } from '../upgrades/upgrade-extension.ts';
 import type { ControllersExtension, ExtensionContext } from './extension.ts';
 
 /** The key names the extension's random stream. */
 const EXTENSIONS: Readonly<Record<string, (context: ExtensionContext) => ControllersExtension>> = {
   alerts: (context) => new AlertsExtension(context),
   usage: (context) => new UsageExtension(context),
+  upgrade: (context) => new UpgradeExtension(context),
 };
 
 /** A swarm scenario with frequent failovers. Few service changes keep a seed cheap. */
@@ -50,6 +52,7 @@ function combine(scenario: SwarmScenario, extensions: readonly ControllersExtens
   return {
     scenario,
     engineOf: (nodeId) => first((each) => each.engineOf?.(nodeId)),
+    isLegacyManager: (nodeId) => extensions.some((each) => each.isLegacyManager?.(nodeId) === true),
     setUp: (tx) => extensions.forEach((each) => each.setUp?.(tx)),
     start: () => extensions.forEach((each) => each.start?.()),
     duties: (manager) => {

@@ -48,6 +48,12 @@ export function startHarm(world: SwarmWorld): void {
   });
 }
 
+/** Restarts the agent and the manager of a host. Its containers keep running. */
+export function restartProcesses(world: SwarmWorld, host: SimHost): void {
+  crashManager(world, host, true);
+  crashAgent(world, host, false);
+}
+
 function crashManager(
   world: SwarmWorld,
   { number, manager }: SimHost,

@@ -32,15 +32,12 @@ export interface ManagerOutside {
   readonly clock: Clock;
   readonly random: Prng;
   readonly plant: SwarmPlant | undefined;
-  readonly extension: Pick<WorldExtension, 'duties' | 'loopTx'> | undefined;
+  readonly extension: Pick<WorldExtension, 'duties' | 'loopTx' | 'isLegacyManager'> | undefined;
   readonly newRaftId: () => number;
   readonly pump: () => void;
   readonly onApplied: (store: Replica['store'], applied: AppliedEntry) => void;
   readonly onFatal: (error: unknown) => void;
 }
-
-/** What each manager tells the leader of itself. */
-const SAME_VERSION = { apiUrl: undefined, level: MANAGER_LEVEL };
 
 /** The control plane of one manager in one life: the real replica, dispatcher and loops above a member of the group. */
 export class SimManager implements MemberApplication {
@@ -53,6 +50,8 @@ export class SimManager implements MemberApplication {
   readonly #leadership: Leadership;
   readonly #group: SimGroup;
   readonly #keeper: MembershipKeeper;
+  /** Managers that announced no level. They announce again, because they may be upgraded. */
+  readonly #legacyIds = new Set<string>();
   #membership: Membership | undefined;
   #leader: Member | undefined;
 
@@ -166,7 +165,7 @@ export class SimManager implements MemberApplication {
     const keeper: LeaderDuty = {
       start: () => {
         this.members.forEach((member) => {
-          this.#keeper.announced(member.nodeId, SAME_VERSION);
+          this.#announce(member.nodeId);
         });
         this.#keeper.start();
       },
@@ -175,6 +174,16 @@ export class SimManager implements MemberApplication {
       },
     };
     return [dispatcher, loops, keeper];
+  }
+
+  #announce(nodeId: string): void {
+    const isLegacy = this.#outside.extension?.isLegacyManager?.(nodeId) === true;
+    if (isLegacy) {
+      this.#legacyIds.add(nodeId);
+    } else {
+      this.#legacyIds.delete(nodeId);
+    }
+    this.#keeper.announced(nodeId, { apiUrl: undefined, level: isLegacy ? undefined : MANAGER_LEVEL });
   }
 
   async #changeMembership(request: MembershipRequest): Promise<void> {
@@ -202,7 +211,7 @@ export class SimManager implements MemberApplication {
 
   /** Takes another manager in; answers its raft id. */
   takeIn(joining: { readonly nodeId: string; readonly addr: string }): Promise<number> {
-    this.#keeper.announced(joining.nodeId, SAME_VERSION);
+    this.#announce(joining.nodeId);
     return this.#group.takeIn(joining);
   }
 
@@ -250,6 +259,11 @@ export class SimManager implements MemberApplication {
   onTick(node: RaftNode): void {
     this.#port.onTick(node);
     this.#group.onTick(node);
+    for (const nodeId of this.#legacyIds) {
+      if (this.#outside.extension?.isLegacyManager?.(nodeId) !== true) {
+        this.#announce(nodeId);
+      }
+    }
   }
 }
 

@@ -31,6 +31,8 @@ export interface WorldExtension {
   readonly scenario: SwarmScenario;
   /** Returns the version and labels that an agent reports. */
   engineOf?(nodeId: string): NodeDescription['engine'] | undefined;
+  /** Whether a manager has version 0.1.0, and so reports no level. */
+  isLegacyManager?(nodeId: string): boolean;
   /** Runs in the transaction that creates the cluster. */
   setUp?(tx: WriteTx): void;
   /** Starts the workload and the faults, once the cluster is up. Faults must stop when `isHarmful` becomes false. */
