@@ -167,7 +167,11 @@ class UpgradePass {
     if (workers.length > 0) {
       return workers.slice(0, Math.max(0, this.#upgrade.parallel - inProgress.length));
     }
-    const manager = ready.find((node) => managerOf(node)?.isLeader === false) ?? ready[0];
+    // A retry goes first: an installer that timed out may still run, and two restarting managers can cost the quorum.
+    const manager =
+      ready.find(({ attempt }) => attempt > 0) ??
+      ready.find((node) => managerOf(node)?.isLeader === false) ??
+      ready[0];
     return inProgress.length > 0 || manager === undefined ? [] : [manager];
   }
 

@@ -287,6 +287,16 @@ describe('an upgrade pauses at a node', () => {
     expect(hosts.installed).not.toContain('w1#2');
   });
 
+  test('and resumes with that manager, whose installer may still run, even if it has become the leader', () => {
+    hosts.faults.set('m2', 'hangs');
+    hosts.begin();
+    hosts.finish();
+    hosts.elect('m2');
+    hosts.run((tx) => resumeUpgrade(tx, hosts));
+    hosts.tick();
+    expect(order()).toEqual(['w1', 'w2', 'm2', 'm2#2']);
+  });
+
   test('that stops reporting', () => {
     hosts.faults.set('w2', 'silent');
     hosts.begin();
