@@ -18,7 +18,7 @@ interface Person {
   readonly disabled?: boolean | undefined;
 }
 
-/** Everybody, for those who may see them; oneself for all others. */
+/** Returns all users, or only the current user without the `user.read` permission. */
 function usePeople(): readonly Person[] {
   const me = useMe();
   const canSee = useCan('user.read');
@@ -27,7 +27,7 @@ function usePeople(): readonly Person[] {
   return asked.data?.items ?? own;
 }
 
-/** "May ada do this?", answered as the managers would. */
+/** Panel that shows whether a chosen user holds a chosen permission. */
 export function CheckAccess({ rules }: { readonly rules: Rules }) {
   const t = useTranslations('roles');
   const shell = useTranslations('shell');

@@ -19,7 +19,7 @@ import { ROLES, type Role } from './may-do.ts';
 
 const DAYS = [7, 30, 90, 365] as const;
 
-/** Makes a token and shows it, this once. */
+/** Dialog that creates an API token and shows it once. */
 export function CreateToken({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('tokens');
   const c = useTranslations('common');

@@ -13,7 +13,7 @@ import type { UserRole } from './may-do.ts';
 import { LinkToSend, makeLink, usePasswordWay, type MadeLink } from './password-way.tsx';
 import { RoleField } from './role-field.tsx';
 
-/** A new person: name, role, and how they get their password. */
+/** Dialog that creates a user with a role and a password or an invitation link. */
 export function CreateUser({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('access');
   const c = useTranslations('common');
@@ -22,7 +22,7 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
   const [link, setLink] = useState<MadeLink>();
   const way = usePasswordWay();
   const name = typedName.trim();
-  // When only the link failed, the next try must not make the person again.
+  // If only the link request failed, a retry must not create the user again.
   const made = useRef<string>(undefined);
   const action = useAction(async () => {
     if (made.current !== name) {

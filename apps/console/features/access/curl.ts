@@ -1,10 +1,12 @@
-/** How a shell reaches the API where this console is served: managers on loopback speak plain HTTP. */
+/** Builds a curl command for the API at the console's origin. Managers on loopback serve plain HTTP. */
 export function curlCommand(origin: string, path: string, parts: readonly string[]): string {
   const authority = origin.startsWith('https:') ? ['--cacert ca.pem'] : [];
   return ['curl', ...authority, ...parts, `${origin}/api/v1${path}`].join(' ');
 }
 
-/** Writes the cluster's certificate authority where {@link curlCommand} looks for it; nothing without TLS. */
+/**
+ * Builds the command that writes the CA certificate to the file that {@link curlCommand} reads. Undefined without TLS.
+ */
 export function saveAuthority(origin: string, certificatePem: string | undefined): string | undefined {
   return origin.startsWith('https:') && certificatePem !== undefined
     ? `cat > ca.pem <<'END'\n${certificatePem.trim()}\nEND`

@@ -3,7 +3,7 @@ import type { ClusterView, Permission, ResponseOf, RoleView, UserView } from '@s
 export type Role = RoleView['role'];
 export type UserRole = UserView['role'];
 export type HostRight = NonNullable<ClusterView['deployerPermissions']>[number];
-/** What somebody may want to do: use the API, or let a service reach into the hosts. */
+/** An API permission, or a permission for a service to access its host. */
 export type Deed = Permission | HostRight;
 
 export const USER_ROLES: readonly UserRole[] = ['viewer', 'operator', 'deployer', 'admin'];
@@ -12,17 +12,17 @@ export const HOST_RIGHTS: readonly HostRight[] = ['host.paths', 'host.privileges
 
 export interface Rules {
   readonly roles: ResponseOf<'listRoles'>['items'];
-  /** Absent in clusters from before there were such rights. */
+  /** Absent in clusters that predate host permissions. */
   readonly deployerPermissions: ClusterView['deployerPermissions'];
 }
 
-/** Whether somebody may do something, and by which role, or which one it takes. */
+/** Result of an access check. A denial names the lowest sufficient role. */
 export type Verdict =
   | { readonly kind: 'disabled' }
   | { readonly kind: 'allowed' }
   | { readonly kind: 'refused'; readonly needs: Role };
 
-/** What deployers hold: where nobody has ever chosen, all of them. */
+/** Returns the host permissions of deployers. They hold all of them while the setting is absent. */
 export function givenRights(rights: Rules['deployerPermissions']): readonly HostRight[] {
   return rights ?? HOST_RIGHTS;
 }
@@ -31,7 +31,6 @@ function isHostRight(deed: Deed): deed is HostRight {
   return HOST_RIGHTS.includes(deed as HostRight);
 }
 
-/** Whether a role has a right. */
 export function holds(role: Role, deed: Deed, { roles, deployerPermissions }: Rules): boolean {
   if (!isHostRight(deed)) {
     return roles.find((each) => each.role === role)?.permissions.includes(deed) ?? false;
@@ -52,7 +51,7 @@ export function mayDo(
     : { kind: 'refused', needs: ROLES.find((role) => holds(role, deed, rules)) ?? 'admin' };
 }
 
-/** Permissions of one kind together, in the order of the table: `node.read` and `node.write` are both about nodes. */
+/** Groups permissions by resource in table order, so `node.read` and `node.write` are adjacent. */
 export function byKind(roles: Rules['roles']): ReadonlyMap<string, readonly Permission[]> {
   const all = roles.find(({ role }) => role === 'admin')?.permissions ?? [];
   return Map.groupBy(all, (permission) => permission.replace(/\..*/, ''));

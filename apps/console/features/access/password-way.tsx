@@ -13,15 +13,15 @@ import { welcomeLink } from './people.ts';
 
 const WAYS = ['link', 'typed'] as const;
 
-/** How somebody gets a password: `undefined` is by a link. */
+/** Form state for setting a user's password. `password` is undefined if the user gets a one-time link. */
 export interface PasswordWay {
   readonly password: string | undefined;
-  /** What is wrong with it, if anything. */
+  /** Validation error, if any. */
   readonly missing: string | undefined;
   readonly fields: ReactNode;
 }
 
-/** Whether people choose their password by a link or are told one; the link is the better way, so it comes first. */
+/** Offers a one-time link or a typed password. The link is safer, so it is the default. */
 export function usePasswordWay(): PasswordWay {
   const t = useTranslations('access');
   const [way, setWay] = useState<(typeof WAYS)[number]>('link');
@@ -61,7 +61,10 @@ export interface MadeLink {
   readonly expiresAtMs: number;
 }
 
-/** The link leads to the console as this administrator reaches it, not as the manager calls itself. */
+/**
+ * Creates a one-time password link. It uses the browser's origin, which can differ from the manager's advertised
+ * address.
+ */
 export async function makeLink(name: string): Promise<MadeLink> {
   const { token, expiresAtMs } = await call('createPasswordLink', { params: { user: name } });
   return { url: welcomeLink(window.location.origin, name, token), expiresAtMs };

@@ -5,12 +5,12 @@ import { routes } from '../../navigation/routes.ts';
 
 const isAdministrator = ({ role, disabled }: UserView): boolean => role === 'admin' && disabled !== true;
 
-/** The managers keep one administrator who can sign in. */
+/** Whether this is the only enabled administrator, which the managers do not allow to remove or demote. */
 export function isLastAdministrator(user: UserView, users: readonly UserView[]): boolean {
   return isAdministrator(user) && users.filter(isAdministrator).length === 1;
 }
 
-/** Whether somebody can sign in: `invited` is who has never done so and has a link to. */
+/** Returns a user's status. `invited` means that the user has a password link and has never signed in. */
 export function personState(user: UserView): ViewState {
   if (user.disabled === true) {
     return { family: 'off', glyph: 'stopped', label: 'person.disabled' };
@@ -20,7 +20,7 @@ export function personState(user: UserView): ViewState {
     : { family: 'ok', glyph: 'running', label: 'person.enabled' };
 }
 
-/** Address of the page where a one-time link is used, on the console that the administrator has open. */
+/** Builds the URL of the page that redeems a one-time password link. */
 export function welcomeLink(origin: string, name: string, token: string): string {
   return `${origin}${routes.welcome()}#${new URLSearchParams({ token, name }).toString()}`;
 }

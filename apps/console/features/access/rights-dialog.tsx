@@ -15,7 +15,7 @@ interface RightsDialogProps {
   readonly onClose: () => void;
 }
 
-/** Gives deployers rights on the hosts, or takes them. */
+/** Dialog that grants or revokes the host permissions of deployers. */
 export function RightsDialog({ rights, onClose }: RightsDialogProps) {
   const t = useTranslations('roles');
   const settled = useSettled();

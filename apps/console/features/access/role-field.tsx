@@ -10,7 +10,7 @@ interface RoleFieldProps {
   readonly onChange: (role: UserRole) => void;
 }
 
-/** A role, with what it may do. */
+/** Role selector with a description of the selected role. */
 export function RoleField({ value, onChange }: RoleFieldProps) {
   const t = useTranslations('access');
   const tokens = useTranslations('tokens');

@@ -22,7 +22,7 @@ const RightsDialog = lazy(() =>
   import('./rights-dialog.tsx').then((module) => ({ default: module.RightsDialog })),
 );
 
-/** What each role may do, and whether one person may do one thing. */
+/** Page with the permission matrix of all roles and an access check for one user. */
 export function RolesScreen() {
   const t = useTranslations('roles');
   const cluster = useRows('cluster')[0];
@@ -54,7 +54,7 @@ function RoleTable({ rules }: { readonly rules: Rules }) {
   const t = useTranslations('roles');
   const shell = useTranslations('shell');
   return (
-    // On a phone the table scrolls sideways, so the keyboard must reach it.
+    // The table scrolls horizontally on small screens, so it must be focusable.
     <div tabIndex={0} role="group" aria-label={t('table')} className="overflow-x-auto">
       <table className="w-full min-w-[560px] border-collapse">
         <thead>
@@ -107,7 +107,7 @@ function PermissionRow({ permission, rules }: { readonly permission: Permission;
   );
 }
 
-/** What services of deployers may do to the hosts. */
+/** Panel that lists the host permissions of deployers. */
 function HostRights({ rights }: { readonly rights: Rules['deployerPermissions'] }) {
   const t = useTranslations('roles');
   const blocked = useBlocked('cluster.write');

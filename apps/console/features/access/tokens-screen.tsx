@@ -23,7 +23,7 @@ const CreateToken = lazy(() =>
 
 type Token = ResponseOf<'listTokens'>['items'][number];
 
-/** Tokens for programs: shown once, ended by date. */
+/** Page that lists, creates and revokes API tokens. */
 export function TokensScreen() {
   const t = useTranslations('tokens');
   const shell = useTranslations('shell');

@@ -22,7 +22,7 @@ interface UserDialogProps {
   readonly onClose: () => void;
 }
 
-/** What is done about one person, with what it means for them. */
+/** Shows the dialog for an action on one user. */
 export function UserDialog({ verb, ...props }: UserDialogProps) {
   switch (verb) {
     case 'role':
@@ -160,7 +160,7 @@ function EndDialog({ verb, user, onClose }: Props & { readonly verb: End }) {
 
 const LOGIN_PREFIX: typeof LOGIN_TOKEN_PREFIX = 'cli on ';
 
-/** The API tokens that still work after the sessions of a user have ended. */
+/** Lists the API tokens that stay valid after a user's sessions are revoked. */
 function RemainingTokens({ user }: Pick<Props, 'user'>) {
   const t = useTranslations('access');
   const shell = useTranslations('shell');

@@ -13,7 +13,7 @@ export type UserVerb = 'role' | 'password' | 'sessions' | 'disable' | 'enable' |
 
 interface UserMenuProps {
   readonly user: UserView;
-  /** Of the last administrator some things cannot be taken. */
+  /** The last administrator cannot be demoted, disabled or removed. */
   readonly isLast: boolean;
   readonly onChoose: (verb: UserVerb) => void;
 }

@@ -29,7 +29,7 @@ interface Wanted {
   readonly user: UserView;
 }
 
-/** People who may sign in, and what can be done about each. */
+/** Page that lists users, with an action menu for each. */
 export function UsersScreen() {
   const t = useTranslations('access');
   const forbidden = useForbidden('user.read');
@@ -157,7 +157,7 @@ function UserCard({ user, menu }: { readonly user: UserView; readonly menu: Reac
   );
 }
 
-/** A language in the reader's own: `French`, `français`. */
+/** Returns a function that names a language in the current locale: `French`, `français`. */
 function useLanguageName(): (locale: string) => string {
   const reader = useLocale();
   return useMemo(() => {
@@ -166,7 +166,7 @@ function useLanguageName(): (locale: string) => string {
       try {
         return names.of(locale) ?? locale;
       } catch {
-        // The API takes any short text for a language.
+        // The API accepts any short string as a locale.
         return locale;
       }
     };

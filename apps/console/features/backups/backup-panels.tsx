@@ -18,7 +18,7 @@ interface SchedulePanelProps {
   readonly onEnd: () => void;
 }
 
-/** The schedule in words. */
+/** Panel that summarizes the backup schedule. */
 export function SchedulePanel({ schedule, blocked, onChange, onEnd }: SchedulePanelProps) {
   const t = useTranslations('backups');
   if (schedule === undefined) {
@@ -85,7 +85,7 @@ function ScheduleFacts({ schedule }: { readonly schedule: BackupScheduleView }) 
   );
 }
 
-/** With its zone: the schedule above it can have another one than its reader. */
+/** Shows the time of the next backup with its time zone, because the schedule's zone can differ from the browser's. */
 function NextTime({ atMs }: { readonly atMs: number }) {
   const format = useFormatter();
   return (
@@ -104,14 +104,14 @@ function NextTime({ atMs }: { readonly atMs: number }) {
 }
 
 interface DrillPanelProps {
-  /** The newest that is good. */
+  /** The newest valid backup. */
   readonly backup: Backup | undefined;
   readonly blocked: string | undefined;
   readonly isBusy: boolean;
   readonly onCheck: (name: string) => void;
 }
 
-/** What would be there again after a restore. */
+/** Panel that shows the contents of the newest valid backup and offers to verify it. */
 export function DrillPanel({ backup, blocked, isBusy, onCheck }: DrillPanelProps) {
   const t = useTranslations('backups');
   const format = useFormatter();

@@ -3,7 +3,7 @@ import type { ViewState } from '@skep/reasons';
 
 export type Backup = ResponseOf<'listBackups'>['items'][number];
 
-/** Whether there is a file that was good when it was last opened. */
+/** Whether the backup has a file that passed its last check. */
 export function isGood({ rev, error }: Backup): boolean {
   return rev !== undefined && error === undefined;
 }
@@ -18,12 +18,12 @@ export function failedParts({ volumes = [], images = [] }: Backup): readonly str
 /** The size of a backup with its volumes and images, or what it added to the destination after deduplication. */
 export function bytesOf(backup: Backup, kind: 'sizeBytes' | 'uploadedBytes'): number | undefined {
   const { sizeBytes, volumes = [], images = [] } = backup;
-  // Backups made by 0.2.0 uploaded every volume in full.
+  // Version 0.2.0 uploaded every volume in full.
   const parts = [...volumes, ...images].map((part) => part[kind] ?? part.sizeBytes ?? 0);
   return sizeBytes === undefined ? undefined : parts.reduce((sum, bytes) => sum + bytes, sizeBytes);
 }
 
-/** A file that cannot be opened is damaged; without a file the backup has failed. */
+/** Returns a backup's status: damaged if its file is unreadable, failed if it has no file. */
 export function backupState(backup: Backup): ViewState {
   if (backup.isKeptForVolumes === true && backup.error === undefined) {
     return { family: 'off', glyph: 'paused', label: 'backup.keptForVolumes' };
@@ -39,7 +39,7 @@ export function backupState(backup: Backup): ViewState {
     : { family: 'bad', glyph: 'rejected', label: 'backup.damaged' };
 }
 
-/** Kinds of objects that people know, in the order in which they are told. */
+/** Object kinds in a backup's summary, in display order. */
 const TOLD = ['service', 'stack', 'secret', 'config', 'network', 'node', 'user', 'volume', 'image'] as const;
 
 export function contentsOf({ contents = {}, volumes = [], images = [] }: Backup): readonly {

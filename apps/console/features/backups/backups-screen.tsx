@@ -37,7 +37,7 @@ interface Backups {
 }
 
 const PACE_MS = 15_000;
-/** The first backup of a new schedule is made at once: people wait for it. */
+/** Poll interval while a user waits for the first backup of a new schedule, which starts immediately. */
 const FIRST_PACE_MS = 1_500;
 
 function paceOf(backups: Backups | undefined): number {
@@ -55,7 +55,7 @@ async function ask(signal: AbortSignal): Promise<Backups> {
   return { schedule, items };
 }
 
-/** Backups that the cluster makes by itself: when, where to, and whether they are good. */
+/** Page that shows the backup schedule and the status of each backup. */
 export function BackupsScreen() {
   const t = useTranslations('backups');
   const blocked = useBlocked('cluster.backup');
@@ -155,7 +155,7 @@ interface MainVerbProps {
   readonly onMake: () => void;
 }
 
-/** Without a schedule nobody knows where a backup would go. */
+/** Starts a backup, or opens the schedule dialog if no schedule defines a destination yet. */
 function MainVerb({ hasSchedule, blocked, isBusy, onSet, onMake }: MainVerbProps) {
   const t = useTranslations('backups');
   const Icon = hasSchedule ? Archive : CalendarClock;
@@ -175,7 +175,7 @@ function MainVerb({ hasSchedule, blocked, isBusy, onSet, onMake }: MainVerbProps
 /** Shown while the newest backup is failed, damaged or incomplete. */
 function Trouble({ newest, job }: { readonly newest: Backup | undefined; readonly job: BackupJob }) {
   const t = useTranslations('backups');
-  // The result of the job reports the same.
+  // The job status already shows this error.
   if (newest === undefined || newest.name === job.job?.backup?.name) {
     return null;
   }

@@ -33,7 +33,7 @@ interface PartProps {
   readonly change: (part: Partial<ScheduleForm>) => void;
 }
 
-/** Where backups go, how often, what is kept, and what they are sealed with. */
+/** Dialog that edits the backup schedule: destination, frequency, contents, retention and passphrase. */
 export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogProps) {
   const t = useTranslations('backups');
   const c = useTranslations('common');

@@ -1,13 +1,13 @@
 import type { BackupScheduleView, BodyOf } from '@skep/contract';
 
-/** Times between backups, the largest first. */
+/** Interval units, largest first. */
 const UNITS_MS = { days: 86_400_000, hours: 3_600_000, minutes: 60_000 } as const;
 type Unit = keyof typeof UNITS_MS;
 export const UNITS = ['minutes', 'hours', 'days'] as const satisfies readonly Unit[];
 export const VOLUME_CHOICES = ['none', 'all', 'named'] as const;
 export const RULES = ['last', 'daily', 'weekly', 'monthly'] as const;
 
-/** A schedule as it is typed: all is text, so that nothing a person writes is lost on the way. */
+/** Form state of a schedule. Numbers are strings, so that partial input is preserved. */
 export interface ScheduleForm {
   readonly type: 'folder' | 's3';
   readonly path: string;
@@ -80,7 +80,7 @@ function timingFormOf(frequency: BackupScheduleView['frequency'] | undefined, ti
   return { ...usual, rhythm: 'interval', every: String(Math.round(intervalMs / UNITS_MS[unit])), unit };
 }
 
-/** The schedule there is, without its secrets, which nobody can read; or the usual one. */
+/** Returns the form state of a schedule, or the defaults. Secrets are write-only, so they start empty. */
 export function formOf(schedule: BackupScheduleView | undefined, timeZone: string): ScheduleForm {
   const {
     destination,
@@ -110,7 +110,7 @@ function namesOf({ volumeNames }: ScheduleForm): string[] {
   return volumeNames.split(/[\s,]+/).filter((name) => name !== '');
 }
 
-/** The first field without which the form says nothing; the managers judge the rest. */
+/** Returns the first required field that is empty. The managers validate the rest. */
 export function missingIn(
   form: ScheduleForm,
   hasPassphrase: boolean,

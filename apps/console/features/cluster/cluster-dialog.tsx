@@ -19,7 +19,7 @@ interface ClusterDialogProps {
   readonly onClose: () => void;
 }
 
-/** Changes settings of the cluster. What others change meanwhile stays: only what was typed here is sent. */
+/** Dialog that edits cluster settings. It sends only the changed fields, so concurrent changes are preserved. */
 export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
   const t = useTranslations('cluster');
   const settled = useSettled();

@@ -2,7 +2,7 @@ import type { ClusterView } from '@skep/contract';
 
 type Spec = ClusterView['spec'];
 
-/** The settings as they are typed. */
+/** Form state of the cluster settings. */
 export interface ClusterForm {
   readonly name: string;
   readonly history: string;
@@ -32,12 +32,12 @@ export function formOfCluster(spec: Spec): ClusterForm {
   };
 }
 
-/** French readers write 1,5. */
+/** Parses a number with a decimal point or a decimal comma. */
 function numberOf(text: string): number {
   return text.trim() === '' ? Number.NaN : Number(text.trim().replace(',', '.'));
 }
 
-/** Fields that were changed to something that cannot be. What was there before is left alone, whatever it is. */
+/** Returns the changed fields that are invalid. Unchanged fields are not validated. */
 export function wrongFields(base: ClusterForm, form: ClusterForm): readonly ClusterField[] {
   const isWrong = (field: ClusterField): boolean => {
     if (form[field] === base[field]) {
@@ -53,7 +53,7 @@ export function wrongFields(base: ClusterForm, form: ClusterForm): readonly Clus
   return (Object.keys(form) as ClusterField[]).filter(isWrong);
 }
 
-/** The merge patch of what was changed, so that a colleague's changes of the rest stay; `undefined` when nothing was. */
+/** Returns a merge patch of the changed fields, or undefined if there are none. */
 export function clusterPatch(base: ClusterForm, form: ClusterForm): Record<string, unknown> | undefined {
   const isChanged = (field: ClusterField) => form[field] !== base[field];
   const patch = {

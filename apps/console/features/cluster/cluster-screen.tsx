@@ -26,7 +26,7 @@ const LockDialog = lazy(() => import('./lock-dialog.tsx').then((module) => ({ de
 
 const NS_PER_MS = 1e6;
 
-/** What holds for the cluster as a whole, with what each setting does. */
+/** Page that shows and explains the cluster-wide settings. */
 export function ClusterScreen() {
   const cluster = useRows('cluster')[0];
   return (
@@ -113,7 +113,7 @@ function Settings({ spec }: { readonly spec: ClusterView['spec'] }) {
 
 type LockWay = 'on' | 'off' | 'show' | 'rotate';
 
-/** Whether managers ask for a key when they start. */
+/** Panel for the autolock setting and the unlock key. */
 function Lock({ isOn }: { readonly isOn: boolean }) {
   const t = useTranslations('cluster');
   const write = useBlocked('cluster.write');
@@ -155,7 +155,7 @@ function Lock({ isOn }: { readonly isOn: boolean }) {
   );
 }
 
-/** The join tokens are secrets, and who reads them is on record: they are fetched when somebody wants them. */
+/** Panel for the join tokens. They are fetched on demand, because they are secrets and each read is audited. */
 function Joining() {
   const t = useTranslations('cluster');
   const blocked = useBlocked('joinToken.read');

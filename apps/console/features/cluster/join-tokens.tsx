@@ -15,7 +15,7 @@ import { useBlocked } from '../session/blocked.ts';
 
 const ROLES = ['worker', 'manager'] as const;
 
-/** The commands by which hosts join, and the way to make them worthless. */
+/** Dialog that shows the join commands and rotates their tokens. */
 export function JoinTokens({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('cluster');
   const c = useTranslations('common');

@@ -14,7 +14,7 @@ import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
-/** Characters of the key that are typed again, to prove that it was kept. */
+/** Number of trailing key characters that the user retypes to confirm that the key was saved. */
 const PROOF_LENGTH = 6;
 
 interface LockDialogProps {
@@ -49,7 +49,7 @@ async function keyBy(way: 'on' | 'show' | 'rotate'): Promise<string> {
   return unlockKey ?? '';
 }
 
-/** Shows the unlock key, once. After a new one was made the dialog stays until its end was typed from elsewhere. */
+/** Dialog that shows the unlock key. For a new key, the user must retype its last characters to confirm. */
 function KeyDialog({
   way,
   onClose,

@@ -28,7 +28,7 @@ interface Verbs {
 const VerbsContext = createContext<Verbs>({ ask: () => undefined, start: () => undefined });
 
 interface ContainerActionsProps {
-  /** Something has changed on the host. */
+  /** Called after an action has succeeded. */
   readonly onDone: (verb: ContainerVerb | 'start') => void;
   readonly children: ReactNode;
 }
@@ -72,14 +72,17 @@ export function useContainerVerbs(): Verbs {
   return useContext(VerbsContext);
 }
 
-/** Why a container cannot be changed by this person, or by anybody but its service. */
+/**
+ * Returns a function that gives the reason why a container cannot be changed: a missing permission, or a service owns
+ * it.
+ */
 export function useContainerBlocked(): (container: ContainerView) => string | undefined {
   const t = useTranslations('containers');
   const blocked = useBlocked('container.write');
   return ({ task }) => (task === undefined ? blocked : t('ofService', { service: task.serviceName }));
 }
 
-/** Opens a shell in the dock, or answers why there can be none. */
+/** Returns functions that open a shell in the dock and give the reason why none can be opened. */
 export function useContainerShell(): {
   readonly blockedOf: (container: ContainerView) => string | undefined;
   readonly open: (container: ContainerView) => void;
@@ -95,7 +98,7 @@ export function useContainerShell(): {
   };
 }
 
-/** The verb that fits the state, and the others behind the dots. */
+/** Shows a start or stop button and a menu with the other container actions. */
 export function ContainerMenu({ container }: { readonly container: ContainerView }) {
   const t = useTranslations('containers');
   const { ask, start } = useContainerVerbs();

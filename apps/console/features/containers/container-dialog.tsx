@@ -8,7 +8,7 @@ import { call } from '../../api/call.ts';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { isUp } from './container-state.ts';
 
-/** Starting ends nothing, so it is the one that does not ask. */
+/** Container actions that need confirmation. Starting does not. */
 export type ContainerVerb = 'stop' | 'restart' | 'remove';
 
 interface ContainerDialogProps {
@@ -35,7 +35,7 @@ function commandOf(verb: ContainerVerb, container: ContainerView): string {
     : `docker ${verb} ${name}`;
 }
 
-/** Asks before a program ends, or is gone with all that it wrote outside of volumes. */
+/** Dialog that confirms stopping, restarting or removing a container. */
 export function ContainerDialog({ verb, container, onClose, onDone }: ContainerDialogProps) {
   const t = useTranslations('containers');
   const { name, node } = container;
@@ -43,7 +43,7 @@ export function ContainerDialog({ verb, container, onClose, onDone }: ContainerD
     <ConfirmRemoval
       title={t(`ask.${verb}`, { name, node })}
       text={verb === 'remove' && isUp(container) ? t('explain.removeRunning') : t(`explain.${verb}`)}
-      // The commands are about the host that they are typed on.
+      // The command must run on the container's node.
       command={`${commandOf(verb, container)}   # ${node}`}
       confirm={t(`verbs.${verb}`)}
       onClose={onClose}

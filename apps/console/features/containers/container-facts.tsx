@@ -11,7 +11,7 @@ import { EntityLink } from '../../ui/layout/page.tsx';
 import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { ContainerOwner } from './container-owner.tsx';
 
-/** What a container is, what it may reach, and what it uses. */
+/** Shows a container's details, resource usage, networks, ports and mounts. */
 export function ContainerFacts({ container }: { readonly container: ContainerView }) {
   const t = useTranslations('containers');
   const duration = useDuration();

@@ -9,14 +9,17 @@ import { PageRest } from '../../ui/layout/page.tsx';
 
 const NOTHING_MORE = {};
 
-/** What a container writes, of whatever it is. Its address names it: rights on containers are apart from those on tasks. */
+/**
+ * Shows the logs of any container. It uses the container endpoint, because containers and tasks have separate
+ * permissions.
+ */
 export function ContainerLogs({ container }: { readonly container: ContainerView }) {
   const t = useTranslations('containers');
   const { name, nodeId, startedAtMs } = container;
   return (
     <PageRest>
       <LogViewer
-        // The output ends with the program, and goes on when that is started again.
+        // The stream ends when the container exits, so a restart remounts the viewer.
         key={startedAtMs}
         select={NOTHING_MORE}
         path={`/nodes/${encodeURIComponent(nodeId)}/containers/${encodeURIComponent(name)}/logs/stream`}

@@ -7,7 +7,7 @@ import type { ContainerView } from '@skep/contract';
 import { routes } from '../../navigation/routes.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
 
-/** Whose a container is, with the way there. */
+/** Links to the task or Compose project that owns a container. */
 export function ContainerOwner({ container }: { readonly container: ContainerView }) {
   const t = useTranslations('containers');
   const { task, compose } = container;

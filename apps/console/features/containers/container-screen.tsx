@@ -35,7 +35,7 @@ const PACE_MS = 5_000;
 const TABS = ['overview', 'logs', 'shell'] as const;
 type Tab = (typeof TABS)[number];
 
-/** One container of one node. */
+/** Detail page of a container. */
 export function ContainerScreen() {
   const t = useTranslations('containers');
   const router = useRouter();
@@ -70,7 +70,7 @@ export function ContainerScreen() {
     >
       <Known
         container={container}
-        // A node that does not answer says nothing about what is gone.
+        // An unreachable node is no evidence that the container was removed.
         isGone={found === undefined && asked.data?.missing.length === 0}
         missing={asked.data?.missing ?? []}
         tab={TABS.find((each) => each === search.get('tab')) ?? 'overview'}
@@ -84,7 +84,7 @@ interface AbsentProps {
   readonly isNamed: boolean;
 }
 
-/** Why there is no container to show, or not yet. */
+/** Shows the loading, error or not-found state of the page. */
 function Absent({ asked: { data, error, reload }, isNamed }: AbsentProps) {
   const t = useTranslations('containers');
   const missing = data?.missing ?? [];

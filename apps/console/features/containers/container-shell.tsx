@@ -11,7 +11,10 @@ import { useBlocked } from '../session/blocked.ts';
 import { TaskShell } from '../task/task-shell.tsx';
 import { shellNameOf } from './container-state.ts';
 
-/** A shell in a container, of whatever it is. One that is open stays on the page when that ends: its last words are why. */
+/**
+ * Shows a shell in any container. The terminal stays visible after the container exits, so that its last output can be
+ * read.
+ */
 export function ContainerShell({ container }: { readonly container: ContainerView }) {
   const t = useTranslations('containers');
   const blocked = useBlocked('container.exec');

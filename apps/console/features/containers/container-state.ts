@@ -1,10 +1,10 @@
 import type { ContainerView } from '@skep/contract';
 import type { ViewState } from '@skep/reasons';
 
-/** Codes of programs that somebody ended: by a signal, or by Ctrl+C. */
+/** Exit codes after SIGINT, SIGKILL and SIGTERM. */
 const ENDED_BY_SIGNAL: readonly number[] = [130, 137, 143];
 
-/** What a container is at, with the colour it deserves: one that was stopped is nobody's trouble. */
+/** Returns a container's display state. A container that was stopped on purpose is not an error. */
 export function containerState(
   container: Pick<ContainerView, 'state' | 'health' | 'exitCode' | 'isOomKilled' | 'error'>,
 ): ViewState {
@@ -41,12 +41,11 @@ export function containerState(
   }
 }
 
-/** Whether its program runs, so that it can be stopped. */
+/** Whether the container can be stopped. */
 export function isUp({ state }: Pick<ContainerView, 'state'>): boolean {
   return state === 'running' || state === 'paused' || state === 'restarting';
 }
 
-/** Whose it is: of a service, of a Compose project, or of whoever started it. */
 export function kindOf({
   task,
   compose,
@@ -54,7 +53,7 @@ export function kindOf({
   return task === undefined ? (compose === undefined ? 'standalone' : 'compose') : 'task';
 }
 
-/** Name of a terminal in it: `db@worker-2`. */
+/** Returns the title of a terminal in the container: `db@worker-2`. */
 export function shellNameOf({ name, node }: Pick<ContainerView, 'name' | 'node'>): string {
   return `${name}@${node}`;
 }

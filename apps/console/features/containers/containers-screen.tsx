@@ -36,7 +36,7 @@ const NONE: readonly ContainerView[] = [];
 
 const hrefOf = ({ id, nodeId }: ContainerView) => routes.container({ id, node: nodeId });
 
-/** Every container of every node: those of services, of Compose projects, and those that somebody started by hand. */
+/** Page that lists the task, Compose and standalone containers of all nodes. */
 export function ContainersScreen() {
   const t = useTranslations('containers');
   const asked = usePolled(

@@ -45,7 +45,7 @@ function resourceOptions(resources: ServiceSpec['task']['resources']): readonly 
   ];
 }
 
-/** The command that creates the same service, for the fields it has options for. */
+/** Builds the equivalent `swarm service create` command. It omits fields that have no flag. */
 export function cliOf(spec: ServiceSpec): string {
   const { container, placement, resources, networks } = spec.task;
   const each = (option: string, values: readonly string[] | undefined) =>

@@ -17,7 +17,7 @@ interface FieldsProps {
   readonly form: ServiceForm;
   readonly onChange: (form: ServiceForm) => void;
   readonly errors: FieldErrors;
-  /** What is edited, when it is not new: changed fields are marked, and the name is fixed. */
+  /** Initial values of an existing service. If set, changed fields are marked and the name is read-only. */
   readonly base?: ServiceForm;
 }
 

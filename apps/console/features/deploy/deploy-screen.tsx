@@ -32,7 +32,7 @@ const Rollout = lazy(() => import('./rollout.tsx').then((module) => ({ default: 
 
 const PLAN_AFTER_MS = 400;
 
-/** `/deploy` makes a service; `/deploy?service=web` changes one. */
+/** Page that creates a service (`/deploy`) or edits one (`/deploy?service=web`). */
 export function DeployScreen() {
   const service = useSearchParams().get('service');
   return service === null ? (
@@ -44,7 +44,7 @@ export function DeployScreen() {
   );
 }
 
-/** A service from an image: the essentials first, the plan beside it, the rollout where the plan was. */
+/** Shows the form for a new service beside its plan. After the deploy, the progress replaces the plan. */
 function NewServiceScreen() {
   const t = useTranslations('deploy');
   const s = useTranslations('services');

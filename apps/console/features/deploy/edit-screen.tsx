@@ -36,7 +36,10 @@ import { Meanwhile, type Editing } from './meanwhile.tsx';
 
 const PLAN_AFTER_MS = 400;
 
-/** A service changed in place: only what was changed is sent, and what others change meanwhile is told, never overwritten. */
+/**
+ * Page that edits a service. It sends only the changed fields, and reports concurrent changes instead of overwriting
+ * them.
+ */
 export function EditScreen() {
   const t = useTranslations('deploy');
   const s = useTranslations('services');
@@ -81,7 +84,7 @@ function Known({ service }: { readonly service: ServiceRow }) {
     base: live,
     version: service.version,
   }));
-  // A proposal has a draft of its own: it neither hides what was typed before nor is hidden by it.
+  // Values proposed in the URL get a separate draft, so that they do not conflict with an earlier draft.
   const suffix = Object.keys(proposed).length === 0 ? '' : `/${JSON.stringify(proposed)}`;
   const draft = useDraft<Editing>(
     `${cluster?.id ?? ''}/${me?.name ?? ''}/service/${service.id}${suffix}`,
@@ -118,7 +121,7 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
   const blocked = useBlocked('service.write');
   const { form, base } = value;
   const { errors } = useMemo(() => toSpec(form), [form]);
-  // What is sent are my changes on top of what others did since, whether or not their changes are in the form yet.
+  // The patch applies the user's changes on top of the live spec, even if the form has not been rebased yet.
   const patch = useMemo(
     () => diffPatch(toSpec(live).spec, toSpec(rebaseForm(base, live, form).value).spec),
     [base, live, form],
@@ -222,7 +225,7 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
   );
 }
 
-/** Lists are replaced whole by a merge patch, so they are sent with the entries' fields that the form does not show. */
+/** A merge patch replaces lists, so this sends complete entries, including the fields that the form does not show. */
 function withWholeLists(patch: Patch, wanted: unknown): Patch {
   return Object.fromEntries(
     Object.entries(patch).map(([key, value]) => {

@@ -2,10 +2,10 @@ import type { FieldProblem } from '@skep/contract';
 
 import { fieldOfPath, type FormError, type FormField } from '../../edit/service/service-form.ts';
 
-/** One sentence per field of the form. */
+/** One error message per form field. */
 export type FieldErrors = Partial<Record<FormField, string>>;
 
-/** Puts what the manager refused, and what the form itself finds, next to the fields it speaks of. */
+/** Maps client-side and server-side validation errors to form fields. */
 export function fieldErrorsOf(
   problems: readonly FieldProblem[],
   own: readonly FormError[],
@@ -24,7 +24,7 @@ export function fieldErrorsOf(
   return fields;
 }
 
-/** Once it is drawn: leads to the first field that needs attention, folded away or not. */
+/** Focuses the first invalid field after the next render, and expands its section. */
 export function focusFirstError(form: HTMLElement | null): void {
   requestAnimationFrame(() => {
     const first = form?.querySelector<HTMLElement>('[aria-invalid=true]');

@@ -18,10 +18,10 @@ import { RelTime } from '../../ui/format/quantity.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { MergeFields } from './merge-fields.tsx';
 
-/** Changes since the form was opened that are looked at for who made them. */
+/** Maximum number of revisions searched for the authors of concurrent changes. */
 const REVISIONS_MAX = 20;
 
-/** What is edited: the form, and the spec and version it was opened on. */
+/** Editor state: the form, and the values and version that it is based on. */
 export interface Editing {
   readonly form: ServiceForm;
   readonly base: ServiceForm;
@@ -35,7 +35,7 @@ interface MeanwhileProps {
   readonly onChange: (value: Editing) => void;
 }
 
-/** Others changed the service while it was open: who, what and when, and what becomes of it. */
+/** Banner that reports changes made to the service while the form was open, and offers to rebase. */
 export function Meanwhile({ service, live, value, onChange }: MeanwhileProps) {
   const t = useTranslations('deploy');
   const [conflicts, setConflicts] = useState<readonly Conflict<ServiceForm>[]>([]);
@@ -99,7 +99,9 @@ interface Editors {
   readonly lastMs: number;
 }
 
-/** Who changed the service after a version; undefined while the history does not say, and when it cannot. */
+/**
+ * Returns who changed the service after a version, or undefined if the history has no such revision or is unavailable.
+ */
 function useEditors(service: ServiceRow, since: number | undefined): Editors | undefined {
   const isWritten = useWritten(service.version);
   const { data } = useAsk(

@@ -19,7 +19,7 @@ interface MergeFieldsProps {
   readonly onDone: () => void;
 }
 
-/** Fields that two people changed, each as it was, as they have it, and as I have it: one choice a field. */
+/** Panel for resolving conflicts. For each field the user picks the base value, their own or the other user's. */
 export function MergeFields({ conflicts, form, onChange, onDone }: MergeFieldsProps) {
   const t = useTranslations('deploy');
   return (
@@ -31,7 +31,7 @@ export function MergeFields({ conflicts, form, onChange, onDone }: MergeFieldsPr
             <div className="grid gap-2 sm:grid-cols-3">
               {SIDES.map((side) => {
                 const text = asText(conflict[side]);
-                // Whoever types on in the field has chosen none of the three.
+                // No option is selected once the user has typed a different value.
                 const isChosen = isDeepEqual(form[conflict.field], conflict[side]);
                 return (
                   <label

@@ -13,7 +13,7 @@ import { Panel } from '../../ui/layout/panel.tsx';
 import type { FieldErrors } from './field-errors.ts';
 import { MountRows, PayloadRows } from './rows.tsx';
 
-/** Fields that are one line of text. */
+/** Keys of the form's string fields. */
 export type TextKey = {
   [K in keyof ServiceForm]: ServiceForm[K] extends string ? K : never;
 }[keyof ServiceForm];
@@ -25,16 +25,16 @@ export interface ChangeMark {
 }
 
 interface SectionProps {
-  /** By which an address leads to it. */
+  /** Value of the `part` URL parameter that opens this section. */
   readonly part?: FormPart;
   readonly title: string;
-  /** The present values in one line, so that nothing is hidden by being folded. */
+  /** One-line summary of the values, visible while the section is collapsed. */
   readonly summary: string;
   readonly isInvalid: boolean;
   readonly children: ReactNode;
 }
 
-/** Opens by itself when the address names it or something in it becomes invalid; only the person folds it. */
+/** Collapsible section. It expands when the URL names it or a field becomes invalid, and only the user collapses it. */
 function Section({ part, title, summary, isInvalid, children }: SectionProps) {
   const isCalled = useSearchParams().get('part') === part;
   const box = useRef<HTMLDetailsElement>(null);
@@ -80,7 +80,7 @@ interface MoreProps {
   readonly mark: (key: keyof ServiceForm) => ChangeMark;
 }
 
-/** Everything beyond the essentials, folded, each fold with its present values in its line. */
+/** Shows the advanced service settings in collapsible sections. */
 export function More({ form, change, errors, text, mark }: MoreProps) {
   const t = useTranslations('deploy');
   const join = useSummary();
@@ -179,7 +179,7 @@ export function More({ form, change, errors, text, mark }: MoreProps) {
   );
 }
 
-/** The values that differ from the default, in one line. */
+/** Returns a function that joins the non-default values into one line. */
 function useSummary(): (...parts: readonly string[]) => string {
   const t = useTranslations('deploy');
   return (...parts) => {

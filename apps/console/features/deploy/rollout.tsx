@@ -12,7 +12,7 @@ import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { Spoken } from '../../ui/status/spoken.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 
-/** Where the plan was: the service as it comes up. */
+/** Panel that shows the progress of a newly created service. */
 export function Rollout({ name, onAnother }: { readonly name: string; readonly onAnother: () => void }) {
   const t = useTranslations('deploy');
   const s = useTranslations('services');

@@ -28,7 +28,7 @@ interface RowsProps<T> {
   readonly onChange: (rows: readonly T[]) => void;
 }
 
-/** Published port, target port, protocol and mode, one line each. */
+/** Editable rows of published port, target port, protocol and mode. */
 export function PortRows({
   ports,
   error,
@@ -189,7 +189,7 @@ interface PayloadRowsProps extends RowsProps<PayloadLine> {
   readonly label: string;
   readonly choices: readonly { readonly id: string; readonly spec: { readonly name: string } }[];
   readonly chosen: readonly PayloadLine[];
-  /** Where a bare file name ends up inside the container. */
+  /** Directory in the container for a relative target. */
   readonly prefix: string;
 }
 

@@ -11,7 +11,7 @@ interface DockHandleProps {
   readonly onHeight: (heightPx: number) => void;
 }
 
-/** The upper edge of the dock: pulled, or moved by the arrow keys. */
+/** Resize handle at the top of the dock, for pointer and arrow keys. */
 export function DockHandle({ heightPx, onHeight }: DockHandleProps) {
   const t = useTranslations('terminal');
   const set = (wantedPx: number) => {

@@ -15,13 +15,13 @@ interface DockTabListProps {
   readonly onRename: (name: string) => void;
 }
 
-/** The tabs of the dock, or the field in which the current one gets another name. */
+/** Shows the dock's tabs, or the input that renames the current tab. */
 export function DockTabList({ dock, isRenaming, onSelect, onRename }: DockTabListProps) {
   const t = useTranslations('terminal');
   const current = dock.tabs.find(({ key }) => key === dock.current);
   const list = useRef<HTMLDivElement>(null);
   const isLeftByKey = useRef(false);
-  // Whoever leaves the field by a click has the focus where they clicked.
+  // Restore the focus only after Enter or Escape. A click has already moved it.
   useEffect(() => {
     if (!isRenaming && isLeftByKey.current) {
       isLeftByKey.current = false;

@@ -36,10 +36,10 @@ const PinnedLogs = lazy(() =>
   import('../logs/pinned-logs.tsx').then((module) => ({ default: module.PinnedLogs })),
 );
 
-/** The dock as it was before a reload, with all that is asked of it since. */
+/** Holds the dock state. It persists across reloads and applies queued open requests. */
 function useDock(): readonly [DockTabs, (change: (dock: DockTabs) => DockTabs) => void] {
   const [dock, setDock] = useState(() => readDock(sessionStorage.getItem(DOCK_KEY)));
-  // At once: a key that came between the dock and its first tab would be a command to the page.
+  // A layout effect, because a key pressed before the first tab mounts would trigger a page shortcut.
   useLayoutEffect(() => {
     const answer = () => {
       const requests = takeDockRequests();
@@ -59,7 +59,7 @@ function useDock(): readonly [DockTabs, (change: (dock: DockTabs) => DockTabs) =
   return [dock, setDock];
 }
 
-/** Shells and logs that stay while the page above them changes. On a phone it takes the whole screen. */
+/** Bottom panel with shells and logs that persist across navigation. It is full-screen on a phone. */
 export function Dock() {
   const t = useTranslations('terminal');
   const [dock, change] = useDock();
@@ -240,12 +240,12 @@ function EndQuestion({ name, onEnd, onClose }: EndQuestionProps) {
 }
 
 interface FullNoticeProps {
-  /** Of what was not opened. */
+  /** Name of the tab that could not be opened. */
   readonly name: string;
   readonly onClose: () => void;
 }
 
-/** A dialog, as it takes the focus: what is typed next is meant for a shell that is not there. */
+/** Reports that the tab limit is reached. It is a dialog so that it captures keys meant for the missing shell. */
 function FullNotice({ name, onClose }: FullNoticeProps) {
   const t = useTranslations('terminal');
   const c = useTranslations('common');

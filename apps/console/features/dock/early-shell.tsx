@@ -5,12 +5,12 @@ import { useEffect } from 'react';
 import { keepForShell } from '../../components/dock/dock-door.ts';
 import { isShortcut } from '../../ui/keyboard/keyboard.ts';
 
-/** What a terminal sends for the keys that have no letter. */
+/** Terminal input for non-printable keys. */
 const SENT: Readonly<Record<string, string>> = { Enter: '\r', Backspace: '\u007f' };
 
 /**
- * Stands for a terminal that is still loading: what is typed for its shell is kept, and is no command to the page below.
- * Escape, Tab, a shortcut or a click ends that.
+ * Buffers keystrokes while a terminal loads, so that they reach the shell and trigger no page shortcuts.
+ * Escape, Tab, a shortcut or a click stops the buffering.
  */
 export function EarlyShell() {
   useEffect(() => {

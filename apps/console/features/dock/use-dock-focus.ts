@@ -5,18 +5,18 @@ import { useEffect, useLayoutEffect, useRef, type RefObject } from 'react';
 import type { DockTabs } from '../../components/dock/dock-tabs.ts';
 import { focusFirst, lastingPlace } from '../../ui/keyboard/return-focus.ts';
 
-/** The terminal has the focus when the dock comes forward. When it is hidden, the focus goes back to the page. */
+/** Focuses the terminal when the dock opens, and returns the focus to the page when it closes. */
 export function useDockFocus(frame: RefObject<HTMLElement | null>, { isOpen, refused }: DockTabs): void {
   const inPage = useRef<Element | null>(null);
   const wasOpen = useRef(false);
-  // Before the terminals of a dock that is just being made take the focus.
+  // A layout effect, so that it runs before the terminals of a new dock take the focus.
   useLayoutEffect(() => {
     const element = frame.current;
     const remember = ({ relatedTarget: from }: FocusEvent) => {
       if (!(from instanceof Element) || element?.contains(from) !== false) {
         return;
       }
-      // A dialog is gone by then.
+      // A dialog will be unmounted by the time the focus returns.
       if (from.closest('[role=dialog]') === null) {
         inPage.current = lastingPlace(from);
       }
@@ -32,7 +32,7 @@ export function useDockFocus(frame: RefObject<HTMLElement | null>, { isOpen, ref
     }
     wasOpen.current = isOpen;
     if (isOpen) {
-      // The terminal in front is not the one that was asked for when that found no place.
+      // If the tab limit was reached, the current terminal is not the requested one.
       if (refused === undefined) {
         frame.current?.querySelector<HTMLElement>('[role=tabpanel]:not([hidden]) textarea')?.focus();
       }

@@ -10,11 +10,11 @@ import { useReasonTexts } from '../../i18n/provider.tsx';
 import type { Facts } from '../../ui/lists/filter.ts';
 import type { AuditEntry } from './revertible.ts';
 
-/** Entries of the audit in the reader's language. */
+/** Formats audit entries in the current locale. */
 export interface Teller {
   readonly action: (entry: AuditEntry) => string;
   readonly detail: (entry: AuditEntry) => string;
-  /** What a filter can ask an entry about: its codes, and the words that are shown for them. */
+  /** Returns an entry's filterable fields: its codes and their display texts. */
   readonly facts: (entry: AuditEntry) => Facts;
 }
 

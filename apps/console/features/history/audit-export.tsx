@@ -16,14 +16,14 @@ import { PAGES_MAX, auditFile, type AuditRest } from './audit-file.ts';
 
 const PAGE_SIZE = 1_000;
 
-/** A file that was saved and had no room for all. */
+/** An exported file that reached the page limit. */
 interface FullFile {
   readonly number: number;
   readonly filter: string;
   readonly rest: AuditRest;
 }
 
-/** Saves what the filter lets through, newest first, one JSON object a line. What one file cannot hold is in the next. */
+/** Button that exports the filtered audit log as NDJSON, newest first. A large log is split into several files. */
 export function AuditExport() {
   const t = useTranslations('history');
   const { facts } = useTeller();

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { PAGES_MAX, auditFile } from './audit-file.ts';
 import type { AuditEntry } from './revertible.ts';
 
-/** An audit of so many entries, the newest first, one on each page. The cursor is the time of the one before. */
+/** Fakes an audit log with one entry per page, newest first. The cursor is the time of the previous entry. */
 function auditOf(count: number) {
   return (cursor: string | undefined) => {
     const atMs = cursor === undefined ? count : Number(cursor) - 1;

@@ -2,25 +2,24 @@ import type { ResponseOf } from '@skep/contract';
 
 import type { AuditEntry } from './revertible.ts';
 
-/** Of one file: as much as a browser holds in memory without trouble. */
+/** Pages per file. It bounds the browser's memory usage. */
 export const PAGES_MAX = 50;
 
-/** Where a file ended that had no room for more. */
+/** Position at which a truncated export continues. */
 export interface AuditRest {
-  /** The next file begins here. */
   readonly cursor: string;
-  /** Time of the oldest entry that was looked at. */
+  /** Time of the oldest entry that was read. */
   readonly reachedMs: number;
 }
 
 interface AuditFile {
-  /** One JSON object a line, newest first. */
+  /** NDJSON, newest first. */
   readonly text: string;
-  /** Undefined when there is nothing older. */
+  /** Undefined if there are no older entries. */
   readonly rest: AuditRest | undefined;
 }
 
-/** Reads the audit page by page, from `from` or from its newest entry on, and keeps what is wanted. */
+/** Reads the audit log page by page, starting at `from` or the newest entry, and returns the matching entries. */
 export async function auditFile(
   ask: (cursor: string | undefined) => Promise<Pick<ResponseOf<'listAudit'>, 'items' | 'next'>>,
   isWanted: (entry: AuditEntry) => boolean,

@@ -35,7 +35,7 @@ const OUTCOMES: Readonly<Record<AuditEntry['outcome'], ViewState>> = {
   failed: { family: 'bad', glyph: 'failed', label: 'outcome.failed' },
 };
 
-/** Who did what, from where, with what outcome. Without its database it says so, and nothing else breaks. */
+/** Page that shows the audit log, or a banner while the history database is down. */
 export function AuditScreen() {
   const t = useTranslations('history');
   const { deps } = useConnection();
@@ -204,7 +204,7 @@ interface RevertVerbProps {
   readonly onRevert: (entry: AuditEntry) => void;
 }
 
-/** The way back from a change, where its record has what that takes. A stack has its own page for it. */
+/** Button that reverts a change, if its audit entry has enough data. For a stack it links to the revisions. */
 function RevertVerb({ entry, onRevert }: RevertVerbProps) {
   const t = useTranslations('history');
   const revertible = revertibleOf(entry);

@@ -9,16 +9,16 @@ import { Pending } from '../../ui/layout/states.tsx';
 import { OlderEvents } from './older-events.tsx';
 
 const PAGE = 200;
-/** To find the few events of one thing, the database goes through those of all others. */
+/** Long, because the query scans the events of all objects. */
 const REFRESH_MS = 5_000;
 
 interface EventStoryProps {
   readonly of: Omit<EventsWanted, 'limit'>;
-  /** Said where nothing is kept. */
+  /** Message shown if there are no events. */
   readonly empty: string;
 }
 
-/** What happened to one service or node, on a tab of its page. */
+/** Tab that lists the events of one service or node. */
 export function EventStory({ of, empty }: EventStoryProps) {
   const t = useTranslations('history');
   const history = useEventHistory({ ...of, limit: PAGE, refreshMs: REFRESH_MS });

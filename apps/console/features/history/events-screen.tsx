@@ -18,7 +18,7 @@ import { OlderEvents } from './older-events.tsx';
 
 const PAGE = 500;
 
-/** What is asked for: managers sort it out, so that a rare error is found behind a thousand warnings. */
+/** Query for each severity filter. The server filters, so that a rare error is found among many warnings. */
 const SEVERITIES = {
   all: {},
   warning: { severity: ['warning', 'error'] },
@@ -30,7 +30,7 @@ function gravityOf(text: string): Gravity {
   return text === 'warning' || text === 'error' ? text : 'all';
 }
 
-/** What happened in the cluster, newest first. */
+/** Page that lists cluster events, newest first. */
 export function EventsScreen() {
   const t = useTranslations('history');
   const c = useTranslations('common');
@@ -99,7 +99,7 @@ export function EventsScreen() {
 interface FoundProps {
   readonly history: EventHistory;
   readonly shown: readonly EventRow[];
-  /** Said where there is nothing at all. */
+  /** Message shown if there are no events. */
   readonly none: string;
   readonly filter: string;
   readonly onClear: () => void;

@@ -7,7 +7,7 @@ import { EVENTS_MAX } from '../../live/event-list.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
-/** Below a list of events: the way further back, while there is one. */
+/** Button that loads older events, if there are any. */
 export function OlderEvents({ history }: { readonly history: EventHistory }) {
   const t = useTranslations('history');
   const { events = [], hasMore, older } = history;
