@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { curlCommand, saveAuthority } from './curl.ts';
 
-test('commands speak as the console is served', () => {
+test('passes the CA certificate to curl only for an HTTPS origin', () => {
   expect(curlCommand('http://127.0.0.1:8377', '/services', ['-X DELETE'])).toBe(
     'curl -X DELETE http://127.0.0.1:8377/api/v1/services',
   );

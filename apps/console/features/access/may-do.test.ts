@@ -8,7 +8,7 @@ import { HOST_RIGHTS, ROLES, byKind, givenRights, mayDo } from './may-do.ts';
 
 const roles = Role.options.map((role) => ({ role, permissions: [...ROLE_PERMISSIONS[role]] }));
 
-test('roles and rights are those of the model, and each permission has words', () => {
+test('roles and host permissions match the model, and every permission has a label', () => {
   expect([ROLES, HOST_RIGHTS]).toEqual([Role.options, HostRight.options]);
   const said = Object.entries(messages.roles.may).flatMap(([kind, verbs]) =>
     Object.keys(verbs).map((verb) => `${kind}.${verb}`),
@@ -18,7 +18,7 @@ test('roles and rights are those of the model, and each permission has words', (
 });
 
 test.each([[undefined], [[]], [['host.paths' as const]]])(
-  'what is said is what the managers do, where deployers have %j',
+  'agrees with the managers when deployers have %j',
   (deployerPermissions) => {
     for (const role of Role.options) {
       const said = (deed: Parameters<typeof mayDo>[1]) =>
@@ -40,13 +40,13 @@ test.each([[undefined], [[]], [['host.paths' as const]]])(
   },
 );
 
-test('rights that nobody has chosen are given, so that saving them unchanged takes none away', () => {
+test('deployers hold all host permissions when the setting is absent', () => {
   expect(givenRights(undefined)).toEqual(HostRight.options);
   expect(givenRights([])).toEqual([]);
   expect(givenRights(['host.paths'])).toEqual(['host.paths']);
 });
 
-test('a refusal names the least role that may, and who is disabled may nothing', () => {
+test('a denial names the lowest sufficient role, and a disabled user has no access', () => {
   const rules = { roles, deployerPermissions: ['host.paths' as const] };
   expect(mayDo({ role: 'viewer' }, 'service.operate', rules)).toEqual({ kind: 'refused', needs: 'operator' });
   expect(mayDo({ role: 'viewer' }, 'host.paths', rules)).toEqual({ kind: 'refused', needs: 'deployer' });

@@ -14,7 +14,7 @@ const user = (name: string, more: Partial<UserView> = {}): UserView => ({
   ...more,
 });
 
-test('the last administrator is the only one who can sign in as one', () => {
+test('the last administrator is the only enabled user with the admin role', () => {
   const ann = user('ann');
   const off = user('off', { disabled: true });
   const eve = user('eve', { role: 'viewer' });
@@ -35,7 +35,7 @@ test.each([
   expect(personState(user('ann', more)).label).toBe(label);
 });
 
-test('the token of a link stands behind #, where no server sees it', () => {
+test("puts the link's token in the URL fragment, which is not sent to the server", () => {
   const link = new URL(welcomeLink('https://h1:8377', 'ada', 'SKEPPWD-a_b-c'));
   expect([link.pathname, link.search]).toEqual(['/welcome', '']);
   expect(Object.fromEntries(new URLSearchParams(link.hash.slice(1)))).toEqual({

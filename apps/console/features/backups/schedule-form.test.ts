@@ -27,7 +27,7 @@ const bucket: BackupScheduleView = {
   nextAtMs: 2,
 };
 
-test('a schedule that is opened and saved stays as it is; only the secrets are typed anew', () => {
+test('round-trips a schedule, with the secrets entered again', () => {
   const { destination, frequency, retention } = folder;
   expect(bodyOf(formOf(folder, 'UTC'))).toEqual({ destination, frequency, retention });
   const form = { ...formOf(bucket, 'UTC'), secretAccessKey: 'secret', passphrase: 'long enough' };
@@ -39,7 +39,7 @@ test('a schedule that is opened and saved stays as it is; only the secrets are t
   });
 });
 
-test('times between backups are shown in the largest unit that fits', () => {
+test('shows an interval in the largest unit that divides it', () => {
   const shown = (intervalMs: number) => {
     const { every, unit } = formOf({ ...folder, frequency: { type: 'interval', intervalMs } }, 'UTC');
     return `${every} ${unit}`;
@@ -47,7 +47,7 @@ test('times between backups are shown in the largest unit that fits', () => {
   expect([172_800_000, 21_600_000, 5_400_000].map(shown)).toEqual(['2 days', '6 hours', '90 minutes']);
 });
 
-test('the usual schedule lacks a place and a passphrase, and is one that managers take', () => {
+test('the default form needs a destination and a passphrase, and then passes API validation', () => {
   const usual = formOf(undefined, 'Europe/Paris');
   expect(missingIn(usual, false)).toBe('path');
   const placed = { ...usual, path: '/mnt/backups' };

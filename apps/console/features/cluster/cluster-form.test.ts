@@ -7,14 +7,14 @@ import { clusterPatch, formOfCluster, wrongFields } from './cluster-form.ts';
 const spec = defaultClusterSpec('lab');
 const base = formOfCluster(spec);
 
-test('settings that are opened and saved stay as they are', () => {
+test('an unchanged form produces no patch and no errors', () => {
   expect(base).toMatchObject({ name: 'lab', certificateDays: '90', heartbeatSeconds: '1' });
   expect(clusterPatch(base, base)).toBeUndefined();
   const odd = formOfCluster({ ...spec, ca: { nodeCertExpiryNs: 1 } });
   expect([wrongFields(odd, odd), clusterPatch(odd, odd)]).toEqual([[], undefined]);
 });
 
-test('only what was changed is sent, in the form that the manager takes', () => {
+test('patches only the changed fields, in a valid format', () => {
   const patch = clusterPatch(base, { ...base, certificateDays: '30', heartbeatSeconds: '1,5' });
   expect(patch).toEqual({
     ca: { nodeCertExpiryNs: 30 * 86_400e9 },
@@ -35,6 +35,6 @@ test.each([
   [{ certificateDays: 'soon' }, 'certificateDays'],
   [{ certificateDays: '0' }, 'certificateDays'],
   [{ heartbeatSeconds: '0' }, 'heartbeatSeconds'],
-])('%j is refused by its field', (typed, field) => {
+])('rejects %j and names the field', (typed, field) => {
   expect(wrongFields(base, { ...base, ...typed })).toEqual([field]);
 });

@@ -19,13 +19,13 @@ test.each([
   expect(containerState(container)).toMatchObject({ family, label });
 });
 
-test('only what runs can be stopped', () => {
+test('only a running or paused container is up', () => {
   expect(
     [running, { state: 'paused' }, exited, { state: 'created' }].map((one) => isUp(one as never)),
   ).toEqual([true, true, false, false]);
 });
 
-test('a container of a task is of its service, even when it names a Compose project', () => {
+test("a task's container has the kind task even if it has a Compose project", () => {
   const task = { id: 't', serviceId: 's', serviceName: 'web' };
   const compose = { project: 'shop', service: 'web' };
   expect([kindOf({ task, compose }), kindOf({ compose }), kindOf({})]).toEqual([

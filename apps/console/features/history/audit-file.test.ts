@@ -18,14 +18,14 @@ const timesOf = (text: string) =>
     .split('\n')
     .map((line) => (JSON.parse(line) as AuditEntry).atMs);
 
-test('a file that has all of the audit leaves nothing', async () => {
+test('returns no continuation if the log fits in one file', async () => {
   const { text, rest } = await auditFile(auditOf(3), ({ atMs }) => atMs !== 2);
   expect(timesOf(text)).toEqual([3, 1]);
   expect(rest).toBeUndefined();
   expect((await auditFile(auditOf(PAGES_MAX), () => true)).rest).toBeUndefined();
 });
 
-test('a file that is full says how far back it goes, and the next one begins there', async () => {
+test('a truncated file reports its oldest entry, and the next file continues there', async () => {
   const ask = auditOf(PAGES_MAX + 2);
   const { text, rest } = await auditFile(ask, () => true);
   expect(timesOf(text)).toHaveLength(PAGES_MAX);
