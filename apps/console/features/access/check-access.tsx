@@ -9,9 +9,16 @@ import { Choice } from '../../ui/controls/choice.tsx';
 import { Field, Select } from '../../ui/controls/field.tsx';
 import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { useCan, useMe } from '../session/session.tsx';
-import { HOST_RIGHTS, byKind, mayDo, type Deed, type Role, type Rules } from './may-do.ts';
+import {
+  HOST_PERMISSIONS,
+  permissionsByResource,
+  checkAccess,
+  type AnyPermission,
+  type Role,
+  type AccessRules,
+} from './may-do.ts';
 
-interface Person {
+interface UserSummary {
   readonly id: string;
   readonly name: string;
   readonly role: Role;
@@ -19,33 +26,36 @@ interface Person {
 }
 
 /** Returns all users, or only the current user without the `user.read` permission. */
-function usePeople(): readonly Person[] {
+function useUsers(): readonly UserSummary[] {
   const me = useMe();
   const canSee = useCan('user.read');
-  const asked = useAsk(canSee ? 'people' : undefined, (signal) => call('listUsers', { signal }));
-  const own = me === undefined ? [] : [{ id: me.userId ?? '', name: me.name, role: me.role }];
-  return asked.data?.items ?? own;
+  const query = useAsk(canSee ? 'people' : undefined, (signal) => call('listUsers', { signal }));
+  const self = me === undefined ? [] : [{ id: me.userId ?? '', name: me.name, role: me.role }];
+  return query.data?.items ?? self;
 }
 
 /** Panel that shows whether a chosen user holds a chosen permission. */
-export function CheckAccess({ rules }: { readonly rules: Rules }) {
+export function CheckAccess({ rules }: { readonly rules: AccessRules }) {
   const t = useTranslations('roles');
   const shell = useTranslations('shell');
   const me = useMe();
-  const people = usePeople();
-  const [chosen, setChosen] = useState<string>();
-  const [deed, setDeed] = useState<Deed>('service.write');
-  const deeds: readonly Deed[] = [...[...byKind(rules.roles).values()].flat(), ...HOST_RIGHTS];
-  const person = people.find(({ id }) => id === (chosen ?? me?.userId)) ?? people[0];
-  const verdict = person === undefined ? undefined : mayDo(person, deed, rules);
-  const names = { name: person?.name ?? '', role: person === undefined ? '' : shell(`roles.${person.role}`) };
+  const users = useUsers();
+  const [selectedId, setSelectedId] = useState<string>();
+  const [permission, setPermission] = useState<AnyPermission>('service.write');
+  const permissions: readonly AnyPermission[] = [
+    ...[...permissionsByResource(rules.roles).values()].flat(),
+    ...HOST_PERMISSIONS,
+  ];
+  const user = users.find(({ id }) => id === (selectedId ?? me?.userId)) ?? users[0];
+  const verdict = user === undefined ? undefined : checkAccess(user, permission, rules);
+  const names = { name: user?.name ?? '', role: user === undefined ? '' : shell(`roles.${user.role}`) };
   return (
     <Panel title={t('check')}>
       <div className="space-y-3">
         <Field label={t('person')}>
           {(control) => (
-            <Select {...control} value={person?.id} onChange={(event) => setChosen(event.target.value)}>
-              {people.map(({ id, name }) => (
+            <Select {...control} value={user?.id} onChange={(event) => setSelectedId(event.target.value)}>
+              {users.map(({ id, name }) => (
                 <option key={id} value={id}>
                   {name}
                 </option>
@@ -55,10 +65,10 @@ export function CheckAccess({ rules }: { readonly rules: Rules }) {
         </Field>
         <Choice
           label={t('wish')}
-          value={deed}
-          values={deeds}
+          value={permission}
+          values={permissions}
           name={(each) => t(`may.${each}`)}
-          onChange={setDeed}
+          onChange={setPermission}
         />
         {verdict === undefined ? null : (
           <Banner tone={verdict.kind === 'allowed' ? 'ok' : 'off'} role="status">

@@ -14,7 +14,7 @@ import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { useMe } from '../session/session.tsx';
-import { curlCommand, saveAuthority } from './curl.ts';
+import { curlCommand, saveCaCommand } from './curl.ts';
 import { ROLES, type Role } from './may-do.ts';
 
 const DAYS = [7, 30, 90, 365] as const;
@@ -36,7 +36,7 @@ export function CreateToken({ onClose }: { readonly onClose: () => void }) {
   });
   const allowed = ROLES.slice(0, ROLES.indexOf(me?.role ?? 'viewer') + 1);
   if (token !== undefined) {
-    const authority = saveAuthority(window.location.origin, cluster?.ca.certificatePem);
+    const caCommand = saveCaCommand(window.location.origin, cluster?.ca.certificatePem);
     return (
       <Dialog
         open
@@ -57,12 +57,12 @@ export function CreateToken({ onClose }: { readonly onClose: () => void }) {
             label={t('tryIt')}
             text={curlCommand(window.location.origin, '/services', [`-H "Authorization: Bearer ${token}"`])}
           />
-          {authority === undefined ? null : (
+          {caCommand === undefined ? null : (
             <CopyField
               isNamed
               label={t('saveAuthority')}
-              text={authority}
-              shown={authority.replace(/\n[^]*/, ' …')}
+              text={caCommand}
+              shown={caCommand.replace(/\n[^]*/, ' …')}
             />
           )}
         </div>

@@ -10,7 +10,12 @@ import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import type { UserRole } from './may-do.ts';
-import { LinkToSend, makeLink, usePasswordWay, type MadeLink } from './password-way.tsx';
+import {
+  PasswordLinkField,
+  createPasswordLink,
+  usePasswordSetup,
+  type PasswordLink,
+} from './password-way.tsx';
 import { RoleField } from './role-field.tsx';
 
 /** Dialog that creates a user with a role and a password or an invitation link. */
@@ -19,24 +24,24 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
   const c = useTranslations('common');
   const [typedName, setName] = useState('');
   const [role, setRole] = useState<UserRole>('viewer');
-  const [link, setLink] = useState<MadeLink>();
-  const way = usePasswordWay();
+  const [link, setLink] = useState<PasswordLink>();
+  const passwordSetup = usePasswordSetup();
   const name = typedName.trim();
   // If only the link request failed, a retry must not create the user again.
-  const made = useRef<string>(undefined);
+  const createdName = useRef<string>(undefined);
   const action = useAction(async () => {
-    if (made.current !== name) {
-      const { password } = way;
+    if (createdName.current !== name) {
+      const { password } = passwordSetup;
       await call('createUser', { body: { name, role, ...(password === undefined ? {} : { password }) } });
-      made.current = name;
+      createdName.current = name;
     }
-    if (way.password === undefined) {
-      setLink(await makeLink(name));
+    if (passwordSetup.password === undefined) {
+      setLink(await createPasswordLink(name));
     } else {
       onClose();
     }
   });
-  const missing = name === '' ? t('nameMissing') : way.missing;
+  const missing = name === '' ? t('nameMissing') : passwordSetup.missing;
   if (link !== undefined) {
     return (
       <Dialog
@@ -50,7 +55,7 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
           </Button>
         }
       >
-        <LinkToSend name={name} link={link} />
+        <PasswordLinkField name={name} link={link} />
       </Dialog>
     );
   }
@@ -58,7 +63,7 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
     <ActionDialog
       isForm
       title={t('create')}
-      isModal={way.password !== undefined && way.password !== ''}
+      isModal={passwordSetup.password !== undefined && passwordSetup.password !== ''}
       confirm={c('create')}
       blocked={missing}
       action={action}
@@ -73,7 +78,7 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
         onChange={setName}
       />
       <RoleField value={role} onChange={setRole} />
-      {way.fields}
+      {passwordSetup.fields}
     </ActionDialog>
   );
 }

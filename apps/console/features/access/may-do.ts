@@ -2,57 +2,68 @@ import type { ClusterView, Permission, ResponseOf, RoleView, UserView } from '@s
 
 export type Role = RoleView['role'];
 export type UserRole = UserView['role'];
-export type HostRight = NonNullable<ClusterView['deployerPermissions']>[number];
+export type HostPermission = NonNullable<ClusterView['deployerPermissions']>[number];
 /** An API permission, or a permission for a service to access its host. */
-export type Deed = Permission | HostRight;
+export type AnyPermission = Permission | HostPermission;
 
 export const USER_ROLES: readonly UserRole[] = ['viewer', 'operator', 'deployer', 'admin'];
 export const ROLES: readonly Role[] = ['metrics', ...USER_ROLES];
-export const HOST_RIGHTS: readonly HostRight[] = ['host.paths', 'host.privileges', 'host.network'];
+export const HOST_PERMISSIONS: readonly HostPermission[] = ['host.paths', 'host.privileges', 'host.network'];
 
-export interface Rules {
+export interface AccessRules {
   readonly roles: ResponseOf<'listRoles'>['items'];
   /** Absent in clusters that predate host permissions. */
   readonly deployerPermissions: ClusterView['deployerPermissions'];
 }
 
 /** Result of an access check. A denial names the lowest sufficient role. */
-export type Verdict =
+export type AccessDecision =
   | { readonly kind: 'disabled' }
   | { readonly kind: 'allowed' }
   | { readonly kind: 'refused'; readonly needs: Role };
 
 /** Returns the host permissions of deployers. They hold all of them while the setting is absent. */
-export function givenRights(rights: Rules['deployerPermissions']): readonly HostRight[] {
-  return rights ?? HOST_RIGHTS;
+export function grantedHostPermissions(
+  granted: AccessRules['deployerPermissions'],
+): readonly HostPermission[] {
+  return granted ?? HOST_PERMISSIONS;
 }
 
-function isHostRight(deed: Deed): deed is HostRight {
-  return HOST_RIGHTS.includes(deed as HostRight);
+function isHostPermission(permission: AnyPermission): permission is HostPermission {
+  return HOST_PERMISSIONS.includes(permission as HostPermission);
 }
 
-export function holds(role: Role, deed: Deed, { roles, deployerPermissions }: Rules): boolean {
-  if (!isHostRight(deed)) {
-    return roles.find((each) => each.role === role)?.permissions.includes(deed) ?? false;
+export function hasPermission(
+  role: Role,
+  permission: AnyPermission,
+  { roles, deployerPermissions }: AccessRules,
+): boolean {
+  if (!isHostPermission(permission)) {
+    return roles.find((each) => each.role === role)?.permissions.includes(permission) ?? false;
   }
-  return role === 'admin' || (role === 'deployer' && givenRights(deployerPermissions).includes(deed));
+  return (
+    role === 'admin' ||
+    (role === 'deployer' && grantedHostPermissions(deployerPermissions).includes(permission))
+  );
 }
 
-export function mayDo(
-  person: { readonly role: Role; readonly disabled?: boolean | undefined },
-  deed: Deed,
-  rules: Rules,
-): Verdict {
-  if (person.disabled === true) {
+export function checkAccess(
+  user: { readonly role: Role; readonly disabled?: boolean | undefined },
+  permission: AnyPermission,
+  rules: AccessRules,
+): AccessDecision {
+  if (user.disabled === true) {
     return { kind: 'disabled' };
   }
-  return holds(person.role, deed, rules)
+  return hasPermission(user.role, permission, rules)
     ? { kind: 'allowed' }
-    : { kind: 'refused', needs: ROLES.find((role) => holds(role, deed, rules)) ?? 'admin' };
+    : { kind: 'refused', needs: ROLES.find((role) => hasPermission(role, permission, rules)) ?? 'admin' };
 }
 
 /** Groups permissions by resource in table order, so `node.read` and `node.write` are adjacent. */
-export function byKind(roles: Rules['roles']): ReadonlyMap<string, readonly Permission[]> {
+export function permissionsByResource(
+  roles: AccessRules['roles'],
+): ReadonlyMap<string, readonly Permission[]> {
   const all = roles.find(({ role }) => role === 'admin')?.permissions ?? [];
   return Map.groupBy(all, (permission) => permission.replace(/\..*/, ''));
 }

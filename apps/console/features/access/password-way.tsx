@@ -11,10 +11,10 @@ import { Banner } from '../../ui/layout/panel.tsx';
 import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
 import { welcomeLink } from './people.ts';
 
-const WAYS = ['link', 'typed'] as const;
+const METHODS = ['link', 'typed'] as const;
 
 /** Form state for setting a user's password. `password` is undefined if the user gets a one-time link. */
-export interface PasswordWay {
+export interface PasswordSetup {
   readonly password: string | undefined;
   /** Validation error, if any. */
   readonly missing: string | undefined;
@@ -22,11 +22,11 @@ export interface PasswordWay {
 }
 
 /** Offers a one-time link or a typed password. The link is safer, so it is the default. */
-export function usePasswordWay(): PasswordWay {
+export function usePasswordSetup(): PasswordSetup {
   const t = useTranslations('access');
-  const [way, setWay] = useState<(typeof WAYS)[number]>('link');
+  const [method, setMethod] = useState<(typeof METHODS)[number]>('link');
   const [typed, setTyped] = useState('');
-  const isTyped = way === 'typed';
+  const isTyped = method === 'typed';
   return {
     password: isTyped ? typed : undefined,
     missing: isTyped && typed.length < PASSWORD_LENGTH_MIN ? t('passwordShort') : undefined,
@@ -34,11 +34,11 @@ export function usePasswordWay(): PasswordWay {
       <>
         <Choice
           label={t('way')}
-          hint={t(`wayText.${way}`)}
-          value={way}
-          values={WAYS}
+          hint={t(`wayText.${method}`)}
+          value={method}
+          values={METHODS}
           name={(each) => t(`ways.${each}`)}
-          onChange={setWay}
+          onChange={setMethod}
         />
         {isTyped ? (
           <TextField
@@ -56,7 +56,7 @@ export function usePasswordWay(): PasswordWay {
   };
 }
 
-export interface MadeLink {
+export interface PasswordLink {
   readonly url: string;
   readonly expiresAtMs: number;
 }
@@ -65,12 +65,12 @@ export interface MadeLink {
  * Creates a one-time password link. It uses the browser's origin, which can differ from the manager's advertised
  * address.
  */
-export async function makeLink(name: string): Promise<MadeLink> {
+export async function createPasswordLink(name: string): Promise<PasswordLink> {
   const { token, expiresAtMs } = await call('createPasswordLink', { params: { user: name } });
   return { url: welcomeLink(window.location.origin, name, token), expiresAtMs };
 }
 
-export function LinkToSend({ name, link }: { readonly name: string; readonly link: MadeLink }) {
+export function PasswordLinkField({ name, link }: { readonly name: string; readonly link: PasswordLink }) {
   const t = useTranslations('access');
   const format = useFormatter();
   return (

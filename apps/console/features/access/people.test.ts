@@ -2,16 +2,16 @@ import { expect, test } from 'vitest';
 
 import type { UserView } from '@skep/contract';
 
-import { isLastAdministrator, personState, welcomeLink } from './people.ts';
+import { isLastAdministrator, userState, welcomeLink } from './people.ts';
 
-const user = (name: string, more: Partial<UserView> = {}): UserView => ({
+const user = (name: string, overrides: Partial<UserView> = {}): UserView => ({
   id: name,
   version: 1,
   createdAtMs: 1,
   updatedAtMs: 1,
   name,
   role: 'admin',
-  ...more,
+  ...overrides,
 });
 
 test('the last administrator is the only enabled user with the admin role', () => {
@@ -31,8 +31,8 @@ test.each([
   [{ linkExpiresAtMs: 9 }, 'person.invited'],
   [{ linkExpiresAtMs: 9, signedInAtMs: 3 }, 'person.enabled'],
   [{ linkExpiresAtMs: 9, disabled: true }, 'person.disabled'],
-])('%j is %s', (more, label) => {
-  expect(personState(user('ann', more)).label).toBe(label);
+])('%j is %s', (overrides, label) => {
+  expect(userState(user('ann', overrides)).label).toBe(label);
 });
 
 test("puts the link's token in the URL fragment, which is not sent to the server", () => {

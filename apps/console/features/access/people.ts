@@ -11,7 +11,7 @@ export function isLastAdministrator(user: UserView, users: readonly UserView[]):
 }
 
 /** Returns a user's status. `invited` means that the user has a password link and has never signed in. */
-export function personState(user: UserView): ViewState {
+export function userState(user: UserView): ViewState {
   if (user.disabled === true) {
     return { family: 'off', glyph: 'stopped', label: 'person.disabled' };
   }

@@ -8,20 +8,20 @@ import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
-import { HOST_RIGHTS, givenRights, type Rules } from './may-do.ts';
+import { HOST_PERMISSIONS, grantedHostPermissions, type AccessRules } from './may-do.ts';
 
-interface RightsDialogProps {
-  readonly rights: Rules['deployerPermissions'];
+interface HostPermissionsDialogProps {
+  readonly rights: AccessRules['deployerPermissions'];
   readonly onClose: () => void;
 }
 
 /** Dialog that grants or revokes the host permissions of deployers. */
-export function RightsDialog({ rights, onClose }: RightsDialogProps) {
+export function HostPermissionsDialog({ rights, onClose }: HostPermissionsDialogProps) {
   const t = useTranslations('roles');
   const settled = useSettled();
-  const [chosen, setChosen] = useState(givenRights(rights));
+  const [selected, setSelected] = useState(grantedHostPermissions(rights));
   const action = useAction(async () => {
-    const { rev } = await call('patchCluster', { body: { deployerPermissions: chosen } });
+    const { rev } = await call('patchCluster', { body: { deployerPermissions: selected } });
     await settled(rev);
     onClose();
   });
@@ -31,17 +31,19 @@ export function RightsDialog({ rights, onClose }: RightsDialogProps) {
       description={t('rightsKeep')}
       confirm={t('save')}
       action={action}
-      command={`swarm update --deployer-permissions ${chosen.length === 0 ? 'none' : chosen.join(',')}`}
+      command={`swarm update --deployer-permissions ${selected.length === 0 ? 'none' : selected.join(',')}`}
       onClose={onClose}
     >
-      {HOST_RIGHTS.map((right) => (
+      {HOST_PERMISSIONS.map((permission) => (
         <Checkbox
-          key={right}
-          label={t(`may.${right}`)}
-          hint={t(`risk.${right}`)}
-          checked={chosen.includes(right)}
-          onChange={(isGiven) => {
-            setChosen(HOST_RIGHTS.filter((each) => (each === right ? isGiven : chosen.includes(each))));
+          key={permission}
+          label={t(`may.${permission}`)}
+          hint={t(`risk.${permission}`)}
+          checked={selected.includes(permission)}
+          onChange={(isGranted) => {
+            setSelected(
+              HOST_PERMISSIONS.filter((each) => (each === permission ? isGranted : selected.includes(each))),
+            );
           }}
         />
       ))}

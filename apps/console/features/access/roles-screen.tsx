@@ -16,25 +16,32 @@ import { Pending } from '../../ui/layout/states.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { CheckAccess } from './check-access.tsx';
-import { HOST_RIGHTS, ROLES, byKind, givenRights, holds, type Rules } from './may-do.ts';
+import {
+  HOST_PERMISSIONS,
+  ROLES,
+  permissionsByResource,
+  grantedHostPermissions,
+  hasPermission,
+  type AccessRules,
+} from './may-do.ts';
 
-const RightsDialog = lazy(() =>
-  import('./rights-dialog.tsx').then((module) => ({ default: module.RightsDialog })),
+const HostPermissionsDialog = lazy(() =>
+  import('./rights-dialog.tsx').then((module) => ({ default: module.HostPermissionsDialog })),
 );
 
 /** Page with the permission matrix of all roles and an access check for one user. */
 export function RolesScreen() {
   const t = useTranslations('roles');
   const cluster = useRows('cluster')[0];
-  const asked = useAsk('roles', (signal) => call('listRoles', { signal }));
-  if (asked.data === undefined || cluster === undefined) {
+  const query = useAsk('roles', (signal) => call('listRoles', { signal }));
+  if (query.data === undefined || cluster === undefined) {
     return (
       <SectionPage page="roles">
-        <Pending query={asked} errorTitle={t('failed')} />
+        <Pending query={query} errorTitle={t('failed')} />
       </SectionPage>
     );
   }
-  const rules: Rules = { roles: asked.data.items, deployerPermissions: cluster.deployerPermissions };
+  const rules: AccessRules = { roles: query.data.items, deployerPermissions: cluster.deployerPermissions };
   return (
     <SectionPage page="roles">
       <div className="grid items-start gap-4 px-4 py-4 sm:px-6 xl:grid-cols-[minmax(0,3fr)_minmax(320px,2fr)]">
@@ -43,14 +50,14 @@ export function RolesScreen() {
         </Panel>
         <div className="min-w-0 space-y-4">
           <CheckAccess rules={rules} />
-          <HostRights rights={rules.deployerPermissions} />
+          <HostPermissions rights={rules.deployerPermissions} />
         </div>
       </div>
     </SectionPage>
   );
 }
 
-function RoleTable({ rules }: { readonly rules: Rules }) {
+function RoleTable({ rules }: { readonly rules: AccessRules }) {
   const t = useTranslations('roles');
   const shell = useTranslations('shell');
   return (
@@ -69,7 +76,7 @@ function RoleTable({ rules }: { readonly rules: Rules }) {
             ))}
           </tr>
         </thead>
-        {[...byKind(rules.roles)].map(([kind, permissions]) => (
+        {[...permissionsByResource(rules.roles)].map(([kind, permissions]) => (
           <tbody key={kind} className="border-b border-line/60 last:border-0">
             {permissions.map((permission) => (
               <PermissionRow key={permission} permission={permission} rules={rules} />
@@ -81,7 +88,13 @@ function RoleTable({ rules }: { readonly rules: Rules }) {
   );
 }
 
-function PermissionRow({ permission, rules }: { readonly permission: Permission; readonly rules: Rules }) {
+function PermissionRow({
+  permission,
+  rules,
+}: {
+  readonly permission: Permission;
+  readonly rules: AccessRules;
+}) {
   const t = useTranslations('roles');
   return (
     <tr className="hover:bg-raised">
@@ -89,7 +102,7 @@ function PermissionRow({ permission, rules }: { readonly permission: Permission;
         {t(`may.${permission}`)}
       </th>
       {ROLES.map((role) => {
-        const isHeld = holds(role, permission, rules);
+        const isHeld = hasPermission(role, permission, rules);
         return (
           <td key={role} className="px-1 py-1 text-center">
             {isHeld ? (
@@ -108,7 +121,7 @@ function PermissionRow({ permission, rules }: { readonly permission: Permission;
 }
 
 /** Panel that lists the host permissions of deployers. */
-function HostRights({ rights }: { readonly rights: Rules['deployerPermissions'] }) {
+function HostPermissions({ rights }: { readonly rights: AccessRules['deployerPermissions'] }) {
   const t = useTranslations('roles');
   const blocked = useBlocked('cluster.write');
   const [isChanging, setChanging] = useState(false);
@@ -125,19 +138,19 @@ function HostRights({ rights }: { readonly rights: Rules['deployerPermissions'] 
         <p className="text-muted">{t('rightsText')}</p>
         {rights === undefined ? <Banner tone="warn">{t('rightsOpen')}</Banner> : null}
         <ul className="space-y-2">
-          {HOST_RIGHTS.map((right) => {
-            const isGiven = givenRights(rights).includes(right);
+          {HOST_PERMISSIONS.map((permission) => {
+            const isGranted = grantedHostPermissions(rights).includes(permission);
             return (
-              <li key={right} className="flex items-start gap-2">
+              <li key={permission} className="flex items-start gap-2">
                 <StateGlyph
-                  glyph={isGiven ? 'complete' : 'stopped'}
-                  family={isGiven ? 'ok' : 'off'}
+                  glyph={isGranted ? 'complete' : 'stopped'}
+                  family={isGranted ? 'ok' : 'off'}
                   className="mt-1"
                 />
                 <span className="min-w-0">
-                  {t(`may.${right}`)}
+                  {t(`may.${permission}`)}
                   <span className="block text-xs text-muted">
-                    <code>{right}</code> · {isGiven ? t('given') : t('notGiven')}
+                    <code>{permission}</code> · {isGranted ? t('given') : t('notGiven')}
                   </span>
                 </span>
               </li>
@@ -147,7 +160,7 @@ function HostRights({ rights }: { readonly rights: Rules['deployerPermissions'] 
       </div>
       {isChanging ? (
         <Suspense>
-          <RightsDialog rights={rights} onClose={() => setChanging(false)} />
+          <HostPermissionsDialog rights={rights} onClose={() => setChanging(false)} />
         </Suspense>
       ) : null}
     </Panel>

@@ -27,11 +27,11 @@ type Token = ResponseOf<'listTokens'>['items'][number];
 export function TokensScreen() {
   const t = useTranslations('tokens');
   const shell = useTranslations('shell');
-  const asked = useAsk('tokens', (signal) => call('listTokens', { signal }));
+  const query = useAsk('tokens', (signal) => call('listTokens', { signal }));
   const blocked = useBlocked('token.own');
   const [isCreating, setCreating] = useState(false);
   const columns = useColumns();
-  const tokens = asked.data?.items ?? [];
+  const tokens = query.data?.items ?? [];
   const removal = useConfirmation((target: Token) => ({
     title: t('removeTitle', { name: target.name }),
     text: t('removeText'),
@@ -41,10 +41,10 @@ export function TokensScreen() {
     ]),
     act: async () => {
       await call('removeToken', { params: { token: target.id } });
-      asked.reload();
+      query.reload();
     },
   }));
-  const verbs = (token: Token) => (
+  const rowActions = (token: Token) => (
     <RemoveButton
       label={t('removeOf', { name: token.name })}
       blocked={blocked}
@@ -61,7 +61,7 @@ export function TokensScreen() {
       }
     >
       <QueryFrame
-        query={asked}
+        query={query}
         errorTitle={t('failed')}
         rows={4}
         isEmpty={tokens.length === 0}
@@ -79,7 +79,7 @@ export function TokensScreen() {
           columns={columns}
           rows={tokens}
           rowKey={(token) => token.id}
-          verbs={verbs}
+          verbs={rowActions}
           card={(token) => (
             <div className="flex items-center gap-2">
               <div className="min-w-0 flex-1">
@@ -88,7 +88,7 @@ export function TokensScreen() {
                   {shell(`roles.${token.role}`)} · {token.ownerName}
                 </p>
               </div>
-              {verbs(token)}
+              {rowActions(token)}
             </div>
           )}
         />
@@ -98,7 +98,7 @@ export function TokensScreen() {
           <CreateToken
             onClose={() => {
               setCreating(false);
-              asked.reload();
+              query.reload();
             }}
           />
         ) : null}

@@ -13,7 +13,12 @@ import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useMe } from '../session/session.tsx';
-import { LinkToSend, makeLink, usePasswordWay, type MadeLink } from './password-way.tsx';
+import {
+  PasswordLinkField,
+  createPasswordLink,
+  usePasswordSetup,
+  type PasswordLink,
+} from './password-way.tsx';
 import { RoleField } from './role-field.tsx';
 
 interface UserDialogProps {
@@ -30,7 +35,7 @@ export function UserDialog({ verb, ...props }: UserDialogProps) {
     case 'password':
       return <PasswordDialog {...props} />;
     default:
-      return <EndDialog verb={verb} {...props} />;
+      return <RevokeDialog verb={verb} {...props} />;
   }
 }
 
@@ -60,12 +65,12 @@ function RoleDialog({ user, onClose }: Props) {
 function PasswordDialog({ user, onClose }: Props) {
   const t = useTranslations('access');
   const c = useTranslations('common');
-  const [link, setLink] = useState<MadeLink>();
-  const way = usePasswordWay();
+  const [link, setLink] = useState<PasswordLink>();
+  const passwordSetup = usePasswordSetup();
   const action = useAction(async () => {
-    const { password } = way;
+    const { password } = passwordSetup;
     if (password === undefined) {
-      setLink(await makeLink(user.name));
+      setLink(await createPasswordLink(user.name));
       return;
     }
     await call('patchUser', { params: { user: user.id }, body: { password } });
@@ -86,9 +91,9 @@ function PasswordDialog({ user, onClose }: Props) {
               type="submit"
               form="new-password"
               busy={action.isBusy}
-              blocked={way.missing}
+              blocked={passwordSetup.missing}
             >
-              {way.password === undefined ? t('makeLink') : t('setPassword')}
+              {passwordSetup.password === undefined ? t('makeLink') : t('setPassword')}
             </Button>
           </>
         ) : (
@@ -104,30 +109,30 @@ function PasswordDialog({ user, onClose }: Props) {
           className="space-y-4"
           onSubmit={(event) => {
             event.preventDefault();
-            if (way.missing === undefined) {
+            if (passwordSetup.missing === undefined) {
               void action.run();
             }
           }}
         >
-          {way.fields}
+          {passwordSetup.fields}
           <InlineProblem error={action.error} />
         </form>
       ) : (
-        <LinkToSend name={user.name} link={link} />
+        <PasswordLinkField name={user.name} link={link} />
       )}
     </Dialog>
   );
 }
 
-type End = 'sessions' | 'disable' | 'remove';
+type RevokeAction = 'sessions' | 'disable' | 'remove';
 
-const COMMANDS: Readonly<Record<End, string>> = {
+const COMMANDS: Readonly<Record<RevokeAction, string>> = {
   sessions: 'swarm user update --revoke-sessions',
   disable: 'swarm user update --disable',
   remove: 'swarm user rm',
 };
 
-async function end(verb: End, user: string): Promise<void> {
+async function revoke(verb: RevokeAction, user: string): Promise<void> {
   switch (verb) {
     case 'sessions':
       await call('endUserSessions', { params: { user } });
@@ -140,18 +145,18 @@ async function end(verb: End, user: string): Promise<void> {
   }
 }
 
-function EndDialog({ verb, user, onClose }: Props & { readonly verb: End }) {
+function RevokeDialog({ verb, user, onClose }: Props & { readonly verb: RevokeAction }) {
   const t = useTranslations('access');
   const me = useMe();
-  const isOwn = me?.userId === user.id;
+  const isSelf = me?.userId === user.id;
   return (
     <ConfirmRemoval
       title={t(`ends.${verb}`, { name: user.name })}
-      text={isOwn ? t(`ownText.${verb}`) : t(`endText.${verb}`)}
+      text={isSelf ? t(`ownText.${verb}`) : t(`endText.${verb}`)}
       command={`${COMMANDS[verb]} ${user.name}`}
       confirm={t(`verbs.${verb}`)}
       onClose={onClose}
-      act={() => end(verb, user.id)}
+      act={() => revoke(verb, user.id)}
     >
       {verb === 'sessions' ? <RemainingTokens user={user} /> : null}
     </ConfirmRemoval>

@@ -9,23 +9,23 @@ import { IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
-export type UserVerb = 'role' | 'password' | 'sessions' | 'disable' | 'enable' | 'remove';
+export type UserAction = 'role' | 'password' | 'sessions' | 'disable' | 'enable' | 'remove';
 
 interface UserMenuProps {
   readonly user: UserView;
   /** The last administrator cannot be demoted, disabled or removed. */
   readonly isLast: boolean;
-  readonly onChoose: (verb: UserVerb) => void;
+  readonly onChoose: (verb: UserAction) => void;
 }
 
 export function UserMenu({ user, isLast, onChoose }: UserMenuProps) {
   const t = useTranslations('access');
   const blocked = useBlocked('user.write');
-  const kept = blocked ?? (isLast ? t('lastAdministrator') : undefined);
-  const entry = (verb: UserVerb, why: string | undefined) => ({
+  const lastAdminBlocked = blocked ?? (isLast ? t('lastAdministrator') : undefined);
+  const entry = (verb: UserAction, reason: string | undefined) => ({
     key: verb,
     label: t(`verbs.${verb}`),
-    blocked: why,
+    blocked: reason,
     tone: verb === 'remove' ? ('danger' as const) : ('plain' as const),
     onSelect: () => {
       onChoose(verb);
@@ -40,15 +40,15 @@ export function UserMenu({ user, isLast, onChoose }: UserMenuProps) {
         </IconButton>
       }
       entries={[
-        entry('role', kept),
+        entry('role', lastAdminBlocked),
         entry('password', blocked ?? (user.disabled === true ? t('enableFirst') : undefined)),
         entry(
           'sessions',
           blocked ?? ((user.sessions ?? 0) + (user.logins ?? 0) === 0 ? t('noSessions') : undefined),
         ),
-        user.disabled === true ? entry('enable', blocked) : entry('disable', kept),
+        user.disabled === true ? entry('enable', blocked) : entry('disable', lastAdminBlocked),
         'line',
-        entry('remove', kept),
+        entry('remove', lastAdminBlocked),
       ]}
     />
   );

@@ -18,14 +18,14 @@ import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { Allowed } from '../session/allowed.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
-import { isLastAdministrator, personState } from './people.ts';
-import { UserMenu, type UserVerb } from './user-menu.tsx';
+import { isLastAdministrator, userState } from './people.ts';
+import { UserMenu, type UserAction } from './user-menu.tsx';
 
 const CreateUser = lazy(() => import('./create-user.tsx').then((module) => ({ default: module.CreateUser })));
 const UserDialog = lazy(() => import('./user-dialog.tsx').then((module) => ({ default: module.UserDialog })));
 
-interface Wanted {
-  readonly verb: Exclude<UserVerb, 'enable'>;
+interface OpenDialog {
+  readonly verb: Exclude<UserAction, 'enable'>;
   readonly user: UserView;
 }
 
@@ -34,16 +34,16 @@ export function UsersScreen() {
   const t = useTranslations('access');
   const forbidden = useForbidden('user.read');
   const blocked = useBlocked('user.write');
-  const asked = useAsk(forbidden === undefined ? 'users' : undefined, (signal) =>
+  const query = useAsk(forbidden === undefined ? 'users' : undefined, (signal) =>
     call('listUsers', { signal }),
   );
   const [isCreating, setCreating] = useState(false);
-  const [wanted, setWanted] = useState<Wanted>();
-  const enabling = useAction(async (user: UserView) => {
+  const [dialog, setDialog] = useState<OpenDialog>();
+  const enableMutation = useAction(async (user: UserView) => {
     await call('patchUser', { params: { user: user.id }, body: { disabled: false } });
-    asked.reload();
+    query.reload();
   });
-  const users = asked.data?.items ?? [];
+  const users = query.data?.items ?? [];
   const columns = useColumns();
   const menu = (user: UserView) => (
     <UserMenu
@@ -51,9 +51,9 @@ export function UsersScreen() {
       isLast={isLastAdministrator(user, users)}
       onChoose={(verb) => {
         if (verb === 'enable') {
-          void enabling.run(user);
+          void enableMutation.run(user);
         } else {
-          setWanted({ verb, user });
+          setDialog({ verb, user });
         }
       }}
     />
@@ -69,7 +69,7 @@ export function UsersScreen() {
     >
       <Allowed title={t('hidden')} forbidden={forbidden}>
         <QueryFrame
-          query={asked}
+          query={query}
           errorTitle={t('failed')}
           rows={4}
           isEmpty={users.length === 0}
@@ -79,9 +79,9 @@ export function UsersScreen() {
             </Empty>
           }
         >
-          {enabling.error === undefined ? null : (
+          {enableMutation.error === undefined ? null : (
             <div className="p-4 sm:px-6">
-              <InlineProblem error={enabling.error} />
+              <InlineProblem error={enableMutation.error} />
             </div>
           )}
 
@@ -102,16 +102,16 @@ export function UsersScreen() {
           <CreateUser
             onClose={() => {
               setCreating(false);
-              asked.reload();
+              query.reload();
             }}
           />
         ) : null}
-        {wanted === undefined ? null : (
+        {dialog === undefined ? null : (
           <UserDialog
-            {...wanted}
+            {...dialog}
             onClose={() => {
-              setWanted(undefined);
-              asked.reload();
+              setDialog(undefined);
+              query.reload();
             }}
           />
         )}
@@ -139,7 +139,7 @@ function UserCard({ user, menu }: { readonly user: UserView; readonly menu: Reac
       <div className="min-w-0 flex-1">
         <p className="flex flex-wrap items-baseline gap-x-3 text-base">
           <UserName user={user} />
-          <StateBadge state={personState(user)} />
+          <StateBadge state={userState(user)} />
         </p>
         <p className="text-xs text-muted">
           {shell(`roles.${user.role}`)} ·{' '}
@@ -159,9 +159,9 @@ function UserCard({ user, menu }: { readonly user: UserView; readonly menu: Reac
 
 /** Returns a function that names a language in the current locale: `French`, `français`. */
 function useLanguageName(): (locale: string) => string {
-  const reader = useLocale();
+  const uiLocale = useLocale();
   return useMemo(() => {
-    const names = new Intl.DisplayNames([reader], { type: 'language' });
+    const names = new Intl.DisplayNames([uiLocale], { type: 'language' });
     return (locale) => {
       try {
         return names.of(locale) ?? locale;
@@ -170,7 +170,7 @@ function useLanguageName(): (locale: string) => string {
         return locale;
       }
     };
-  }, [reader]);
+  }, [uiLocale]);
 }
 
 function useColumns(): readonly Column<UserView>[] {
@@ -192,8 +192,8 @@ function useColumns(): readonly Column<UserView>[] {
         key: 'state',
         header: t('state'),
         width: '160px',
-        cell: (user) => <StateBadge state={personState(user)} />,
-        sort: (user) => personState(user).label,
+        cell: (user) => <StateBadge state={userState(user)} />,
+        sort: (user) => userState(user).label,
       },
       {
         key: 'signedIn',

@@ -62,7 +62,7 @@ function JobBanner({ job }: { readonly job: BackupJobView }) {
   }
   const list = format.list(contentsOf(backup).map(({ kind, count }) => t(`contents.${kind}`, { count })));
   return failedParts(backup).length > 0 ? (
-    <Incomplete backup={backup} />
+    <IncompleteBanner backup={backup} />
   ) : (
     <Banner tone="ok" role="status">
       <p className="font-semibold">{t(`jobs.${type}.completed`)}</p>
@@ -72,7 +72,7 @@ function JobBanner({ job }: { readonly job: BackupJobView }) {
 }
 
 /** Lists the volumes and images that a backup lacks. */
-export function Incomplete({ backup }: { readonly backup: Backup }) {
+export function IncompleteBanner({ backup }: { readonly backup: Backup }) {
   const t = useTranslations('backups');
   return (
     <Banner tone="warn" role="alert">

@@ -9,7 +9,7 @@ import { Button } from '../../ui/controls/button.tsx';
 import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { contentsOf, type Backup } from './backup-state.ts';
-import { RULES } from './schedule-form.ts';
+import { RETENTION_RULES } from './schedule-form.ts';
 
 interface SchedulePanelProps {
   readonly schedule: BackupScheduleView | undefined;
@@ -52,7 +52,7 @@ function ScheduleFacts({ schedule }: { readonly schedule: BackupScheduleView }) 
   const format = useFormatter();
   const duration = useDuration();
   const { destination, frequency, retention, volumes = 'none', images, nextAtMs } = schedule;
-  const kept = RULES.flatMap((rule) => {
+  const retentionRules = RETENTION_RULES.flatMap((rule) => {
     const count = retention[rule];
     return count === undefined ? [] : [t(`kept.${rule}`, { count })];
   });
@@ -76,7 +76,7 @@ function ScheduleFacts({ schedule }: { readonly schedule: BackupScheduleView }) 
           <span className="block text-xs break-all text-muted">{destination.endpoint}</span>
         )}
       </Fact>
-      <Fact name={t('keep')}>{format.list(kept)}</Fact>
+      <Fact name={t('keep')}>{format.list(retentionRules)}</Fact>
       <Fact name={t('volumes')}>
         {Array.isArray(volumes) ? volumes.join(', ') : t(`volumeChoices.${volumes}`)}
       </Fact>
@@ -103,7 +103,7 @@ function NextTime({ atMs }: { readonly atMs: number }) {
   );
 }
 
-interface DrillPanelProps {
+interface LatestBackupPanelProps {
   /** The newest valid backup. */
   readonly backup: Backup | undefined;
   readonly blocked: string | undefined;
@@ -112,7 +112,7 @@ interface DrillPanelProps {
 }
 
 /** Panel that shows the contents of the newest valid backup and offers to verify it. */
-export function DrillPanel({ backup, blocked, isBusy, onCheck }: DrillPanelProps) {
+export function LatestBackupPanel({ backup, blocked, isBusy, onCheck }: LatestBackupPanelProps) {
   const t = useTranslations('backups');
   const format = useFormatter();
   if (backup === undefined) {

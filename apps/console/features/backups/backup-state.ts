@@ -4,7 +4,7 @@ import type { ViewState } from '@skep/reasons';
 export type Backup = ResponseOf<'listBackups'>['items'][number];
 
 /** Whether the backup has a file that passed its last check. */
-export function isGood({ rev, error }: Backup): boolean {
+export function isValid({ rev, error }: Backup): boolean {
   return rev !== undefined && error === undefined;
 }
 
@@ -28,10 +28,10 @@ export function backupState(backup: Backup): ViewState {
   if (backup.isKeptForVolumes === true && backup.error === undefined) {
     return { family: 'off', glyph: 'paused', label: 'backup.keptForVolumes' };
   }
-  if (isGood(backup) && failedParts(backup).length > 0) {
+  if (isValid(backup) && failedParts(backup).length > 0) {
     return { family: 'warn', glyph: 'attention', label: 'backup.incomplete' };
   }
-  if (isGood(backup)) {
+  if (isValid(backup)) {
     return { family: 'ok', glyph: 'complete', label: 'backup.good' };
   }
   return backup.rev === undefined
@@ -40,17 +40,27 @@ export function backupState(backup: Backup): ViewState {
 }
 
 /** Object kinds in a backup's summary, in display order. */
-const TOLD = ['service', 'stack', 'secret', 'config', 'network', 'node', 'user', 'volume', 'image'] as const;
+const SUMMARY_KINDS = [
+  'service',
+  'stack',
+  'secret',
+  'config',
+  'network',
+  'node',
+  'user',
+  'volume',
+  'image',
+] as const;
 
 export function contentsOf({ contents = {}, volumes = [], images = [] }: Backup): readonly {
-  readonly kind: (typeof TOLD)[number];
+  readonly kind: (typeof SUMMARY_KINDS)[number];
   readonly count: number;
 }[] {
   const saved = (parts: readonly { readonly error?: string | undefined }[]) =>
     parts.filter(({ error }) => error === undefined).length;
   // `contents.volume` counts the records in the store, not the data in the backup.
   const counts: Record<string, number> = { ...contents, volume: saved(volumes), image: saved(images) };
-  return TOLD.flatMap((kind) => {
+  return SUMMARY_KINDS.flatMap((kind) => {
     const count = counts[kind] ?? 0;
     return count === 0 ? [] : [{ kind, count }];
   });

@@ -20,9 +20,9 @@ import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { BackupJobStatus, Incomplete } from './backup-job-status.tsx';
-import { DrillPanel, SchedulePanel } from './backup-panels.tsx';
-import { backupState, bytesOf, failedParts, isGood, type Backup } from './backup-state.ts';
+import { BackupJobStatus, IncompleteBanner } from './backup-job-status.tsx';
+import { LatestBackupPanel, SchedulePanel } from './backup-panels.tsx';
+import { backupState, bytesOf, failedParts, isValid, type Backup } from './backup-state.ts';
 
 const RemoveBackup = lazy(() =>
   import('./remove-backup.tsx').then((module) => ({ default: module.RemoveBackup })),
@@ -36,18 +36,18 @@ interface Backups {
   readonly items: readonly Backup[];
 }
 
-const PACE_MS = 15_000;
+const POLL_INTERVAL_MS = 15_000;
 /** Poll interval while a user waits for the first backup of a new schedule, which starts immediately. */
-const FIRST_PACE_MS = 1_500;
+const FIRST_BACKUP_POLL_INTERVAL_MS = 1_500;
 
-function paceOf(backups: Backups | undefined): number {
+function pollIntervalOf(backups: Backups | undefined): number {
   const setAtMs = backups?.schedule?.setAtMs;
   const isFirstAwaited =
     setAtMs !== undefined && backups?.items.every(({ endedAtMs }) => endedAtMs < setAtMs) === true;
-  return isFirstAwaited ? FIRST_PACE_MS : PACE_MS;
+  return isFirstAwaited ? FIRST_BACKUP_POLL_INTERVAL_MS : POLL_INTERVAL_MS;
 }
 
-async function ask(signal: AbortSignal): Promise<Backups> {
+async function fetchBackups(signal: AbortSignal): Promise<Backups> {
   const [{ schedule }, { items }] = await Promise.all([
     call('getBackupSchedule', { signal }),
     call('listBackups', { signal }),
@@ -59,15 +59,15 @@ async function ask(signal: AbortSignal): Promise<Backups> {
 export function BackupsScreen() {
   const t = useTranslations('backups');
   const blocked = useBlocked('cluster.backup');
-  const { data, error, reload } = usePolled('backups', ask, paceOf);
+  const { data, error, reload } = usePolled('backups', fetchBackups, pollIntervalOf);
   const [isEditing, setEditing] = useState(false);
   const [deleted, setDeleted] = useState<string>();
   const job = useBackupJob(reload);
   const check = (name: string) => job.start({ type: 'check', name });
   const schedule = data?.schedule ?? undefined;
   const items = data?.items ?? [];
-  const newest = items.find(isGood);
-  const needsPlace =
+  const newest = items.find(isValid);
+  const jobBlocked =
     blocked ?? (schedule === undefined ? t('needsSchedule') : job.isBusy ? t('jobBusy') : undefined);
   const unscheduling = useConfirmation(() => ({
     title: t('endTitle'),
@@ -84,9 +84,9 @@ export function BackupsScreen() {
       page="backups"
       actions={
         data === undefined ? null : (
-          <MainVerb
+          <PrimaryAction
             hasSchedule={schedule !== undefined}
-            blocked={schedule === undefined ? blocked : needsPlace}
+            blocked={schedule === undefined ? blocked : jobBlocked}
             isBusy={job.activeType === 'backup'}
             onSet={() => setEditing(true)}
             onMake={() => job.start({ type: 'backup' })}
@@ -107,7 +107,7 @@ export function BackupsScreen() {
       >
         <div className="space-y-4 py-4">
           <div className="space-y-4 px-4 empty:hidden sm:px-6">
-            <Trouble newest={items[0]} job={job} />
+            <BackupAlert newest={items[0]} job={job} />
             <BackupJobStatus job={job} />
           </div>
           <div className="grid items-start gap-4 px-4 sm:px-6 lg:grid-cols-2">
@@ -117,14 +117,14 @@ export function BackupsScreen() {
               onChange={() => setEditing(true)}
               onEnd={() => unscheduling.open()}
             />
-            <DrillPanel
+            <LatestBackupPanel
               backup={newest}
-              blocked={needsPlace}
+              blocked={jobBlocked}
               isBusy={job.activeType === 'check'}
               onCheck={check}
             />
           </div>
-          <BackupsTable backups={items} blocked={needsPlace} onCheck={check} onDelete={setDeleted} />
+          <BackupsTable backups={items} blocked={jobBlocked} onCheck={check} onDelete={setDeleted} />
         </div>
       </QueryFrame>
       <Suspense>
@@ -147,7 +147,7 @@ export function BackupsScreen() {
   );
 }
 
-interface MainVerbProps {
+interface PrimaryActionProps {
   readonly hasSchedule: boolean;
   readonly blocked: string | undefined;
   readonly isBusy: boolean;
@@ -156,7 +156,7 @@ interface MainVerbProps {
 }
 
 /** Starts a backup, or opens the schedule dialog if no schedule defines a destination yet. */
-function MainVerb({ hasSchedule, blocked, isBusy, onSet, onMake }: MainVerbProps) {
+function PrimaryAction({ hasSchedule, blocked, isBusy, onSet, onMake }: PrimaryActionProps) {
   const t = useTranslations('backups');
   const Icon = hasSchedule ? Archive : CalendarClock;
   return (
@@ -173,14 +173,14 @@ function MainVerb({ hasSchedule, blocked, isBusy, onSet, onMake }: MainVerbProps
 }
 
 /** Shown while the newest backup is failed, damaged or incomplete. */
-function Trouble({ newest, job }: { readonly newest: Backup | undefined; readonly job: BackupJob }) {
+function BackupAlert({ newest, job }: { readonly newest: Backup | undefined; readonly job: BackupJob }) {
   const t = useTranslations('backups');
   // The job status already shows this error.
   if (newest === undefined || newest.name === job.job?.backup?.name) {
     return null;
   }
-  if (isGood(newest)) {
-    return failedParts(newest).length === 0 ? null : <Incomplete backup={newest} />;
+  if (isValid(newest)) {
+    return failedParts(newest).length === 0 ? null : <IncompleteBanner backup={newest} />;
   }
   return (
     <Banner tone="bad" role="alert">
@@ -202,7 +202,7 @@ interface BackupsTableProps {
 function BackupsTable({ backups, blocked, onCheck, onDelete }: BackupsTableProps) {
   const t = useTranslations('backups');
   const columns = useColumns();
-  const verbs = (backup: Backup) =>
+  const rowActions = (backup: Backup) =>
     backup.rev === undefined ? null : (
       <>
         <IconButton
@@ -220,10 +220,12 @@ function BackupsTable({ backups, blocked, onCheck, onDelete }: BackupsTableProps
       </>
     );
   const noteOf = (backup: Backup) => {
-    const kept = (backup.volumes ?? []).map(({ node, name }) => `${node}/${name}`).join(', ');
+    const volumeNames = (backup.volumes ?? []).map(({ node, name }) => `${node}/${name}`).join(', ');
     return (
       backup.error ??
-      (backup.isKeptForVolumes === true ? t('keptFor', { list: kept }) : failedParts(backup).join('; '))
+      (backup.isKeptForVolumes === true
+        ? t('keptFor', { list: volumeNames })
+        : failedParts(backup).join('; '))
     );
   };
   return backups.length === 0 ? (
@@ -237,7 +239,7 @@ function BackupsTable({ backups, blocked, onCheck, onDelete }: BackupsTableProps
       note={(backup) =>
         noteOf(backup) === '' ? null : <span className="block truncate text-muted">└ {noteOf(backup)}</span>
       }
-      verbs={verbs}
+      verbs={rowActions}
       card={(backup) => (
         <div className="flex items-center gap-2">
           <div className="min-w-0 flex-1 space-y-0.5">
@@ -250,7 +252,7 @@ function BackupsTable({ backups, blocked, onCheck, onDelete }: BackupsTableProps
             <p className="mono text-xs break-all text-muted">{backup.name}</p>
             <p className="text-xs break-words empty:hidden">{noteOf(backup)}</p>
           </div>
-          {verbs(backup)}
+          {rowActions(backup)}
         </div>
       )}
     />

@@ -13,12 +13,12 @@ import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import {
-  RULES,
+  RETENTION_RULES,
   UNITS,
   VOLUME_CHOICES,
   bodyOf,
   formOf,
-  missingIn,
+  firstMissingField,
   type ScheduleForm,
 } from './schedule-form.ts';
 
@@ -28,7 +28,7 @@ interface ScheduleDialogProps {
   readonly onSaved: () => void;
 }
 
-interface PartProps {
+interface SectionProps {
   readonly form: ScheduleForm;
   readonly change: (part: Partial<ScheduleForm>) => void;
 }
@@ -47,7 +47,7 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
     await call('putBackupSchedule', { body: bodyOf(form) });
     onSaved();
   });
-  const missing = missingIn(form, schedule !== undefined);
+  const missing = firstMissingField(form, schedule !== undefined);
   return (
     <Dialog
       open
@@ -81,12 +81,12 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
           }
         }}
       >
-        <PlaceFields form={form} change={change} hasKey={schedule?.destination.type === 's3'} />
+        <DestinationFields form={form} change={change} hasKey={schedule?.destination.type === 's3'} />
         <TimingFields form={form} change={change} />
         <ContentFields form={form} change={change} />
         <Group title={t('keep')} hint={t('keepHint')}>
           <div className="grid grid-cols-2 gap-4 sm:grid-cols-4">
-            {RULES.map((rule) => (
+            {RETENTION_RULES.map((rule) => (
               <TextField
                 key={rule}
                 label={t(`rules.${rule}`)}
@@ -127,7 +127,7 @@ function Group({ title, hint, children }: GroupProps) {
   );
 }
 
-function PlaceFields({ form, change, hasKey }: PartProps & { readonly hasKey: boolean }) {
+function DestinationFields({ form, change, hasKey }: SectionProps & { readonly hasKey: boolean }) {
   const t = useTranslations('backups');
   const text = (
     name: 'endpoint' | 'region' | 'bucket' | 'prefix' | 'accessKeyId' | 'secretAccessKey',
@@ -217,7 +217,7 @@ function PlaceFields({ form, change, hasKey }: PartProps & { readonly hasKey: bo
   );
 }
 
-function ContentFields({ form, change }: PartProps) {
+function ContentFields({ form, change }: SectionProps) {
   const t = useTranslations('backups');
   return (
     <Group title={t('include')}>
@@ -251,7 +251,7 @@ function ContentFields({ form, change }: PartProps) {
   );
 }
 
-function TimingFields({ form, change }: PartProps) {
+function TimingFields({ form, change }: SectionProps) {
   const t = useTranslations('backups');
   return (
     <Group title={t('schedule')}>

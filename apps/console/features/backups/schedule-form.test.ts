@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { ENDPOINTS, type BackupScheduleView } from '@skep/contract';
 
-import { bodyOf, formOf, missingIn } from './schedule-form.ts';
+import { bodyOf, formOf, firstMissingField } from './schedule-form.ts';
 
 const folder: BackupScheduleView = {
   destination: { type: 'folder', path: '/mnt/backups' },
@@ -48,17 +48,19 @@ test('shows an interval in the largest unit that divides it', () => {
 });
 
 test('the default form needs a destination and a passphrase, and then passes API validation', () => {
-  const usual = formOf(undefined, 'Europe/Paris');
-  expect(missingIn(usual, false)).toBe('path');
-  const placed = { ...usual, path: '/mnt/backups' };
-  expect(missingIn(placed, false)).toBe('passphrase');
-  expect(missingIn(placed, true)).toBeUndefined();
-  expect(missingIn({ ...placed, type: 's3', endpoint: 'https://a', bucket: 'abc' }, true)).toBe('key');
-  expect(missingIn({ ...placed, rhythm: 'interval', every: '0' }, true)).toBe('every');
-  expect(missingIn({ ...placed, keep: { last: '', daily: '', weekly: '', monthly: ' ' } }, true)).toBe(
-    'keep',
+  const defaults = formOf(undefined, 'Europe/Paris');
+  expect(firstMissingField(defaults, false)).toBe('path');
+  const withPath = { ...defaults, path: '/mnt/backups' };
+  expect(firstMissingField(withPath, false)).toBe('passphrase');
+  expect(firstMissingField(withPath, true)).toBeUndefined();
+  expect(firstMissingField({ ...withPath, type: 's3', endpoint: 'https://a', bucket: 'abc' }, true)).toBe(
+    'key',
   );
-  const body = bodyOf({ ...placed, passphrase: 'correct horse battery' });
+  expect(firstMissingField({ ...withPath, rhythm: 'interval', every: '0' }, true)).toBe('every');
+  expect(
+    firstMissingField({ ...withPath, keep: { last: '', daily: '', weekly: '', monthly: ' ' } }, true),
+  ).toBe('keep');
+  const body = bodyOf({ ...withPath, passphrase: 'correct horse battery' });
   expect(ENDPOINTS.putBackupSchedule.body.parse(body)).toEqual(body);
 });
 

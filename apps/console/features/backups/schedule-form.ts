@@ -5,7 +5,7 @@ const UNITS_MS = { days: 86_400_000, hours: 3_600_000, minutes: 60_000 } as cons
 type Unit = keyof typeof UNITS_MS;
 export const UNITS = ['minutes', 'hours', 'days'] as const satisfies readonly Unit[];
 export const VOLUME_CHOICES = ['none', 'all', 'named'] as const;
-export const RULES = ['last', 'daily', 'weekly', 'monthly'] as const;
+export const RETENTION_RULES = ['last', 'daily', 'weekly', 'monthly'] as const;
 
 /** Form state of a schedule. Numbers are strings, so that partial input is preserved. */
 export interface ScheduleForm {
@@ -24,7 +24,7 @@ export interface ScheduleForm {
   readonly timeZone: string;
   readonly every: string;
   readonly unit: Unit;
-  readonly keep: Readonly<Record<(typeof RULES)[number], string>>;
+  readonly keep: Readonly<Record<(typeof RETENTION_RULES)[number], string>>;
   readonly volumes: (typeof VOLUME_CHOICES)[number];
   /** Separated by commas or spaces. */
   readonly volumeNames: string;
@@ -32,7 +32,7 @@ export interface ScheduleForm {
   readonly passphrase: string;
 }
 
-type PlaceForm = Pick<
+type DestinationForm = Pick<
   ScheduleForm,
   | 'type'
   | 'path'
@@ -46,7 +46,7 @@ type PlaceForm = Pick<
   | 'caPem'
 >;
 
-const NO_PLACE: PlaceForm = {
+const EMPTY_DESTINATION: DestinationForm = {
   type: 'folder',
   path: '',
   endpoint: '',
@@ -59,25 +59,27 @@ const NO_PLACE: PlaceForm = {
   caPem: '',
 };
 
-function placeFormOf(destination: BackupScheduleView['destination'] | undefined): PlaceForm {
+function destinationFormOf(destination: BackupScheduleView['destination'] | undefined): DestinationForm {
   if (destination?.type !== 's3') {
-    return { ...NO_PLACE, path: destination?.path ?? '' };
+    return { ...EMPTY_DESTINATION, path: destination?.path ?? '' };
   }
   const { prefix = '', isPathStyle = false, caPem = '', ...rest } = destination;
-  return { ...NO_PLACE, ...rest, prefix, isPathStyle, caPem };
+  return { ...EMPTY_DESTINATION, ...rest, prefix, isPathStyle, caPem };
 }
 
 type TimingForm = Pick<ScheduleForm, 'rhythm' | 'at' | 'timeZone' | 'every' | 'unit'>;
 
 function timingFormOf(frequency: BackupScheduleView['frequency'] | undefined, timeZone: string): TimingForm {
-  const usual = { rhythm: 'daily', at: '03:30', timeZone, every: '6', unit: 'hours' } as const;
+  const defaults = { rhythm: 'daily', at: '03:30', timeZone, every: '6', unit: 'hours' } as const;
   if (frequency?.type !== 'interval') {
-    return frequency === undefined ? usual : { ...usual, at: frequency.at, timeZone: frequency.timeZone };
+    return frequency === undefined
+      ? defaults
+      : { ...defaults, at: frequency.at, timeZone: frequency.timeZone };
   }
   const { intervalMs } = frequency;
   const units = Object.keys(UNITS_MS) as Unit[];
   const unit = units.find((each) => intervalMs % UNITS_MS[each] === 0) ?? 'minutes';
-  return { ...usual, rhythm: 'interval', every: String(Math.round(intervalMs / UNITS_MS[unit])), unit };
+  return { ...defaults, rhythm: 'interval', every: String(Math.round(intervalMs / UNITS_MS[unit])), unit };
 }
 
 /** Returns the form state of a schedule, or the defaults. Secrets are write-only, so they start empty. */
@@ -91,7 +93,7 @@ export function formOf(schedule: BackupScheduleView | undefined, timeZone: strin
   } = schedule ?? {};
   const text = (count: number | undefined) => (count === undefined ? '' : String(count));
   return {
-    ...placeFormOf(destination),
+    ...destinationFormOf(destination),
     ...timingFormOf(frequency, timeZone),
     keep: {
       last: text(retention.last),
@@ -111,7 +113,7 @@ function namesOf({ volumeNames }: ScheduleForm): string[] {
 }
 
 /** Returns the first required field that is empty. The managers validate the rest. */
-export function missingIn(
+export function firstMissingField(
   form: ScheduleForm,
   hasPassphrase: boolean,
 ): 'path' | 'bucket' | 'key' | 'every' | 'keep' | 'volumes' | 'passphrase' | undefined {
@@ -138,7 +140,7 @@ export function missingIn(
 }
 
 export function bodyOf(form: ScheduleForm): BodyOf<'putBackupSchedule'> {
-  const given = (name: string, value: string) => (value.trim() === '' ? {} : { [name]: value.trim() });
+  const optional = (name: string, value: string) => (value.trim() === '' ? {} : { [name]: value.trim() });
   return {
     destination:
       form.type === 'folder'
@@ -150,8 +152,8 @@ export function bodyOf(form: ScheduleForm): BodyOf<'putBackupSchedule'> {
             bucket: form.bucket.trim(),
             accessKeyId: form.accessKeyId.trim(),
             secretAccessKey: form.secretAccessKey,
-            ...given('prefix', form.prefix),
-            ...given('caPem', form.caPem),
+            ...optional('prefix', form.prefix),
+            ...optional('caPem', form.caPem),
             ...(form.isPathStyle ? { isPathStyle: true } : {}),
           },
     frequency:
@@ -159,7 +161,7 @@ export function bodyOf(form: ScheduleForm): BodyOf<'putBackupSchedule'> {
         ? { type: 'daily', at: form.at, timeZone: form.timeZone.trim() }
         : { type: 'interval', intervalMs: Math.round(Number(form.every) * UNITS_MS[form.unit]) },
     retention: Object.fromEntries(
-      RULES.flatMap((rule) =>
+      RETENTION_RULES.flatMap((rule) =>
         form.keep[rule].trim() === '' ? [] : [[rule, Number(form.keep[rule])] as const],
       ),
     ),

@@ -10,7 +10,7 @@ import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
-import { LIMITS, clusterPatch, formOfCluster, wrongFields, type ClusterField } from './cluster-form.ts';
+import { LIMITS, clusterPatch, formOfCluster, invalidFields, type ClusterField } from './cluster-form.ts';
 
 const FIELDS: readonly ClusterField[] = ['name', 'history', 'certificateDays', 'heartbeatSeconds'];
 
@@ -25,7 +25,7 @@ export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
   const settled = useSettled();
   const [base] = useState(() => formOfCluster(spec));
   const [form, setForm] = useState(base);
-  const wrong = wrongFields(base, form);
+  const invalid = invalidFields(base, form);
   const patch = clusterPatch(base, form);
   const action = useAction(async () => {
     const { rev } = await call('patchCluster', { body: patch ?? {} });
@@ -33,7 +33,11 @@ export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
     onClose();
   });
   const blocked =
-    patch === undefined ? t('unchanged') : wrong.length > 0 ? t('wrong', { count: wrong.length }) : undefined;
+    patch === undefined
+      ? t('unchanged')
+      : invalid.length > 0
+        ? t('wrong', { count: invalid.length })
+        : undefined;
   return (
     <ActionDialog
       isForm
@@ -50,7 +54,7 @@ export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
           hint={t(`texts.${field}`)}
           isDirty={form[field] !== base[field]}
           error={
-            !wrong.includes(field)
+            !invalid.includes(field)
               ? undefined
               : field === 'name'
                 ? t('nameWrong')

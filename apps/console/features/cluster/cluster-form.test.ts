@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { ClusterSpec, defaultClusterSpec } from '@skep/model';
 
-import { clusterPatch, formOfCluster, wrongFields } from './cluster-form.ts';
+import { clusterPatch, formOfCluster, invalidFields } from './cluster-form.ts';
 
 const spec = defaultClusterSpec('lab');
 const base = formOfCluster(spec);
@@ -11,7 +11,7 @@ test('an unchanged form produces no patch and no errors', () => {
   expect(base).toMatchObject({ name: 'lab', certificateDays: '90', heartbeatSeconds: '1' });
   expect(clusterPatch(base, base)).toBeUndefined();
   const odd = formOfCluster({ ...spec, ca: { nodeCertExpiryNs: 1 } });
-  expect([wrongFields(odd, odd), clusterPatch(odd, odd)]).toEqual([[], undefined]);
+  expect([invalidFields(odd, odd), clusterPatch(odd, odd)]).toEqual([[], undefined]);
 });
 
 test('patches only the changed fields, in a valid format', () => {
@@ -36,5 +36,5 @@ test.each([
   [{ certificateDays: '0' }, 'certificateDays'],
   [{ heartbeatSeconds: '0' }, 'heartbeatSeconds'],
 ])('rejects %j and names the field', (typed, field) => {
-  expect(wrongFields(base, { ...base, ...typed })).toEqual([field]);
+  expect(invalidFields(base, { ...base, ...typed })).toEqual([field]);
 });

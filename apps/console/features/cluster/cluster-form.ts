@@ -21,36 +21,36 @@ export const LIMITS = {
   heartbeatSeconds: { min: 0.5, max: 60 },
 } as const;
 
-const short = (value: number): string => String(Math.round(value * 100) / 100);
+const formatNumber = (value: number): string => String(Math.round(value * 100) / 100);
 
 export function formOfCluster(spec: Spec): ClusterForm {
   return {
     name: spec.name,
     history: String(spec.orchestration.taskHistoryRetentionLimit),
-    certificateDays: short(spec.ca.nodeCertExpiryNs / NS_PER_DAY),
-    heartbeatSeconds: short(spec.dispatcher.heartbeatPeriodNs / NS_PER_SECOND),
+    certificateDays: formatNumber(spec.ca.nodeCertExpiryNs / NS_PER_DAY),
+    heartbeatSeconds: formatNumber(spec.dispatcher.heartbeatPeriodNs / NS_PER_SECOND),
   };
 }
 
 /** Parses a number with a decimal point or a decimal comma. */
-function numberOf(text: string): number {
+function parseNumber(text: string): number {
   return text.trim() === '' ? Number.NaN : Number(text.trim().replace(',', '.'));
 }
 
 /** Returns the changed fields that are invalid. Unchanged fields are not validated. */
-export function wrongFields(base: ClusterForm, form: ClusterForm): readonly ClusterField[] {
-  const isWrong = (field: ClusterField): boolean => {
+export function invalidFields(base: ClusterForm, form: ClusterForm): readonly ClusterField[] {
+  const isInvalid = (field: ClusterField): boolean => {
     if (form[field] === base[field]) {
       return false;
     }
     if (field === 'name') {
       return form.name.trim() === '' || form.name.trim().length > 255;
     }
-    const value = numberOf(form[field]);
+    const value = parseNumber(form[field]);
     const { min, max } = LIMITS[field];
     return !(value >= min && value <= max) || (field === 'history' && !Number.isInteger(value));
   };
-  return (Object.keys(form) as ClusterField[]).filter(isWrong);
+  return (Object.keys(form) as ClusterField[]).filter(isInvalid);
 }
 
 /** Returns a merge patch of the changed fields, or undefined if there are none. */
@@ -58,12 +58,14 @@ export function clusterPatch(base: ClusterForm, form: ClusterForm): Record<strin
   const isChanged = (field: ClusterField) => form[field] !== base[field];
   const patch = {
     ...(isChanged('name') ? { name: form.name.trim() } : {}),
-    ...(isChanged('history') ? { orchestration: { taskHistoryRetentionLimit: numberOf(form.history) } } : {}),
+    ...(isChanged('history')
+      ? { orchestration: { taskHistoryRetentionLimit: parseNumber(form.history) } }
+      : {}),
     ...(isChanged('certificateDays')
-      ? { ca: { nodeCertExpiryNs: Math.round(numberOf(form.certificateDays) * NS_PER_DAY) } }
+      ? { ca: { nodeCertExpiryNs: Math.round(parseNumber(form.certificateDays) * NS_PER_DAY) } }
       : {}),
     ...(isChanged('heartbeatSeconds')
-      ? { dispatcher: { heartbeatPeriodNs: Math.round(numberOf(form.heartbeatSeconds) * NS_PER_SECOND) } }
+      ? { dispatcher: { heartbeatPeriodNs: Math.round(parseNumber(form.heartbeatSeconds) * NS_PER_SECOND) } }
       : {}),
   };
   return Object.keys(patch).length === 0 ? undefined : patch;

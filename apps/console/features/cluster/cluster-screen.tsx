@@ -41,8 +41,8 @@ export function ClusterScreen() {
             <ValueMasking cluster={cluster} />
           </div>
           <div className="min-w-0 space-y-4">
-            <Lock isOn={cluster.spec.autoLockManagers} />
-            <Joining />
+            <AutolockPanel isOn={cluster.spec.autoLockManagers} />
+            <JoinTokensPanel />
             <RootCertificate ca={cluster.ca} />
           </div>
         </div>
@@ -111,16 +111,16 @@ function Settings({ spec }: { readonly spec: ClusterView['spec'] }) {
   );
 }
 
-type LockWay = 'on' | 'off' | 'show' | 'rotate';
+type LockAction = 'on' | 'off' | 'show' | 'rotate';
 
 /** Panel for the autolock setting and the unlock key. */
-function Lock({ isOn }: { readonly isOn: boolean }) {
+function AutolockPanel({ isOn }: { readonly isOn: boolean }) {
   const t = useTranslations('cluster');
   const write = useBlocked('cluster.write');
   const read = useBlocked('unlockKey.read');
   const rotate = useBlocked('unlockKey.rotate');
-  const [way, setWay] = useState<LockWay>();
-  const verbs: readonly (readonly [LockWay, string | undefined])[] = isOn
+  const [action, setAction] = useState<LockAction>();
+  const actions: readonly (readonly [LockAction, string | undefined])[] = isOn
     ? [
         ['show', read],
         ['rotate', rotate],
@@ -139,16 +139,16 @@ function Lock({ isOn }: { readonly isOn: boolean }) {
         />
         <p className="text-muted">{t('lockText')}</p>
         <div className="flex flex-wrap gap-2">
-          {verbs.map(([verb, blocked]) => (
-            <Button key={verb} blocked={blocked} onClick={() => setWay(verb)}>
+          {actions.map(([verb, blocked]) => (
+            <Button key={verb} blocked={blocked} onClick={() => setAction(verb)}>
               {t(`lockVerbs.${verb}`)}
             </Button>
           ))}
         </div>
       </div>
-      {way === undefined ? null : (
+      {action === undefined ? null : (
         <Suspense>
-          <LockDialog way={way} onClose={() => setWay(undefined)} />
+          <LockDialog way={action} onClose={() => setAction(undefined)} />
         </Suspense>
       )}
     </Panel>
@@ -156,7 +156,7 @@ function Lock({ isOn }: { readonly isOn: boolean }) {
 }
 
 /** Panel for the join tokens. They are fetched on demand, because they are secrets and each read is audited. */
-function Joining() {
+function JoinTokensPanel() {
   const t = useTranslations('cluster');
   const blocked = useBlocked('joinToken.read');
   const [isOpen, setOpen] = useState(false);
@@ -185,7 +185,7 @@ function Joining() {
 function RootCertificate({ ca }: { readonly ca: ClusterView['ca'] }) {
   const t = useTranslations('cluster');
   const format = useFormatter();
-  const ends = useRows('nodes').flatMap(({ certificate }) =>
+  const expiries = useRows('nodes').flatMap(({ certificate }) =>
     certificate === undefined ? [] : [certificate.expiresAtMs],
   );
   return (
@@ -196,9 +196,9 @@ function RootCertificate({ ca }: { readonly ca: ClusterView['ca'] }) {
           {ca.expiresAtMs === undefined ? null : (
             <Fact name={t('end')}>{format.dateTime(ca.expiresAtMs, { dateStyle: 'long' })}</Fact>
           )}
-          {ends.length === 0 ? null : (
+          {expiries.length === 0 ? null : (
             <Fact name={t('nodeEnd')}>
-              {format.dateTime(Math.min(...ends), { dateStyle: 'long' })}
+              {format.dateTime(Math.min(...expiries), { dateStyle: 'long' })}
               <span className="block text-xs text-muted">{t('renewed')}</span>
             </Fact>
           )}

@@ -21,11 +21,11 @@ export function JoinTokens({ onClose }: { readonly onClose: () => void }) {
   const c = useTranslations('common');
   const n = useTranslations('nodes');
   const blocked = useBlocked('joinToken.rotate');
-  const asked = useAsk('join-tokens', (signal) => call('getJoinTokens', { signal }));
+  const query = useAsk('join-tokens', (signal) => call('getJoinTokens', { signal }));
   const nodes = useRows('nodes');
-  const rotating = useAction(async (role: (typeof ROLES)[number]) => {
+  const rotateMutation = useAction(async (role: (typeof ROLES)[number]) => {
     await call('rotateJoinToken', { body: { role } });
-    asked.reload();
+    query.reload();
   });
   return (
     <Dialog
@@ -37,8 +37,8 @@ export function JoinTokens({ onClose }: { readonly onClose: () => void }) {
       footer={<Button onClick={onClose}>{c('close')}</Button>}
     >
       <div className="space-y-4">
-        {asked.data === undefined && asked.error === undefined ? <Loading rows={2} /> : null}
-        {asked.data === undefined
+        {query.data === undefined && query.error === undefined ? <Loading rows={2} /> : null}
+        {query.data === undefined
           ? null
           : ROLES.map((role) => (
               <section key={role} className="space-y-1">
@@ -46,17 +46,17 @@ export function JoinTokens({ onClose }: { readonly onClose: () => void }) {
                   <h3 className="font-medium">{n(`roles.${role}`)}</h3>
                   <Button
                     blocked={blocked}
-                    busy={rotating.isBusy}
+                    busy={rotateMutation.isBusy}
                     aria-label={t('replaceOf', { role: n(`roles.${role}`) })}
-                    onClick={() => void rotating.run(role)}
+                    onClick={() => void rotateMutation.run(role)}
                   >
                     {t('replace')}
                   </Button>
                 </div>
-                <CopyField label={n(`roles.${role}`)} text={joinCommand(asked.data?.[role] ?? '', nodes)} />
+                <CopyField label={n(`roles.${role}`)} text={joinCommand(query.data?.[role] ?? '', nodes)} />
               </section>
             ))}
-        <InlineProblem error={rotating.error ?? asked.error} />
+        <InlineProblem error={rotateMutation.error ?? query.error} />
       </div>
     </Dialog>
   );

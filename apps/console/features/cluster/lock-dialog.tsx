@@ -22,10 +22,10 @@ interface LockDialogProps {
   readonly onClose: () => void;
 }
 
-export function LockDialog({ way, onClose }: LockDialogProps) {
+export function LockDialog({ way: mode, onClose }: LockDialogProps) {
   const t = useTranslations('cluster');
-  if (way !== 'off') {
-    return <KeyDialog way={way} onClose={onClose} />;
+  if (mode !== 'off') {
+    return <KeyDialog way={mode} onClose={onClose} />;
   }
   return (
     <ConfirmRemoval
@@ -41,17 +41,17 @@ export function LockDialog({ way, onClose }: LockDialogProps) {
   );
 }
 
-async function keyBy(way: 'on' | 'show' | 'rotate'): Promise<string> {
-  if (way === 'on') {
+async function fetchUnlockKey(mode: 'on' | 'show' | 'rotate'): Promise<string> {
+  if (mode === 'on') {
     await call('patchCluster', { body: { autoLockManagers: true } });
   }
-  const { unlockKey } = await call(way === 'rotate' ? 'rotateUnlockKey' : 'getUnlockKey');
+  const { unlockKey } = await call(mode === 'rotate' ? 'rotateUnlockKey' : 'getUnlockKey');
   return unlockKey ?? '';
 }
 
 /** Dialog that shows the unlock key. For a new key, the user must retype its last characters to confirm. */
 function KeyDialog({
-  way,
+  way: mode,
   onClose,
 }: {
   readonly way: 'on' | 'show' | 'rotate';
@@ -61,14 +61,14 @@ function KeyDialog({
   const [key, setKey] = useState<string>();
   const [proof, setProof] = useState('');
   const action = useAction(async () => {
-    setKey(await keyBy(way));
+    setKey(await fetchUnlockKey(mode));
   });
   if (key === undefined) {
     return (
       <ConfirmDialog
-        title={t(`lockTitles.${way}`)}
-        description={t(`lockTexts.${way}`)}
-        confirm={t(`lockVerbs.${way}`)}
+        title={t(`lockTitles.${mode}`)}
+        description={t(`lockTexts.${mode}`)}
+        confirm={t(`lockVerbs.${mode}`)}
         busy={action.isBusy}
         onConfirm={() => void action.run()}
         onClose={onClose}
@@ -77,7 +77,7 @@ function KeyDialog({
       </ConfirmDialog>
     );
   }
-  const isKept = way === 'show' || proof.trim() === key.slice(-PROOF_LENGTH);
+  const isConfirmed = mode === 'show' || proof.trim() === key.slice(-PROOF_LENGTH);
   return (
     <Dialog
       open
@@ -85,7 +85,7 @@ function KeyDialog({
       isModal
       title={t('key')}
       footer={
-        <Button tone="primary" blocked={isKept ? undefined : t('proofFirst')} onClick={onClose}>
+        <Button tone="primary" blocked={isConfirmed ? undefined : t('proofFirst')} onClick={onClose}>
           {t('kept')}
         </Button>
       }
@@ -93,7 +93,7 @@ function KeyDialog({
       <div className="space-y-4">
         <Banner tone="warn">{t('keyText')}</Banner>
         <CopyField label={t('key')} text={key} />
-        {way === 'show' ? null : (
+        {mode === 'show' ? null : (
           <TextField
             label={t('proof', { count: PROOF_LENGTH })}
             hint={t('proofHint')}

@@ -19,13 +19,13 @@ export function ValueMasking({ cluster }: { readonly cluster: Pick<ClusterView, 
   const settled = useSettled();
   const isEnabled = cluster.maskSensitiveValues === true;
 
-  const toggle = useConfirmation((wanted: boolean) => ({
-    title: wanted ? t('enable') : t('disable'),
-    text: wanted ? t('enabledText') : t('disabledText'),
-    confirm: wanted ? t('enable') : t('disable'),
-    command: `swarm update --mask-sensitive-values=${String(wanted)}`,
+  const toggle = useConfirmation((enable: boolean) => ({
+    title: enable ? t('enable') : t('disable'),
+    text: enable ? t('enabledText') : t('disabledText'),
+    confirm: enable ? t('enable') : t('disable'),
+    command: `swarm update --mask-sensitive-values=${String(enable)}`,
     act: async () => {
-      await settled((await call('patchCluster', { body: { maskSensitiveValues: wanted } })).rev);
+      await settled((await call('patchCluster', { body: { maskSensitiveValues: enable } })).rev);
     },
   }));
   return (

@@ -23,13 +23,13 @@ export function VolumeFailover({
   const settled = useSettled();
   // Clusters created by 0.1.0 and 0.2.0 have no value, which means enabled.
   const isEnabled = cluster.volumeFailover ?? true;
-  const toggle = useConfirmation((wanted: boolean) => ({
-    title: wanted ? t('enable') : t('disable'),
-    text: wanted ? t('enabledText') : t('disabledText'),
-    confirm: wanted ? t('enable') : t('disable'),
-    command: `swarm update --volume-failover=${String(wanted)}`,
+  const toggle = useConfirmation((enable: boolean) => ({
+    title: enable ? t('enable') : t('disable'),
+    text: enable ? t('enabledText') : t('disabledText'),
+    confirm: enable ? t('enable') : t('disable'),
+    command: `swarm update --volume-failover=${String(enable)}`,
     act: async () => {
-      await settled((await call('patchCluster', { body: { volumeFailover: wanted } })).rev);
+      await settled((await call('patchCluster', { body: { volumeFailover: enable } })).rev);
     },
   }));
   return (

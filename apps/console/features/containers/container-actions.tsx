@@ -13,63 +13,66 @@ import { IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import type { ContainerVerb } from './container-dialog.tsx';
+import type { ContainerAction } from './container-dialog.tsx';
 import { isUp, shellNameOf } from './container-state.ts';
 
 const ContainerDialog = lazy(() =>
   import('./container-dialog.tsx').then((module) => ({ default: module.ContainerDialog })),
 );
 
-interface Verbs {
-  readonly ask: (verb: ContainerVerb, container: ContainerView) => void;
+interface Actions {
+  readonly ask: (verb: ContainerAction, container: ContainerView) => void;
   readonly start: (container: ContainerView) => void;
 }
 
-const VerbsContext = createContext<Verbs>({ ask: () => undefined, start: () => undefined });
+const ActionsContext = createContext<Actions>({ ask: () => undefined, start: () => undefined });
 
 interface ContainerActionsProps {
   /** Called after an action has succeeded. */
-  readonly onDone: (verb: ContainerVerb | 'start') => void;
+  readonly onDone: (verb: ContainerAction | 'start') => void;
   readonly children: ReactNode;
 }
 
 export function ContainerActions({ onDone, children }: ContainerActionsProps) {
-  const [wanted, setWanted] = useState<{ readonly verb: ContainerVerb; readonly container: ContainerView }>();
-  const starting = useAction(async ({ id, nodeId }: ContainerView) => {
+  const [dialog, setDialog] = useState<{
+    readonly verb: ContainerAction;
+    readonly container: ContainerView;
+  }>();
+  const startMutation = useAction(async ({ id, nodeId }: ContainerView) => {
     await call('startContainer', { params: { container: id }, query: { node: nodeId } });
     onDone('start');
   });
-  const { run } = starting;
-  const verbs = useMemo<Verbs>(
+  const { run } = startMutation;
+  const actions = useMemo<Actions>(
     () => ({
-      ask: (verb, container) => setWanted({ verb, container }),
+      ask: (verb, container) => setDialog({ verb, container }),
       start: (container) => void run(container),
     }),
     [run],
   );
   return (
-    <VerbsContext value={verbs}>
-      {starting.error === undefined ? null : (
+    <ActionsContext value={actions}>
+      {startMutation.error === undefined ? null : (
         <div className="px-4 pt-4 sm:px-6">
-          <InlineProblem error={starting.error} />
+          <InlineProblem error={startMutation.error} />
         </div>
       )}
       {children}
-      {wanted === undefined ? null : (
+      {dialog === undefined ? null : (
         <Suspense>
           <ContainerDialog
-            {...wanted}
-            onClose={() => setWanted(undefined)}
-            onDone={() => onDone(wanted.verb)}
+            {...dialog}
+            onClose={() => setDialog(undefined)}
+            onDone={() => onDone(dialog.verb)}
           />
         </Suspense>
       )}
-    </VerbsContext>
+    </ActionsContext>
   );
 }
 
-export function useContainerVerbs(): Verbs {
-  return useContext(VerbsContext);
+export function useContainerActions(): Actions {
+  return useContext(ActionsContext);
 }
 
 /**
@@ -101,7 +104,7 @@ export function useContainerShell(): {
 /** Shows a start or stop button and a menu with the other container actions. */
 export function ContainerMenu({ container }: { readonly container: ContainerView }) {
   const t = useTranslations('containers');
-  const { ask, start } = useContainerVerbs();
+  const { ask, start } = useContainerActions();
   const blocked = useContainerBlocked()(container);
   const shell = useContainerShell();
   const { name } = container;

@@ -9,16 +9,16 @@ import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { isUp } from './container-state.ts';
 
 /** Container actions that need confirmation. Starting does not. */
-export type ContainerVerb = 'stop' | 'restart' | 'remove';
+export type ContainerAction = 'stop' | 'restart' | 'remove';
 
 interface ContainerDialogProps {
-  readonly verb: ContainerVerb;
+  readonly verb: ContainerAction;
   readonly container: ContainerView;
   readonly onClose: () => void;
   readonly onDone: () => void;
 }
 
-async function act(verb: ContainerVerb, container: ContainerView): Promise<void> {
+async function runAction(verb: ContainerAction, container: ContainerView): Promise<void> {
   const params = { container: container.id };
   const query = { node: container.nodeId };
   if (verb === 'remove') {
@@ -28,7 +28,7 @@ async function act(verb: ContainerVerb, container: ContainerView): Promise<void>
   }
 }
 
-function commandOf(verb: ContainerVerb, container: ContainerView): string {
+function commandOf(verb: ContainerAction, container: ContainerView): string {
   const { name } = container;
   return verb === 'remove'
     ? `swarm container rm ${isUp(container) ? '--force ' : ''}${name}`
@@ -48,7 +48,7 @@ export function ContainerDialog({ verb, container, onClose, onDone }: ContainerD
       confirm={t(`verbs.${verb}`)}
       onClose={onClose}
       act={async () => {
-        await act(verb, container);
+        await runAction(verb, container);
         onDone();
       }}
     />

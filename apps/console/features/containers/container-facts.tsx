@@ -68,7 +68,7 @@ export function ContainerFacts({ container }: { readonly container: ContainerVie
           </Facts>
         </Panel>
         <div className="space-y-4">
-          <Reach container={container} />
+          <ConnectionsPanel container={container} />
           {labels.length === 0 ? null : (
             <Panel title={t('labels')}>
               <ul className="mono space-y-0.5 break-all">
@@ -87,7 +87,7 @@ export function ContainerFacts({ container }: { readonly container: ContainerVie
   );
 }
 
-function Reach({ container }: { readonly container: ContainerView }) {
+function ConnectionsPanel({ container }: { readonly container: ContainerView }) {
   const t = useTranslations('containers');
   const { networks, ports, mounts, nodeId } = container;
   return (

@@ -7,7 +7,7 @@ import type { ContainerView } from '@skep/contract';
 import { LogViewer } from '../../components/logs/log-viewer.tsx';
 import { PageRest } from '../../ui/layout/page.tsx';
 
-const NOTHING_MORE = {};
+const EMPTY_SELECTOR = {};
 
 /**
  * Shows the logs of any container. It uses the container endpoint, because containers and tasks have separate
@@ -21,7 +21,7 @@ export function ContainerLogs({ container }: { readonly container: ContainerView
       <LogViewer
         // The stream ends when the container exits, so a restart remounts the viewer.
         key={startedAtMs}
-        select={NOTHING_MORE}
+        select={EMPTY_SELECTOR}
         path={`/nodes/${encodeURIComponent(nodeId)}/containers/${encodeURIComponent(name)}/logs/stream`}
         name={name}
         emptyHint={t('silent')}

@@ -31,7 +31,7 @@ const ContainerShell = lazy(() =>
   import('./container-shell.tsx').then((module) => ({ default: module.ContainerShell })),
 );
 
-const PACE_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 const TABS = ['overview', 'logs', 'shell'] as const;
 type Tab = (typeof TABS)[number];
 
@@ -43,18 +43,18 @@ export function ContainerScreen() {
   const id = search.get('id') ?? '';
   const node = search.get('node') ?? '';
   const address = `${node}/${id}`;
-  const asked = usePolled(
+  const query = usePolled(
     id === '' || node === '' ? undefined : address,
     (signal) => call('listContainers', { query: { node, id }, signal }),
-    () => PACE_MS,
+    () => POLL_INTERVAL_MS,
   );
-  const found = asked.data?.items[0];
+  const found = query.data?.items[0];
   const container = useLastKnown(found, address);
   const crumbs = [{ label: t('title'), href: routes.containers() }];
   if (container === undefined) {
     return (
       <Page title={id.slice(0, 12)} heading={t('one')} crumbs={crumbs}>
-        <Absent asked={asked} isNamed={id !== '' && node !== ''} />
+        <ContainerFallback asked={query} isNamed={id !== '' && node !== ''} />
       </Page>
     );
   }
@@ -64,28 +64,28 @@ export function ContainerScreen() {
         if (verb === 'remove') {
           router.push(routes.containers());
         } else {
-          asked.reload();
+          query.reload();
         }
       }}
     >
-      <Known
+      <ContainerPage
         container={container}
         // An unreachable node is no evidence that the container was removed.
-        isGone={found === undefined && asked.data?.missing.length === 0}
-        missing={asked.data?.missing ?? []}
+        isGone={found === undefined && query.data?.missing.length === 0}
+        missing={query.data?.missing ?? []}
         tab={TABS.find((each) => each === search.get('tab')) ?? 'overview'}
       />
     </ContainerActions>
   );
 }
 
-interface AbsentProps {
+interface ContainerFallbackProps {
   readonly asked: Omit<Asked<ResponseOf<'listContainers'>>, 'isLoading'>;
   readonly isNamed: boolean;
 }
 
 /** Shows the loading, error or not-found state of the page. */
-function Absent({ asked: { data, error, reload }, isNamed }: AbsentProps) {
+function ContainerFallback({ asked: { data, error, reload }, isNamed }: ContainerFallbackProps) {
   const t = useTranslations('containers');
   const missing = data?.missing ?? [];
   if (!isNamed || (data !== undefined && missing.length === 0)) {
@@ -105,14 +105,14 @@ function Absent({ asked: { data, error, reload }, isNamed }: AbsentProps) {
   );
 }
 
-interface KnownProps {
+interface ContainerPageProps {
   readonly missing: readonly MissingNode[];
   readonly container: ContainerView;
   readonly isGone: boolean;
   readonly tab: Tab;
 }
 
-function Known({ container, isGone, missing, tab }: KnownProps) {
+function ContainerPage({ container, isGone, missing, tab }: ContainerPageProps) {
   const t = useTranslations('containers');
   const forbidden = { logs: useForbidden('container.logs'), shell: useForbidden('container.exec') };
   const { id, name, node, nodeId } = container;

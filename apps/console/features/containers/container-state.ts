@@ -2,7 +2,7 @@ import type { ContainerView } from '@skep/contract';
 import type { ViewState } from '@skep/reasons';
 
 /** Exit codes after SIGINT, SIGKILL and SIGTERM. */
-const ENDED_BY_SIGNAL: readonly number[] = [130, 137, 143];
+const SIGNAL_EXIT_CODES: readonly number[] = [130, 137, 143];
 
 /** Returns a container's display state. A container that was stopped on purpose is not an error. */
 export function containerState(
@@ -35,7 +35,7 @@ export function containerState(
       if (exitCode === 0) {
         return { family: 'off', glyph: 'complete', label: 'container.completed' };
       }
-      return ENDED_BY_SIGNAL.includes(exitCode)
+      return SIGNAL_EXIT_CODES.includes(exitCode)
         ? { family: 'off', glyph: 'stopped', label: 'container.stopped' }
         : { family: 'bad', glyph: 'failed', label: 'container.failed', params: { code: exitCode } };
   }

@@ -26,12 +26,12 @@ import {
   ContainerMenu,
   useContainerBlocked,
   useContainerShell,
-  useContainerVerbs,
+  useContainerActions,
 } from './container-actions.tsx';
 import { ContainerOwner } from './container-owner.tsx';
 import { containerState, kindOf } from './container-state.ts';
 
-const CHOSEN_BY = ['state', 'kind', 'node'];
+const FACETS = ['state', 'kind', 'node'];
 const NONE: readonly ContainerView[] = [];
 
 const hrefOf = ({ id, nodeId }: ContainerView) => routes.container({ id, node: nodeId });
@@ -39,28 +39,28 @@ const hrefOf = ({ id, nodeId }: ContainerView) => routes.container({ id, node: n
 /** Page that lists the task, Compose and standalone containers of all nodes. */
 export function ContainersScreen() {
   const t = useTranslations('containers');
-  const asked = usePolled(
+  const query = usePolled(
     'containers',
     (signal) => call('listContainers', { signal }),
     () => PACE_MS,
   );
   return (
-    <Page title={t('title')} actions={<PruneButton kind="container" onDone={asked.reload} />}>
-      <ContainerActions onDone={asked.reload}>
-        <Containers asked={asked} />
+    <Page title={t('title')} actions={<PruneButton kind="container" onDone={query.reload} />}>
+      <ContainerActions onDone={query.reload}>
+        <Containers asked={query} />
       </ContainerActions>
     </Page>
   );
 }
 
-function Containers({ asked }: { readonly asked: Polled<ResponseOf<'listContainers'>> }) {
+function Containers({ asked: query }: { readonly asked: Polled<ResponseOf<'listContainers'>> }) {
   const t = useTranslations('containers');
   const label = useStateLabel();
   const router = useRouter();
-  const { ask } = useContainerVerbs();
+  const { ask } = useContainerActions();
   const blockedOf = useContainerBlocked();
   const shell = useContainerShell();
-  const containers = asked.data?.items ?? NONE;
+  const containers = query.data?.items ?? NONE;
   const factsOf = useCallback(
     (container: ContainerView): Facts => {
       const state = containerState(container);
@@ -79,11 +79,11 @@ function Containers({ asked }: { readonly asked: Polled<ResponseOf<'listContaine
     },
     [label],
   );
-  const list = useFiltered(containers, factsOf, CHOSEN_BY);
+  const list = useFiltered(containers, factsOf, FACETS);
   const columns = useColumns();
   return (
     <HostList
-      asked={asked}
+      asked={query}
       failed={t('failed')}
       list={list}
       label={t('filter')}

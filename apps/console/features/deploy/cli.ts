@@ -46,11 +46,11 @@ function resourceOptions(resources: ServiceSpec['task']['resources']): readonly 
 }
 
 /** Builds the equivalent `swarm service create` command. It omits fields that have no flag. */
-export function cliOf(spec: ServiceSpec): string {
+export function serviceCreateCommand(spec: ServiceSpec): string {
   const { container, placement, resources, networks } = spec.task;
   const each = (option: string, values: readonly string[] | undefined) =>
     (values ?? []).map((value) => `--${option} ${shellQuoteIfNeeded(value)}`);
-  const words = [
+  const args = [
     'swarm service create',
     `--name ${shellQuoteIfNeeded(spec.name)}`,
     ...modeOptions(spec.mode),
@@ -74,5 +74,5 @@ export function cliOf(spec: ServiceSpec): string {
     shellQuoteIfNeeded(container.image),
     ...(container.args ?? []).map(shellQuoteIfNeeded),
   ];
-  return words.join(' ');
+  return args.join(' ');
 }

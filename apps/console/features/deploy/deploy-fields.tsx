@@ -10,7 +10,7 @@ import { IconButton } from '../../ui/controls/button.tsx';
 import { Field, Stepper, TextArea, TextField } from '../../ui/controls/field.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import type { FieldErrors } from './field-errors.ts';
-import { More, type ChangeMark, type TextKey } from './more-fields.tsx';
+import { AdvancedFields, type ChangeMark, type TextKey } from './more-fields.tsx';
 import { PortRows } from './rows.tsx';
 
 interface FieldsProps {
@@ -130,7 +130,7 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
           </Field>
         </div>
       </Panel>
-      <More form={form} change={change} errors={errors} text={text} mark={mark} />
+      <AdvancedFields form={form} change={change} errors={errors} text={text} mark={mark} />
     </>
   );
 }

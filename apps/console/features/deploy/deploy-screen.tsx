@@ -23,14 +23,14 @@ import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
-import { cliOf } from './cli.ts';
+import { serviceCreateCommand } from './cli.ts';
 import { DeployFields } from './deploy-fields.tsx';
 import { fieldErrorsOf, focusFirstError } from './field-errors.ts';
 
 const EditScreen = lazy(() => import('./edit-screen.tsx').then((module) => ({ default: module.EditScreen })));
 const Rollout = lazy(() => import('./rollout.tsx').then((module) => ({ default: module.Rollout })));
 
-const PLAN_AFTER_MS = 400;
+const PLAN_DEBOUNCE_MS = 400;
 
 /** Page that creates a service (`/deploy`) or edits one (`/deploy?service=web`). */
 export function DeployScreen() {
@@ -95,44 +95,44 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
   const t = useTranslations('deploy');
   const settled = useSettled();
   const blocked = useBlocked('service.write');
-  const box = useRef<HTMLFormElement>(null);
-  const [isChecked, setChecked] = useState(false);
+  const formRef = useRef<HTMLFormElement>(null);
+  const [isSubmitted, setSubmitted] = useState(false);
   const { spec, errors } = useMemo(() => toSpec(form), [form]);
-  const planned = usePlanned<Plan>(
+  const planQuery = usePlanned<Plan>(
     errors.length > 0 ? undefined : JSON.stringify(spec),
     (signal) => call('createPlan', { body: { kind: 'service', spec }, signal }),
-    PLAN_AFTER_MS,
+    PLAN_DEBOUNCE_MS,
   );
   const action = useAction(async () => {
     const { rev } = await call('createService', { body: spec });
     await settled(rev);
     return true;
   });
-  const refused = [planned.error, action.error].flatMap((error) =>
+  const serverErrors = [planQuery.error, action.error].flatMap((error) =>
     error === undefined ? [] : ((toProblem(error).errors ?? []) as readonly FieldProblem[]),
   );
   const fieldErrors = fieldErrorsOf(
-    [...refused, ...(planned.data?.blockers ?? [])],
-    errors.filter((error) => isChecked || error.code !== 'missing'),
+    [...serverErrors, ...(planQuery.data?.blockers ?? [])],
+    errors.filter((error) => isSubmitted || error.code !== 'missing'),
     (error) => t(`errors.${error.code}`, { detail: error.detail }),
   );
 
   const submit = async () => {
-    setChecked(true);
-    if (errors.length > 0 || (answerOf(planned)?.blockers.length ?? 0) > 0) {
-      focusFirstError(box.current);
+    setSubmitted(true);
+    if (errors.length > 0 || (answerOf(planQuery)?.blockers.length ?? 0) > 0) {
+      focusFirstError(formRef.current);
       return;
     }
     if ((await action.run()) === true) {
       onDeployed(spec.name);
     } else {
-      focusFirstError(box.current);
+      focusFirstError(formRef.current);
     }
   };
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       if ((event.metaKey || event.ctrlKey) && event.key === 'Enter') {
-        box.current?.requestSubmit();
+        formRef.current?.requestSubmit();
       }
     };
     window.addEventListener('keydown', onKey);
@@ -143,7 +143,7 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
 
   return (
     <form
-      ref={box}
+      ref={formRef}
       noValidate
       onSubmit={(event) => {
         event.preventDefault();
@@ -163,21 +163,21 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
             <div className="space-y-3">
               <div
                 aria-live="polite"
-                aria-busy={planned.isLoading}
-                className={planned.isLoading ? 'opacity-60' : ''}
+                aria-busy={planQuery.isLoading}
+                className={planQuery.isLoading ? 'opacity-60' : ''}
               >
                 {errors.length > 0 ? (
                   <p className="text-muted">
                     {form.image.trim() === '' ? t('planEmpty') : t('planErrors', { count: errors.length })}
                   </p>
                 ) : null}
-                {planned.data === undefined ? null : <PlanPanel plan={planned.data} />}
-                {errors.length === 0 && planned.data === undefined && planned.error === undefined ? (
+                {planQuery.data === undefined ? null : <PlanPanel plan={planQuery.data} />}
+                {errors.length === 0 && planQuery.data === undefined && planQuery.error === undefined ? (
                   <p className="text-muted">{t('planning')}</p>
                 ) : null}
-                {errors.length === 0 ? <InlineProblem error={planned.error} /> : null}
+                {errors.length === 0 ? <InlineProblem error={planQuery.error} /> : null}
               </div>
-              {isChecked && errors.length > 0 ? (
+              {isSubmitted && errors.length > 0 ? (
                 <p role="alert" className="font-medium text-bad">
                   {t('planErrors', { count: errors.length })}
                 </p>
@@ -192,7 +192,7 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
               >
                 {form.mode === 'global' ? t('applyGlobal') : t('apply', { count: form.replicas })}
               </Button>
-              <AsCommand command={cliOf(spec)} />
+              <AsCommand command={serviceCreateCommand(spec)} />
             </div>
           </Panel>
         ) : (

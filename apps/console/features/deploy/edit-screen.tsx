@@ -32,9 +32,9 @@ import { useBlocked } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
 import { DeployFields } from './deploy-fields.tsx';
 import { fieldErrorsOf, focusFirstError } from './field-errors.ts';
-import { Meanwhile, type Editing } from './meanwhile.tsx';
+import { ConcurrentChanges, type EditorState } from './meanwhile.tsx';
 
-const PLAN_AFTER_MS = 400;
+const PLAN_DEBOUNCE_MS = 400;
 
 /**
  * Page that edits a service. It sends only the changed fields, and reports concurrent changes instead of overwriting
@@ -60,7 +60,7 @@ export function EditScreen() {
           action={<LinkButton href={routes.services()}>{s('title')}</LinkButton>}
         />
       ) : null}
-      {service === undefined ? null : <Known key={service.id} service={service} />}
+      {service === undefined ? null : <ServiceEditor key={service.id} service={service} />}
     </Page>
   );
 }
@@ -73,22 +73,22 @@ function useForm(service: ServiceRow): ServiceForm {
   );
 }
 
-function Known({ service }: { readonly service: ServiceRow }) {
+function ServiceEditor({ service }: { readonly service: ServiceRow }) {
   const me = useMe();
   const cluster = useRows('cluster')[0];
   const live = useForm(service);
   const search = useSearchParams();
   const [proposed] = useState(() => filledIn(search));
-  const [opened] = useState<Editing>(() => ({
+  const [initial] = useState<EditorState>(() => ({
     form: { ...live, ...proposed },
     base: live,
     version: service.version,
   }));
   // Values proposed in the URL get a separate draft, so that they do not conflict with an earlier draft.
   const suffix = Object.keys(proposed).length === 0 ? '' : `/${JSON.stringify(proposed)}`;
-  const draft = useDraft<Editing>(
+  const draft = useDraft<EditorState>(
     `${cluster?.id ?? ''}/${me?.name ?? ''}/service/${service.id}${suffix}`,
-    cluster === undefined ? undefined : opened,
+    cluster === undefined ? undefined : initial,
   );
   return (
     <>
@@ -109,8 +109,8 @@ function Known({ service }: { readonly service: ServiceRow }) {
 interface FormProps {
   readonly service: ServiceRow;
   readonly live: ServiceForm;
-  readonly value: Editing;
-  readonly onChange: (value: Editing) => void;
+  readonly value: EditorState;
+  readonly onChange: (value: EditorState) => void;
   readonly onDone: () => void;
 }
 
@@ -126,36 +126,36 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
     () => diffPatch(toSpec(live).spec, toSpec(rebaseForm(base, live, form).value).spec),
     [base, live, form],
   );
-  const wanted = useMemo(() => applyPatch(service.spec, patch) as ServiceSpec, [service.spec, patch]);
+  const desired = useMemo(() => applyPatch(service.spec, patch) as ServiceSpec, [service.spec, patch]);
   const isChanged = Object.keys(patch).length > 0;
-  const planned = usePlanned<Plan>(
-    errors.length > 0 || !isChanged ? undefined : JSON.stringify(wanted),
-    (signal) => call('createPlan', { body: { kind: 'service', service: service.id, spec: wanted }, signal }),
-    PLAN_AFTER_MS,
+  const planQuery = usePlanned<Plan>(
+    errors.length > 0 || !isChanged ? undefined : JSON.stringify(desired),
+    (signal) => call('createPlan', { body: { kind: 'service', service: service.id, spec: desired }, signal }),
+    PLAN_DEBOUNCE_MS,
   );
   const action = useAction(async () => {
     const { rev } = await call('patchService', {
       params: { service: service.id },
       query: { version: service.version },
-      body: withWholeLists(patch, wanted),
+      body: withCompleteLists(patch, desired),
     });
     await settled(rev);
     return true;
   });
-  const refused = [planned.error, action.error].flatMap((error) =>
+  const serverErrors = [planQuery.error, action.error].flatMap((error) =>
     error === undefined ? [] : ((toProblem(error).errors ?? []) as readonly FieldProblem[]),
   );
-  const fieldErrors = fieldErrorsOf([...refused, ...(planned.data?.blockers ?? [])], errors, (error) =>
+  const fieldErrors = fieldErrorsOf([...serverErrors, ...(planQuery.data?.blockers ?? [])], errors, (error) =>
     t(`errors.${error.code}`, { detail: error.detail }),
   );
   const reason = isChanged ? undefined : t('nothingChanged');
   const text = reason ?? (errors.length > 0 ? t('planErrors', { count: errors.length }) : undefined);
-  const submit = async (box: HTMLFormElement) => {
+  const submit = async (formElement: HTMLFormElement) => {
     if (errors.length === 0 && (await action.run()) === true) {
       onDone();
       router.push(routes.service({ name: service.spec.name }));
     } else {
-      focusFirstError(box);
+      focusFirstError(formElement);
     }
   };
   return (
@@ -163,14 +163,14 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
       noValidate
       onSubmit={(event) => {
         event.preventDefault();
-        if ((blocked ?? reason) === undefined && !planned.isLoading) {
+        if ((blocked ?? reason) === undefined && !planQuery.isLoading) {
           void submit(event.currentTarget);
         }
       }}
       className="grid items-start gap-4 px-4 sm:px-6 lg:grid-cols-[minmax(0,3fr)_minmax(320px,2fr)]"
     >
       <div className="min-w-0 space-y-4">
-        <Meanwhile service={service} live={live} value={value} onChange={onChange} />
+        <ConcurrentChanges service={service} live={live} value={value} onChange={onChange} />
         <DeployFields
           form={form}
           base={base}
@@ -185,24 +185,24 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
           <div className="space-y-3">
             <div
               aria-live="polite"
-              aria-busy={planned.isLoading}
-              className={planned.isLoading ? 'opacity-60' : ''}
+              aria-busy={planQuery.isLoading}
+              className={planQuery.isLoading ? 'opacity-60' : ''}
             >
               {text === undefined ? null : <p className="text-muted">{text}</p>}
-              {text === undefined && planned.data !== undefined ? (
+              {text === undefined && planQuery.data !== undefined ? (
                 <>
-                  <PlanPanel plan={planned.data} />
-                  <PlanTime plan={planned.data} />
+                  <PlanPanel plan={planQuery.data} />
+                  <PlanTime plan={planQuery.data} />
                 </>
               ) : null}
-              {text === undefined ? <InlineProblem error={planned.error} /> : null}
+              {text === undefined ? <InlineProblem error={planQuery.error} /> : null}
             </div>
             <InlineProblem error={action.error} />
             <Button
               type="submit"
               tone="primary"
               className="h-9! w-full"
-              busy={action.isBusy || planned.isLoading}
+              busy={action.isBusy || planQuery.isLoading}
               blocked={blocked ?? reason}
             >
               {t('applyChanges')}
@@ -226,19 +226,19 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
 }
 
 /** A merge patch replaces lists, so this sends complete entries, including the fields that the form does not show. */
-function withWholeLists(patch: Patch, wanted: unknown): Patch {
+function withCompleteLists(patch: Patch, desired: unknown): Patch {
   return Object.fromEntries(
     Object.entries(patch).map(([key, value]) => {
-      const whole =
-        typeof wanted === 'object' && wanted !== null
-          ? (wanted as Readonly<Record<string, unknown>>)[key]
+      const desiredValue =
+        typeof desired === 'object' && desired !== null
+          ? (desired as Readonly<Record<string, unknown>>)[key]
           : undefined;
       if (Array.isArray(value)) {
-        return [key, whole];
+        return [key, desiredValue];
       }
       return [
         key,
-        typeof value === 'object' && value !== null ? withWholeLists(value as Patch, whole) : value,
+        typeof value === 'object' && value !== null ? withCompleteLists(value as Patch, desiredValue) : value,
       ];
     }),
   );

@@ -8,12 +8,12 @@ export type FieldErrors = Partial<Record<FormField, string>>;
 /** Maps client-side and server-side validation errors to form fields. */
 export function fieldErrorsOf(
   problems: readonly FieldProblem[],
-  own: readonly FormError[],
-  sentence: (error: FormError) => string,
+  clientErrors: readonly FormError[],
+  formatError: (error: FormError) => string,
 ): FieldErrors {
   const fields: FieldErrors = {};
-  for (const error of own) {
-    fields[error.field] ??= sentence(error);
+  for (const error of clientErrors) {
+    fields[error.field] ??= formatError(error);
   }
   for (const problem of problems) {
     const field = fieldOfPath(problem.path);

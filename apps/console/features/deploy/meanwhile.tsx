@@ -22,21 +22,21 @@ import { MergeFields } from './merge-fields.tsx';
 const REVISIONS_MAX = 20;
 
 /** Editor state: the form, and the values and version that it is based on. */
-export interface Editing {
+export interface EditorState {
   readonly form: ServiceForm;
   readonly base: ServiceForm;
   readonly version: number;
 }
 
-interface MeanwhileProps {
+interface ConcurrentChangesProps {
   readonly service: ServiceRow;
   readonly live: ServiceForm;
-  readonly value: Editing;
-  readonly onChange: (value: Editing) => void;
+  readonly value: EditorState;
+  readonly onChange: (value: EditorState) => void;
 }
 
 /** Banner that reports changes made to the service while the form was open, and offers to rebase. */
-export function Meanwhile({ service, live, value, onChange }: MeanwhileProps) {
+export function ConcurrentChanges({ service, live, value, onChange }: ConcurrentChangesProps) {
   const t = useTranslations('deploy');
   const [conflicts, setConflicts] = useState<readonly Conflict<ServiceForm>[]>([]);
   const merged = useMemo(() => rebaseForm(value.base, live, value.form), [value, live]);

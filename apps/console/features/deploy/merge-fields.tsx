@@ -32,19 +32,19 @@ export function MergeFields({ conflicts, form, onChange, onDone }: MergeFieldsPr
               {SIDES.map((side) => {
                 const text = asText(conflict[side]);
                 // No option is selected once the user has typed a different value.
-                const isChosen = isDeepEqual(form[conflict.field], conflict[side]);
+                const isSelected = isDeepEqual(form[conflict.field], conflict[side]);
                 return (
                   <label
                     key={side}
                     className={clsx(
                       'flex min-w-0 items-start gap-2 rounded-sm border px-3 py-2',
-                      isChosen ? 'border-accent bg-raised' : 'border-line',
+                      isSelected ? 'border-accent bg-raised' : 'border-line',
                     )}
                   >
                     <input
                       type="radio"
                       name={`merge-${conflict.field}`}
-                      checked={isChosen}
+                      checked={isSelected}
                       onChange={() => {
                         onChange({ ...form, [conflict.field]: conflict[side] });
                       }}

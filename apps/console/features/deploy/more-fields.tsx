@@ -36,14 +36,14 @@ interface SectionProps {
 
 /** Collapsible section. It expands when the URL names it or a field becomes invalid, and only the user collapses it. */
 function Section({ part, title, summary, isInvalid, children }: SectionProps) {
-  const isCalled = useSearchParams().get('part') === part;
-  const box = useRef<HTMLDetailsElement>(null);
+  const isLinked = useSearchParams().get('part') === part;
+  const detailsRef = useRef<HTMLDetailsElement>(null);
   useEffect(() => {
-    if (isCalled) {
-      box.current?.querySelector<HTMLElement>('input, textarea, select, button')?.focus();
+    if (isLinked) {
+      detailsRef.current?.querySelector<HTMLElement>('input, textarea, select, button')?.focus();
     }
-  }, [isCalled]);
-  const [isOpen, setOpen] = useState(isInvalid || isCalled);
+  }, [isLinked]);
+  const [isOpen, setOpen] = useState(isInvalid || isLinked);
   const [wasInvalid, setWasInvalid] = useState(isInvalid);
   if (wasInvalid !== isInvalid) {
     setWasInvalid(isInvalid);
@@ -51,7 +51,7 @@ function Section({ part, title, summary, isInvalid, children }: SectionProps) {
   }
   return (
     <details
-      ref={box}
+      ref={detailsRef}
       className="group border-b border-line/60 last:border-b-0"
       open={isOpen}
       onToggle={(event) => {
@@ -72,7 +72,7 @@ function Section({ part, title, summary, isInvalid, children }: SectionProps) {
   );
 }
 
-interface MoreProps {
+interface AdvancedFieldsProps {
   readonly form: ServiceForm;
   readonly change: (part: Partial<ServiceForm>) => void;
   readonly errors: FieldErrors;
@@ -81,10 +81,10 @@ interface MoreProps {
 }
 
 /** Shows the advanced service settings in collapsible sections. */
-export function More({ form, change, errors, text, mark }: MoreProps) {
+export function AdvancedFields({ form, change, errors, text, mark }: AdvancedFieldsProps) {
   const t = useTranslations('deploy');
   const join = useSummary();
-  const has = (...keys: readonly (keyof ServiceForm)[]) => keys.some((key) => errors[key] !== undefined);
+  const hasError = (...keys: readonly (keyof ServiceForm)[]) => keys.some((key) => errors[key] !== undefined);
   const area = (key: 'constraints' | 'labels', example: string) => (
     <Field label={t(`fields.${key}`)} hint={t(`hints.${key}`)} error={errors[key]} {...mark(key)}>
       {(control) => (
@@ -112,7 +112,7 @@ export function More({ form, change, errors, text, mark }: MoreProps) {
           form.cpuLimit && `≤ ${form.cpuLimit} CPU`,
           form.memoryLimit && `≤ ${form.memoryLimit}`,
         )}
-        isInvalid={has('cpuReserved', 'memoryReserved', 'cpuLimit', 'memoryLimit')}
+        isInvalid={hasError('cpuReserved', 'memoryReserved', 'cpuLimit', 'memoryLimit')}
       >
         <div className="grid gap-4 sm:grid-cols-2">
           {text('cpuReserved', { mono: true, example: '0.25' })}
@@ -126,7 +126,7 @@ export function More({ form, change, errors, text, mark }: MoreProps) {
         part="storage"
         title={t('sections.storage')}
         summary={join(...form.mounts.map((mount) => mount.target))}
-        isInvalid={has('mounts')}
+        isInvalid={hasError('mounts')}
       >
         <MountRows
           mounts={form.mounts}
@@ -141,7 +141,7 @@ export function More({ form, change, errors, text, mark }: MoreProps) {
         part="placement"
         title={t('sections.placement')}
         summary={join(...form.constraints.split('\n'))}
-        isInvalid={has('constraints')}
+        isInvalid={hasError('constraints')}
       >
         {area('constraints', 'node.labels.zone == east')}
       </Section>
@@ -149,7 +149,7 @@ export function More({ form, change, errors, text, mark }: MoreProps) {
         part="health"
         title={t('sections.health')}
         summary={join(form.healthCommand, form.healthInterval)}
-        isInvalid={has('healthCommand', 'healthInterval', 'healthRetries')}
+        isInvalid={hasError('healthCommand', 'healthInterval', 'healthRetries')}
       >
         {text('healthCommand', { mono: true, example: 'wget -qO- http://localhost:8080/health' })}
         <div className="grid gap-4 sm:grid-cols-2">
@@ -162,7 +162,7 @@ export function More({ form, change, errors, text, mark }: MoreProps) {
         part="command"
         title={t('sections.command')}
         summary={join(form.command, form.args, form.user)}
-        isInvalid={has('command', 'args', 'user')}
+        isInvalid={hasError('command', 'args', 'user')}
       >
         {text('command', { mono: true })}
         {text('args', { mono: true, example: '--verbose --port 8080' })}
@@ -171,7 +171,7 @@ export function More({ form, change, errors, text, mark }: MoreProps) {
       <Section
         title={t('sections.labels')}
         summary={join(...form.labels.split('\n'))}
-        isInvalid={has('labels')}
+        isInvalid={hasError('labels')}
       >
         {area('labels', 'team=shop')}
       </Section>
@@ -183,14 +183,14 @@ export function More({ form, change, errors, text, mark }: MoreProps) {
 function useSummary(): (...parts: readonly string[]) => string {
   const t = useTranslations('deploy');
   return (...parts) => {
-    const said = parts.filter((part) => part !== '');
-    return said.length === 0 ? t('byDefault') : said.join(' · ');
+    const values = parts.filter((part) => part !== '');
+    return values.length === 0 ? t('byDefault') : values.join(' · ');
   };
 }
 
 const PRESETS: readonly ServiceForm['update'][] = ['careful', 'balanced', 'fast', 'custom'];
 
-type PartProps = Pick<MoreProps, 'form' | 'change' | 'errors'>;
+type PartProps = Pick<AdvancedFieldsProps, 'form' | 'change' | 'errors'>;
 
 function NetworksSection({ form, change, errors }: PartProps) {
   const t = useTranslations('deploy');

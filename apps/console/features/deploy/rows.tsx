@@ -195,7 +195,7 @@ interface PayloadRowsProps extends RowsProps<PayloadLine> {
 
 export function PayloadRows({ label, choices, chosen, prefix, error, onChange }: PayloadRowsProps) {
   const t = useTranslations('deploy');
-  const left = choices.filter((choice) => !chosen.some(({ id }) => id === choice.id));
+  const available = choices.filter((choice) => !chosen.some(({ id }) => id === choice.id));
   return (
     <fieldset>
       <legend className="mb-1 font-medium">{label}</legend>
@@ -222,7 +222,7 @@ export function PayloadRows({ label, choices, chosen, prefix, error, onChange }:
             </IconButton>
           </div>
         ))}
-        {left.length === 0 ? (
+        {available.length === 0 ? (
           chosen.length === 0 ? (
             <p className="text-muted">{t('noPayloads')}</p>
           ) : null
@@ -232,14 +232,14 @@ export function PayloadRows({ label, choices, chosen, prefix, error, onChange }:
             className="w-60!"
             value=""
             onChange={(event) => {
-              const choice = left.find(({ id }) => id === event.target.value);
+              const choice = available.find(({ id }) => id === event.target.value);
               if (choice !== undefined) {
                 onChange([...chosen, { id: choice.id, name: choice.spec.name, target: '' }]);
               }
             }}
           >
             <option value="">{t('choose')}</option>
-            {left.map(({ id, spec }) => (
+            {available.map(({ id, spec }) => (
               <option key={id} value={id}>
                 {spec.name}
               </option>

@@ -14,9 +14,9 @@ interface DockHandleProps {
 /** Resize handle at the top of the dock, for pointer and arrow keys. */
 export function DockHandle({ heightPx, onHeight }: DockHandleProps) {
   const t = useTranslations('terminal');
-  const set = (wantedPx: number) => {
-    const roomPx = Math.min(HEIGHT_MAX_PX, window.innerHeight * 0.8);
-    onHeight(Math.round(Math.max(HEIGHT_MIN_PX, Math.min(wantedPx, roomPx))));
+  const resize = (requestedPx: number) => {
+    const maxPx = Math.min(HEIGHT_MAX_PX, window.innerHeight * 0.8);
+    onHeight(Math.round(Math.max(HEIGHT_MIN_PX, Math.min(requestedPx, maxPx))));
   };
   return (
     <div
@@ -33,13 +33,13 @@ export function DockHandle({ heightPx, onHeight }: DockHandleProps) {
       }}
       onPointerMove={(event) => {
         if (event.currentTarget.hasPointerCapture(event.pointerId)) {
-          set(heightPx - event.movementY);
+          resize(heightPx - event.movementY);
         }
       }}
       onKeyDown={(event) => {
         if (event.key === 'ArrowUp' || event.key === 'ArrowDown') {
           event.preventDefault();
-          set(heightPx + (event.key === 'ArrowUp' ? STEP_PX : -STEP_PX));
+          resize(heightPx + (event.key === 'ArrowUp' ? STEP_PX : -STEP_PX));
         }
       }}
     />

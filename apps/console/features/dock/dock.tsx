@@ -26,7 +26,7 @@ import { useBlocked } from '../session/blocked.ts';
 import type { ShellHandle } from '../task/use-shell.ts';
 import { DockHandle } from './dock-handle.tsx';
 import { DockTabList } from './dock-tab-list.tsx';
-import { EarlyShell } from './early-shell.tsx';
+import { TypeAheadBuffer } from './early-shell.tsx';
 import { useDockFocus } from './use-dock-focus.ts';
 
 const TaskShell = lazy(() =>
@@ -41,12 +41,12 @@ function useDock(): readonly [DockTabs, (change: (dock: DockTabs) => DockTabs) =
   const [dock, setDock] = useState(() => readDock(sessionStorage.getItem(DOCK_KEY)));
   // A layout effect, because a key pressed before the first tab mounts would trigger a page shortcut.
   useLayoutEffect(() => {
-    const answer = () => {
+    const applyRequests = () => {
       const requests = takeDockRequests();
-      setDock((before) => requests.reduce(answerRequest, before));
+      setDock((previous) => requests.reduce(answerRequest, previous));
     };
-    answer();
-    return onDockRequest(answer);
+    applyRequests();
+    return onDockRequest(applyRequests);
   }, []);
   // Stored in the same task that renders it: a passive effect may not run before a reload.
   useLayoutEffect(() => {
@@ -64,15 +64,15 @@ export function Dock() {
   const t = useTranslations('terminal');
   const [dock, change] = useDock();
   const shells = useRef(new Map<number, ShellHandle>());
-  const [ending, setEnding] = useState<DockTab>();
+  const [closingTab, setClosingTab] = useState<DockTab>();
   const [isRenaming, setRenaming] = useState(false);
   const current = dock.tabs.find(({ key }) => key === dock.current);
   const frame = useRef<HTMLElement>(null);
   useDockFocus(frame, dock);
   const close = ({ key }: DockTab) => {
     shells.current.get(key)?.end();
-    change((before) => closeTab(before, key));
-    setEnding(undefined);
+    change((previous) => closeTab(previous, key));
+    setClosingTab(undefined);
   };
   return (
     <section
@@ -89,7 +89,7 @@ export function Dock() {
       <DockHandle
         heightPx={dock.heightPx}
         onHeight={(heightPx) => {
-          change((before) => ({ ...before, heightPx }));
+          change((previous) => ({ ...previous, heightPx }));
         }}
       />
       <div className="flex items-center gap-1 border-b border-line bg-surface px-2">
@@ -98,11 +98,11 @@ export function Dock() {
           isRenaming={isRenaming}
           onSelect={(key) => {
             setRenaming(false);
-            change((before) => ({ ...before, current: key }));
+            change((previous) => ({ ...previous, current: key }));
           }}
           onRename={(name) => {
             setRenaming(false);
-            change((before) => renameTab(before, before.current, name));
+            change((previous) => renameTab(previous, previous.current, name));
           }}
         />
         {current === undefined ? null : (
@@ -119,7 +119,7 @@ export function Dock() {
               label={t('dock.close')}
               onClick={() => {
                 if (shells.current.get(current.key)?.isLive() === true) {
-                  setEnding(current);
+                  setClosingTab(current);
                 } else {
                   close(current);
                 }
@@ -132,7 +132,7 @@ export function Dock() {
         <IconButton
           label={t('dock.hide')}
           onClick={() => {
-            change((before) => ({ ...before, isOpen: false }));
+            change((previous) => ({ ...previous, isOpen: false }));
           }}
         >
           <ChevronDown size={16} />
@@ -151,7 +151,7 @@ export function Dock() {
             fallback={
               <>
                 <Loading rows={3} />
-                {dock.isOpen && tab.key === dock.current && isNew(tab) ? <EarlyShell /> : null}
+                {dock.isOpen && tab.key === dock.current && isNew(tab) ? <TypeAheadBuffer /> : null}
               </>
             }
           >
@@ -169,7 +169,7 @@ export function Dock() {
                   }
                 }}
                 onState={(state, session) => {
-                  change((before) => noteShell(before, tab.key, { state, session }));
+                  change((previous) => noteShell(previous, tab.key, { state, session }));
                 }}
               />
             )}
@@ -177,21 +177,21 @@ export function Dock() {
         </div>
       ))}
       {dock.refused === undefined ? null : (
-        <FullNotice
+        <TabLimitDialog
           name={dock.refused}
           onClose={() => {
-            change((before) => ({ ...before, refused: undefined }));
+            change((previous) => ({ ...previous, refused: undefined }));
           }}
         />
       )}
-      {ending === undefined ? null : (
-        <EndQuestion
-          name={ending.name}
+      {closingTab === undefined ? null : (
+        <CloseShellDialog
+          name={closingTab.name}
           onEnd={() => {
-            close(ending);
+            close(closingTab);
           }}
           onClose={() => {
-            setEnding(undefined);
+            setClosingTab(undefined);
           }}
         />
       )}
@@ -218,13 +218,13 @@ function DockShell({ tab, isFront, onHandle, onState }: DockShellProps) {
   );
 }
 
-interface EndQuestionProps {
+interface CloseShellDialogProps {
   readonly name: string;
   readonly onEnd: () => void;
   readonly onClose: () => void;
 }
 
-function EndQuestion({ name, onEnd, onClose }: EndQuestionProps) {
+function CloseShellDialog({ name, onEnd, onClose }: CloseShellDialogProps) {
   const t = useTranslations('terminal');
   return (
     <ConfirmDialog
@@ -239,14 +239,14 @@ function EndQuestion({ name, onEnd, onClose }: EndQuestionProps) {
   );
 }
 
-interface FullNoticeProps {
+interface TabLimitDialogProps {
   /** Name of the tab that could not be opened. */
   readonly name: string;
   readonly onClose: () => void;
 }
 
 /** Reports that the tab limit is reached. It is a dialog so that it captures keys meant for the missing shell. */
-function FullNotice({ name, onClose }: FullNoticeProps) {
+function TabLimitDialog({ name, onClose }: TabLimitDialogProps) {
   const t = useTranslations('terminal');
   const c = useTranslations('common');
   return (

@@ -6,17 +6,17 @@ import { keepForShell } from '../../components/dock/dock-door.ts';
 import { isShortcut } from '../../ui/keyboard/keyboard.ts';
 
 /** Terminal input for non-printable keys. */
-const SENT: Readonly<Record<string, string>> = { Enter: '\r', Backspace: '\u007f' };
+const CONTROL_KEYS: Readonly<Record<string, string>> = { Enter: '\r', Backspace: '\u007f' };
 
 /**
  * Buffers keystrokes while a terminal loads, so that they reach the shell and trigger no page shortcuts.
  * Escape, Tab, a shortcut or a click stops the buffering.
  */
-export function EarlyShell() {
+export function TypeAheadBuffer() {
   useEffect(() => {
-    const listening = new AbortController();
+    const controller = new AbortController();
     const stop = () => {
-      listening.abort();
+      controller.abort();
     };
     const onKey = (event: KeyboardEvent) => {
       if (event.key === 'Escape' || event.key === 'Tab' || isShortcut(event)) {
@@ -24,13 +24,13 @@ export function EarlyShell() {
         return;
       }
       event.stopPropagation();
-      const text = event.key.length === 1 ? event.key : SENT[event.key];
+      const text = event.key.length === 1 ? event.key : CONTROL_KEYS[event.key];
       if (text !== undefined) {
         event.preventDefault();
         keepForShell(text);
       }
     };
-    const options = { capture: true, signal: listening.signal };
+    const options = { capture: true, signal: controller.signal };
     window.addEventListener('keydown', onKey, options);
     window.addEventListener('pointerdown', stop, options);
     return stop;

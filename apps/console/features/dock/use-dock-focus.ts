@@ -7,7 +7,7 @@ import { focusFirst, lastingPlace } from '../../ui/keyboard/return-focus.ts';
 
 /** Focuses the terminal when the dock opens, and returns the focus to the page when it closes. */
 export function useDockFocus(frame: RefObject<HTMLElement | null>, { isOpen, refused }: DockTabs): void {
-  const inPage = useRef<Element | null>(null);
+  const returnTarget = useRef<Element | null>(null);
   const wasOpen = useRef(false);
   // A layout effect, so that it runs before the terminals of a new dock take the focus.
   useLayoutEffect(() => {
@@ -18,7 +18,7 @@ export function useDockFocus(frame: RefObject<HTMLElement | null>, { isOpen, ref
       }
       // A dialog will be unmounted by the time the focus returns.
       if (from.closest('[role=dialog]') === null) {
-        inPage.current = lastingPlace(from);
+        returnTarget.current = lastingPlace(from);
       }
     };
     element?.addEventListener('focusin', remember);
@@ -40,7 +40,7 @@ export function useDockFocus(frame: RefObject<HTMLElement | null>, { isOpen, ref
     }
     const { activeElement } = document;
     if (activeElement === document.body || frame.current?.contains(activeElement) === true) {
-      focusFirst([inPage.current, document.querySelector('main h1')]);
+      focusFirst([returnTarget.current, document.querySelector('main h1')]);
     }
   }, [frame, isOpen, refused]);
 }

@@ -11,14 +11,14 @@ import type { Facts } from '../../ui/lists/filter.ts';
 import type { AuditEntry } from './revertible.ts';
 
 /** Formats audit entries in the current locale. */
-export interface Teller {
+export interface AuditFormatter {
   readonly action: (entry: AuditEntry) => string;
   readonly detail: (entry: AuditEntry) => string;
   /** Returns an entry's filterable fields: its codes and their display texts. */
   readonly facts: (entry: AuditEntry) => Facts;
 }
 
-export function useTeller(): Teller {
+export function useAuditFormatter(): AuditFormatter {
   const texts = useReasonTexts();
   const language = useLocale() === 'fr' ? 'fr' : 'en';
   return useMemo(() => {

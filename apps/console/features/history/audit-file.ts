@@ -6,7 +6,7 @@ import type { AuditEntry } from './revertible.ts';
 export const PAGES_MAX = 50;
 
 /** Position at which a truncated export continues. */
-export interface AuditRest {
+export interface AuditContinuation {
   readonly cursor: string;
   /** Time of the oldest entry that was read. */
   readonly reachedMs: number;
@@ -16,23 +16,23 @@ interface AuditFile {
   /** NDJSON, newest first. */
   readonly text: string;
   /** Undefined if there are no older entries. */
-  readonly rest: AuditRest | undefined;
+  readonly rest: AuditContinuation | undefined;
 }
 
 /** Reads the audit log page by page, starting at `from` or the newest entry, and returns the matching entries. */
-export async function auditFile(
-  ask: (cursor: string | undefined) => Promise<Pick<ResponseOf<'listAudit'>, 'items' | 'next'>>,
-  isWanted: (entry: AuditEntry) => boolean,
+export async function buildAuditFile(
+  fetchPage: (cursor: string | undefined) => Promise<Pick<ResponseOf<'listAudit'>, 'items' | 'next'>>,
+  matches: (entry: AuditEntry) => boolean,
   from?: string,
 ): Promise<AuditFile> {
   const lines: string[] = [];
   let cursor = from;
   let reachedMs = 0;
   for (let page = 0; page < PAGES_MAX; page += 1) {
-    const { items, next } = await ask(cursor);
+    const { items, next } = await fetchPage(cursor);
     for (const entry of items) {
       reachedMs = entry.atMs;
-      if (isWanted(entry)) {
+      if (matches(entry)) {
         lines.push(`${JSON.stringify(entry)}\n`);
       }
     }

@@ -22,7 +22,7 @@ import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
-import { useTeller, type Teller } from './audit-entry.ts';
+import { useAuditFormatter, type AuditFormatter } from './audit-entry.ts';
 import { AuditExport } from './audit-export.tsx';
 import { RevertDialog } from './revert-dialog.tsx';
 import { revertibleOf, type AuditEntry } from './revertible.ts';
@@ -73,7 +73,7 @@ export function AuditScreen() {
   );
 }
 
-function useColumns(tell: Teller): readonly Column<AuditEntry>[] {
+function useColumns(formatter: AuditFormatter): readonly Column<AuditEntry>[] {
   const t = useTranslations('history');
   return useMemo(
     () => [
@@ -99,7 +99,7 @@ function useColumns(tell: Teller): readonly Column<AuditEntry>[] {
         key: 'action',
         header: t('action'),
         width: '220px',
-        cell: (entry) => <span title={entry.action}>{tell.action(entry)}</span>,
+        cell: (entry) => <span title={entry.action}>{formatter.action(entry)}</span>,
       },
       {
         key: 'target',
@@ -118,28 +118,28 @@ function useColumns(tell: Teller): readonly Column<AuditEntry>[] {
         ),
       },
     ],
-    [t, tell],
+    [t, formatter],
   );
 }
 
 function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
   const t = useTranslations('history');
-  const tell = useTeller();
+  const formatter = useAuditFormatter();
 
   const [reverted, setReverted] = useState<AuditEntry>();
   const [older, setOlder] = useState<readonly AuditEntry[]>([]);
   const [next, setNext] = useState(first.next);
-  const more = useAction(async () => {
+  const loadMore = useAction(async () => {
     const page = await call('listAudit', {
       query: { limit: PAGE_SIZE, ...(next === undefined ? {} : { cursor: next }) },
     });
     setOlder([...older, ...page.items]);
     setNext(page.next);
   });
-  const columns = useColumns(tell);
+  const columns = useColumns(formatter);
   const all = useMemo(() => [...first.items, ...older], [first.items, older]);
-  const list = useTextFilter(all, tell.facts);
-  const wanted = reverted === undefined ? undefined : revertibleOf(reverted);
+  const list = useTextFilter(all, formatter.facts);
+  const revertible = reverted === undefined ? undefined : revertibleOf(reverted);
   return (
     <>
       <ListScreen
@@ -154,42 +154,42 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
           rows={list.shown}
           rowKey={(entry) => entry.id}
           note={(entry) => {
-            const detail = tell.detail(entry);
+            const detail = formatter.detail(entry);
             return detail === '' ? null : (
               <span className="block truncate text-muted" title={detail}>
                 └ {detail}
               </span>
             );
           }}
-          verbs={(entry) => <RevertVerb entry={entry} onRevert={setReverted} />}
+          verbs={(entry) => <RevertButton entry={entry} onRevert={setReverted} />}
           card={(entry) => (
             <div className="space-y-0.5">
               <div className="flex items-baseline justify-between gap-3">
-                <span>{tell.action(entry)}</span>
+                <span>{formatter.action(entry)}</span>
                 <StateBadge state={OUTCOMES[entry.outcome]} />
               </div>
               <p className="font-medium">{entry.target.name ?? ''}</p>
-              <p className="text-xs break-words text-muted empty:hidden">{tell.detail(entry)}</p>
+              <p className="text-xs break-words text-muted empty:hidden">{formatter.detail(entry)}</p>
               <p className="flex justify-between text-xs text-muted">
                 <span>{personName(entry.actor.name)}</span>
                 <RelTime atMs={entry.atMs} />
               </p>
-              <RevertVerb entry={entry} onRevert={setReverted} />
+              <RevertButton entry={entry} onRevert={setReverted} />
             </div>
           )}
         />
       </ListScreen>
       {next === undefined ? null : (
         <div className="px-4 py-3 sm:px-6">
-          <Button busy={more.isBusy} onClick={() => void more.run()}>
+          <Button busy={loadMore.isBusy} onClick={() => void loadMore.run()}>
             {t('older')}
           </Button>
         </div>
       )}
-      {reverted === undefined || wanted === undefined || wanted.kind === 'stack' ? null : (
+      {reverted === undefined || revertible === undefined || revertible.kind === 'stack' ? null : (
         <RevertDialog
-          revertible={wanted}
-          name={reverted.target.name ?? wanted.id}
+          revertible={revertible}
+          name={reverted.target.name ?? revertible.id}
           onClose={() => {
             setReverted(undefined);
           }}
@@ -199,13 +199,13 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
   );
 }
 
-interface RevertVerbProps {
+interface RevertButtonProps {
   readonly entry: AuditEntry;
   readonly onRevert: (entry: AuditEntry) => void;
 }
 
 /** Button that reverts a change, if its audit entry has enough data. For a stack it links to the revisions. */
-function RevertVerb({ entry, onRevert }: RevertVerbProps) {
+function RevertButton({ entry, onRevert }: RevertButtonProps) {
   const t = useTranslations('history');
   const revertible = revertibleOf(entry);
   const icon = <Undo2 size={14} strokeWidth={1.75} />;

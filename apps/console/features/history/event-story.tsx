@@ -8,20 +8,20 @@ import { useEventHistory } from '../../components/events/use-event-history.ts';
 import { Pending } from '../../ui/layout/states.tsx';
 import { OlderEvents } from './older-events.tsx';
 
-const PAGE = 200;
+const PAGE_SIZE = 200;
 /** Long, because the query scans the events of all objects. */
 const REFRESH_MS = 5_000;
 
-interface EventStoryProps {
+interface EventsTabProps {
   readonly of: Omit<EventsWanted, 'limit'>;
   /** Message shown if there are no events. */
   readonly empty: string;
 }
 
 /** Tab that lists the events of one service or node. */
-export function EventStory({ of, empty }: EventStoryProps) {
+export function EventsTab({ of, empty }: EventsTabProps) {
   const t = useTranslations('history');
-  const history = useEventHistory({ ...of, limit: PAGE, refreshMs: REFRESH_MS });
+  const history = useEventHistory({ ...of, limit: PAGE_SIZE, refreshMs: REFRESH_MS });
   const { events } = history;
   if (events === undefined) {
     return <Pending query={history} errorTitle={t('eventsFailed')} />;

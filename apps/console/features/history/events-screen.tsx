@@ -16,7 +16,7 @@ import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
 import { Toolbar } from '../../ui/table/data-table.tsx';
 import { OlderEvents } from './older-events.tsx';
 
-const PAGE = 500;
+const PAGE_SIZE = 500;
 
 /** Query for each severity filter. The server filters, so that a rare error is found among many warnings. */
 const SEVERITIES = {
@@ -24,9 +24,9 @@ const SEVERITIES = {
   warning: { severity: ['warning', 'error'] },
   error: { severity: ['error'] },
 } as const;
-type Gravity = keyof typeof SEVERITIES;
+type MinSeverity = keyof typeof SEVERITIES;
 
-function gravityOf(text: string): Gravity {
+function parseMinSeverity(text: string): MinSeverity {
   return text === 'warning' || text === 'error' ? text : 'all';
 }
 
@@ -36,8 +36,8 @@ export function EventsScreen() {
   const c = useTranslations('common');
   const [filter, setFilter] = useQueryState('q');
   const [severity, setSeverity] = useQueryState('severity');
-  const gravity = gravityOf(severity);
-  const history = useEventHistory({ limit: PAGE, ...SEVERITIES[gravity] });
+  const minSeverity = parseMinSeverity(severity);
+  const history = useEventHistory({ limit: PAGE_SIZE, ...SEVERITIES[minSeverity] });
   const { events } = history;
   const shown = useMemo(() => {
     const terms = parseFilter(filter);
@@ -62,7 +62,7 @@ export function EventsScreen() {
         />
         <ViewSwitch
           label={t('severity')}
-          value={gravity}
+          value={minSeverity}
           options={[
             { value: 'all', label: t('severityAll') },
             { value: 'warning', label: t('severityWarning') },
@@ -83,10 +83,10 @@ export function EventsScreen() {
           <Banner tone="off">{t('fromStore')}</Banner>
         </div>
       ) : null}
-      <Found
+      <EventList
         history={history}
         shown={shown}
-        none={t(gravity === 'all' ? 'noEvents' : 'noneSoGrave')}
+        none={t(minSeverity === 'all' ? 'noEvents' : 'noneSoGrave')}
         filter={filter}
         onClear={() => {
           setFilter('');
@@ -96,7 +96,7 @@ export function EventsScreen() {
   );
 }
 
-interface FoundProps {
+interface EventListProps {
   readonly history: EventHistory;
   readonly shown: readonly EventRow[];
   /** Message shown if there are no events. */
@@ -105,7 +105,7 @@ interface FoundProps {
   readonly onClear: () => void;
 }
 
-function Found({ history, shown, none, filter, onClear }: FoundProps) {
+function EventList({ history, shown, none, filter, onClear }: EventListProps) {
   const t = useTranslations('history');
   const { events } = history;
   if (events === undefined) {

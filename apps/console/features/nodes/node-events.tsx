@@ -3,10 +3,10 @@
 import { useTranslations } from 'use-intl';
 
 import type { NodeRow } from '../../live/rows.ts';
-import { EventStory } from '../history/event-story.tsx';
+import { EventsTab } from '../history/event-story.tsx';
 
 /** What happened to the node, and the failures of tasks on it. */
 export function NodeEvents({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
-  return <EventStory of={{ node: node.id }} empty={t('noEvents')} />;
+  return <EventsTab of={{ node: node.id }} empty={t('noEvents')} />;
 }

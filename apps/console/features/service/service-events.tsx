@@ -2,12 +2,12 @@
 
 import { useTranslations } from 'use-intl';
 
-import { EventStory } from '../history/event-story.tsx';
+import { EventsTab } from '../history/event-story.tsx';
 
 /** Events of tasks have the name of their service. A stack or a node may have that name too. */
 const KINDS = ['service', 'task'];
 
 export function ServiceEvents({ name }: { readonly name: string }) {
   const t = useTranslations('service');
-  return <EventStory of={{ target: name, kind: KINDS }} empty={t('noEvents')} />;
+  return <EventsTab of={{ target: name, kind: KINDS }} empty={t('noEvents')} />;
 }
