@@ -16,7 +16,7 @@ import {
   type AnyPermission,
   type Role,
   type AccessRules,
-} from './may-do.ts';
+} from './permissions.ts';
 
 interface UserSummary {
   readonly id: string;

@@ -15,7 +15,7 @@ import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { useMe } from '../session/session.tsx';
 import { curlCommand, saveCaCommand } from './curl.ts';
-import { ROLES, type Role } from './may-do.ts';
+import { ROLES, type Role } from './permissions.ts';
 
 const DAYS = [7, 30, 90, 365] as const;
 

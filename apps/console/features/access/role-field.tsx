@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import { Choice } from '../../ui/controls/choice.tsx';
-import { USER_ROLES, type UserRole } from './may-do.ts';
+import { USER_ROLES, type UserRole } from './permissions.ts';
 
 interface RoleFieldProps {
   readonly value: UserRole;

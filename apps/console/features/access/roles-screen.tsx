@@ -23,10 +23,10 @@ import {
   grantedHostPermissions,
   hasPermission,
   type AccessRules,
-} from './may-do.ts';
+} from './permissions.ts';
 
 const HostPermissionsDialog = lazy(() =>
-  import('./rights-dialog.tsx').then((module) => ({ default: module.HostPermissionsDialog })),
+  import('./host-permissions-dialog.tsx').then((module) => ({ default: module.HostPermissionsDialog })),
 );
 
 /** Page with the permission matrix of all roles and an access check for one user. */

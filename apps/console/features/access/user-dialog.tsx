@@ -18,7 +18,7 @@ import {
   createPasswordLink,
   usePasswordSetup,
   type PasswordLink,
-} from './password-way.tsx';
+} from './password-setup.tsx';
 import { RoleField } from './role-field.tsx';
 
 interface UserDialogProps {

@@ -18,7 +18,7 @@ import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { Allowed } from '../session/allowed.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
-import { isLastAdministrator, userState } from './people.ts';
+import { isLastAdministrator, userState } from './users.ts';
 import { UserMenu, type UserAction } from './user-menu.tsx';
 
 const CreateUser = lazy(() => import('./create-user.tsx').then((module) => ({ default: module.CreateUser })));

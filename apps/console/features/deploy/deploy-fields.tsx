@@ -10,8 +10,8 @@ import { IconButton } from '../../ui/controls/button.tsx';
 import { Field, Stepper, TextArea, TextField } from '../../ui/controls/field.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import type { FieldErrors } from './field-errors.ts';
-import { AdvancedFields, type ChangeMark, type TextKey } from './more-fields.tsx';
-import { PortRows } from './rows.tsx';
+import { AdvancedFields, type ChangeMark, type TextKey } from './advanced-fields.tsx';
+import { PortRows } from './field-rows.tsx';
 
 interface FieldsProps {
   readonly form: ServiceForm;

@@ -23,7 +23,7 @@ import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
-import { serviceCreateCommand } from './cli.ts';
+import { serviceCreateCommand } from './create-command.ts';
 import { DeployFields } from './deploy-fields.tsx';
 import { fieldErrorsOf, focusFirstError } from './field-errors.ts';
 

@@ -32,7 +32,7 @@ import { useBlocked } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
 import { DeployFields } from './deploy-fields.tsx';
 import { fieldErrorsOf, focusFirstError } from './field-errors.ts';
-import { ConcurrentChanges, type EditorState } from './meanwhile.tsx';
+import { ConcurrentChanges, type EditorState } from './concurrent-changes.tsx';
 
 const PLAN_DEBOUNCE_MS = 400;
 

@@ -26,7 +26,7 @@ import { useBlocked } from '../session/blocked.ts';
 import type { ShellHandle } from '../task/use-shell.ts';
 import { DockHandle } from './dock-handle.tsx';
 import { DockTabList } from './dock-tab-list.tsx';
-import { TypeAheadBuffer } from './early-shell.tsx';
+import { TypeAheadBuffer } from './type-ahead-buffer.tsx';
 import { useDockFocus } from './use-dock-focus.ts';
 
 const TaskShell = lazy(() =>

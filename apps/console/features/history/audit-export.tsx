@@ -11,7 +11,7 @@ import { Button } from '../../ui/controls/button.tsx';
 import { Moment } from '../../ui/format/quantity.tsx';
 import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { useAuditFormatter } from './audit-entry.ts';
+import { useAuditFormatter } from './audit-formatter.ts';
 import { PAGES_MAX, buildAuditFile, type AuditContinuation } from './audit-file.ts';
 
 const PAGE_SIZE = 1_000;

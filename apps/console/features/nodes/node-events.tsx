@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import type { NodeRow } from '../../live/rows.ts';
-import { EventsTab } from '../history/event-story.tsx';
+import { EventsTab } from '../history/events-tab.tsx';
 
 /** What happened to the node, and the failures of tasks on it. */
 export function NodeEvents({ node }: { readonly node: NodeRow }) {

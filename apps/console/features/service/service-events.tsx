@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { EventsTab } from '../history/event-story.tsx';
+import { EventsTab } from '../history/events-tab.tsx';
 
 /** Events of tasks have the name of their service. A stack or a node may have that name too. */
 const KINDS = ['service', 'task'];

@@ -10,7 +10,7 @@ import { PAGE_LIST } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
-import { TypeAheadBuffer } from '../dock/early-shell.tsx';
+import { TypeAheadBuffer } from '../dock/type-ahead-buffer.tsx';
 import { rememberManagers } from '../session/managers.ts';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';

@@ -11,7 +11,7 @@ import type { FormPart } from '../../navigation/pages.ts';
 import { Field, Select, TextArea } from '../../ui/controls/field.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import type { FieldErrors } from './field-errors.ts';
-import { MountRows, PayloadRows } from './rows.tsx';
+import { MountRows, PayloadRows } from './field-rows.tsx';
 
 /** Keys of the form's string fields. */
 export type TextKey = {

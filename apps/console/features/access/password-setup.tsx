@@ -9,7 +9,7 @@ import { CopyField } from '../../ui/controls/copy.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
-import { welcomeLink } from './people.ts';
+import { welcomeLink } from './users.ts';
 
 const METHODS = ['link', 'typed'] as const;
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { UserView } from '@skep/contract';
 
-import { isLastAdministrator, userState, welcomeLink } from './people.ts';
+import { isLastAdministrator, userState, welcomeLink } from './users.ts';
 
 const user = (name: string, overrides: Partial<UserView> = {}): UserView => ({
   id: name,

@@ -8,7 +8,7 @@ import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
-import { HOST_PERMISSIONS, grantedHostPermissions, type AccessRules } from './may-do.ts';
+import { HOST_PERMISSIONS, grantedHostPermissions, type AccessRules } from './permissions.ts';
 
 interface HostPermissionsDialogProps {
   readonly rights: AccessRules['deployerPermissions'];

@@ -10,7 +10,7 @@ import {
   permissionsByResource,
   grantedHostPermissions,
   checkAccess,
-} from './may-do.ts';
+} from './permissions.ts';
 
 const roles = Role.options.map((role) => ({ role, permissions: [...ROLE_PERMISSIONS[role]] }));
 
