@@ -11,7 +11,10 @@ import { z } from 'zod';
 const POLL_MS = 1_000;
 const State = z.object({ advertiseAddr: z.string().refine((text) => isIP(text) !== 0) });
 
-/** Calls `onChanged` when swarmd has stored another advertised IP address for this node. Returns the function that stops it. */
+/**
+ * Calls `onChanged` when swarmd stores a new advertised IP address for this node. Returns a function that stops
+ * watching.
+ */
 export function watchAddress(options: {
   readonly nodeDir: string;
   readonly initial: string;

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { ApplyQueue } from './apply-queue.ts';
 import type { CommittedBatch } from './driver/raft-handle.ts';
 
-/** A queue whose entries take 3 ms each; what it did, in order. */
+/** Returns a queue whose entries take 3 ms each, and a trace of its calls. */
 function slowQueue(failsAt = 0): { queue: ApplyQueue; done: string[]; later: (() => void)[] } {
   const clock = new ManualClock();
   const done: string[] = [];

@@ -2,7 +2,7 @@ import type { Clock, Timers } from '@skep/kernel';
 
 import type { CommittedBatch } from './driver/raft-handle.ts';
 
-/** So long at a stretch; then others have their turn. One entry takes up to 8 ms. */
+/** The queue yields to the event loop after this time. One entry takes up to 8 ms. */
 const STRETCH_MS = 8;
 
 export interface ApplyPorts {
@@ -10,22 +10,22 @@ export interface ApplyPorts {
   readonly timers: Timers;
   readonly restore: (snapshot: Uint8Array) => void;
   readonly apply: (entry: CommittedBatch['entries'][number]) => void;
-  /** Called after each stretch, with the term of the last entry when there was one. */
+  /** Called after each time slice, with the term of its last entry, if any. */
   readonly onStretch: (term: number | undefined) => void;
-  /** One could not be applied: nothing that comes after it will be. */
+  /** Called when an entry fails to apply. No later entry is applied. */
   readonly onError: (error: unknown) => void;
 }
 
 /**
- * Committed entries on their way into the store, in order. Little is applied at once; of much (many reports, or all that a manager
- * missed) the rest waits for the next turns of the event loop.
+ * Applies committed entries to the store in order. A large backlog (many status reports, or a follower that catches up)
+ * is split into time slices so that it does not block the event loop.
  */
 export class ApplyQueue {
   readonly #ports: ApplyPorts;
   readonly #batches: CommittedBatch[] = [];
-  /** Entries of the first batch that are applied. */
+  /** Number of applied entries in the first batch. */
   #appliedCount = 0;
-  /** A later turn goes on, or none after an error. */
+  /** True while the next slice is scheduled, and forever after an error. */
   #isPutOff = false;
 
   constructor(ports: ApplyPorts) {
@@ -62,7 +62,7 @@ export class ApplyQueue {
     onStretch(term);
   }
 
-  /** Takes the next entry, or the snapshot before it; answers its term. */
+  /** Applies the next entry, preceded by the snapshot of its batch. Returns the entry's term. */
   #step(): number | undefined {
     const [batch] = this.#batches;
     if (batch?.snapshot !== undefined && this.#appliedCount === 0) {

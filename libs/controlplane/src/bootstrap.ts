@@ -41,15 +41,15 @@ export interface BootstrapOptions {
   readonly newId: () => string;
 }
 
-/** What a restored cluster keeps of its former self. */
+/** The identity that a restored cluster retains. */
 interface FormerIdentity {
   readonly clusterId: string;
   readonly root: RootCa;
 }
 
 /**
- * Makes the identity of a cluster's first node (certificate, node id) and, unless it is a restored one, of the cluster
- * (root certificate, cluster id). A second call, after a crash, answers what the first has written.
+ * Creates the identity of the first node (certificate, node ID) and, unless the cluster is restored, of the cluster
+ * (root CA, cluster ID). Idempotent: after a crash, it returns the stored identity.
  */
 async function ensureBootstrapIdentity(
   options: BootstrapOptions,
@@ -85,16 +85,16 @@ async function ensureBootstrapIdentity(
   return identity;
 }
 
-/** A new cluster that is being made. */
+/** A cluster bootstrap in progress. */
 export interface Bootstrap {
   readonly identity: BootstrapIdentity;
   readonly settings: BootstrapSettings;
 }
 
 /**
- * The identity a manager starts with: what swarmd has put into the node folder, or, for a new cluster, one of its own
- * making until swarmd has taken it over.
- * @throws SwarmError `failed_precondition` when there is none.
+ * Returns the identity that swarmd stored in the node directory. For a new cluster, creates one and uses it until
+ * swarmd adopts it.
+ * @throws SwarmError `failed_precondition` if there is no identity.
  */
 export async function readOrMakeIdentity(
   options: Pick<ControlPlaneOptions, 'nodeDir' | 'raftDir' | 'advertiseAddr' | 'origin' | 'bootstrap'> &
@@ -122,13 +122,13 @@ export async function readOrMakeIdentity(
   return { identity, bootstrap: { identity: made, settings } };
 }
 
-/** Says in the identity file that the cluster exists, and takes the root key away from it. */
+/** Records in the identity file that the cluster exists, and removes the root key from that file. */
 async function markBootstrapCommitted(raftDir: string, identity: BootstrapIdentity): Promise<void> {
   const { caKeyPem: _committed, ...rest } = identity;
   await writeBootstrapIdentity(raftDir, { ...rest, isCommitted: true });
 }
 
-/** Writes the first objects of a cluster: the cluster itself with its tokens, the ingress network, the first node. */
+/** Creates the cluster object with its join tokens, the ingress network and the first node. */
 function createFirstObjects(
   tx: WriteTx,
   options: Pick<BootstrapOptions, 'advertiseAddr' | 'settings' | 'newId'> & {
@@ -166,7 +166,7 @@ function createFirstObjects(
   createFirstNode(tx, options);
 }
 
-/** The node object of this manager's host. */
+/** Creates the node object of this manager. */
 function createFirstNode(
   tx: WriteTx,
   options: Pick<BootstrapOptions, 'advertiseAddr' | 'settings'> & { readonly identity: BootstrapIdentity },
@@ -190,8 +190,8 @@ function createFirstNode(
 }
 
 /**
- * Creates the cluster once this manager leads, unless an earlier start has done so, and says so in the identity file.
- * @throws SwarmError `unavailable` when the first election does not come to an end.
+ * Waits for leadership, creates the cluster unless an earlier start did, and marks the identity file as committed.
+ * @throws SwarmError `unavailable` if the first election times out.
  */
 export async function finishBootstrap(
   manager: Pick<ControlPlane, 'status' | 'view' | 'update'>,
@@ -226,7 +226,7 @@ export async function finishBootstrap(
   }
 }
 
-/** Makes this manager the one of a restored cluster: its node comes in, the managers of old become workers. */
+/** Makes this node the only manager of a restored cluster. The former managers become workers. */
 async function takeOverRestored(
   manager: Pick<ControlPlane, 'update'>,
   options: Pick<BootstrapOptions, 'advertiseAddr' | 'settings' | 'newId'> & {

@@ -3,7 +3,7 @@ import type { Replica } from './replica.ts';
 
 const READ_TIMEOUT_MS = 5_000;
 
-/** Waits until this manager has applied everything that was committed when it was called (Raft's ReadIndex). */
+/** Waits until this manager has applied every entry that was committed before the call (Raft ReadIndex). */
 export async function catchUp(
   raft: Pick<RaftHandle, 'readIndex'>,
   replica: Pick<Replica, 'waitApplied'>,

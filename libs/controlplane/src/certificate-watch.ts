@@ -11,8 +11,8 @@ import { readNodeIdentity, type NodeIdentity } from './ca/identity-files.ts';
 const POLL_MS = 5_000;
 
 /**
- * Follows the certificate in `<data root>/node`, which swarmd renews, and calls `onRenewed` for each new one. Returns
- * the function that ends it.
+ * Polls the certificate in `<data root>/node` and calls `onRenewed` after swarmd renews it. Returns a function that
+ * stops watching.
  */
 export function watchCertificate(options: {
   readonly nodeDir: string;

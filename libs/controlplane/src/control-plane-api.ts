@@ -11,29 +11,29 @@ import type { ChangesState } from './state-access.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import type { PackageStore } from './upgrades/package-store.ts';
 
-/** What is recorded of a request: {@link AuditRecord} without the parts the update adds by itself. */
+/** An {@link AuditRecord} without the fields that the update fills in. */
 export interface AuditDraft extends Omit<AuditRecord, 'type' | 'atMs' | 'actor' | 'requestId' | 'outcome'> {
-  /** `ok` when absent. */
+  /** Defaults to `ok`. */
   readonly outcome?: AuditRecord['outcome'];
 }
 
-/** A notable event; its time is that of the update. */
+/** An event. It gets the timestamp of the update. */
 export type EventDraft = Omit<EventRecord, 'type' | 'atMs'>;
 
-/** Who asks for a change, and what of it goes into the history inside the same Raft entry. */
+/** The actor of an update, and the history records that are committed in the same Raft entry. */
 export interface UpdateContext<T> {
   readonly actor: Actor;
   readonly requestId: string;
-  /** A function gets the value that the update returned (to name the id of what was created). */
+  /** The function form receives the update's return value, such as the ID of a created object. */
   readonly audit?: AuditDraft | ((value: T) => AuditDraft);
   readonly events?: readonly EventDraft[] | ((value: T) => readonly EventDraft[]);
-  /** How long to wait for a quorum; 10 s when absent. */
+  /** How long to wait for a quorum. Defaults to 10 s. */
   readonly timeoutMs?: number;
 }
 
 export interface UpdateResult<T> {
   readonly value: T;
-  /** Raft index at which every manager that has applied it shows the change. */
+  /** The Raft index of the change. It is visible on every manager that has applied this index. */
   readonly rev: number;
 }
 
@@ -43,17 +43,17 @@ export interface ManagerInfo {
   /** host:port of the manager port. */
   readonly addr: string;
   readonly apiUrl?: string;
-  /** Last index of the log that it has, which only the leader knows. */
+  /** The highest replicated log index. Only the leader knows it. */
   readonly matchIndex?: number;
-  /** It has yet to catch up before it counts for a majority. */
+  /** A learner is still catching up and does not count toward the quorum. */
   readonly isLearner?: boolean;
 }
 
-/** The log on a manager's own disk, of which no other manager knows. */
+/** The state of this manager's local Raft log. */
 export interface LogStatus {
   /** Entries since the last snapshot. */
   readonly entries: number;
-  /** How long the slowest of the last hundred writes took; absent before the first. */
+  /** The highest latency of the last 100 writes. Absent before the first write. */
   readonly slowestWriteMs?: number;
 }
 
@@ -70,21 +70,21 @@ export interface ControlPlaneStatus {
   readonly managers: readonly ManagerInfo[];
   readonly appliedRev: number;
   readonly commitRev: number;
-  /** How the disk of this manager's log does: on one that is slow or full it does not lead if another can. */
+  /** The health of the WAL disk. A manager with a slow or full disk transfers leadership if it can. */
   readonly disk: DiskState;
   readonly log: LogStatus;
-  /** The cluster goes on without this manager: it takes no changes, and shows what was once so. */
+  /** This manager was removed from the Raft group. It accepts no changes, and its state is stale. */
   readonly isLeftBehind?: boolean;
 }
 
-/** A request of the REST API on its way from a follower to the leader. */
+/** A REST request that a follower forwards to the leader. */
 export interface ForwardedRequest {
   readonly method: string;
-  /** With the query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
-  /** Who asks, as the follower has already established it (JSON value; the edge defines its form). */
+  /** The caller, as authenticated by the follower. A JSON value whose form the edge defines. */
   readonly principal?: unknown;
 }
 
@@ -94,33 +94,33 @@ export interface ForwardedAnswer {
   readonly body: Uint8Array;
 }
 
-/** `fromNodeId` is taken from the manager certificate of the follower that forwarded the request. */
+/** `fromNodeId` comes from the certificate of the forwarding follower. */
 export type ForwardedRequestHandler = (
   request: ForwardedRequest,
   fromNodeId: string,
 ) => Promise<ForwardedAnswer>;
 
-/** Certificate of this node with its key, for the HTTPS port. */
+/** The TLS certificate and key of this node, for the HTTPS port. */
 export interface ServerCertificate {
   readonly certificatePem: string;
   readonly keyPem: string;
   readonly caPem: string;
 }
 
-/** A sealed copy of the cluster's state. */
+/** An encrypted copy of the cluster state. */
 export interface Backup {
-  /** Log index of the state in it. */
+  /** The log index of the state. */
   readonly rev: number;
   readonly file: Uint8Array;
 }
 
-/** The control plane of one manager as its edge (REST, WebSocket, history) sees it. */
+/** The interface of a manager's control plane to its edge (REST, WebSocket, history). */
 export interface ControlPlane extends ChangesState {
   readonly nodeId: string;
 
-  /** Resolves when this manager has its state and takes part in Raft (a leader need not be known yet). */
+  /** Resolves when this manager has loaded its state and joined Raft. There may be no leader yet. */
   start(): Promise<void>;
-  /** Hands leadership over when it has it, stops loops, sessions and Raft. Idempotent. */
+  /** Transfers leadership if this manager has it, then stops the loops, sessions and Raft. Idempotent. */
   stop(): Promise<void>;
 
   /** Runs a duty whenever this manager has the role, `leader` by default. Returns a function that stops and removes it. */
@@ -130,44 +130,44 @@ export interface ControlPlane extends ChangesState {
   /** @throws SwarmError `deadline_exceeded`. */
   waitApplied(rev: number, timeoutMs: number): Promise<void>;
   /**
-   * Waits until {@link view} shows everything that was acknowledged before this call, on any manager.
+   * Waits until {@link view} reflects every change that any manager acknowledged before this call (a linearizable
+   * read).
    * @throws SwarmError `unavailable` without a leader, `deadline_exceeded`.
    */
   catchUp(): Promise<void>;
   status(): ControlPlaneStatus;
-  /** Called at each change of role, leader, term or membership. Returns the function that ends it. */
+  /** Subscribes to changes of role, leader, term or membership. Returns a function that unsubscribes. */
   onStatus(callback: (status: ControlPlaneStatus) => void): () => void;
-  /**
-   * Applied entries from now on. A reader that is too far behind is told to resync. See the store's Subscription.
-   */
+  /** Subscribes to newly applied entries. A reader that falls too far behind must resync. See {@link Subscription}. */
   watch(options?: WatchOptions): Subscription;
-  /** History records not yet trimmed whose log index is greater than `afterIndex`, in order; for the projector. */
+  /** Returns the untrimmed history records after log index `afterIndex`, in order. Used by the projector. */
   historyAfter(afterIndex: number, limit?: number): HistoryEntry[];
 
   /**
-   * Sends an API request to the leader and waits until its answer's `x-skep-rev` header, when there is one, is applied
-   * here (read your writes). Body of request and answer at most 10 MiB, 30 s.
+   * Forwards an API request to the leader. If the response has an `x-skep-rev` header, waits until that revision is
+   * applied locally (read-your-writes). Each body is limited to 10 MiB, and the timeout is 30 s.
    * @throws SwarmError `unavailable` when no leader is known, `deadline_exceeded`, `too_large`.
    */
   forward(request: ForwardedRequest): Promise<ForwardedAnswer>;
-  /** Sets the one handler of requests that followers forward to this manager. */
+  /** Sets the handler for requests that followers forward to this manager. */
   onForwardedRequest(handler: ForwardedRequestHandler): void;
 
-  /** What nodes and tasks use now, as they tell the leader; a manager that does not lead knows nothing of it. */
+  /** Returns the current resource usage that nodes and tasks report to the leader. Empty on a follower. */
   usage(): UsageView;
 
-  /** What images the nodes have, as they tell the leader: what a name means that no registry knows. */
+  /** Resolves the names of images that exist only on nodes, using the inventories reported to the leader. */
   readonly images: ImageNames;
 
-  /** Packages that this manager was given for an upgrade of the cluster; the leader hands them to the nodes. */
+  /** The upgrade packages uploaded to this manager. The leader serves them to the nodes. */
   readonly packages: PackageStore;
 
   /** Opens logs, exec or stats of tasks anywhere in the cluster, from any manager. */
   openStream(request: StreamRequest): Promise<StreamChannel>;
 
   /**
-   * Wants another role for a node (leader only). Certificates, processes and Raft membership follow by themselves.
-   * @throws SwarmError `failed_precondition` when the quorum would be lost or it is the last manager.
+   * Changes the desired role of a node (leader only). Certificates, processes and Raft membership converge
+   * asynchronously.
+   * @throws SwarmError `failed_precondition` if the quorum would be lost or the node is the last manager.
    */
   promoteNode(context: UpdateContext<void>, nodeId: string): Promise<UpdateResult<void>>;
   demoteNode(context: UpdateContext<void>, nodeId: string): Promise<UpdateResult<void>>;
@@ -177,26 +177,26 @@ export interface ControlPlane extends ChangesState {
     nodeId: string,
     options?: { readonly force?: boolean },
   ): Promise<UpdateResult<void>>;
-  /** Hands leadership to `nodeId`, or to the manager that is furthest. */
+  /** Transfers leadership to `nodeId`, or to the most up-to-date manager. */
   transferLeadership(nodeId?: string): Promise<void>;
-  /** New join token for a role; the old one is refused from then on. Answers the new token. */
+  /** Replaces the join token of a role and returns the new token. The old token becomes invalid. */
   rotateJoinToken(context: UpdateContext<string>, role: 'worker' | 'manager'): Promise<UpdateResult<string>>;
 
   /**
-   * The whole state, sealed with a passphrase. With a quorum it holds everything that was acknowledged before the call;
-   * without one, what this manager has applied. `history` is sealed with it and comes back as it is.
-   * @throws SwarmError `invalid_argument` for a passphrase that is too short.
+   * Returns the complete state, encrypted with a passphrase. With a quorum it includes every change acknowledged before
+   * the call. Without one, it is this manager's applied state. `history` is included as opaque bytes.
+   * @throws SwarmError `invalid_argument` if the passphrase is too short.
    */
   backup(passphrase: string, history?: Uint8Array): Promise<Backup>;
   /** Scheduled backups, their jobs, and the volume copies in their destination; on the leader only. */
   readonly backups: ClusterBackups;
-  /** What nodes have in their volumes, for backups; on the leader only. */
+  /** Access to the volume data on nodes, for backups; on the leader only. */
   readonly volumes: NodeVolumes;
 
-  /** How much of a move or restore this manager has copied; undefined unless it leads. */
+  /** Returns the progress of a volume move or restore. Undefined on a follower. */
   transferProgress(transferId: string): { readonly bytes: number; readonly totalBytes?: number } | undefined;
 
   serverCertificate(): ServerCertificate;
-  /** Called after each renewal of this node's certificate. Returns the function that ends it. */
+  /** Subscribes to renewals of this node's certificate. Returns a function that unsubscribes. */
   onCertificate(callback: (certificate: ServerCertificate) => void): () => void;
 }

@@ -7,51 +7,51 @@ import type { RaftOrigin } from './driver/raft-handle.ts';
 import type { LeaderDuty } from './leadership.ts';
 import type { ChangesStateInBatches } from './state-access.ts';
 
-/** What the control loops are given. */
+/** The dependencies of the control loops. */
 export interface LoopPorts extends ChangesStateInBatches {
   readonly log: Logger;
   readonly clock: Clock;
   readonly newId: () => string;
-  /** Returns the function that ends it. */
+  /** Returns a function that unsubscribes. */
   onApplied(callback: (applied: AppliedEntry) => void): () => void;
   onRestored(callback: () => void): () => void;
 }
 
 export interface ControlPlaneOptions {
-  /** `<data root>/node`: key, certificate and root of this node; only read here. */
+  /** `<data root>/node`: the node's key, certificate and root CA. Read-only for the control plane. */
   readonly nodeDir: string;
-  /** `<data root>/raft`: made with mode 0700. */
+  /** `<data root>/raft`: created with mode 0700. */
   readonly raftDir: string;
   readonly listen: { readonly host: string; readonly port: number };
   /** `host` or `host:port` at which agents and other managers reach this one. */
   readonly advertiseAddr: string;
-  /** `https://host:port` of the REST API, told to the others. */
+  /** `https://host:port` of the REST API, advertised to the other managers. */
   readonly apiUrl?: string;
   /** Called when the node advertises another IP address. Returns the new `apiUrl`. */
   readonly onAddressChanged?: (ip: string) => string;
   /** What to do when there is no state on disk. */
   readonly origin: RaftOrigin;
-  /** Opens the data key of a manager that was locked. */
+  /** Decrypts the data key of a locked manager. */
   readonly keyEncryptionKey?: Uint8Array;
-  /** Settings of a new cluster; `<data root>/node/bootstrap.json` when absent. */
+  /** Settings of a new cluster. Defaults to `<data root>/node/bootstrap.json`. */
   readonly bootstrap?: BootstrapSettings;
   readonly log: Logger;
   readonly clock?: Clock;
-  /** Control loops that run on the leader; the real ones when absent. */
+  /** Overrides the control loops that run on the leader. */
   readonly loops?: (ports: LoopPorts) => LeaderDuty;
-  /** Opens the text of a revision that a stack keeps, as the edge has packed it: images that it names stay. */
+  /** Decodes a stack revision that the edge has packed. Images that a revision references are not pruned. */
   readonly readStackCopy?: (packed: string) => string;
-  /** The process has to end: the state cannot follow the log, or the Raft thread failed. */
+  /** Called when the process must exit: an entry cannot be applied, or the Raft thread failed. */
   readonly onFatal: (error: unknown) => void;
-  /** Script of the Raft thread, where a bundle has its own. */
+  /** The script of the Raft thread in a bundled build. */
   readonly raftThreadUrl?: URL;
-  /** How often managers compare their state, in log entries; 1,000 when absent. */
+  /** Number of log entries between state digest comparisons. Defaults to 1,000. */
   readonly digestEveryEntries?: number;
-  /** Raft's tick, for tests; 50 ms when absent. */
+  /** The Raft tick interval, for tests. Defaults to 50 ms. */
   readonly raftTickMs?: number;
 }
 
-/** What all parts of the control plane share. */
+/** The dependencies that all control plane components share. */
 export interface PartPorts extends ChangesStateInBatches {
   readonly clock: Clock;
   readonly newId: () => string;

@@ -56,7 +56,7 @@ async function agent(token: string, via: string, level?: number): Promise<FakeAg
   return made;
 }
 
-/** A connection on which a node asks a manager about images. */
+/** Returns a function that sends image RPCs to a manager as the given node. */
 async function imageLine(
   { tls, clusterId }: JoinedNode,
   addr: string,
@@ -145,7 +145,7 @@ describe('a new cluster', () => {
         clusterId: worker.clusterId,
       }),
     ).rejects.toThrow();
-    // A renewal gives the role that the store says, not the one that is asked for.
+    // A renewal issues the role in the store, not the role of the token.
     const renewed = await requestCertificate(addr, { csrPem, token: tokens(manager).manager }, worker.tls);
     expect(renewed).toMatchObject({ t: 'certificate', role: 'worker', nodeId: worker.nodeId });
   });
@@ -394,7 +394,7 @@ describe('three managers', () => {
     await eventually('the node is no manager', () =>
       first.view((tx) => tx.get('node', third.nodeId)?.manager === undefined),
     );
-    // Its certificate still says manager, but it may neither come back nor speak as one.
+    // Its certificate still has the manager role, but it may neither rejoin nor act as a manager.
     const folder = cluster.folder(third.nodeId);
     await cluster.stop(third.nodeId);
     await expect(cluster.rejoin(folder, cluster.addr(first.nodeId))).rejects.toThrow(
@@ -448,7 +448,7 @@ test('concurrent updates do not disturb each other, and hundreds a second go thr
       manager
         .update(context(), (tx) => {
           const counted = tx.get('node', manager.nodeId);
-          // Every tenth touches the same object, and must not lose what another wrote.
+          // Every tenth update modifies the same object and must not overwrite the others.
           if (index % 10 === 0 && counted !== undefined) {
             const labels = { ...counted.spec.labels, [`k${String(index)}`]: 'v' };
             tx.update('node', { ...counted, spec: { ...counted.spec, labels } });

@@ -42,9 +42,9 @@ import type { PackageStore } from './upgrades/package-store.ts';
 const REPLAY_TIMEOUT_MS = 10 * 60_000;
 
 /**
- * Makes the control plane of one manager. Reads identity from disk (or makes it, on bootstrap); nothing runs before
- * `start`.
- * @throws SwarmError `failed_precondition` when key or certificate are missing.
+ * Creates the control plane of a manager. Reads its identity from disk, or creates one on bootstrap. Nothing runs
+ * before `start`.
+ * @throws SwarmError `failed_precondition` if the key or certificate is missing.
  */
 export async function createControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
   assertNotDiverged(options.raftDir);

@@ -4,8 +4,9 @@ import type { LeaderDuty } from './leadership.ts';
 import type { LoopLog } from './loops/control-loops.ts';
 
 /**
- * A background job of the control plane. A pass reads the state, asks a pure function what to do, and does it through
- * ports, so the simulator can run it. An instance lives for one term: what must survive a failover belongs in the store.
+ * A background job of the control plane. A pass reads the state, calls a pure function to decide, and acts through
+ * ports, so the simulator can run it. An instance lives for one term: what must survive a failover belongs in the
+ * store.
  */
 export interface Controller {
   /** Runs one pass. Returns the delay until the next one, or undefined to wait for {@link Term.wake}. */

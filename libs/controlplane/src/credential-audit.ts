@@ -7,7 +7,7 @@ import type { ChangesState } from './state-access.ts';
 const REPEAT_MS = 24 * 60 * 60 * 1000;
 const KEYS_MAX = 10_000;
 
-/** One occasion on which a manager sends a secret or stored credentials somewhere. */
+/** A transmission of a secret or stored credentials by a manager. */
 export interface CredentialUse {
   readonly target: AuditRecord['target'];
   /** The receiver and the purpose, such as `git.example for stack shop`. */
@@ -25,7 +25,9 @@ export function credentialEntry({ target, sentTo, error }: CredentialUse): Crede
   return { action: `${target.kind}.use`, target, outcome, detail: `sent to ${sentTo}${failure}` };
 }
 
-/** Thins out the audit entries of automatic uses: one a day for each credential, receiver and outcome, with a count. */
+/**
+ * Rate-limits the audit entries of automatic uses: one per day for each credential, receiver and outcome, with a count.
+ */
 export class RepeatedUses {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #seen = new Map<string, { readonly sinceMs: number; skipped: number }>();

@@ -43,7 +43,7 @@ export class Leadership {
     };
   }
 
-  /** Takes the latest Raft status. */
+  /** Records the latest Raft status. */
   observe(status: { readonly isElected: boolean; readonly term: number }): void {
     if (this.isLeading && status.term !== this.#term) {
       // The leadership was lost and won again between two observations.
@@ -54,13 +54,13 @@ export class Leadership {
     this.#updateRole();
   }
 
-  /** Takes the term of the last applied entry. */
+  /** Records the term of the last applied entry. */
   applied(term: number): void {
     this.#appliedTerm = term;
     this.#updateRole();
   }
 
-  /** Stops all duties for good. */
+  /** Stops all duties permanently. */
   stop(): void {
     this.#become(undefined);
   }

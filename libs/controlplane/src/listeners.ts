@@ -1,8 +1,8 @@
-/** Who is to be told of something, in the order they asked. */
+/** A set of callbacks that are called in subscription order. */
 export class Listeners<T> {
   readonly #callbacks = new Set<(value: T) => void>();
 
-  /** Returns the function that ends it. */
+  /** Returns a function that unsubscribes. */
   add(callback: (value: T) => void): () => void {
     this.#callbacks.add(callback);
     return () => this.#callbacks.delete(callback);

@@ -6,7 +6,7 @@ import type { LeaderAddress } from './broker/leader-link.ts';
 import type { ControlPlaneStatus, LogStatus, ManagerInfo } from './control-plane-api.ts';
 import type { RaftStatus } from './driver/raft-handle.ts';
 
-/** The Raft members with the addresses of their API, as far as they have told it. */
+/** Returns the Raft members, with the API URLs that they have announced. */
 export function managersOf(
   tx: ReadTx,
   raft: RaftStatus,
@@ -22,7 +22,7 @@ export function toManagerAddress({ nodeId, addr, apiUrl }: ManagerInfo): Manager
   return defined({ nodeId, addr, apiUrl });
 }
 
-/** What the edge is told of Raft. */
+/** Converts the Raft status to the form that the edge sees. */
 export function toControlPlaneStatus(facts: {
   readonly raft: RaftStatus;
   readonly nodeId: string;
@@ -64,7 +64,7 @@ function roleOf(raft: RaftStatus, nodeId: string): ControlPlaneStatus['role'] {
   return raft.role === 'follower' ? 'follower' : 'candidate';
 }
 
-/** The refusal of a write on a manager that does not lead, in Swarm's words when nobody does. */
+/** Returns the error for a write on a follower. Without a leader, the message matches Docker Swarm's. */
 export function notLeaderError(status: ControlPlaneStatus | undefined): SwarmError {
   const leader = status?.leader;
   if (leader === undefined || leader.nodeId === status?.nodeId) {
@@ -82,7 +82,7 @@ export function notLeaderError(status: ControlPlaneStatus | undefined): SwarmErr
   });
 }
 
-/** Where the leader is, when it is known and another manager than this one. */
+/** Returns the leader's address, unless there is no leader or this manager is the leader. */
 export function leaderElsewhere(status: RaftStatus, ownNodeId: string): LeaderAddress | undefined {
   const { leader } = status;
   return leader === undefined || leader.nodeId === ownNodeId
@@ -90,10 +90,10 @@ export function leaderElsewhere(status: RaftStatus, ownNodeId: string): LeaderAd
     : { nodeId: leader.nodeId, addr: leader.addr };
 }
 
-/** Entries that a manager may lack while others are written all the time. */
+/** The replication lag, in entries, that is normal under continuous writes. */
 const LAG_MAX = 500;
 
-/** Whether a manager has yet to catch up with the log, as far as the leader knows. */
+/** Whether a manager lags behind the leader's log. */
 export function isBehind({ members, commit }: RaftStatus, nodeId: string): boolean {
   const member = members.find((each) => each.nodeId === nodeId);
   return (
@@ -101,7 +101,7 @@ export function isBehind({ members, commit }: RaftStatus, nodeId: string): boole
   );
 }
 
-/** The nodes that are managers by their spec. */
+/** Returns the IDs of the nodes whose desired role is manager. */
 export function managerIds(tx: ReadTx): string[] {
   return tx
     .list('node')

@@ -59,14 +59,13 @@ import { UpgradeService } from './upgrades/upgrade-service.ts';
 import type { TransferController } from './volumes/transfer-controller.ts';
 import { volumeDuties } from './volumes/volume-duties.ts';
 
-/** What a manager is made of. */
 export interface ManagerSetting {
   readonly options: ControlPlaneOptions & { readonly clock: Clock };
   readonly identity: NodeIdentity;
   readonly newId: () => string;
 }
 
-/** The parts of one manager, made and wired to each other. `control-plane.ts` offers to others what they can do. */
+/** Creates the components of a manager and wires them together. `control-plane.ts` exposes them. */
 export class ManagerParts {
   readonly nodeId: string;
   readonly raft: RaftHandle;
@@ -96,7 +95,7 @@ export class ManagerParts {
   readonly #guard: StateGuard;
   readonly #keyLock: KeyLock;
   identity: NodeIdentity;
-  /** Serves what other managers forward. */
+  /** Handles requests that followers forward. */
   handler: ForwardedRequestHandler | undefined;
 
   constructor({ options, identity, newId }: ManagerSetting) {
@@ -190,7 +189,7 @@ export class ManagerParts {
     });
   }
 
-  /** Follows what Raft says of this member. */
+  /** Propagates a Raft status change to the components. */
   observe(status: RaftStatus): void {
     this.leadership.observe({ isElected: status.role === 'leader', term: status.term });
     this.leaderLink.setLeader(status.role === 'leader' ? undefined : leaderElsewhere(status, this.nodeId));
@@ -365,7 +364,7 @@ export class ManagerParts {
     );
   }
 
-  /** A certificate outlives a demotion: who may be a manager is what the store says. */
+  /** Updates the manager allowlist from the store, because a manager certificate remains valid after a demotion. */
   admitManagers(): void {
     this.raft.admit(this.view((tx) => managerIds(tx)));
   }

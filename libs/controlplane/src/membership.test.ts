@@ -14,7 +14,7 @@ const newId = (): string => {
   return newObjectId((count) => new Uint8Array(count).fill(ids));
 };
 
-/** Nodes with the roles that are wanted; the first one leads and is the only member of the group. */
+/** Creates nodes with the given desired roles. The first is the leader and the only Raft member. */
 function clusterOf(roles: readonly NodeRole[]) {
   const store = new Store();
   let logIndex = 0;

@@ -17,21 +17,20 @@ export interface MembershipPorts extends ChangesState {
   transferLeadership(nodeId?: string): Promise<void>;
 }
 
-/** What a manager says of itself when it connects to the leader. */
+/** The metadata that a manager sends when it connects to the leader. */
 export interface Announcement {
-  /** Address of its API. */
   readonly apiUrl: string | undefined;
-  /** What it understands; undefined for version 0.1.0. */
+  /** The protocol level. Undefined for version 0.1.0. */
   readonly level: number | undefined;
 }
 
-/** How often the leader compares members and nodes although nothing was noticed. */
+/** The resync interval: the leader compares members and nodes this often even without a change. */
 const RECHECK_MS = 1_000;
 const HANDOVER_DELAY_MS = 500;
 
 /**
- * Whether the group keeps its majority without a member: the voters that stay must be able to agree on their own.
- * Members whose reachability is not known count as reachable only when they are this manager.
+ * Whether the remaining voters have a quorum without the given member. A member of unknown reachability counts as
+ * unreachable unless it is the leader.
  */
 export function keepsQuorumWithout(members: readonly RaftMemberStatus[], nodeId: string): boolean {
   const staying = members.filter((member) => member.role === 'voter' && member.nodeId !== nodeId);
@@ -39,7 +38,7 @@ export function keepsQuorumWithout(members: readonly RaftMemberStatus[], nodeId:
   return staying.length > 0 && reachable.length > staying.length / 2;
 }
 
-/** @throws SwarmError `failed_precondition` in Swarm's words when a manager cannot be taken out now. */
+/** @throws SwarmError `failed_precondition`, with Docker Swarm's message, if the manager cannot be removed now. */
 export function assertRemovable(members: readonly RaftMemberStatus[], nodeId: string): void {
   const member = members.find((candidate) => candidate.nodeId === nodeId);
   if (member?.role !== 'voter') {
@@ -56,7 +55,7 @@ export function assertRemovable(members: readonly RaftMemberStatus[], nodeId: st
   }
 }
 
-/** What a node object should say of a member. */
+/** Returns the manager status to store in a member's node object. */
 export function managerStatusOf(
   member: RaftMemberStatus,
   { apiUrl, level }: Pick<ManagerStatus, 'apiUrl' | 'level'>,
@@ -83,8 +82,8 @@ function isSameStatus(a: ManagerStatus | undefined, b: ManagerStatus): boolean {
 }
 
 /**
- * The leader's care for the Raft group: nodes that are not to be managers (any more) leave it, and every node object
- * says what its manager is. Joining is asked for by the new manager itself.
+ * Reconciles Raft membership on the leader. Removes members whose desired role is not manager, and updates the manager
+ * status of each node object. A new manager sends its own join request.
  */
 export class MembershipKeeper {
   readonly #ports: MembershipPorts;
@@ -111,13 +110,13 @@ export class MembershipKeeper {
     this.#stopTimer = undefined;
   }
 
-  /** A manager said something of itself. */
+  /** Records the announcement of a manager. */
   announced(nodeId: string, announcement: Announcement): void {
     this.#announced.set(nodeId, announcement);
     this.check();
   }
 
-  /** Compares group and nodes now, or once more after the comparison that is under way. */
+  /** Starts a reconcile pass, or schedules another one if a pass is running. */
   check(): void {
     if (this.#stopTimer === undefined || !this.#ports.isLeading()) {
       return;
@@ -147,8 +146,8 @@ export class MembershipKeeper {
   }
 
   /**
-   * Two managers that are demoted at the same moment each leave the other one, as far as either request can see. The one
-   * that leads stays a manager then.
+   * Restores the manager role of the leader if no manager is left. That happens when the last two managers are demoted
+   * concurrently, because each request sees the other manager as remaining.
    */
   async #keepOne(): Promise<void> {
     const wantsOne = (tx: ReadTx): boolean => tx.list('node').some(({ spec }) => spec.role === 'manager');
@@ -195,7 +194,7 @@ export class MembershipKeeper {
     assertRemovable(members, first.nodeId);
     if (first.nodeId === this.#ports.nodeId) {
       this.#ports.log.info({}, 'this manager is being demoted or removed; transferring leadership');
-      // The answer to the one who asked for it goes out first.
+      // Lets the response to the demotion request go out first.
       await sleep(HANDOVER_DELAY_MS, { timers: this.#timers });
       await this.#ports.transferLeadership();
       return;

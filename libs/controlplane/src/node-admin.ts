@@ -8,7 +8,7 @@ import type { ControlPlane, UpdateContext, UpdateResult } from './control-plane-
 import type { RaftHandle } from './driver/raft-handle.ts';
 import { assertRemovable } from './membership.ts';
 
-/** Changes of nodes that need to know the Raft group as well as the store. */
+/** Node operations that involve both the Raft group and the store. */
 export class NodeAdmin {
   readonly #nodeId: string;
   readonly #raft: Pick<RaftHandle, 'status' | 'changeMembership'>;
@@ -49,7 +49,7 @@ export class NodeAdmin {
       assertRemovable(this.#raft.status().members, node.id);
       await this.#raft.changeMembership({ kind: 'remove', nodeId: node.id });
       await this.#cluster.update({ actor: context.actor, requestId: context.requestId }, (tx) => {
-        // As it is by now: the change of membership took its time.
+        // Read the node again: it may have changed during the membership change.
         const { manager: _manager, ...rest } = resolveNode(tx, node.id);
         return tx.update('node', { ...rest, spec: { ...rest.spec, role: 'worker' } });
       });
@@ -60,7 +60,7 @@ export class NodeAdmin {
   }
 }
 
-/** Writes a new join token for a role and answers it. */
+/** Replaces the join token of a role and returns the new token. */
 export function rotateToken(tx: WriteTx, role: 'worker' | 'manager'): string {
   const token = newJoinToken(requireCluster(tx).ca.certificatePem, (count) => randomBytes(count));
   setJoinTokens(tx, { [role]: token });

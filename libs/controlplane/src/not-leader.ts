@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-/** Refuses what only the leader can do, and says where it is. */
+/** Returns the error for a leader-only request on a follower, with the leader's address if it is known. */
 export function notLeader(leaderAddr: string | undefined): SwarmError {
   return new SwarmError('not_leader', 'this manager is not the leader', {
     details: leaderAddr === undefined ? {} : { leaderAddr },

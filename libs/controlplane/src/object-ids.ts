@@ -5,8 +5,8 @@ import { newObjectId } from '@skep/kernel';
 const POOL_BYTES = 4096;
 
 /**
- * A source of new object ids. Its random bytes are fetched for 256 of them at once: asking the system costs five times as much as
- * the rest of an id, and each task has one.
+ * Returns an object ID generator. It buffers random bytes for 256 IDs, because the system call costs five times as much
+ * as the rest of an ID, and every task needs one.
  */
 export function objectIds(): () => string {
   const pool = new Uint8Array(POOL_BYTES);

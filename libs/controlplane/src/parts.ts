@@ -1,4 +1,4 @@
-// Parts of the control plane that a simulation puts together anew, on a clock, a network and a disk of its own.
+// Components that the simulator assembles on a simulated clock, network and disk.
 export { Dispatcher } from './dispatcher/dispatcher.ts';
 export { wantedRole } from './dispatcher/registration.ts';
 export { GroupAdmin } from './driver/group-admin.ts';

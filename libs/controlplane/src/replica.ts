@@ -18,7 +18,7 @@ import { ApplyQueue } from './apply-queue.ts';
 import type { UpdateContext, UpdateResult } from './control-plane-api.ts';
 import type { CommittedEntry, RaftHandle } from './driver/raft-handle.ts';
 
-/** How often a change is planned anew because another one came between. */
+/** Maximum attempts of a change that conflicts with concurrent changes. */
 const ATTEMPTS_MAX = 12;
 const DEFAULT_TIMEOUT_MS = 10_000;
 
@@ -31,15 +31,15 @@ export type ReplicationPort = Pick<
 export interface ReplicaOptions {
   readonly raft: ReplicationPort;
   readonly clock: Clock;
-  /** Those of the process when absent. */
+  /** Defaults to the process timers. */
   readonly timers?: Timers;
   readonly newId: () => string;
   readonly log: Logger;
-  /** The only term in which changes of a request may be proposed; absent or undefined: any. */
+  /** Returns the only term in which a request's changes may be proposed. Undefined allows any term. */
   readonly termOf?: (requestId: string) => number | undefined;
   /** Called after some entries were applied, with the term of the last. */
   readonly onBatch: (term: number | undefined) => void;
-  /** The state can no longer follow the log: the process has to end. */
+  /** Called when an entry cannot be applied. The process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -58,11 +58,11 @@ interface Waiter {
 }
 
 /**
- * The store of this manager as a state machine under Raft: applies what is committed, and turns changes into entries.
+ * The replicated state machine: applies committed entries to the store, and proposes changes as entries.
  *
- * Changes are optimistic: each is planned on the applied state and proposed at once, many in flight; the entry is
- * refused when it is applied if what it rests on has changed, and then it is planned anew. So changes to different
- * objects never wait for each other, and Raft writes them in groups.
+ * Updates use optimistic concurrency. Each is planned on the applied state and proposed immediately. If an object that
+ * it depends on has changed, the entry is rejected when it is applied, and the update is retried. Updates of different
+ * objects therefore never wait for each other, and Raft can batch their writes.
  */
 export class Replica {
   readonly store = new Store();
@@ -101,14 +101,14 @@ export class Replica {
     return this.store.logIndex;
   }
 
-  /** Plans a change, proposes it, and resolves when it is applied here. See ControlPlane.update. */
+  /** Plans a change, proposes it, and resolves when it is applied locally. See `ChangesState.update`. */
   async update<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>> {
     const deadlineMs = this.#options.clock.monotonicMs() + (context.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     const first = await this.#attempt(context, fn, deadlineMs);
     if (first.result !== undefined) {
       return first.result;
     }
-    // Those that were overtaken go one after another, so that each round brings one of them home.
+    // Retries are serialized, so that one of the conflicting updates succeeds in each round.
     return this.#retries.run(() => this.#retry(context, fn, deadlineMs));
   }
 
@@ -149,8 +149,8 @@ export class Replica {
   }
 
   /**
-   * Like {@link update} for many changes that make sense alone (reports, the work of loops): may take several entries,
-   * and those that were overtaken are left out, to be seen by the caller's next look at the state.
+   * Like {@link update}, for many independent changes (status reports, control loops). It may use several entries.
+   * Entries that conflict are dropped, and the caller's next pass sees that.
    */
   async updateInBatches<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>> {
     const planned = this.plan(context, fn);
@@ -170,7 +170,7 @@ export class Replica {
     return { value: planned.value, rev };
   }
 
-  /** Plans without proposing; `fn`'s history and that of the context included. */
+  /** Plans a change without proposing it. Includes the history records of `fn` and of the context. */
   plan<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Planned<T> {
     const nowMs = this.#options.clock.nowMs();
     return this.store.plan(
@@ -186,18 +186,18 @@ export class Replica {
   }
 
   /**
-   * Proposes an entry and resolves when it is applied here, refused or not.
-   * @throws SwarmError `not_leader`, `unavailable` (its fate is unknown), `deadline_exceeded`, `too_large`.
+   * Proposes an entry and resolves when it is applied locally, even if the store rejects it.
+   * @throws SwarmError `not_leader`, `unavailable` (outcome unknown), `deadline_exceeded`, `too_large`.
    */
   async propose(entry: Entry, timeoutMs: number): Promise<AppliedEntry> {
     const bytes = encodeEntry(entry);
     const applied = new Promise<AppliedEntry>((resolve, reject) => {
       this.#pending.set(entry.id, { resolve, reject });
     });
-    // The rejection is also raised by propose below; this promise may then settle unheard.
+    // Avoids an unhandled rejection if the proposal below fails first.
     applied.catch(() => undefined);
     try {
-      // Once it is applied here its fate is known, whatever becomes of the leadership.
+      // Once the entry is applied locally its outcome is known, even if leadership is lost.
       const term = this.#options.termOf?.(entry.requestId ?? '');
       const proposed = this.#options.raft.propose(bytes, { timeoutMs, term }).then(() => applied);
       return await Promise.race([applied, proposed]);
@@ -280,7 +280,7 @@ export class Replica {
   }
 }
 
-/** Encodes a snapshot part by part, letting other work in between. */
+/** Encodes a snapshot, yielding to the event loop after each part. */
 async function encodeImage(parts: Iterable<Uint8Array>): Promise<Uint8Array> {
   const encoded: Uint8Array[] = [];
   for (const part of parts) {
@@ -292,7 +292,7 @@ async function encodeImage(parts: Iterable<Uint8Array>): Promise<Uint8Array> {
   return Buffer.concat(encoded);
 }
 
-/** The history that a context adds to a change. */
+/** Returns the audit and event records that a context adds to a change. */
 function historyOf<T>(context: UpdateContext<T>, value: T, nowMs: number): HistoryRecord[] {
   const records: HistoryRecord[] = [];
   const audit = typeof context.audit === 'function' ? context.audit(value) : context.audit;

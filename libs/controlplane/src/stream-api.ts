@@ -60,15 +60,12 @@ type WithTypeTag<M> = M extends { t: infer T } ? Omit<M, 't'> & { type: T } : ne
 /** In process, input has the tag `type`, as items do. */
 export type StreamInput = WithTypeTag<z.infer<typeof StreamInputMessage>>;
 
-/**
- * An open stream. Items are held back (bounded, the producer is slowed down) until `onItem` is set, and between
- * `pause` and `resume`.
- */
+/** An open stream. Items are buffered, with backpressure, until `onItem` is set, and between `pause` and `resume`. */
 export interface StreamChannel {
   onItem(callback: (item: StreamItem) => void): void;
-  /** Called once: without an error when the stream has come to its end. No item follows. */
+  /** Called once, after the last item. There is no error if the stream ended normally. */
   onClose(callback: (error?: SwarmError) => void): void;
-  /** False: taken, but the other side is behind; wait for `onDrain` before sending more. */
+  /** Returns false if the input was accepted but the buffer is full. Wait for `onDrain` before sending more. */
   send(input: StreamInput): boolean;
   onDrain(callback: () => void): void;
   pause(): void;

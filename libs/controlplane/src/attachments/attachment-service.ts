@@ -15,7 +15,7 @@ import type { RpcContext } from '../transport/rpc-server.ts';
 
 export type AttachmentPorts = Pick<PartPorts, 'newId' | 'view' | 'update'>;
 
-/** Gives addresses on networks of the cluster to containers that are no tasks, as their nodes tell of them. */
+/** Allocates overlay network addresses for the standalone containers that nodes report. */
 export class AttachmentService {
   readonly #ports: AttachmentPorts;
   readonly #allocator = new AddressAllocator();
@@ -24,7 +24,7 @@ export class AttachmentService {
     this.#ports = ports;
   }
 
-  /** An attachable network; others are none of the host's business. */
+  /** Returns a network if it is attachable. Other networks are hidden from hosts. */
   find(reference: string): WireNetwork | undefined {
     try {
       const network = this.#ports.view((tx) => resolveNetwork(tx, reference));

@@ -17,7 +17,9 @@ import { leaderContext } from '../leader-context.ts';
 import type { DestinationContents, PruneRequest } from './backup-destination.ts';
 import { isRecovering, recordsIn, type BackupOperation } from './backup-ports.ts';
 
-/** Makes the records match the destination: forgets backups that are gone and adds those that have no record. */
+/**
+ * Reconciles the records with the destination: deletes the records of missing backups and adds those that are absent.
+ */
 export async function reconcileRecords(operation: BackupOperation): Promise<DestinationContents> {
   const { ports, plan, place, destination } = operation;
   const contents = await destination.list();

@@ -177,7 +177,7 @@ export class BackupController implements Controller {
     });
   }
 
-  /** Makes a backup, then reconciles the records and applies retention. A failure is recorded as well as thrown. */
+  /** Creates a backup, then reconciles the records and applies retention. A failure is recorded as well as thrown. */
   async #backUp(job: BackupJob | undefined, dueAtMs?: number): Promise<BackupRecord> {
     const ports = this.#ports;
     const plan = ports.view(theBackupPlan);

@@ -19,7 +19,7 @@ import { backupEvent, type BackupLoopPorts, type BackupOperation } from './backu
 
 const IMAGE_POLL_MS = 200;
 
-/** What is known about a backup before it starts. */
+/** The fields of a backup record that are known before it starts. */
 export type BackupAttempt = Pick<BackupResult, 'name' | 'place' | 'nodeId' | 'dueAtMs'>;
 
 /** Writes a backup and records it. The record has an `error` if a hook failed. */

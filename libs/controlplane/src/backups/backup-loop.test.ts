@@ -22,7 +22,7 @@ class World {
   nowMs = Date.parse('2026-12-01T00:00:00Z');
   backups: string[] = [];
   volumes: StoredVolumeCopy[] = [];
-  /** What the nodes have. */
+  /** The names of the volumes on the nodes. */
   names = ['db'];
   hookError: string | undefined;
   damaged: string[] = [];

@@ -7,7 +7,7 @@ import type { LoopLog } from '../loops/control-loops.ts';
 import type { ChangesState } from '../state-access.ts';
 import type { BackupDestination, DestinationAccess, ImageToSave } from './backup-destination.ts';
 
-/** Everything that the backup loop touches. */
+/** The dependencies of the backup loop. */
 export interface BackupLoopPorts extends ChangesState {
   readonly nodeId: string;
   readonly clock: Clock;
@@ -29,7 +29,7 @@ export interface BackupLoopPorts extends ChangesState {
 export interface BackupOperation {
   readonly ports: BackupLoopPorts;
   readonly plan: BackupPlan;
-  /** The title of the destination, as records have it. */
+  /** The display name of the destination, as stored in records. */
   readonly place: string;
   readonly destination: BackupDestination;
   /** Aborts when leadership ends or the destination hangs. Nothing may be recorded or deleted after that. */

@@ -8,6 +8,6 @@ export interface BackupStorage {
   list(prefix: string): Promise<string[]>;
   /** A missing file is not an error. */
   remove(name: string): Promise<void>;
-  /** What earlier requests have revealed about the storage that the user should know. */
+  /** Returns warnings for the user that earlier requests have produced. */
   warnings?(): readonly string[];
 }

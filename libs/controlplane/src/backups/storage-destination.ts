@@ -34,7 +34,7 @@ export interface BackupHostPorts {
   checkHistory(file: Uint8Array | undefined, saved: Pick<SavedHistory, 'records'>): Promise<void>;
 }
 
-/** What is backed up. */
+/** The source of the data to back up. */
 export interface BackupSource extends ReadsState {
   readonly clusterId: string;
   nodes(): NodeVolumes;

@@ -13,7 +13,7 @@ import {
 import type { BackupStorage } from '../backup-storage.ts';
 import { dataFileName, describeCopy, headFileName, scopeOf, type CopyId } from './archive-names.ts';
 
-/** The longest time that archive work keeps the event loop from the leader's other duties, apart from encrypting a pack. */
+/** The longest time that archive work blocks the event loop, apart from encrypting a pack. */
 const TIME_SLICE_MS = 10;
 
 export type BackupStamp = Pick<BackupHeader, 'logIndex' | 'createdAtMs'>;

@@ -191,7 +191,9 @@ function* withoutData(database: ScratchDatabase): Generator<TreeRecord, void, vo
   }
 }
 
-/** Hard links need their targets. Directories come again, because adding files has changed their modification times. */
+/**
+ * Hard links come after their targets. Directories are repeated, because adding files changed their modification times.
+ */
 function* finishingRecords(database: ScratchDatabase): Generator<TreeRecord, void, void> {
   for (const row of rowsOf(database, 'hardLink')) {
     yield entryRecord(row, true);
