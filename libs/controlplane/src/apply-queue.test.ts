@@ -39,7 +39,7 @@ function batchOf(first: number, last: number, term: number): CommittedBatch {
   return { entries };
 }
 
-test('little is applied at once; of much the rest comes in later turns, and all that follows after it', () => {
+test('applies a small batch synchronously, and defers the rest of a large one in order', () => {
   const { queue, done, later } = slowQueue();
   queue.add(batchOf(1, 2, 1));
   expect(done.splice(0)).toEqual(['1', '2', 'term 1']);
@@ -52,7 +52,7 @@ test('little is applied at once; of much the rest comes in later turns, and all 
   expect(later).toEqual([]);
 });
 
-test('a snapshot comes before the entries of its batch, or alone', () => {
+test('restores a snapshot before the entries of its batch, or without entries', () => {
   const { queue, done } = slowQueue();
   const snapshot = { logIndex: 5, data: new Uint8Array(9) };
   queue.add({ ...batchOf(6, 6, 3), snapshot });
@@ -60,7 +60,7 @@ test('a snapshot comes before the entries of its batch, or alone', () => {
   expect(done).toEqual(['snapshot of 9', '6', 'term 3', 'snapshot of 9', 'term undefined']);
 });
 
-test('nothing is applied after an entry that could not be', () => {
+test('applies nothing after an entry has failed', () => {
   const { queue, done, later } = slowQueue(2);
   queue.add(batchOf(1, 5, 1));
   queue.add(batchOf(6, 6, 1));

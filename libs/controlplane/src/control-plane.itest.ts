@@ -89,7 +89,7 @@ function newTask(id: string, nodeId: string): Omit<Task, 'version' | 'createdAtM
 }
 
 describe('a new cluster', () => {
-  test('has its object, tokens, ingress network and first node, and lets a worker in by token', async () => {
+  test('creates the cluster object, tokens, ingress network and first node, and admits a worker with a token', async () => {
     cluster = new TestCluster();
     const manager = await cluster.bootstrap();
     expect(manager.status()).toMatchObject({ isLeader: true, role: 'leader' });
@@ -113,7 +113,7 @@ describe('a new cluster', () => {
     );
   });
 
-  test('refuses wrong tokens, and a worker certificate opens nothing but sessions and renewal', async () => {
+  test('rejects invalid tokens, and limits a worker certificate to sessions and renewal', async () => {
     cluster = new TestCluster();
     const manager = await cluster.bootstrap();
     const addr = cluster.addr(manager.nodeId);
@@ -150,7 +150,7 @@ describe('a new cluster', () => {
     expect(renewed).toMatchObject({ t: 'certificate', role: 'worker', nodeId: worker.nodeId });
   });
 
-  test('a rotated token is refused from then on', async () => {
+  test('rejects a join token after its rotation', async () => {
     cluster = new TestCluster();
     const manager = await cluster.bootstrap();
     const before = tokens(manager).worker;
@@ -162,7 +162,7 @@ describe('a new cluster', () => {
 });
 
 describe('tasks', () => {
-  test('reach their node and come back as running; a node speaks only for its own', async () => {
+  test('are dispatched to their node and reported as running; a node can only report its own tasks', async () => {
     cluster = new TestCluster();
     const manager = await cluster.bootstrap();
     const addr = cluster.addr(manager.nodeId);
@@ -192,7 +192,7 @@ describe('tasks', () => {
     await eventually('the node has forgotten it', () => first.tasks.size === 0);
   });
 
-  test('a silent node is down within its grace, and ready again when it comes back', async () => {
+  test('marks a silent node down after the grace period, and ready when it reconnects', async () => {
     cluster = new TestCluster();
     const manager = await cluster.bootstrap();
     const worker = await agent(tokens(manager).worker, cluster.addr(manager.nodeId));
@@ -209,7 +209,7 @@ describe('tasks', () => {
   });
 });
 
-test('the leader asks for the use of nodes, but not of agents that would not understand', async () => {
+test('the leader requests usage reports only from agents that support them', async () => {
   cluster = new TestCluster();
   const manager = await cluster.bootstrap();
   const addr = cluster.addr(manager.nodeId);
@@ -231,7 +231,7 @@ test('the leader asks for the use of nodes, but not of agents that would not und
 });
 
 describe('three managers', () => {
-  test('share their state, forward requests, and go on when the leader is lost', async () => {
+  test('replicate state, forward requests, and fail over when the leader is lost', async () => {
     cluster = new TestCluster();
     const group = cluster;
     const first = await group.bootstrap();
@@ -267,7 +267,7 @@ describe('three managers', () => {
     );
   });
 
-  test('each tells an agent that asks who leads, and the leader where an image is', async () => {
+  test("each returns the leader's address to an agent, and only the leader locates images", async () => {
     cluster = new TestCluster();
     const group = cluster;
     const first = await group.bootstrap();
@@ -316,7 +316,7 @@ describe('three managers', () => {
     expect(await atFollower(question)).toMatchObject({ t: 'refused', error });
   });
 
-  test('tell what became of a request whose leader was lost before it answered', async () => {
+  test('resolve the outcome of an in-doubt request after the leader is lost', async () => {
     cluster = new TestCluster();
     const group = cluster;
     const first = await group.bootstrap();
@@ -348,7 +348,7 @@ describe('three managers', () => {
     expect(notMade).toMatchObject({ code: 'unavailable', details: { isSent: false } });
   });
 
-  test('a forwarded change that was held up is not made by the same leader of a later term', async () => {
+  test('reject a delayed forwarded change in a later term, even under the same leader', async () => {
     cluster = new TestCluster();
     const group = cluster;
     const first = await group.bootstrap();
@@ -379,7 +379,7 @@ describe('three managers', () => {
     await outcome;
   });
 
-  test('a demoted manager leaves the group, the last one cannot', async () => {
+  test('remove a demoted manager from the Raft group, but never the last one', async () => {
     cluster = new TestCluster();
     const first = await cluster.bootstrap();
     const second = await cluster.join(tokens(first).manager, cluster.addr(first.nodeId));
@@ -439,7 +439,7 @@ test('a restarted manager has replayed its log when start() returns, even withou
   expect(restarted.appliedRev()).toBeGreaterThanOrEqual(Math.max(...results.map(({ rev }) => rev)));
 });
 
-test('concurrent updates do not disturb each other, and hundreds a second go through', async () => {
+test('concurrent updates lose no writes, and 400 complete within 10 s', async () => {
   cluster = new TestCluster();
   const manager = await cluster.bootstrap();
   const startMs = Date.now();

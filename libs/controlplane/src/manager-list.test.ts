@@ -14,7 +14,7 @@ const member = (raftId: number, more: Partial<RaftMemberStatus> = {}): RaftMembe
   ...more,
 });
 
-test('managers are told with their address, and by the leader with how much of the log they have', () => {
+test('lists managers with their addresses and, on the leader, their match index', () => {
   const tx = {
     get: (_: string, id: string) => ({ manager: { apiUrl: `https://${id}:8377` } }),
   } as unknown as ReadTx;

@@ -59,7 +59,7 @@ function clusterOf(roles: readonly NodeRole[]) {
 test.each<{ readonly when: string; readonly roles: readonly NodeRole[]; readonly expected: NodeRole }>([
   { when: 'all managers were demoted at once', roles: ['worker', 'worker'], expected: 'manager' },
   { when: 'another one is to take over', roles: ['worker', 'manager'], expected: 'worker' },
-])('when $when, the leader is wanted as $expected', async ({ roles, expected }) => {
+])("when $when, the leader's desired role is $expected", async ({ roles, expected }) => {
   const { keeper, node } = clusterOf(roles);
   keeper.start();
   await until(() => node('n1')?.manager !== undefined);
@@ -67,7 +67,7 @@ test.each<{ readonly when: string; readonly roles: readonly NodeRole[]; readonly
   expect(node('n1')?.spec.role).toBe(expected);
 });
 
-test('what a manager understands stands in its node, until it comes back as an older one', async () => {
+test("stores a manager's protocol level in its node, and clears it after a downgrade", async () => {
   const { keeper, node } = clusterOf(['manager']);
   keeper.start();
   keeper.announced('n1', { apiUrl: undefined, level: 3 });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { objectIds } from './object-ids.ts';
 
-test('ids are new each time, also when their random bytes are fetched anew', () => {
+test('generates unique IDs across refills of the random pool', () => {
   const [newId, another] = [objectIds(), objectIds()];
   const ids = Array.from({ length: 1000 }, (_, index) => (index % 2 === 0 ? newId() : another()));
   expect(new Set(ids).size).toBe(1000);

@@ -56,7 +56,7 @@ const aContainer = (name: string, network = 'open'): WireContainer => ({
   networks: [{ network, aliases: [] }],
 });
 
-test('more containers than one entry may change are taken in several', async () => {
+test('splits a large request across several entries', async () => {
   const { store, tell } = aCluster();
   const many = Array.from({ length: 190 }, (_, index) => aContainer(`c${String(index)}`));
   const places = await tell('n1', many);
@@ -66,7 +66,7 @@ test('more containers than one entry may change are taken in several', async () 
   expect(store.view().count('attachment')).toBe(190);
 });
 
-test('each wish is answered by itself', async () => {
+test('returns a separate result for each attachment', async () => {
   const { tell } = aCluster();
   expect(await tell('n1', [aContainer('a', 'nowhere'), aContainer('b')])).toEqual([
     {
@@ -82,7 +82,7 @@ test('each wish is answered by itself', async () => {
   ]);
 });
 
-test('a list whose node has hung up changes nothing, and a follower names the leader', async () => {
+test('ignores the request of a disconnected node, and redirects to the leader on a follower', async () => {
   const { store, tell } = aCluster();
   await expect(tell('n1', [aContainer('a')], false)).rejects.toThrow('has disconnected');
   expect(store.view().count('attachment')).toBe(0);
@@ -93,7 +93,7 @@ test('a list whose node has hung up changes nothing, and a follower names the le
   });
 });
 
-test('a host is told of networks that it can join, by every manager', () => {
+test('finds only attachable networks, also on a follower', () => {
   const { service } = aCluster(following());
   expect(service.find('open')).toMatchObject({ name: 'open', isAttachable: true });
   expect([service.find('closed'), service.find('nowhere')]).toEqual([undefined, undefined]);

@@ -168,7 +168,7 @@ function block(world: World): () => void {
   return release;
 }
 
-test('a leader change neither skips nor repeats a backup, and expired ones go', async () => {
+test('neither skips nor repeats a backup across a failover, and deletes expired backups', async () => {
   const world = new World();
   await world.schedule(2);
   world.loop.stop();
@@ -184,7 +184,7 @@ test('a leader change neither skips nor repeats a backup, and expired ones go', 
   expect(world.records.map(({ name }) => name)).toEqual(world.backups);
 });
 
-test('failures are retried and counted, reported once, and forgotten after a good backup', async () => {
+test('retries and counts failures, reports them once, and clears them after a successful backup', async () => {
   const world = new World();
   world.onSave = () => Promise.reject(new SwarmError('failed_precondition', 'no space'));
   await world.schedule(1);
@@ -252,7 +252,7 @@ test('a failed hook fails the job, and the last good backup stays', async () => 
   expect(world.events).toEqual(['backup.made', 'backup.failed']);
 });
 
-test('the copy before a damaged one stays', async () => {
+test('retains the copy that precedes a damaged one', async () => {
   const world = new World();
   await world.schedule(2);
   await world.pass(HOUR);
@@ -264,7 +264,7 @@ test('the copy before a damaged one stays', async () => {
   expect(world.records[0]).toMatchObject({ isKeptForVolumes: true, volumes: [{ name: 'db' }] });
 });
 
-test('recovery holds the schedule and all deletion, and the records follow the destination', async () => {
+test('suspends the schedule and deletion during recovery, and reconciles the records with the destination', async () => {
   const world = new World();
   await world.schedule(1);
   const found = 'skep-c1-20261201T001000Z.backup';
