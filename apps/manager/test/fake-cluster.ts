@@ -11,7 +11,7 @@ import {
   type ControlPlane,
   type ControlPlaneStatus,
   type DutyRole,
-  type ForwardedAnswer,
+  type ForwardedResponse,
   type ForwardedRequest,
   type ForwardedRequestHandler,
   type LeaderDuty,
@@ -273,7 +273,7 @@ export class FakeManager implements ControlPlane {
     return this.store.historyAfter(afterIndex, limit);
   }
 
-  async forward(request: ForwardedRequest): Promise<ForwardedAnswer> {
+  async forward(request: ForwardedRequest): Promise<ForwardedResponse> {
     this.forwarded.push(request);
     const { leader } = this.cluster;
     if (leader?.handler === undefined) {

@@ -8,12 +8,12 @@ import type { CommittedBatch } from './driver/raft-handle.ts';
 function slowQueue(failsAt = 0): { queue: ApplyQueue; done: string[]; later: (() => void)[] } {
   const clock = new ManualClock();
   const done: string[] = [];
-  const later: (() => void)[] = [];
+  const deferred: (() => void)[] = [];
   const queue = new ApplyQueue({
     clock,
     timers: {
       after: (_delayMs, run) => {
-        later.push(run);
+        deferred.push(run);
         return () => undefined;
       },
     },
@@ -28,7 +28,7 @@ function slowQueue(failsAt = 0): { queue: ApplyQueue; done: string[]; later: (()
     onStretch: (term) => done.push(`term ${String(term)}`),
     onError: (error) => done.push(String(error)),
   });
-  return { queue, done, later };
+  return { queue, done, later: deferred };
 }
 
 function batchOf(first: number, last: number, term: number): CommittedBatch {
@@ -40,16 +40,16 @@ function batchOf(first: number, last: number, term: number): CommittedBatch {
 }
 
 test('applies a small batch synchronously, and defers the rest of a large one in order', () => {
-  const { queue, done, later } = slowQueue();
+  const { queue, done, later: deferred } = slowQueue();
   queue.add(batchOf(1, 2, 1));
   expect(done.splice(0)).toEqual(['1', '2', 'term 1']);
   queue.add(batchOf(3, 7, 1));
   expect(done.splice(0)).toEqual(['3', '4', '5', 'term 1']);
   queue.add(batchOf(8, 8, 2));
   expect(done).toEqual([]);
-  later.shift()?.();
+  deferred.shift()?.();
   expect(done.splice(0)).toEqual(['6', '7', '8', 'term 2']);
-  expect(later).toEqual([]);
+  expect(deferred).toEqual([]);
 });
 
 test('restores a snapshot before the entries of its batch, or without entries', () => {
@@ -61,9 +61,9 @@ test('restores a snapshot before the entries of its batch, or without entries', 
 });
 
 test('applies nothing after an entry has failed', () => {
-  const { queue, done, later } = slowQueue(2);
+  const { queue, done, later: deferred } = slowQueue(2);
   queue.add(batchOf(1, 5, 1));
   queue.add(batchOf(6, 6, 1));
   expect(done).toEqual(['1', 'Error: damaged']);
-  expect(later).toEqual([]);
+  expect(deferred).toEqual([]);
 });

@@ -3,7 +3,7 @@ import type { Clock, Timers } from '@skep/kernel';
 import type { CommittedBatch } from './driver/raft-handle.ts';
 
 /** The queue yields to the event loop after this time. One entry takes up to 8 ms. */
-const STRETCH_MS = 8;
+const TIME_SLICE_MS = 8;
 
 export interface ApplyPorts {
   readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -26,7 +26,7 @@ export class ApplyQueue {
   /** Number of applied entries in the first batch. */
   #appliedCount = 0;
   /** True while the next slice is scheduled, and forever after an error. */
-  #isPutOff = false;
+  #isDeferred = false;
 
   constructor(ports: ApplyPorts) {
     this.#ports = ports;
@@ -34,28 +34,28 @@ export class ApplyQueue {
 
   add(batch: CommittedBatch): void {
     this.#batches.push(batch);
-    if (!this.#isPutOff) {
+    if (!this.#isDeferred) {
       this.#run();
     }
   }
 
   #run(): void {
     const { clock, timers, onStretch, onError } = this.#ports;
-    const endMs = clock.monotonicMs() + STRETCH_MS;
+    const endMs = clock.monotonicMs() + TIME_SLICE_MS;
     let term: number | undefined;
     try {
       do {
         term = this.#step() ?? term;
       } while (this.#batches.length > 0 && clock.monotonicMs() < endMs);
     } catch (error) {
-      this.#isPutOff = true;
+      this.#isDeferred = true;
       onError(error);
       return;
     }
     if (this.#batches.length > 0) {
-      this.#isPutOff = true;
+      this.#isDeferred = true;
       timers.after(0, () => {
-        this.#isPutOff = false;
+        this.#isDeferred = false;
         this.#run();
       });
     }

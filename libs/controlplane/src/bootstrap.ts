@@ -96,7 +96,7 @@ export interface Bootstrap {
  * swarmd adopts it.
  * @throws SwarmError `failed_precondition` if there is no identity.
  */
-export async function readOrMakeIdentity(
+export async function readOrCreateIdentity(
   options: Pick<ControlPlaneOptions, 'nodeDir' | 'raftDir' | 'advertiseAddr' | 'origin' | 'bootstrap'> &
     Pick<BootstrapOptions, 'clock' | 'newId'>,
 ): Promise<{ readonly identity: NodeIdentity; readonly bootstrap: Bootstrap | undefined }> {
@@ -108,18 +108,18 @@ export async function readOrMakeIdentity(
   }
   const settings = options.bootstrap ?? (await readBootstrapSettings(nodeDir));
   const former = origin.kind === 'restore' ? readClusterImage(origin.data).identity : undefined;
-  const made = isNew
+  const created = isNew
     ? await ensureBootstrapIdentity({ ...options, settings }, former)
     : await readBootstrapIdentity(raftDir);
-  if (made === undefined) {
+  if (created === undefined) {
     throw new SwarmError(
       'failed_precondition',
       `no node certificate in ${nodeDir}; run "swarm init" or "swarm join" first`,
     );
   }
-  const { certificatePem, caPem } = made;
+  const { certificatePem, caPem } = created;
   const identity = onDisk ?? toNodeIdentity({ certificatePem, caPem, keyPem: await readNodeKey(nodeDir) });
-  return { identity, bootstrap: { identity: made, settings } };
+  return { identity, bootstrap: { identity: created, settings } };
 }
 
 /** Records in the identity file that the cluster exists, and removes the root key from that file. */

@@ -21,7 +21,7 @@ export function watchCertificate(options: {
 }): () => void {
   let lastModifiedMs = 0;
   const path = join(options.nodeDir, NODE_FILE.certificate);
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const found = await stat(path).catch(() => undefined);
     if (found === undefined || found.mtimeMs === lastModifiedMs) {
       return;
@@ -33,7 +33,7 @@ export function watchCertificate(options: {
     }
   };
   return every(processTimers, POLL_MS, () => {
-    look().catch((error: unknown) => {
+    poll().catch((error: unknown) => {
       options.log.warn({ err: errorMessage(error) }, 'failed to read the certificate');
     });
   });

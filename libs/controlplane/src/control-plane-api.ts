@@ -88,7 +88,7 @@ export interface ForwardedRequest {
   readonly principal?: unknown;
 }
 
-export interface ForwardedAnswer {
+export interface ForwardedResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
@@ -98,7 +98,7 @@ export interface ForwardedAnswer {
 export type ForwardedRequestHandler = (
   request: ForwardedRequest,
   fromNodeId: string,
-) => Promise<ForwardedAnswer>;
+) => Promise<ForwardedResponse>;
 
 /** The TLS certificate and key of this node, for the HTTPS port. */
 export interface ServerCertificate {
@@ -148,7 +148,7 @@ export interface ControlPlane extends ChangesState {
    * applied locally (read-your-writes). Each body is limited to 10 MiB, and the timeout is 30 s.
    * @throws SwarmError `unavailable` when no leader is known, `deadline_exceeded`, `too_large`.
    */
-  forward(request: ForwardedRequest): Promise<ForwardedAnswer>;
+  forward(request: ForwardedRequest): Promise<ForwardedResponse>;
   /** Sets the handler for requests that followers forward to this manager. */
   onForwardedRequest(handler: ForwardedRequestHandler): void;
 

@@ -52,7 +52,7 @@ export interface ControlPlaneOptions {
 }
 
 /** The dependencies that all control plane components share. */
-export interface PartPorts extends ChangesStateInBatches {
+export interface ComponentPorts extends ChangesStateInBatches {
   readonly clock: Clock;
   readonly newId: () => string;
   managers(): readonly ManagerAddress[];

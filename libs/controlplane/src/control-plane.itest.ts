@@ -50,26 +50,26 @@ function tokens(manager: ControlPlane): { worker: string; manager: string } {
 
 async function agent(token: string, via: string, level?: number): Promise<FakeAgent> {
   const node = await (cluster as TestCluster).joinNode(token, via);
-  const made = new FakeAgent(node, [via], level);
-  agents.push(made);
-  void made.run();
-  return made;
+  const created = new FakeAgent(node, [via], level);
+  agents.push(created);
+  void created.run();
+  return created;
 }
 
 /** Returns a function that sends image RPCs to a manager as the given node. */
-async function imageLine(
+async function imageClient(
   { tls, clusterId }: JoinedNode,
   addr: string,
-): Promise<(question: object) => Promise<unknown>> {
+): Promise<(request: object) => Promise<unknown>> {
   const channel = await dialChannel({ addr, endpoint: RPC_ENDPOINTS.images, tls, clusterId });
-  let heard: (answer: unknown) => void = () => undefined;
+  let onResponse: (response: unknown) => void = () => undefined;
   channel.onFrame((frame) => {
-    heard(decodeCbor(frame));
+    onResponse(decodeCbor(frame));
   });
-  return (question) =>
+  return (request) =>
     new Promise((resolve) => {
-      heard = resolve;
-      channel.send(encodeFrame(question));
+      onResponse = resolve;
+      channel.send(encodeFrame(request));
     });
 }
 
@@ -201,9 +201,9 @@ describe('tasks', () => {
       manager.view((tx) => tx.get('node', worker.node.nodeId)?.status.state);
     worker.stop();
     await eventually('the node is down', () => stateOf() === 'down', 6_000);
-    const back = new FakeAgent(worker.node, [cluster.addr(manager.nodeId)]);
-    agents.push(back);
-    void back.run();
+    const reconnected = new FakeAgent(worker.node, [cluster.addr(manager.nodeId)]);
+    agents.push(reconnected);
+    void reconnected.run();
     await eventually('the node is back', () => stateOf() === 'ready');
     expect(manager.view((tx) => tx.get('node', worker.node.nodeId)?.sessionEpoch)).toBe(2);
   });
@@ -248,9 +248,9 @@ describe('three managers', () => {
         body: Buffer.from(`${request.method} ${request.path} from ${fromNodeId}`),
       }),
     );
-    const answer = await second.forward({ method: 'POST', path: '/api/v1/x', headers: {} });
-    expect(Buffer.from(answer.body).toString()).toBe(`POST /api/v1/x from ${second.nodeId}`);
-    expect(second.appliedRev()).toBeGreaterThanOrEqual(Number(answer.headers['x-skep-rev']));
+    const response = await second.forward({ method: 'POST', path: '/api/v1/x', headers: {} });
+    expect(Buffer.from(response.body).toString()).toBe(`POST /api/v1/x from ${second.nodeId}`);
+    expect(second.appliedRev()).toBeGreaterThanOrEqual(Number(response.headers['x-skep-rev']));
     await expect(second.update(context(), () => undefined)).rejects.toMatchObject({ code: 'not_leader' });
 
     await first.update(context(), (tx) => tx.create('task', newTask('t1', worker.node.nodeId)));
@@ -281,13 +281,13 @@ describe('three managers', () => {
         tls: worker.tls,
         clusterId: worker.clusterId,
       });
-      const answer = new Promise<ManagerMessage>((resolve) => {
+      const response = new Promise<ManagerMessage>((resolve) => {
         channel.onFrame((frame) => {
           resolve(decodeFrame(ManagerMessage, frame));
         });
       });
       channel.send(encodeFrame({ t: 'whoLeads' } satisfies AgentMessage));
-      const { managers, ...rest } = (await answer) as Extract<ManagerMessage, { t: 'leader' }>;
+      const { managers, ...rest } = (await response) as Extract<ManagerMessage, { t: 'leader' }>;
       expect(rest).toEqual({ t: 'leader', leaderAddr: group.addr(first.nodeId) });
       expect(managers).toHaveLength(2);
       channel.close();
@@ -301,19 +301,19 @@ describe('three managers', () => {
       digests: [],
     };
     holder.send({ t: 'images', port: 7946, images: [{ ...image, platform: 'linux/amd64', sizeBytes: 1 }] });
-    const question = {
+    const request = {
       t: 'findImage',
       image: 'app',
       failedNodes: [],
       hasRegistryFailed: false,
     };
-    const atLeader = await imageLine(worker, group.addr(first.nodeId));
-    const atFollower = await imageLine(worker, group.addr(second.nodeId));
+    const atLeader = await imageClient(worker, group.addr(first.nodeId));
+    const atFollower = await imageClient(worker, group.addr(second.nodeId));
     const { nodeId } = holder.node;
     const found = { t: 'nodes', manifest: 'sha256:b', sources: [{ nodeId, addr: '127.0.0.1:7946' }] };
-    await expect.poll(() => atLeader(question), { timeout: 10_000 }).toEqual(found);
+    await expect.poll(() => atLeader(request), { timeout: 10_000 }).toEqual(found);
     const error = { code: 'not_leader', details: { leaderAddr: group.addr(first.nodeId) } };
-    expect(await atFollower(question)).toMatchObject({ t: 'refused', error });
+    expect(await atFollower(request)).toMatchObject({ t: 'refused', error });
   });
 
   test('resolve the outcome of an in-doubt request after the leader is lost', async () => {
@@ -340,12 +340,12 @@ describe('three managers', () => {
     );
     await eventually('both are at the leader', () => arrived === 2);
     await group.stop(first.nodeId);
-    const [made, notMade] = await Promise.all(outcomes);
-    expect(made).toMatchObject({
+    const [created, notCreated] = await Promise.all(outcomes);
+    expect(created).toMatchObject({
       code: 'unavailable',
       message: expect.stringContaining('was applied') as string,
     });
-    expect(notMade).toMatchObject({ code: 'unavailable', details: { isSent: false } });
+    expect(notCreated).toMatchObject({ code: 'unavailable', details: { isSent: false } });
   });
 
   test('reject a delayed forwarded change in a later term, even under the same leader', async () => {
@@ -355,11 +355,11 @@ describe('three managers', () => {
     const second = await group.join(tokens(first).manager, group.addr(first.nodeId));
     await group.join(tokens(first).manager, group.addr(first.nodeId));
     await eventually('three voters', () => first.status().managers.length === 3);
-    let goOn = (): void => undefined;
-    const isHeldUp = new Promise<void>((resolve) => (goOn = resolve));
+    let release = (): void => undefined;
+    const released = new Promise<void>((resolve) => (release = resolve));
     let change: Promise<unknown> | undefined;
     first.onForwardedRequest(async () => {
-      await isHeldUp;
+      await released;
       change = first.update({ ...context(), requestId: 'held-up' }, (tx) =>
         tx.create('task', newTask('t1', second.nodeId)),
       );
@@ -372,7 +372,7 @@ describe('three managers', () => {
     await eventually('the second leads', () => second.status().isLeader);
     await second.transferLeadership(first.nodeId);
     await eventually('the first leads again', () => first.status().isLeader);
-    goOn();
+    release();
     await eventually('the change was tried', () => change !== undefined);
     await expect(change).rejects.toMatchObject({ code: 'not_leader' });
     expect(first.view((tx) => tx.get('task', 't1'))).toBeUndefined();

@@ -5,7 +5,7 @@ import type { ReadTx, Subscription, WatchOptions, WriteTx } from '@skep/store';
 
 import { watchAddress } from './address-watch.ts';
 import type { ClusterBackups } from './backups/cluster-backups.ts';
-import { readOrMakeIdentity, type Bootstrap } from './bootstrap.ts';
+import { readOrCreateIdentity, type Bootstrap } from './bootstrap.ts';
 import { openRemoteStream } from './broker/stream-relay.ts';
 import type { NodeIdentity } from './ca/identity-files.ts';
 import { catchUp } from './catch-up.ts';
@@ -14,7 +14,7 @@ import type {
   Backup,
   ControlPlane,
   ControlPlaneStatus,
-  ForwardedAnswer,
+  ForwardedResponse,
   ForwardedRequest,
   ForwardedRequestHandler,
   ServerCertificate,
@@ -28,8 +28,8 @@ import type { RaftStatus } from './driver/raft-handle.ts';
 import type { ImageNames } from './images/image-names.ts';
 import type { DutyRole, LeaderDuty } from './leadership.ts';
 import { Listeners } from './listeners.ts';
-import { leaderElsewhere, notLeaderError } from './manager-list.ts';
-import { ManagerParts, type ManagerSetting } from './manager-parts.ts';
+import { remoteLeader, notLeaderError } from './manager-list.ts';
+import { ManagerComponents, type ManagerConfig } from './manager-parts.ts';
 import { NodeAdmin, rotateToken } from './node-admin.ts';
 import { objectIds } from './object-ids.ts';
 import { finishStart } from './recovery/finish-start.ts';
@@ -50,15 +50,15 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
   assertNotDiverged(options.raftDir);
   const clock = options.clock ?? systemClock;
   const newId = objectIds();
-  const { identity, bootstrap } = await readOrMakeIdentity({ ...options, clock, newId });
+  const { identity, bootstrap } = await readOrCreateIdentity({ ...options, clock, newId });
   return new Manager({ options: { ...options, clock }, identity, newId }, bootstrap);
 }
 
 class Manager implements ControlPlane {
   readonly nodeId: string;
-  readonly #setting: ManagerSetting;
+  readonly #config: ManagerConfig;
   readonly #bootstrap: Bootstrap | undefined;
-  readonly #parts: ManagerParts;
+  readonly #components: ManagerComponents;
   readonly #nodeAdmin: NodeAdmin;
   readonly #onCertificate = new Listeners<ServerCertificate>();
   #stopWatchingCertificate: () => void = () => undefined;
@@ -66,19 +66,19 @@ class Manager implements ControlPlane {
   #isStarted = false;
   #isStopped = false;
 
-  constructor(setting: ManagerSetting, bootstrap: Bootstrap | undefined) {
-    this.#setting = setting;
+  constructor(config: ManagerConfig, bootstrap: Bootstrap | undefined) {
+    this.#config = config;
     this.#bootstrap = bootstrap;
-    this.nodeId = setting.identity.nodeId;
-    this.#parts = new ManagerParts(setting);
-    this.#nodeAdmin = new NodeAdmin({ nodeId: this.nodeId, raft: this.#parts.raft, cluster: this });
+    this.nodeId = config.identity.nodeId;
+    this.#components = new ManagerComponents(config);
+    this.#nodeAdmin = new NodeAdmin({ nodeId: this.nodeId, raft: this.#components.raft, cluster: this });
   }
 
   async start(): Promise<void> {
-    const { options, newId } = this.#setting;
+    const { options, newId } = this.#config;
     const { listen, log, nodeDir, raftDir, origin, keyEncryptionKey } = options;
-    const { raft, identity } = this.#parts;
-    serveChannels(this.#parts, log);
+    const { raft, identity } = this.#components;
+    serveChannels(this.#components, log);
     raft.onStatus((status) => {
       this.#observe(status);
     });
@@ -103,12 +103,12 @@ class Manager implements ControlPlane {
       }),
     );
     this.#isStarted = true;
-    this.#parts.admitManagers();
+    this.#components.admitManagers();
     this.#observe(raft.status());
     // Until the stored log is replayed, a read would show the state of the last snapshot.
     await this.waitApplied(raft.status().commit, REPLAY_TIMEOUT_MS);
     await finishStart(this, { ...options, bootstrap: this.#bootstrap, newId });
-    this.#parts.membership.check();
+    this.#components.membership.check();
     this.#stopWatchingCertificate = watchCertificate({
       nodeDir,
       log,
@@ -120,14 +120,14 @@ class Manager implements ControlPlane {
       log,
       onChanged: async (ip) => {
         await raft.setAddress(formatHostPort(ip, listen.port));
-        this.#parts.setApiUrl(options.onAddressChanged?.(ip));
+        this.#components.setApiUrl(options.onAddressChanged?.(ip));
       },
     });
   }
 
   #observe(status: RaftStatus): void {
     if (this.#isStarted && !this.#isStopped) {
-      this.#parts.observe(status);
+      this.#components.observe(status);
     }
   }
 
@@ -138,93 +138,97 @@ class Manager implements ControlPlane {
     this.#isStopped = true;
     this.#stopWatchingCertificate();
     this.#stopWatchingAddress();
-    if (this.#isStarted && this.#parts.leadership.isLeading && this.#parts.raft.status().members.length > 1) {
-      await this.#parts.raft.transferLeadership().catch((error: unknown) => {
-        this.#setting.options.log.info({ err: errorMessage(error) }, 'failed to transfer leadership');
+    if (
+      this.#isStarted &&
+      this.#components.leadership.isLeading &&
+      this.#components.raft.status().members.length > 1
+    ) {
+      await this.#components.raft.transferLeadership().catch((error: unknown) => {
+        this.#config.options.log.info({ err: errorMessage(error) }, 'failed to transfer leadership');
       });
     }
-    this.#parts.leadership.stop();
-    this.#parts.dispatcher.stop();
-    this.#parts.leaderLink.stop();
-    await this.#parts.raft.stop();
+    this.#components.leadership.stop();
+    this.#components.dispatcher.stop();
+    this.#components.leaderLink.stop();
+    await this.#components.raft.stop();
   }
 
   view<T>(fn: (tx: ReadTx) => T): T {
-    return this.#parts.view(fn);
+    return this.#components.view(fn);
   }
 
   update<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>> {
-    if (!this.#parts.leadership.isLeading) {
+    if (!this.#components.leadership.isLeading) {
       return Promise.reject(notLeaderError(this.#isStarted ? this.status() : undefined));
     }
-    return this.#parts.replica.update(context, fn);
+    return this.#components.replica.update(context, fn);
   }
 
   addDuty(duty: LeaderDuty, role?: DutyRole): () => void {
-    return this.#parts.leadership.add(duty, role);
+    return this.#components.leadership.add(duty, role);
   }
 
   appliedRev(): number {
-    return this.#parts.replica.appliedRev;
+    return this.#components.replica.appliedRev;
   }
 
   waitApplied(rev: number, timeoutMs: number): Promise<void> {
-    return this.#parts.replica.waitApplied(rev, timeoutMs);
+    return this.#components.replica.waitApplied(rev, timeoutMs);
   }
 
   status(): ControlPlaneStatus {
-    return this.#parts.status();
+    return this.#components.status();
   }
 
   onStatus(callback: (status: ControlPlaneStatus) => void): () => void {
-    return this.#parts.onStatus.add(callback);
+    return this.#components.onStatus.add(callback);
   }
 
   watch(options?: WatchOptions): Subscription {
-    return this.#parts.replica.store.watch(options);
+    return this.#components.replica.store.watch(options);
   }
 
   historyAfter(afterIndex: number, limit?: number): HistoryEntry[] {
-    return this.#parts.replica.store.historyAfter(afterIndex, limit);
+    return this.#components.replica.store.historyAfter(afterIndex, limit);
   }
 
-  async forward(request: ForwardedRequest): Promise<ForwardedAnswer> {
-    if (this.#parts.leadership.isLeading && this.#parts.handler !== undefined) {
-      return this.#parts.handler(request, this.nodeId);
+  async forward(request: ForwardedRequest): Promise<ForwardedResponse> {
+    if (this.#components.leadership.isLeading && this.#components.handler !== undefined) {
+      return this.#components.handler(request, this.nodeId);
     }
-    const answer = await this.#parts.forwarder.forward(request);
-    const rev = Number(answer.headers['x-skep-rev'] ?? 0);
+    const response = await this.#components.forwarder.forward(request);
+    const rev = Number(response.headers['x-skep-rev'] ?? 0);
     if (Number.isSafeInteger(rev) && rev > 0) {
       await this.waitApplied(rev, 10_000);
     }
-    return answer;
+    return response;
   }
 
   onForwardedRequest(handler: ForwardedRequestHandler): void {
-    this.#parts.handler = handler;
+    this.#components.handler = handler;
   }
 
   get packages(): PackageStore {
-    return this.#parts.packages;
+    return this.#components.packages;
   }
 
   get images(): ImageNames {
-    return this.#parts.imageNames;
+    return this.#components.imageNames;
   }
 
   usage(): UsageView {
-    return this.#parts.dispatcher.usage;
+    return this.#components.dispatcher.usage;
   }
 
   async openStream(request: StreamRequest): Promise<StreamChannel> {
-    if (this.#parts.leadership.isLeading) {
-      return this.#parts.streams.open(request);
+    if (this.#components.leadership.isLeading) {
+      return this.#components.streams.open(request);
     }
-    const leader = leaderElsewhere(this.#parts.raft.status(), this.nodeId);
+    const leader = remoteLeader(this.#components.raft.status(), this.nodeId);
     if (leader === undefined) {
       throw new SwarmError('unavailable', 'the cluster has no leader; try again in a moment');
     }
-    return openRemoteStream(await this.#parts.dial(leader, 'relay'), request);
+    return openRemoteStream(await this.#components.dial(leader, 'relay'), request);
   }
 
   promoteNode(context: UpdateContext<void>, nodeId: string): Promise<UpdateResult<void>> {
@@ -244,7 +248,7 @@ class Manager implements ControlPlane {
   }
 
   transferLeadership(nodeId?: string): Promise<void> {
-    return this.#parts.raft.transferLeadership(nodeId);
+    return this.#components.raft.transferLeadership(nodeId);
   }
 
   rotateJoinToken(context: UpdateContext<string>, role: NodeRole): Promise<UpdateResult<string>> {
@@ -252,32 +256,32 @@ class Manager implements ControlPlane {
   }
 
   catchUp(): Promise<void> {
-    return catchUp(this.#parts.raft, this.#parts.replica);
+    return catchUp(this.#components.raft, this.#components.replica);
   }
 
   backup(passphrase: string, history?: Uint8Array): Promise<Backup> {
-    const { raft, replica, identity } = this.#parts;
-    const { clock } = this.#setting.options;
+    const { raft, replica, identity } = this.#components;
+    const { clock } = this.#config.options;
     return makeBackup({ raft, replica, clusterId: identity.clusterId, clock }, passphrase, history);
   }
 
   get backups(): ClusterBackups {
-    return this.#parts.backups;
+    return this.#components.backups;
   }
 
   get volumes(): NodeVolumes {
     return nodeVolumes({
       view: (fn) => this.view(fn),
-      openOnNode: (nodeId, open) => this.#parts.dispatcher.openStream(nodeId, open),
+      openOnNode: (nodeId, open) => this.#components.dispatcher.openStream(nodeId, open),
     });
   }
 
   transferProgress(transferId: string): ReturnType<ControlPlane['transferProgress']> {
-    return this.#parts.transfers.current?.progressOf(transferId);
+    return this.#components.transfers.current?.progressOf(transferId);
   }
 
   serverCertificate(): ServerCertificate {
-    return this.#parts.identity.tls;
+    return this.#components.identity.tls;
   }
 
   onCertificate(callback: (certificate: ServerCertificate) => void): () => void {
@@ -285,12 +289,12 @@ class Manager implements ControlPlane {
   }
 
   async #useCertificate(identity: NodeIdentity): Promise<void> {
-    if (identity.tls.certificatePem === this.#parts.identity.tls.certificatePem) {
+    if (identity.tls.certificatePem === this.#components.identity.tls.certificatePem) {
       return;
     }
-    this.#parts.identity = identity;
-    await this.#parts.raft.setTls(identity.tls);
-    this.#setting.options.log.info({ expiresAtMs: identity.expiresAtMs }, 'loaded the renewed certificate');
+    this.#components.identity = identity;
+    await this.#components.raft.setTls(identity.tls);
+    this.#config.options.log.info({ expiresAtMs: identity.expiresAtMs }, 'loaded the renewed certificate');
     this.#onCertificate.tell(identity.tls);
   }
 }

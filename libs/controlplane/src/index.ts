@@ -22,7 +22,7 @@ export type {
   ControlPlane,
   ControlPlaneStatus,
   EventDraft,
-  ForwardedAnswer,
+  ForwardedResponse,
   ForwardedRequest,
   ForwardedRequestHandler,
   ManagerInfo,

@@ -17,30 +17,30 @@ function setUp() {
 }
 
 test('duties start once an entry of the current term is applied, and stop in reverse order', () => {
-  const { leadership, taken } = setUp();
+  const { leadership, taken: takeCalls } = setUp();
   leadership.applied(1);
   leadership.observe({ isElected: true, term: 2 });
-  expect(taken()).toEqual([]);
+  expect(takeCalls()).toEqual([]);
   leadership.applied(2);
-  expect(taken()).toEqual(['start a', 'start b']);
+  expect(takeCalls()).toEqual(['start a', 'start b']);
   leadership.observe({ isElected: false, term: 3 });
-  expect(taken()).toEqual(['stop b', 'stop a']);
+  expect(takeCalls()).toEqual(['stop b', 'stop a']);
 });
 
 test('duties restart when the leadership is lost and regained between two observations', () => {
-  const { elect, taken } = setUp();
+  const { elect, taken: takeCalls } = setUp();
   elect(1);
-  taken();
+  takeCalls();
   elect(3);
-  expect(taken()).toEqual(['stop b', 'stop a', 'start a', 'start b']);
+  expect(takeCalls()).toEqual(['stop b', 'stop a', 'start a', 'start b']);
 });
 
 test('a follower duty never overlaps with the leader duties', () => {
-  const { leadership, duty, elect, taken } = setUp();
+  const { leadership, duty, elect, taken: takeCalls } = setUp();
   leadership.add(duty('follower'), 'follower');
   elect(1);
   leadership.observe({ isElected: false, term: 2 });
-  expect(taken()).toEqual([
+  expect(takeCalls()).toEqual([
     'start follower',
     'stop follower',
     'start a',
@@ -52,23 +52,23 @@ test('a follower duty never overlaps with the leader duties', () => {
 });
 
 test('a duty added on the leader starts at once, and stays stopped after its removal', () => {
-  const { leadership, duty, elect, taken } = setUp();
+  const { leadership, duty, elect, taken: takeCalls } = setUp();
   elect(1);
-  taken();
+  takeCalls();
   const remove = leadership.add(duty('late'));
   remove();
   remove();
-  expect(taken()).toEqual(['start late', 'stop late']);
+  expect(takeCalls()).toEqual(['start late', 'stop late']);
   elect(2);
-  expect(taken()).not.toContain('start late');
+  expect(takeCalls()).not.toContain('start late');
 });
 
 test('a stopped manager starts no duty when it wins an election', () => {
-  const { leadership, duty, elect, taken } = setUp();
+  const { leadership, duty, elect, taken: takeCalls } = setUp();
   leadership.add(duty('follower'), 'follower');
-  taken();
+  takeCalls();
   leadership.stop();
   elect(1);
-  expect(taken()).toEqual(['stop follower']);
+  expect(takeCalls()).toEqual(['stop follower']);
   expect(leadership.isLeading).toBe(false);
 });

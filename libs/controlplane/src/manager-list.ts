@@ -83,7 +83,7 @@ export function notLeaderError(status: ControlPlaneStatus | undefined): SwarmErr
 }
 
 /** Returns the leader's address, unless there is no leader or this manager is the leader. */
-export function leaderElsewhere(status: RaftStatus, ownNodeId: string): LeaderAddress | undefined {
+export function remoteLeader(status: RaftStatus, ownNodeId: string): LeaderAddress | undefined {
   const { leader } = status;
   return leader === undefined || leader.nodeId === ownNodeId
     ? undefined

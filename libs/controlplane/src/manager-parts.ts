@@ -24,7 +24,7 @@ import type {
   ManagerInfo,
   UpdateContext,
 } from './control-plane-api.ts';
-import type { ControlPlaneOptions, PartPorts } from './control-plane-options.ts';
+import type { ControlPlaneOptions, ComponentPorts } from './control-plane-options.ts';
 import type { ControllerLoop } from './controller.ts';
 import { StateGuard } from './divergence/state-guard.ts';
 import { Dispatcher } from './dispatcher/dispatcher.ts';
@@ -33,9 +33,9 @@ import type { RaftHandle, RaftStatus } from './driver/raft-handle.ts';
 import { Leadership, type LeaderDuty } from './leadership.ts';
 import { Listeners } from './listeners.ts';
 import { leaderLoops } from './loops/leader-loops.ts';
-import { MembershipKeeper } from './membership.ts';
+import { MembershipController } from './membership.ts';
 import {
-  leaderElsewhere,
+  remoteLeader,
   isBehind,
   managerIds,
   managersOf,
@@ -59,19 +59,19 @@ import { UpgradeService } from './upgrades/upgrade-service.ts';
 import type { TransferController } from './volumes/transfer-controller.ts';
 import { volumeDuties } from './volumes/volume-duties.ts';
 
-export interface ManagerSetting {
+export interface ManagerConfig {
   readonly options: ControlPlaneOptions & { readonly clock: Clock };
   readonly identity: NodeIdentity;
   readonly newId: () => string;
 }
 
 /** Creates the components of a manager and wires them together. `control-plane.ts` exposes them. */
-export class ManagerParts {
+export class ManagerComponents {
   readonly nodeId: string;
   readonly raft: RaftHandle;
   readonly replica: Replica;
   readonly dispatcher: Dispatcher;
-  readonly membership: MembershipKeeper;
+  readonly membership: MembershipController;
   readonly certificates: CertificateService;
   readonly logins: LoginService;
   readonly attachments: AttachmentService;
@@ -87,18 +87,18 @@ export class ManagerParts {
   readonly backups: ClusterBackups;
   readonly transfers: ControllerLoop<TransferController>;
   readonly onStatus = new Listeners<ControlPlaneStatus>();
-  readonly #options: ManagerSetting['options'];
+  readonly #options: ManagerConfig['options'];
   #apiUrl: string | undefined;
   readonly #log: Logger;
   readonly #newId: () => string;
-  readonly #fates = new RequestFates();
+  readonly #outcomes = new RequestFates();
   readonly #guard: StateGuard;
   readonly #keyLock: KeyLock;
   identity: NodeIdentity;
   /** Handles requests that followers forward. */
   handler: ForwardedRequestHandler | undefined;
 
-  constructor({ options, identity, newId }: ManagerSetting) {
+  constructor({ options, identity, newId }: ManagerConfig) {
     const { log, keyEncryptionKey } = options;
     this.#options = options;
     this.#apiUrl = options.apiUrl;
@@ -108,7 +108,7 @@ export class ManagerParts {
     this.nodeId = identity.nodeId;
     this.raft = createRaftHandle({ logger: log.child({ component: 'raft' }) });
     this.replica = this.#newReplica();
-    const ports = this.#partPorts();
+    const ports = this.#componentPorts();
     this.dispatcher = new Dispatcher({
       ...ports,
       nodeId: this.nodeId,
@@ -161,7 +161,7 @@ export class ManagerParts {
     });
     this.forwarder = new Forwarder({
       link: this.leaderLink,
-      fates: this.#fates,
+      fates: this.#outcomes,
       term: () => this.raft.status().term,
       newId,
     });
@@ -192,11 +192,11 @@ export class ManagerParts {
   /** Propagates a Raft status change to the components. */
   observe(status: RaftStatus): void {
     this.leadership.observe({ isElected: status.role === 'leader', term: status.term });
-    this.leaderLink.setLeader(status.role === 'leader' ? undefined : leaderElsewhere(status, this.nodeId));
+    this.leaderLink.setLeader(status.role === 'leader' ? undefined : remoteLeader(status, this.nodeId));
     this.membership.check();
     this.dispatcher.managersChanged();
     this.#keyLock.check();
-    this.#tellStatus();
+    this.#emitStatus();
   }
 
   #newReplica(): Replica {
@@ -209,14 +209,14 @@ export class ManagerParts {
       onBatch: (term) => {
         if (term !== undefined) {
           this.leadership.applied(term);
-          this.#fates.reachedTerm(term);
+          this.#outcomes.reachedTerm(term);
         }
       },
       onFatal: this.#options.onFatal,
     });
   }
 
-  #newBackups(ports: PartPorts): ClusterBackups {
+  #newBackups(ports: ComponentPorts): ClusterBackups {
     const { raft, replica, dispatcher, nodeId } = this;
     const { clusterId } = this.identity;
     return new ClusterBackups({
@@ -235,8 +235,8 @@ export class ManagerParts {
     });
   }
 
-  #newMembership(): MembershipKeeper {
-    return new MembershipKeeper({
+  #newMembership(): MembershipController {
+    return new MembershipController({
       log: this.#log.child({ component: 'membership' }),
       nodeId: this.nodeId,
       newId: this.#newId,
@@ -265,7 +265,7 @@ export class ManagerParts {
     });
   }
 
-  #partPorts(): PartPorts {
+  #componentPorts(): ComponentPorts {
     return {
       clock: this.#options.clock,
       newId: this.#newId,
@@ -279,7 +279,7 @@ export class ManagerParts {
     };
   }
 
-  #leaderDuties(ports: PartPorts): LeaderDuty[] {
+  #leaderDuties(ports: ComponentPorts): LeaderDuty[] {
     const loops = (this.#options.loops ?? leaderLoops)({
       ...ports,
       log: this.#log.child({ component: 'loops' }),
@@ -287,10 +287,10 @@ export class ManagerParts {
       onRestored: (callback) => this.replica.store.onRestored(callback),
     });
     this.replica.store.onApplied((applied) => {
-      this.#followApplied(applied);
+      this.#onApplied(applied);
     });
     this.replica.store.onRestored(() => {
-      this.#fates.restored();
+      this.#outcomes.restored();
       this.admitManagers();
       this.#applySnapshotPolicy();
       this.dispatcher.resync();
@@ -313,11 +313,11 @@ export class ManagerParts {
         start: () => {
           this.membership.announced(this.nodeId, { apiUrl: this.#apiUrl, level: MANAGER_LEVEL });
           this.membership.start();
-          this.#tellStatus();
+          this.#emitStatus();
         },
         stop: () => {
           this.membership.stop();
-          this.#tellStatus();
+          this.#emitStatus();
         },
       },
     ];
@@ -329,8 +329,8 @@ export class ManagerParts {
     this.membership.announced(this.nodeId, { apiUrl, level: MANAGER_LEVEL });
   }
 
-  #followApplied(applied: AppliedEntry): void {
-    this.#fates.applied(applied);
+  #onApplied(applied: AppliedEntry): void {
+    this.#outcomes.applied(applied);
     this.dispatcher.onApplied(applied);
     this.upgrades.onApplied(applied);
     if (applied.events.some(({ kind }) => kind === 'node')) {
@@ -380,7 +380,7 @@ export class ManagerParts {
     }
   }
 
-  #tellStatus(): void {
+  #emitStatus(): void {
     this.onStatus.tell(this.status());
   }
 

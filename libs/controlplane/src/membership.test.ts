@@ -6,7 +6,7 @@ import { pino } from 'pino';
 import { expect, test } from 'vitest';
 
 import type { RaftMemberStatus } from './driver/raft-handle.ts';
-import { MembershipKeeper, type MembershipPorts } from './membership.ts';
+import { MembershipController, type MembershipPorts } from './membership.ts';
 
 let ids = 0;
 const newId = (): string => {
@@ -43,7 +43,7 @@ function clusterOf(roles: readonly NodeRole[]) {
   const view: MembershipPorts['view'] = (fn) => fn(store.view());
   const update: MembershipPorts['update'] = (_context, fn) =>
     Promise.resolve({ value: run(fn), rev: logIndex });
-  const keeper = new MembershipKeeper({
+  const keeper = new MembershipController({
     nodeId: 'n1',
     newId,
     log: pino({ level: 'silent' }),

@@ -25,7 +25,7 @@ export interface Announcement {
 }
 
 /** The resync interval: the leader compares members and nodes this often even without a change. */
-const RECHECK_MS = 1_000;
+const RESYNC_MS = 1_000;
 const HANDOVER_DELAY_MS = 500;
 
 /**
@@ -33,9 +33,9 @@ const HANDOVER_DELAY_MS = 500;
  * unreachable unless it is the leader.
  */
 export function keepsQuorumWithout(members: readonly RaftMemberStatus[], nodeId: string): boolean {
-  const staying = members.filter((member) => member.role === 'voter' && member.nodeId !== nodeId);
-  const reachable = staying.filter((member) => member.isLeader || member.isReachable === true);
-  return staying.length > 0 && reachable.length > staying.length / 2;
+  const remaining = members.filter((member) => member.role === 'voter' && member.nodeId !== nodeId);
+  const reachable = remaining.filter((member) => member.isLeader || member.isReachable === true);
+  return remaining.length > 0 && reachable.length > remaining.length / 2;
 }
 
 /** @throws SwarmError `failed_precondition`, with Docker Swarm's message, if the manager cannot be removed now. */
@@ -85,7 +85,7 @@ function isSameStatus(a: ManagerStatus | undefined, b: ManagerStatus): boolean {
  * Reconciles Raft membership on the leader. Removes members whose desired role is not manager, and updates the manager
  * status of each node object. A new manager sends its own join request.
  */
-export class MembershipKeeper {
+export class MembershipController {
   readonly #ports: MembershipPorts;
   readonly #timers: Timers;
   readonly #announced = new Map<string, Announcement>();
@@ -99,7 +99,7 @@ export class MembershipKeeper {
   }
 
   start(): void {
-    this.#stopTimer ??= every(this.#timers, RECHECK_MS, () => {
+    this.#stopTimer ??= every(this.#timers, RESYNC_MS, () => {
       this.check();
     });
     this.check();
@@ -137,9 +137,9 @@ export class MembershipKeeper {
 
   async #run(): Promise<void> {
     try {
-      await this.#keepOne();
-      await this.#removeUnwanted();
-      await this.#describeManagers();
+      await this.#ensureOneManager();
+      await this.#removeDemoted();
+      await this.#updateManagerStatuses();
     } catch (error) {
       this.#ports.log.warn({ err: errorMessage(error) }, 'failed to reconcile Raft membership');
     }
@@ -149,17 +149,17 @@ export class MembershipKeeper {
    * Restores the manager role of the leader if no manager is left. That happens when the last two managers are demoted
    * concurrently, because each request sees the other manager as remaining.
    */
-  async #keepOne(): Promise<void> {
-    const wantsOne = (tx: ReadTx): boolean => tx.list('node').some(({ spec }) => spec.role === 'manager');
-    const own = this.#ports.view((tx) => (wantsOne(tx) ? undefined : tx.get('node', this.#ports.nodeId)));
-    if (own === undefined) {
+  async #ensureOneManager(): Promise<void> {
+    const hasManager = (tx: ReadTx): boolean => tx.list('node').some(({ spec }) => spec.role === 'manager');
+    const self = this.#ports.view((tx) => (hasManager(tx) ? undefined : tx.get('node', this.#ports.nodeId)));
+    if (self === undefined) {
       return;
     }
-    const name = own.description?.hostname ?? own.id;
+    const name = self.description?.hostname ?? self.id;
     const event = {
       action: 'manager.kept',
       severity: 'warning',
-      target: { kind: 'node', id: own.id, name },
+      target: { kind: 'node', id: self.id, name },
       message: `Manager ${name} was not demoted because it is the last manager`,
     } as const;
     await this.#ports.update<boolean>(
@@ -169,8 +169,8 @@ export class MembershipKeeper {
         events: (isKept) => (isKept ? [event] : []),
       },
       (tx) => {
-        const node = tx.get('node', own.id);
-        if (node === undefined || wantsOne(tx)) {
+        const node = tx.get('node', self.id);
+        if (node === undefined || hasManager(tx)) {
           return false;
         }
         tx.update('node', { ...node, spec: { ...node.spec, role: 'manager' } });
@@ -179,15 +179,15 @@ export class MembershipKeeper {
     );
   }
 
-  async #removeUnwanted(): Promise<void> {
+  async #removeDemoted(): Promise<void> {
     const { members, isChangingMembership } = this.#ports.raftStatus();
     if (isChangingMembership) {
       return;
     }
-    const unwanted = members.filter(
+    const demoted = members.filter(
       ({ nodeId }) => this.#ports.view((tx) => tx.get('node', nodeId))?.spec.role !== 'manager',
     );
-    const first = unwanted.find(({ nodeId }) => nodeId !== this.#ports.nodeId) ?? unwanted[0];
+    const first = demoted.find(({ nodeId }) => nodeId !== this.#ports.nodeId) ?? demoted[0];
     if (first === undefined || members.length <= 1) {
       return;
     }
@@ -204,8 +204,8 @@ export class MembershipKeeper {
     this.#isDirty = true;
   }
 
-  async #describeManagers(): Promise<void> {
-    const changes = this.#wantedChanges();
+  async #updateManagerStatuses(): Promise<void> {
+    const changes = this.#pendingChanges();
     if (changes.length === 0) {
       return;
     }
@@ -225,7 +225,7 @@ export class MembershipKeeper {
     );
   }
 
-  #wantedChanges(): ManagerChange[] {
+  #pendingChanges(): ManagerChange[] {
     const { members } = this.#ports.raftStatus();
     const nodes = this.#ports.view((tx) => tx.list('node'));
     return nodes.flatMap((node): ManagerChange[] => {
@@ -233,10 +233,10 @@ export class MembershipKeeper {
       if (member === undefined) {
         return node.manager === undefined ? [] : [{ node, manager: undefined, event: undefined }];
       }
-      const said = this.#announced.get(node.id);
+      const announcement = this.#announced.get(node.id);
       const manager = managerStatusOf(member, {
-        apiUrl: said?.apiUrl ?? node.manager?.apiUrl,
-        level: said === undefined ? node.manager?.level : said.level,
+        apiUrl: announcement?.apiUrl ?? node.manager?.apiUrl,
+        level: announcement === undefined ? node.manager?.level : announcement.level,
       });
       return isSameStatus(node.manager, manager) ? [] : [{ node, manager, event: eventOf(node, manager) }];
     });

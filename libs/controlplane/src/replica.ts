@@ -83,11 +83,11 @@ export class Replica {
         this.#apply(entry);
       },
       onStretch: (term) => {
-        this.#stretchApplied(term);
+        this.#onSliceApplied(term);
       },
       onError: (error) => {
-        const facts = { err: errorMessage(error), logIndex: this.appliedRev };
-        options.log.fatal(facts, 'failed to apply a log entry');
+        const fields = { err: errorMessage(error), logIndex: this.appliedRev };
+        options.log.fatal(fields, 'failed to apply a log entry');
         options.onFatal(error);
       },
     });
@@ -237,9 +237,9 @@ export class Replica {
     this.#pending.get(applied.entryId)?.resolve(applied);
   }
 
-  #stretchApplied(term: number | undefined): void {
+  #onSliceApplied(term: number | undefined): void {
     this.#options.raft.applied(this.appliedRev);
-    this.#wake();
+    this.#resolveWaiters();
     this.#options.onBatch(term);
   }
 
@@ -268,7 +268,7 @@ export class Replica {
     return encodeImage(image.parts());
   }
 
-  #wake(): void {
+  #resolveWaiters(): void {
     if (this.#waiters.length === 0) {
       return;
     }

@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 
 import { processTimers } from '@skep/io/timers';
 
-import type { ManagerParts } from './manager-parts.ts';
+import type { ManagerComponents } from './manager-parts.ts';
 import { notLeader } from './not-leader.ts';
 import { serveRpc, type RpcHandlers } from './transport/rpc-server.ts';
 
@@ -10,8 +10,8 @@ import { serveRpc, type RpcHandlers } from './transport/rpc-server.ts';
 type ServedElsewhere = 'findLeader' | 'addMember' | 'setMemberAddress';
 
 /** Registers the handler of each call and stream on the manager port. */
-export function serveChannels(parts: ManagerParts, log: Logger): void {
-  const { raft, dispatcher, followers, certificates, logins, attachments, images, upgrades } = parts;
+export function serveChannels(components: ManagerComponents, log: Logger): void {
+  const { raft, dispatcher, followers, certificates, logins, attachments, images, upgrades } = components;
   const handlers: Omit<RpcHandlers, ServedElsewhere> = {
     session: (channel) => dispatcher.accept(channel),
     forward: (channel) => followers.acceptRequests(channel),
@@ -31,9 +31,9 @@ export function serveChannels(parts: ManagerParts, log: Logger): void {
     log,
     timers: processTimers,
     isClone: (channel) => dispatcher.clones.isKnownClone(channel),
-    isManager: (nodeId) => parts.view((tx) => tx.get('node', nodeId))?.spec.role === 'manager',
+    isManager: (nodeId) => components.view((tx) => tx.get('node', nodeId))?.spec.role === 'manager',
     assertLeader: () => {
-      if (!parts.leadership.isLeading) {
+      if (!components.leadership.isLeading) {
         throw notLeader(raft.status().leader?.addr);
       }
     },

@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { ControlPlane, ForwardedAnswer, ForwardedRequest } from '@skep/controlplane';
+import type { ControlPlane, ForwardedResponse, ForwardedRequest } from '@skep/controlplane';
 import { sleep } from '@skep/io/timers';
 import { SwarmError, isSwarmError, type Clock } from '@skep/kernel';
 
@@ -62,7 +62,7 @@ export class LeaderDoor {
    * the next leader is tried, within five seconds.
    * @throws SwarmError `unavailable`.
    */
-  async forward(request: ForwardedRequest): Promise<ForwardedAnswer | undefined> {
+  async forward(request: ForwardedRequest): Promise<ForwardedResponse | undefined> {
     const endMs = performance.now() + LEADER_WAIT_MS;
     for (;;) {
       await this.waitForLeader(Math.max(1, endMs - performance.now()));
@@ -82,7 +82,7 @@ export class LeaderDoor {
   }
 
   /** The leader's answer; undefined when nothing was done and it may be sent again. */
-  async #tryForward(request: ForwardedRequest): Promise<ForwardedAnswer | undefined> {
+  async #tryForward(request: ForwardedRequest): Promise<ForwardedResponse | undefined> {
     try {
       return await this.controlPlane.forward(request);
     } catch (error: unknown) {
@@ -105,11 +105,11 @@ function noLeader(): SwarmError {
 }
 
 /** The one it was sent to turned out not to be the leader any more: nothing was done. */
-function isMoved(answer: ForwardedAnswer): boolean {
+function isMoved(answer: ForwardedResponse): boolean {
   return answer.status === 503 && codeOf(answer) === 'not_leader';
 }
 
-function codeOf(answer: ForwardedAnswer): unknown {
+function codeOf(answer: ForwardedResponse): unknown {
   try {
     const body: unknown = JSON.parse(Buffer.from(answer.body).toString('utf8'));
     return typeof body === 'object' && body !== null && 'code' in body ? body.code : undefined;

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 
-import type { ForwardedAnswer, ForwardedRequest } from '@skep/controlplane';
+import type { ForwardedResponse, ForwardedRequest } from '@skep/controlplane';
 import { sendRequest } from '@skep/io/http';
 import { SwarmError } from '@skep/kernel';
 
@@ -16,7 +16,7 @@ const ANSWER_MS = 30_000;
 export async function answerForwarded(
   socketPath: string,
   forwarded: ForwardedRequest,
-): Promise<ForwardedAnswer> {
+): Promise<ForwardedResponse> {
   const { method, path, headers, body, principal } = forwarded;
   const isAllowed = path.startsWith('/api/v1/') || path.startsWith('/internal/v1/');
   if (!isAllowed) {

@@ -15,7 +15,7 @@ import {
   type Endpoint,
   type Operation,
 } from '@skep/contract';
-import type { ControlPlane, ForwardedAnswer } from '@skep/controlplane';
+import type { ControlPlane, ForwardedResponse } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 
 import { CONTROL_PLANE } from '../core/tokens.ts';
@@ -89,7 +89,7 @@ export class LeaderInterceptor implements NestInterceptor {
   }
 
   /** While a cluster is upgraded, the leader may not know yet what this manager offers. */
-  #understood(endpoint: Endpoint, answer: ForwardedAnswer): ForwardedAnswer {
+  #understood(endpoint: Endpoint, answer: ForwardedResponse): ForwardedResponse {
     const { leader } = this.controlPlane.status();
     const isUnknown = answer.status === 404 && (endpoint.isAtLeader || isUnknownRoute(answer.body));
     if (isUnknown && leader !== undefined) {
@@ -102,7 +102,7 @@ export class LeaderInterceptor implements NestInterceptor {
     return answer;
   }
 
-  async #forwardUnlessLeader(request: Request): Promise<ForwardedAnswer | undefined> {
+  async #forwardUnlessLeader(request: Request): Promise<ForwardedResponse | undefined> {
     const { principal, requestId, from: address, isSecure, isForwarded } = contextOf(request);
     if (isForwarded) {
       if (!this.controlPlane.status().isLeader) {
@@ -145,7 +145,7 @@ function setRev(response: Response, body: unknown): void {
   }
 }
 
-function relay(response: Response, answer: ForwardedAnswer): Observable<unknown> {
+function relay(response: Response, answer: ForwardedResponse): Observable<unknown> {
   if (answer.status > 299) {
     return throwError(() => new RelayedRefusal(answer));
   }

@@ -8,7 +8,7 @@ import { RpcLoopback, following } from '../transport/testing/rpc-loopback.ts';
 import { AttachmentService } from './attachment-service.ts';
 
 /** Nodes n1 and n2, and the attachable network `open`. */
-function aCluster(ports: Partial<RpcServerPorts> = {}) {
+function newCluster(ports: Partial<RpcServerPorts> = {}) {
   const store = new Store();
   let ids = 0;
   const newId = (): string => `id${String((ids += 1))}`;
@@ -36,7 +36,7 @@ function aCluster(ports: Partial<RpcServerPorts> = {}) {
     view: (fn) => fn(store.view()),
     update: (_context, fn) => Promise.resolve().then(() => run(fn)),
   });
-  const tell = async (nodeId: string, containers: readonly WireContainer[], isOpen = true) => {
+  const attach = async (nodeId: string, containers: readonly WireContainer[], isOpen = true) => {
     const loopback = new RpcLoopback(
       {
         setAttachments: (request, { channel }) =>
@@ -46,10 +46,10 @@ function aCluster(ports: Partial<RpcServerPorts> = {}) {
     );
     return (await loopback.client(nodeId).call('setAttachments', { containers: [...containers] })).places;
   };
-  return { store, tell, service };
+  return { store, tell: attach, service };
 }
 
-const aContainer = (name: string, network = 'open'): WireContainer => ({
+const newContainer = (name: string, network = 'open'): WireContainer => ({
   containerId: name,
   name,
   isRunning: true,
@@ -57,18 +57,18 @@ const aContainer = (name: string, network = 'open'): WireContainer => ({
 });
 
 test('splits a large request across several entries', async () => {
-  const { store, tell } = aCluster();
-  const many = Array.from({ length: 190 }, (_, index) => aContainer(`c${String(index)}`));
-  const places = await tell('n1', many);
-  expect(new Set(places.map(({ given }) => given?.address)).size).toBe(190);
-  const others = many.map(({ name }) => aContainer(`other-${name}`));
-  expect(await tell('n1', others)).toHaveLength(190);
+  const { store, tell: attach } = newCluster();
+  const many = Array.from({ length: 190 }, (_, index) => newContainer(`c${String(index)}`));
+  const results = await attach('n1', many);
+  expect(new Set(results.map(({ given }) => given?.address)).size).toBe(190);
+  const others = many.map(({ name }) => newContainer(`other-${name}`));
+  expect(await attach('n1', others)).toHaveLength(190);
   expect(store.view().count('attachment')).toBe(190);
 });
 
 test('returns a separate result for each attachment', async () => {
-  const { tell } = aCluster();
-  expect(await tell('n1', [aContainer('a', 'nowhere'), aContainer('b')])).toEqual([
+  const { tell: attach } = newCluster();
+  expect(await attach('n1', [newContainer('a', 'nowhere'), newContainer('b')])).toEqual([
     {
       containerId: 'a',
       network: 'nowhere',
@@ -83,10 +83,10 @@ test('returns a separate result for each attachment', async () => {
 });
 
 test('ignores the request of a disconnected node, and redirects to the leader on a follower', async () => {
-  const { store, tell } = aCluster();
-  await expect(tell('n1', [aContainer('a')], false)).rejects.toThrow('has disconnected');
+  const { store, tell: attach } = newCluster();
+  await expect(attach('n1', [newContainer('a')], false)).rejects.toThrow('has disconnected');
   expect(store.view().count('attachment')).toBe(0);
-  const follower = aCluster(following('10.0.0.1:2377'));
+  const follower = newCluster(following('10.0.0.1:2377'));
   await expect(follower.tell('n1', [])).rejects.toMatchObject({
     code: 'not_leader',
     details: { leaderAddr: '10.0.0.1:2377' },
@@ -94,7 +94,7 @@ test('ignores the request of a disconnected node, and redirects to the leader on
 });
 
 test('finds only attachable networks, also on a follower', () => {
-  const { service } = aCluster(following());
+  const { service } = newCluster(following());
   expect(service.find('open')).toMatchObject({ name: 'open', isAttachable: true });
   expect([service.find('closed'), service.find('nowhere')]).toEqual([undefined, undefined]);
 });

@@ -8,12 +8,12 @@ import {
   type WireNetwork,
 } from '@skep/wire';
 
-import type { PartPorts } from '../control-plane-options.ts';
+import type { ComponentPorts } from '../control-plane-options.ts';
 import { systemContext } from '../dispatcher/node-status.ts';
 import { toWireNetwork } from '../dispatcher/wire-objects.ts';
 import type { RpcContext } from '../transport/rpc-server.ts';
 
-export type AttachmentPorts = Pick<PartPorts, 'newId' | 'view' | 'update'>;
+export type AttachmentPorts = Pick<ComponentPorts, 'newId' | 'view' | 'update'>;
 
 /** Allocates overlay network addresses for the standalone containers that nodes report. */
 export class AttachmentService {
@@ -65,11 +65,11 @@ export class AttachmentService {
   }
 }
 
-function toWire(place: AttachmentResult): AttachmentPlace {
-  const { containerId, network } = place;
-  if ('error' in place) {
-    return { containerId, network, error: toWireError(place.error) };
+function toWire(result: AttachmentResult): AttachmentPlace {
+  const { containerId, network } = result;
+  if ('error' in result) {
+    return { containerId, network, error: toWireError(result.error) };
   }
-  const { networkId, networkName, address } = place;
+  const { networkId, networkName, address } = result;
   return { containerId, network, given: { networkId, networkName, address } };
 }

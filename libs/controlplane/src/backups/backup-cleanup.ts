@@ -36,10 +36,10 @@ export async function reconcileRecords(operation: BackupOperation): Promise<Dest
   if (forget.length > 0) {
     await changeRecords(operation, { forget });
   }
-  const known = new Set(records.map(({ name }) => name));
-  const room = Math.max(0, BACKUP_RECORDS_MAX - ports.view((tx) => tx.count('backup')));
-  const unknown = [...stored].filter((name) => !known.has(name));
-  for (const name of unknown.sort().reverse().slice(0, room)) {
+  const recorded = new Set(records.map(({ name }) => name));
+  const capacity = Math.max(0, BACKUP_RECORDS_MAX - ports.view((tx) => tx.count('backup')));
+  const unrecorded = [...stored].filter((name) => !recorded.has(name));
+  for (const name of unrecorded.sort().reverse().slice(0, capacity)) {
     await changeRecords(operation, { put: [await describe(operation, name, contents)] });
   }
   return contents;
@@ -112,15 +112,15 @@ export async function applyRetention(
           copies.some(
             ({ backup, node, name }) => backup === record.name && node === part.node && name === part.name,
           );
-      const left = {
+      const remaining = {
         volumes: record.volumes?.filter(has(volumes)),
         images: record.images?.filter(has(images)),
       };
       const isSame =
         record.isKeptForVolumes === true &&
-        left.volumes?.length === record.volumes?.length &&
-        left.images?.length === record.images?.length;
-      return isSame ? [] : [defined({ ...backupResultOf(record), ...left, isKeptForVolumes: true })];
+        remaining.volumes?.length === record.volumes?.length &&
+        remaining.images?.length === record.images?.length;
+      return isSame ? [] : [defined({ ...backupResultOf(record), ...remaining, isKeptForVolumes: true })];
     });
   if (remove.length + put.length > 0) {
     await changeRecords(operation, { forget: remove, put });

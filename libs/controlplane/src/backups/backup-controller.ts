@@ -15,7 +15,7 @@ import {
   checkBackup,
   findBackup,
   recordFailure,
-  theBackupPlan,
+  requireBackupPlan,
   writeBackup,
   type BackupAttempt,
 } from './backup-jobs.ts';
@@ -96,7 +96,7 @@ export class BackupController implements Controller {
 
   startJob(request: BackupJobRequest): StartedJob {
     const ports = this.#ports;
-    ports.view(theBackupPlan);
+    ports.view(requireBackupPlan);
     if (request.type === 'backup') {
       // A backup that has not started yet will read a state that is newer than this request.
       return this.#queue.queued('backup') ?? this.#enqueue('backup', (job) => this.#backUp(job));
@@ -110,7 +110,7 @@ export class BackupController implements Controller {
     const node = request.type === 'check' ? undefined : request.node;
     const nodeId = node === undefined ? ports.nodeId : ports.view((tx) => resolveNode(tx, node).id);
     return this.#enqueue(type, (job) =>
-      this.#operate({ plan: ports.view(theBackupPlan), passphrase, job }, async (operation) => {
+      this.#operate({ plan: ports.view(requireBackupPlan), passphrase, job }, async (operation) => {
         const record = find();
         if (type === 'check') {
           return checkBackup(operation, record);
@@ -129,7 +129,7 @@ export class BackupController implements Controller {
     const ports = this.#ports;
     ports.view((tx) => findBackup(tx, name));
     return this.#queue.run(() =>
-      this.#operate({ plan: ports.view(theBackupPlan) }, (operation) => {
+      this.#operate({ plan: ports.view(requireBackupPlan) }, (operation) => {
         ports.view((tx) => findBackup(tx, name));
         return removeBackup(operation, name, options);
       }),
@@ -180,7 +180,7 @@ export class BackupController implements Controller {
   /** Creates a backup, then reconciles the records and applies retention. A failure is recorded as well as thrown. */
   async #backUp(job: BackupJob | undefined, dueAtMs?: number): Promise<BackupRecord> {
     const ports = this.#ports;
-    const plan = ports.view(theBackupPlan);
+    const plan = ports.view(requireBackupPlan);
     const place = backupPlaceTitle(plan.place);
     const nameAfter = (stored: Iterable<string>): string =>
       ports.view((tx) => {

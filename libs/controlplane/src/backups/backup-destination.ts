@@ -43,7 +43,7 @@ export interface BackupDestination {
   /** A volume that cannot be saved has an `error` in the result. */
   saveVolumes(
     backup: string,
-    wanted: BackupVolumes,
+    selection: BackupVolumes,
     state: VerifiedState,
   ): Promise<{ readonly volumes: readonly SavedVolume[]; readonly hookError?: string | undefined }>;
   saveImages(

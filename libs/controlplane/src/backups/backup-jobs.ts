@@ -30,8 +30,8 @@ export async function writeBackup(operation: BackupOperation, attempt: BackupAtt
   signal.throwIfAborted();
   const saved = plan.volumes && (await destination.saveVolumes(name, plan.volumes, state));
   signal.throwIfAborted();
-  const wanted = plan.images === true ? await imagesToSave(operation) : undefined;
-  const images = wanted && (await destination.saveImages(name, wanted, state));
+  const selected = plan.images === true ? await imagesToSave(operation) : undefined;
+  const images = selected && (await destination.saveImages(name, selected, state));
   const { createdAtMs: _createdAtMs, ...file } = state;
   const nowMs = ports.clock.nowMs();
   const result: BackupResult = defined({
@@ -59,11 +59,11 @@ function eventsOf(result: BackupResult): EventDraft[] {
   if (error !== undefined) {
     return [failedEvent(name, error)];
   }
-  const made = backupEvent('backup.made', name, `Backup ${name} created and verified`);
-  const why = missingBackupParts(result).join('; ');
-  return why === ''
-    ? [made]
-    : [made, backupEvent('backup.incomplete', name, `Backup ${name} is incomplete: ${why}`, why)];
+  const created = backupEvent('backup.made', name, `Backup ${name} created and verified`);
+  const reason = missingBackupParts(result).join('; ');
+  return reason === ''
+    ? [created]
+    : [created, backupEvent('backup.incomplete', name, `Backup ${name} is incomplete: ${reason}`, reason)];
 }
 
 const failedEvent = (name: string, error: string): EventDraft =>
@@ -90,13 +90,13 @@ export async function recordFailure(
  * The restore drill: reads a backup as a restore does, and records the result for each of its parts.
  * @throws SwarmError `data_loss` for a damaged backup, `not_found`, `invalid_argument` for a wrong passphrase.
  */
-export async function checkBackup(operation: BackupOperation, known: BackupRecord): Promise<BackupRecord> {
+export async function checkBackup(operation: BackupOperation, existing: BackupRecord): Promise<BackupRecord> {
   const { ports, destination } = operation;
-  const { name } = known;
+  const { name } = existing;
   const damage: BackupDamage[] = [];
   // The record of a backup that was found in the destination does not describe its history.
-  const state = await destination.checkState(name, known.history).catch((error: unknown) => {
-    if (isSwarmError(error, 'not_found') && known.nodeId !== ports.nodeId) {
+  const state = await destination.checkState(name, existing.history).catch((error: unknown) => {
+    if (isSwarmError(error, 'not_found') && existing.nodeId !== ports.nodeId) {
       throw new SwarmError('not_found', `${errorMessage(error)}; another manager created it`);
     }
     if (!isSwarmError(error, 'data_loss')) {
@@ -105,21 +105,21 @@ export async function checkBackup(operation: BackupOperation, known: BackupRecor
     damage.push({ message: errorMessage(error) });
     return undefined;
   });
-  const { volumes = [], images = [] } = withCheckResult(backupResultOf(known), []);
+  const { volumes = [], images = [] } = withCheckResult(backupResultOf(existing), []);
   const isSaved = ({ error }: { error?: string | undefined }): boolean => error === undefined;
   const copies = { volumes: volumes.filter(isSaved), images: images.filter(isSaved) };
   damage.push(...(await destination.checkCopies(name, copies)));
   const result = {
-    ...withCheckResult(backupResultOf(known), damage),
+    ...withCheckResult(backupResultOf(existing), damage),
     ...(state && { rev: state.rev, contents: state.contents }),
     checkedAtMs: ports.clock.nowMs(),
   };
   if (damage.length === 0) {
     return record(operation, result, []);
   }
-  const why = damage.map(({ message }) => message).join('; ');
-  await record(operation, result, [backupEvent('backup.damaged', name, why.slice(0, 2_000), why)]);
-  throw new SwarmError('data_loss', why);
+  const reason = damage.map(({ message }) => message).join('; ');
+  await record(operation, result, [backupEvent('backup.damaged', name, reason.slice(0, 2_000), reason)]);
+  throw new SwarmError('data_loss', reason);
 }
 
 async function record(
@@ -135,7 +135,7 @@ async function record(
 }
 
 /** @throws SwarmError `failed_precondition` if there is no schedule. */
-export function theBackupPlan(tx: ReadTx): BackupPlan {
+export function requireBackupPlan(tx: ReadTx): BackupPlan {
   const [plan] = tx.list('backupPlan');
   if (plan === undefined) {
     throw new SwarmError(
@@ -151,7 +151,7 @@ export function theBackupPlan(tx: ReadTx): BackupPlan {
  * @throws SwarmError `not_found`, or `failed_precondition` if it is in a former destination.
  */
 export function findBackup(tx: ReadTx, name: string | undefined, needsImages = false): BackupRecord {
-  const place = backupPlaceTitle(theBackupPlan(tx).place);
+  const place = backupPlaceTitle(requireBackupPlan(tx).place);
   const hasImages = ({ images = [] }: BackupRecord): boolean =>
     images.some(({ error }) => error === undefined);
   const [found] = tx

@@ -5,7 +5,7 @@ import { backupNamePrefix, copyHealthOf } from '@skep/orchestrator';
 import type { ImageBook } from '../images/image-book.ts';
 import type { LeaderDuty } from '../leadership.ts';
 import type { ArchivedVolume, VolumeArchive } from './archive/volume-archive.ts';
-import { theBackupPlan } from './backup-jobs.ts';
+import { requireBackupPlan } from './backup-jobs.ts';
 import { systemCredentialAudit } from '../credential-audit.ts';
 import { auditedStorage } from './audited-storage.ts';
 import { BackupLoop } from './backup-loop.ts';
@@ -45,7 +45,7 @@ export class ClusterBackups implements LeaderDuty {
     this.#ports = ports;
     this.#loop = new BackupLoop({
       ...ports,
-      open: (access) => new StorageDestination(ports, this.#theHost(), access),
+      open: (access) => new StorageDestination(ports, this.#requireHost(), access),
       localImages: (tx) => localImages(tx, ports.imageBook),
       areImagesKnown: () => ports.imageBook.isComplete(ports.clock.monotonicMs()),
     });
@@ -53,12 +53,12 @@ export class ClusterBackups implements LeaderDuty {
 
   start(): void {
     this.#isLeading = true;
-    this.#follow();
+    this.#syncLoop();
   }
 
   stop(): void {
     this.#isLeading = false;
-    this.#follow();
+    this.#syncLoop();
   }
 
   /** The process sets this when its history database exists, which is after the control plane has started. */
@@ -69,7 +69,7 @@ export class ClusterBackups implements LeaderDuty {
       copyHistory: () => host.copyHistory(),
       checkHistory: (file, saved) => host.checkHistory(file, saved),
     };
-    this.#follow();
+    this.#syncLoop();
   }
 
   readonly startJob: BackupLoop['startJob'] = (request) => this.#loop.startJob(request);
@@ -87,7 +87,7 @@ export class ClusterBackups implements LeaderDuty {
       );
     }
     return this.#loop.guard.run(title, new AbortController().signal, async (signal) => {
-      const storage = this.#theHost().openStorage(place, { signal, attempts: PROBE_ATTEMPTS });
+      const storage = this.#requireHost().openStorage(place, { signal, attempts: PROBE_ATTEMPTS });
       const name = `${backupNamePrefix(this.#ports.clusterId)}test`;
       const text = `Skep write test ${this.#ports.newId()}\n`;
       this.#probes.add(key);
@@ -114,7 +114,7 @@ export class ClusterBackups implements LeaderDuty {
    * @throws SwarmError `failed_precondition` without a schedule, `unavailable`.
    */
   async listCopies(): Promise<ArchivedVolume[]> {
-    const { id, place } = this.#ports.view(theBackupPlan);
+    const { id, place } = this.#ports.view(requireBackupPlan);
     const options = { signal: new AbortController().signal, onProgress: () => undefined };
     const listing =
       this.#listings.get(id) ??
@@ -136,7 +136,7 @@ export class ClusterBackups implements LeaderDuty {
   }
 
   async #withArchive<T>(options: StageOptions, work: (archive: VolumeArchive) => Promise<T>): Promise<T> {
-    const { place, passphrase } = this.#ports.view(theBackupPlan);
+    const { place, passphrase } = this.#ports.view(requireBackupPlan);
     return this.#loop.guard.run(backupPlaceTitle(place), options.signal, async (signal, keepAlive) => {
       const onProgress = (bytes: number): void => {
         keepAlive();
@@ -145,18 +145,18 @@ export class ClusterBackups implements LeaderDuty {
         }
       };
       const access = { place, passphrase: options.passphrase ?? passphrase, signal, onProgress };
-      return work(new StorageDestination(this.#ports, this.#theHost(), access).archive);
+      return work(new StorageDestination(this.#ports, this.#requireHost(), access).archive);
     });
   }
 
-  #theHost(): BackupHostPorts {
+  #requireHost(): BackupHostPorts {
     if (this.#host === undefined) {
       throw new SwarmError('unavailable', 'the manager is starting or stopping; try again');
     }
     return this.#host;
   }
 
-  #follow(): void {
+  #syncLoop(): void {
     if (this.#isLeading && this.#host !== undefined) {
       this.#loop.start();
     } else {

@@ -54,7 +54,7 @@ export class StorageDestination implements BackupDestination {
     this.#source = source;
     this.#host = host;
     this.#access = access;
-    this.#storage = watched(host.openStorage(access.place, { signal: access.signal }), access);
+    this.#storage = withProgress(host.openStorage(access.place, { signal: access.signal }), access);
     this.archive = this.#archiveOn(this.#storage);
   }
 
@@ -74,10 +74,13 @@ export class StorageDestination implements BackupDestination {
 
   saveVolumes(
     backup: string,
-    wanted: BackupVolumes,
+    selection: BackupVolumes,
     state: VerifiedState,
   ): ReturnType<BackupDestination['saveVolumes']> {
-    return this.archive.saveVolumes(backup, wanted, { logIndex: state.rev, createdAtMs: state.createdAtMs });
+    return this.archive.saveVolumes(backup, selection, {
+      logIndex: state.rev,
+      createdAtMs: state.createdAtMs,
+    });
   }
 
   saveImages(backup: string, images: readonly ImageToSave[], state: VerifiedState): Promise<SavedImage[]> {
@@ -198,7 +201,7 @@ export class StorageDestination implements BackupDestination {
 }
 
 /** Counts every response as progress, and starts no request after the abort. */
-function watched(storage: BackupStorage, { signal, onProgress }: DestinationAccess): BackupStorage {
+function withProgress(storage: BackupStorage, { signal, onProgress }: DestinationAccess): BackupStorage {
   const call = async <T>(request: () => Promise<T>): Promise<T> => {
     signal.throwIfAborted();
     const result = await request();

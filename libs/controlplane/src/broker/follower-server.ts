@@ -2,9 +2,9 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { decodeFrame, encodeFrame, toWireError } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import type { ForwardedAnswer, ForwardedRequest, ForwardedRequestHandler } from '../control-plane-api.ts';
+import type { ForwardedResponse, ForwardedRequest, ForwardedRequestHandler } from '../control-plane-api.ts';
 import type { StreamChannel, StreamRequest } from '../stream-api.ts';
-import { electionSince } from '../election-since.ts';
+import { staleTermError } from '../election-since.ts';
 import type { Announcement } from '../membership.ts';
 import type { Channel } from '../transport/channel.ts';
 import { FORWARD_BODY_BYTES_MAX, FollowerMessage, type LeaderMessage } from './channel-messages.ts';
@@ -111,13 +111,13 @@ export class FollowerServer {
       }
       this.#assertLeader();
       if (this.#ports.term() !== term) {
-        throw electionSince();
+        throw staleTermError();
       }
       const handler = this.#ports.handler();
       if (handler === undefined) {
         throw new SwarmError('unavailable', "the leader's API is still starting; try again");
       }
-      const answer: ForwardedAnswer = await handler(toRequest(message), nodeId);
+      const answer: ForwardedResponse = await handler(toRequest(message), nodeId);
       if (answer.body.byteLength > FORWARD_BODY_BYTES_MAX) {
         throw new SwarmError('too_large', 'the response exceeds 10 MiB; request less data');
       }

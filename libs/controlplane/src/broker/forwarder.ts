@@ -1,7 +1,7 @@
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, isSwarmError, type Timers } from '@skep/kernel';
 
-import type { ForwardedAnswer, ForwardedRequest } from '../control-plane-api.ts';
+import type { ForwardedResponse, ForwardedRequest } from '../control-plane-api.ts';
 import type { LeaderLink } from './leader-link.ts';
 import type { RequestFate, RequestFates, WatchedRequest } from './request-fates.ts';
 
@@ -27,7 +27,7 @@ export class Forwarder {
   }
 
   /** @throws SwarmError as {@link LeaderLink.forward}; `details.isSent` is false when it may be sent again. */
-  async forward(request: ForwardedRequest): Promise<ForwardedAnswer> {
+  async forward(request: ForwardedRequest): Promise<ForwardedResponse> {
     const term = this.#ports.term();
     const requestId = request.headers['x-request-id'] ?? this.#ports.newId();
     // The leader writes the id that it is sent into the log; without it the log would say that nothing was made.

@@ -2,7 +2,7 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { decodeFrame, encodeFrame, fromWireError } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import type { ForwardedAnswer, ForwardedRequest } from '../control-plane-api.ts';
+import type { ForwardedResponse, ForwardedRequest } from '../control-plane-api.ts';
 import type { Channel } from '../transport/channel.ts';
 import { FORWARD_BODY_BYTES_MAX, LeaderMessage, type FollowerMessage } from './channel-messages.ts';
 
@@ -27,7 +27,7 @@ export interface LeaderLinkPorts {
 }
 
 interface PendingRequest {
-  readonly resolve: (answer: ForwardedAnswer) => void;
+  readonly resolve: (answer: ForwardedResponse) => void;
   readonly reject: (error: SwarmError) => void;
   readonly timer: NodeJS.Timeout;
 }
@@ -79,7 +79,7 @@ export class LeaderLink {
    * @throws SwarmError `unavailable` (`details.isSent` is false when the leader cannot have seen the request, so that it
    *   may be sent again, and true when its outcome is unknown), `deadline_exceeded`, `too_large`, `resource_exhausted`.
    */
-  async forward(request: ForwardedRequest, term: number): Promise<ForwardedAnswer> {
+  async forward(request: ForwardedRequest, term: number): Promise<ForwardedResponse> {
     if ((request.body?.byteLength ?? 0) > FORWARD_BODY_BYTES_MAX) {
       throw new SwarmError('too_large', 'the request body exceeds 10 MiB');
     }

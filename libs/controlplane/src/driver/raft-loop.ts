@@ -8,7 +8,7 @@ import type { SnapshotFolder } from '../wal/snapshot-file.ts';
 import type { Wal } from '../wal/wal.ts';
 import { Deliveries } from './deliveries.ts';
 import { DiskHealth, type DiskState } from './disk-health.ts';
-import { electionSince } from '../election-since.ts';
+import { staleTermError } from '../election-since.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { Gathering } from './gathering.ts';
 import { LogWriter } from './log-writer.ts';
@@ -170,7 +170,7 @@ export class RaftLoop {
   #propose(firstId: number, items: readonly Uint8Array[], term: number | undefined): void {
     const ids = items.map((_item, i) => firstId + i);
     if (term !== undefined && term !== this.#node.term) {
-      this.#reject(ids, electionSince());
+      this.#reject(ids, staleTermError());
       return;
     }
     const proposed = this.#node.proposeBatch(items);

@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 import { HostClient } from '../broker/host-client.ts';
 import type { LeaderStreams } from '../broker/leader-streams.ts';
 import type { ControlPlane } from '../control-plane-api.ts';
-import type { PartPorts } from '../control-plane-options.ts';
+import type { ComponentPorts } from '../control-plane-options.ts';
 import { ControllerLoop } from '../controller.ts';
 import type { Dispatcher } from '../dispatcher/dispatcher.ts';
 import type { Replica } from '../replica.ts';
@@ -24,7 +24,7 @@ interface Parts {
 
 /** Connects the volume controllers to the sessions, the store and the backups of a real manager. */
 export function volumeDuties(
-  base: PartPorts & { readonly log: Logger },
+  base: ComponentPorts & { readonly log: Logger },
   parts: Parts,
 ): {
   readonly inventory: ControllerLoop<InventoryController>;

@@ -1,6 +1,6 @@
 import {
   PendingProposals,
-  electionSince,
+  staleTermError,
   type CommittedBatch,
   type RaftStatus,
   type ReplicationPort,
@@ -39,7 +39,7 @@ export class RaftPort implements ReplicationPort {
     options: { readonly timeoutMs: number; readonly term?: number | undefined },
   ): Promise<{ readonly logIndex: number }> {
     if (options.term !== undefined && options.term !== this.#node?.term) {
-      return Promise.reject(electionSince());
+      return Promise.reject(staleTermError());
     }
     const proposed = this.#node?.proposeBatch([data]);
     if (proposed?.ok !== true) {

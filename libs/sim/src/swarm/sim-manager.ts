@@ -1,7 +1,7 @@
 import {
   Dispatcher,
   Leadership,
-  MembershipKeeper,
+  MembershipController,
   NodeAdmin,
   Replica,
   leaderLoops,
@@ -49,7 +49,7 @@ export class SimManager implements MemberApplication {
   readonly #dispatcher: Dispatcher;
   readonly #leadership: Leadership;
   readonly #group: SimGroup;
-  readonly #keeper: MembershipKeeper;
+  readonly #keeper: MembershipController;
   /** Managers that announced no level. They announce again, because they may be upgraded. */
   readonly #legacyIds = new Set<string>();
   #membership: Membership | undefined;
@@ -91,7 +91,7 @@ export class SimManager implements MemberApplication {
       newRaftId: outside.newRaftId,
       applied: () => store.logIndex,
     });
-    this.#keeper = new MembershipKeeper(
+    this.#keeper = new MembershipController(
       {
         ...ports,
         nodeId: outside.nodeId,

@@ -2,7 +2,7 @@ import { Controller, Inject } from '@nestjs/common';
 
 import type { BackupScheduleView, RequestOf, ResponseOf } from '@skep/contract';
 import { assertVolumesKnown, type ControlPlane, type UpdateContext } from '@skep/controlplane';
-import { theBackupPlan } from '@skep/controlplane/backups';
+import { requireBackupPlan } from '@skep/controlplane/backups';
 import { withTimeout } from '@skep/io/timers';
 import { defined, type Clock } from '@skep/kernel';
 import { backupPlaceTitle, type BackupPlan, type BackupRecord } from '@skep/model';
@@ -145,7 +145,7 @@ export class BackupsController {
 
   /** A backup holds every secret, so the request is audited before the backup is made. */
   async #auditBackup(caller: Caller): Promise<void> {
-    const { place } = this.controlPlane.view(theBackupPlan);
+    const { place } = this.controlPlane.view(requireBackupPlan);
     await this.notes.disclosed(caller, 'cluster.backup', `to ${backupPlaceTitle(place)}`);
   }
 

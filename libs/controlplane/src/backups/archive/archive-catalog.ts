@@ -1,7 +1,7 @@
 import { isSwarmError } from '@skep/kernel';
 
 import type { ArchiveHead } from '../../recovery/backup-file.ts';
-import { isLoss, type ArchiveFiles } from './archive-files.ts';
+import { isDataLoss, type ArchiveFiles } from './archive-files.ts';
 import { dataFilesOf, headFileName, headNames, scopeOfDataFile, type HeadName } from './archive-names.ts';
 import { isTarCopyComplete } from './volume-copies.ts';
 import { tarCopies } from './volume-names.ts';
@@ -66,7 +66,7 @@ async function completeHeads(
       }
     } catch (error) {
       // After a downgrade, the destination can hold copies in a newer format.
-      if (!isLoss(error) && !isSwarmError(error, 'unimplemented')) {
+      if (!isDataLoss(error) && !isSwarmError(error, 'unimplemented')) {
         throw error;
       }
     }
@@ -94,7 +94,7 @@ export async function prune(files: ArchiveFiles, options: PruneOptions): Promise
     if ('error' in result) {
       unreadableScopes.add(scope);
       // A damaged head expires with its backup. Otherwise it would protect the packs of its volume forever.
-      if (isLoss(result.error) && !isKept({ backup, node, name, format: 'chunks' })) {
+      if (isDataLoss(result.error) && !isKept({ backup, node, name, format: 'chunks' })) {
         expired.push(file);
       }
     } else if (isKept(archivedVolume(result.head))) {

@@ -115,7 +115,7 @@ export class ArchiveFiles {
   /** Opens the head of a copy. @throws SwarmError `data_loss` that names the copy. */
   openCopy(copy: CopyId): Promise<OpenedHead> {
     const file = headFileName(copy);
-    return namingLoss(copy, file, this.openHead(file));
+    return wrapDataLoss(copy, file, this.openHead(file));
   }
 
   /** Reads a pack or manifest part of a copy. @throws SwarmError `data_loss` that names the copy. */
@@ -124,16 +124,16 @@ export class ArchiveFiles {
     const opened = this.#open(file).then(
       ({ header: { archive }, data }) => {
         if (archive?.type !== type || archive.id !== id) {
-          throw misplaced();
+          throw replacedFileError();
         }
         return data;
       },
       (error: unknown) => {
         // The passphrase has opened the head, so it is the file that is wrong.
-        throw isSwarmError(error, 'invalid_argument') ? misplaced() : error;
+        throw isSwarmError(error, 'invalid_argument') ? replacedFileError() : error;
       },
     );
-    return namingLoss(copy, file, opened);
+    return wrapDataLoss(copy, file, opened);
   }
 
   async #open(file: string): Promise<Omit<OpenedHead, 'head'>> {
@@ -147,14 +147,14 @@ export class ArchiveFiles {
 
   #headOf(file: string, { archive, clusterId }: BackupHeader): ArchiveHead {
     if (archive?.type !== 'head' || clusterId !== this.clusterId || headFileName(archive) !== file) {
-      throw misplaced();
+      throw replacedFileError();
     }
     return archive;
   }
 }
 
 /** Whether an error means that a file is missing or damaged, as opposed to an unreachable destination. */
-export function isLoss(error: unknown): boolean {
+export function isDataLoss(error: unknown): boolean {
   return isSwarmError(error, 'not_found') || isSwarmError(error, 'data_loss');
 }
 
@@ -170,11 +170,11 @@ export function headerOf(bytes: Uint8Array): BackupHeader {
 }
 
 /** Turns a missing or damaged file into a `data_loss` error that names the copy. */
-export async function namingLoss<T>(copy: CopyId, file: string, reading: Promise<T>): Promise<T> {
+export async function wrapDataLoss<T>(copy: CopyId, file: string, reading: Promise<T>): Promise<T> {
   try {
     return await reading;
   } catch (error) {
-    throw isLoss(error)
+    throw isDataLoss(error)
       ? new SwarmError('data_loss', `${describeCopy(copy)}: ${file}: ${errorMessage(error)}`, {
           cause: error,
         })
@@ -182,6 +182,6 @@ export async function namingLoss<T>(copy: CopyId, file: string, reading: Promise
   }
 }
 
-function misplaced(): SwarmError {
+function replacedFileError(): SwarmError {
   return new SwarmError('data_loss', 'the file was replaced by a different one');
 }

@@ -56,11 +56,11 @@ export class CopyReader {
     const database = await ScratchDatabase.open(SCHEMA);
     try {
       await this.#loadManifest(database);
-      yield* this.#paced(withoutData(database));
+      yield* this.#yielding(withoutData(database));
       for (const pack of this.head.packs.keys()) {
-        yield* this.#paced(this.#packRecords(database, pack, await this.#readPack(pack)));
+        yield* this.#yielding(this.#packRecords(database, pack, await this.#readPack(pack)));
       }
-      yield* this.#paced(finishingRecords(database));
+      yield* this.#yielding(finishingRecords(database));
       yield { type: 'end', digest: '' };
     } finally {
       database.close();
@@ -80,11 +80,11 @@ export class CopyReader {
       for (const oldest of [...cache.keys()].slice(0, -CACHED_PACKS)) {
         cache.delete(oldest);
       }
-      yield* this.#paced(this.#chunksOf(item, chunks));
+      yield* this.#yielding(this.#chunksOf(item, chunks));
     }
   }
 
-  async *#paced<T>(items: Iterable<T>): AsyncGenerator<T, void, void> {
+  async *#yielding<T>(items: Iterable<T>): AsyncGenerator<T, void, void> {
     for (const item of items) {
       yield item;
       await this.#files.yieldIfDue();
@@ -93,7 +93,7 @@ export class CopyReader {
 
   async *#manifest(): AsyncGenerator<ManifestItem, void, void> {
     for (const id of this.head.manifest) {
-      yield* this.#paced(decodeManifestPart(await this.#files.readData(this.head, 'manifest', id)));
+      yield* this.#yielding(decodeManifestPart(await this.#files.readData(this.head, 'manifest', id)));
       this.#files.report(progressTitle(this.head), 0);
     }
   }

@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 
 import { openVolumePart, sealBackup } from '../../recovery/backup-file.ts';
-import { headerOf, isLoss, namingLoss, type ArchiveFiles, type BackupStamp } from './archive-files.ts';
+import { headerOf, isDataLoss, wrapDataLoss, type ArchiveFiles, type BackupStamp } from './archive-files.ts';
 import { progressTitle } from './pack-writer.ts';
 import { volumeFileName, type TarCopy, type TarFiles } from './volume-names.ts';
 
@@ -53,7 +53,7 @@ export async function* readTarCopy(
         throw error;
       }),
     );
-    const piece = await namingLoss({ ...copy, kind: 'volume' }, name, reading);
+    const piece = await wrapDataLoss({ ...copy, kind: 'volume' }, name, reading);
     createdAtMs = piece.createdAtMs;
     yield piece.data;
     files.report(progressTitle(copy), piece.data.byteLength);
@@ -89,7 +89,7 @@ export async function isTarCopyComplete(files: ArchiveFiles, { copy, pieces }: T
   try {
     return headerOf(await files.read(volumeFileName(copy, pieces.length - 1))).part?.isLast === true;
   } catch (error) {
-    if (isLoss(error)) {
+    if (isDataLoss(error)) {
       return false;
     }
     throw error;
