@@ -29,7 +29,7 @@ import type { ImageNames } from './images/image-names.ts';
 import type { DutyRole, LeaderDuty } from './leadership.ts';
 import { Listeners } from './listeners.ts';
 import { remoteLeader, notLeaderError } from './manager-list.ts';
-import { ManagerComponents, type ManagerConfig } from './manager-parts.ts';
+import { ManagerComponents, type ManagerConfig } from './manager-components.ts';
 import { NodeAdmin, rotateToken } from './node-admin.ts';
 import { objectIds } from './object-ids.ts';
 import { finishStart } from './recovery/finish-start.ts';

@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 
 import { processTimers } from '@skep/io/timers';
 
-import type { ManagerComponents } from './manager-parts.ts';
+import type { ManagerComponents } from './manager-components.ts';
 import { notLeader } from './not-leader.ts';
 import { serveRpc, type RpcHandlers } from './transport/rpc-server.ts';
 
