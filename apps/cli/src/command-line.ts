@@ -7,17 +7,17 @@ import { harmless, harmlessLine } from './harmless.ts';
 import { note } from './output.ts';
 import { createProgram } from './program.ts';
 
-/** Runs one command line and answers its exit code. Errors are said here, in words, and nowhere else. */
+/** Runs a command line and returns its exit code. This is the only place that prints a command's error. */
 export async function runCommandLine(words: readonly string[]): Promise<number> {
   try {
     await createProgram().parseAsync([...words], { from: 'user' });
     return Number(process.exitCode ?? 0);
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) {
-      return 0; // Help or version, which has been printed.
+      return 0; // Help or version has been printed.
     }
     if (isSwarmError(error)) {
-      // A single one is often the sentence itself.
+      // Skip field errors that the message already contains.
       for (const { path, message } of error.fields.filter(
         (field) => !error.message.includes(field.message),
       )) {

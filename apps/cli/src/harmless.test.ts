@@ -5,7 +5,7 @@ import { harmless, harmlessButColours, harmlessJson, harmlessLine } from './harm
 const ESCAPE = String.fromCharCode(27);
 const EVIL = `${ESCAPE}]0;title${String.fromCharCode(7)}\u009b2J\u202eweb\rok\u007f`;
 
-// oxlint-disable-next-line no-control-regex -- they are what must not be there
+// oxlint-disable-next-line no-control-regex -- the test checks that they are absent
 const STEERS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202e]/;
 
 test('codes are shown, not obeyed', () => {

@@ -1,16 +1,16 @@
 import { escapeControls } from '@skep/kernel';
 
-/** Text that others wrote (names, labels, messages), made safe for a terminal: codes are shown, not obeyed. Lines stay. */
+/** Escapes the control characters in untrusted text (names, labels, messages) for a terminal. Keeps line breaks. */
 export function harmless(text: string): string {
   return escapeControls(text.replaceAll('\r\n', '\n'));
 }
 
-/** The same on one line, for cells and progress. */
+/** Sanitizes text into a single line, for table cells and progress output. */
 export function harmlessLine(text: string): string {
   return harmless(text).replace(/\n/g, '\\n').replace(/\t/g, ' ');
 }
 
-/** JSON for a terminal and for programs: the same value, with such characters as escapes. */
+/** Serializes a value as JSON with all control characters escaped. */
 export function harmlessJson(value: unknown, indent = 2): string {
   return escapeControls(JSON.stringify(value ?? null, null, indent));
 }
@@ -18,7 +18,7 @@ export function harmlessJson(value: unknown, indent = 2): string {
 const ESCAPE = String.fromCharCode(27);
 const COLOURS = new RegExp(`(${ESCAPE}\\[[\\d;]*m)`);
 
-/** The output of programs that is not theirs alone, such as a build's: colours stay, all else that steers goes. */
+/** Sanitizes the output of an untrusted program, such as a build, but keeps its color codes. */
 export function harmlessButColours(text: string): string {
   return text
     .replace(/\r(?!\n)/g, '\n')

@@ -4,7 +4,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') {
     throw error;
   }
-  process.exit(); // Whoever reads has enough: `swarm service ls | head -1`.
+  process.exit(); // The reader closed the pipe, as in `swarm service ls | head -1`.
 });
 
 process.exitCode = await runCommandLine(process.argv.slice(2));

@@ -2,22 +2,22 @@ import { compileTemplate, formatDurationMs, SwarmError, type Template } from '@s
 
 import { harmless, harmlessJson, harmlessLine } from './harmless.ts';
 
-/** Prints text for people on standard output. What others wrote in it cannot steer the terminal. */
+/** Prints a sanitized line to stdout. */
 export function print(text: string): void {
   process.stdout.write(`${harmless(text)}\n`);
 }
 
-/** The same on standard error: warnings, progress, what is not the answer. */
+/** Prints a sanitized line to stderr, for warnings and progress. */
 export function note(text: string): void {
   process.stderr.write(`${harmless(text)}\n`);
 }
 
-/** Prints warnings, such as those of a response, on standard error. */
+/** Prints warnings to stderr. */
 export function noteWarnings(warnings: readonly string[] = []): void {
   warnings.forEach((warning) => note(`warning: ${warning}`));
 }
 
-/** Prints a text that is the answer itself: byte for byte into a file or pipe, harmless on a terminal. */
+/** Writes text to stdout: unchanged to a file or pipe, sanitized to a terminal. */
 export function printExactly(text: string): void {
   process.stdout.write(process.stdout.isTTY ? harmless(text) : text);
 }
@@ -26,7 +26,7 @@ export function printJson(value: unknown, indent = 2): void {
   process.stdout.write(`${harmlessJson(value, indent)}\n`);
 }
 
-/** Rows for people: columns as wide as their widest cell, two blanks between them. */
+/** Renders left-aligned columns, separated by two spaces. */
 export function renderTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const all = [header, ...rows].map((row) => row.map(harmlessLine));
   const widths = header.map((_, column) =>
@@ -42,7 +42,7 @@ export function renderTable(header: readonly string[], rows: readonly (readonly 
     .join('\n');
 }
 
-/** "3 minutes ago" in the short form of tables: `3m ago`. */
+/** Formats a relative time, such as `3m ago`. */
 export function ago(timeMs: number | undefined, nowMs: number): string {
   return timeMs === undefined
     ? ''
@@ -51,7 +51,7 @@ export function ago(timeMs: number | undefined, nowMs: number): string {
       : `${formatDurationMs(nowMs - timeMs)} ago`;
 }
 
-/** The part of an id that people are shown. */
+/** Truncates an ID for display. */
 export function shortId(id: string): string {
   return id.slice(0, 12);
 }
@@ -67,11 +67,11 @@ export interface Listing<T> {
   readonly row: (item: T) => readonly string[];
   /** What --quiet prints. */
   readonly id: (item: T) => string;
-  /** Fields for templates that no column has, or that docker names otherwise. */
+  /** Extra template fields: those without a column, and Docker's names for columns. */
   readonly fields?: (item: T) => Readonly<Record<string, unknown>>;
 }
 
-/** Prints a list the way the flags ask for: table, one id a line, JSON, or by a template. */
+/** Prints a list as a table, as IDs, as JSON or with a template, according to `--format` and `--quiet`. */
 export function printList<T>(listing: Listing<T>, { format = 'table', quiet }: ListOptions): void {
   const { items, header, row, id } = listing;
   if (format === 'json') {
@@ -94,7 +94,7 @@ function printByTemplate<T>({ items, header, row, fields }: Listing<T>, format: 
   const fill = templateOf(format);
   const texts = items.map((item) => {
     const shown = { ...rowFields(item), ...fields?.(item) };
-    // What the template prints whole is what the table shows; fields of the object itself can be named as well.
+    // `{{json .}}` prints the table's columns. A template can also name the fields of the object itself.
     return fill(withHidden(shown, item));
   });
   if (!/^table(\s|$)/.test(format)) {
@@ -115,7 +115,7 @@ function printByTemplate<T>({ items, header, row, fields }: Listing<T>, format: 
   );
 }
 
-/** The fields with those of the object behind them, which `json` and `range` do not see. */
+/** Adds the item's fields as non-enumerable properties, so that `json` and `range` skip them. */
 function withHidden(shown: Record<string, unknown>, item: unknown): Record<string, unknown> {
   for (const [key, value] of item !== null && typeof item === 'object' ? Object.entries(item) : []) {
     if (!Object.hasOwn(shown, key)) {
@@ -125,7 +125,7 @@ function withHidden(shown: Record<string, unknown>, item: unknown): Record<strin
   return shown;
 }
 
-/** `DESIRED STATE` is `.DesiredState` in a template, as in docker's. */
+/** Converts a column header to its template field as Docker does: `DESIRED STATE` becomes `.DesiredState`. */
 function fieldName(title: string): string {
   return title === 'ID'
     ? title
@@ -136,7 +136,7 @@ function fieldName(title: string): string {
         .join('');
 }
 
-/** @throws SwarmError `invalid_argument` for what is neither a known form nor a template. */
+/** Compiles a `--format` template. @throws SwarmError `invalid_argument` if the format is not a template. */
 export function templateOf(format: string): Template {
   const text = format
     .replace(/^table\s+/, '')
@@ -151,7 +151,7 @@ export function templateOf(format: string): Template {
   return compileTemplate(text, { what: '--format' });
 }
 
-/** Prints one object: as JSON, or by a template. */
+/** Prints an object as JSON or with a template. */
 export function printObject(value: unknown, format: string): void {
   if (format === 'json') {
     printJson(value);
@@ -160,7 +160,7 @@ export function printObject(value: unknown, format: string): void {
   }
 }
 
-/** Prints objects whole: as a JSON list, or each by a template. */
+/** Prints objects as a JSON array, or each with a template. */
 export function printObjects(items: readonly unknown[], { format = 'json' }: ListOptions = {}): void {
   if (format === 'json') {
     printJson(items);

@@ -32,10 +32,10 @@ import { guardUsage } from './usage/usage.ts';
 import { checkValues } from './usage/values.ts';
 import { VERSION } from './version.ts';
 
-/** Verbs that may be written out, below every noun. */
+/** Aliases that every command group accepts for its subcommands. */
 const LONG_VERBS: Readonly<Record<string, string>> = { ls: 'list', rm: 'remove' };
 
-/** The whole command line, as a value: main runs it, completion and tests read it. */
+/** Builds the command tree, which is also the source for completion and the reference pages. */
 export function createProgram(): Command {
   const program = new Command('swarm')
     .description('Skep: deploy services to a cluster of hosts')
@@ -81,7 +81,7 @@ export function createProgram(): Command {
       if (alias !== undefined) {
         command.alias(alias);
       }
-      // What follows the first argument belongs to the command that runs inside: `service create nginx sh -c ...`.
+      // Flags after the first argument belong to the container's command: `service create nginx sh -c ...`.
       if (
         command.registeredArguments.some((argument) => argument.variadic && argument.name() === 'command')
       ) {

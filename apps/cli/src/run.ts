@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 
 import { connect, resolveTarget, type Connection, type GlobalOptions } from './connection/connection.ts';
 
-/** The connection that the flags of the whole command line ask for. */
+/** Creates the connection that the global flags select. */
 function connectionOf(command: Command): Connection {
   let root = command;
   while (root.parent !== null) {
@@ -11,14 +11,14 @@ function connectionOf(command: Command): Connection {
   return connect(resolveTarget(root.opts<GlobalOptions>()));
 }
 
-/** What every command's work gets: the connection, its options, its arguments. */
+/** The argument of a command handler. */
 export interface Call<O> {
   readonly connection: Connection;
   readonly options: O;
   readonly args: readonly string[];
 }
 
-/** Wraps a command's work for commander, which passes arguments, options and the command itself. */
+/** Adapts a handler to commander, which passes the arguments, the options and the command. */
 export function action<O>(work: (call: Call<O>) => Promise<void>): (...given: unknown[]) => Promise<void> {
   return async (...given) => {
     const command = given.at(-1) as Command;
@@ -33,19 +33,19 @@ export function action<O>(work: (call: Call<O>) => Promise<void>): (...given: un
   };
 }
 
-/** Collects a flag that may be given more than once. */
+/** Option parser for a repeatable flag. */
 export function collect(value: string, previous: readonly string[] | undefined): string[] {
   return [...(previous ?? []), value];
 }
 
-/** Flags of every list. */
+/** Adds `--quiet` and `--format` to a list command. */
 export function addListOptions(command: Command, id = 'IDs'): Command {
   return command
     .option('-q, --quiet', `print only ${id}`)
     .option('--format <format>', "output format: table, json, or a Go template such as '{{.Name}}'", 'table');
 }
 
-/** The flag of everything that shows objects whole. */
+/** Adds `--format` to an inspect command. */
 export function addFormatOption(command: Command): Command {
   return command.option(
     '-f, --format <format>',

@@ -2,7 +2,7 @@ import { isCancel, password as askPassword } from '@clack/prompts';
 
 import { SwarmError } from '@skep/kernel';
 
-/** Asks for something that is not to be seen; without a terminal it is the first line of standard input. */
+/** Prompts for a secret without echo. Without a terminal, reads the first line of stdin. */
 export async function askSecret(message: string): Promise<string> {
   if (!process.stdin.isTTY) {
     const chunks: Buffer[] = [];

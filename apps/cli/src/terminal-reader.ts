@@ -5,12 +5,12 @@ const DAY_MS = 86_400_000;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** In what language a manager is asked for sentences. */
+/** Returns the user's language, in which messages are requested from a manager. */
 export function terminalLanguage(environment: Environment = process.env): Language {
   return languageOfEnvironment(environment);
 }
 
-/** Who sits at the terminal: their language, and the time of this host, with the day once it is another one. */
+/** Returns the user's locale for diagnostics. Times are local, and include the date when older than a day. */
 export function terminalReader(nowMs: number, environment: Environment = process.env): Reader {
   const language = terminalLanguage(environment);
   return {

@@ -1,2 +1,2 @@
-/** Version of this command; the release build puts its own here. */
+/** The CLI version, set by the release build. */
 export { VERSION } from '@skep/kernel';

@@ -14,7 +14,7 @@ const LINK_HELP = 'print a single-use link for the user to set a password (valid
 const ROLE_HELP =
   'viewer can read, operator can also scale and restart, deployer can also deploy, admin has full access';
 
-/** `swarm user ...` and `swarm token ...`: who may use the API and the console. */
+/** Registers `swarm user`, `swarm token` and `swarm setup-link`. */
 export function registerAccess(program: Command): void {
   const user = program.command('user').description('manage users');
   registerUserLists(user);

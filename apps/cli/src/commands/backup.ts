@@ -49,10 +49,10 @@ interface ScheduleOptions {
   readonly images?: boolean;
 }
 
-/** What is kept when nobody says. The last few stay whatever day they are of: the newest may be of after a mishap. */
+/** The last few backups are kept regardless of their day, because the newest may postdate an incident. */
 const KEEP = { last: 3, daily: 7, weekly: 4, monthly: 6 };
 
-/** `swarm backup schedule|unschedule|run|ls|check|rm|restore-*`: scheduled backups. */
+/** Registers `swarm backup schedule|unschedule|run|ls|check|rm|restore-*`. */
 export function registerScheduledBackups(backup: Command): void {
   registerSchedule(backup);
   backup
@@ -297,7 +297,7 @@ function describeUploaded({ volumes = [], images = [] }: Backup): string {
   return counts.length === 0 ? '' : formatBytes(counts.reduce((sum, count) => sum + count));
 }
 
-/** What a backup should contain but does not. */
+/** Lists the volumes, images and history that a backup failed to save. */
 function missingParts({ volumes = [], images = [], history }: Backup): string[] {
   return [
     ...volumes.flatMap(({ node, name, error }) =>
@@ -321,7 +321,7 @@ function backupState(backup: Backup): string {
   return backup.error ?? (backup.isKeptForVolumes === true ? 'kept for volumes' : state);
 }
 
-/** What a backup has of the history, or why it has none. */
+/** Describes the history in a backup, or why it is missing. */
 export function describeHistory({
   records,
   sinceMs,
@@ -339,7 +339,7 @@ type PlainSchedule = Pick<Schedule, 'frequency' | 'retention' | 'volumes' | 'ima
   readonly destination: Schedule['destination'];
 };
 
-/** What the flags say, without secrets. @throws SwarmError `invalid_argument` that names the flag. */
+/** Converts flags to a schedule, without secrets. @throws SwarmError `invalid_argument` that names the flag. */
 export function toSchedule(options: ScheduleOptions): PlainSchedule {
   const { volumes } = options;
   return defined<PlainSchedule>({
@@ -428,7 +428,6 @@ async function readSecrets(
   return { secretKey, passphrase };
 }
 
-/** A schedule in sentences. */
 export function describeSchedule(
   { destination, frequency, retention, volumes, images, nextAtMs }: BackupScheduleView,
   nowMs: number,

@@ -15,7 +15,7 @@ const PACKED_MAGICS: readonly Buffer[] = [
   Buffer.from([0xfd, 0x37, 0x7a, 0x58, 0x5a]),
 ];
 
-/** What goes to the host: an archive, or the URL that it fetches by itself. */
+/** A build context: an archive to upload, or a URL that the engine fetches. */
 export interface ContextToSend {
   readonly archive?: Readable;
   readonly remote?: string;
@@ -23,18 +23,18 @@ export interface ContextToSend {
   readonly dockerfile?: string;
 }
 
-/** Whether this names a git repository rather than a directory: `https://host/a.git`, `git://host/a`, `git@host:a`. */
+/** Whether the text is a Git URL, such as `https://host/a.git`, `git://host/a` or `git@host:a`. */
 export function isGitUrl(text: string): boolean {
   return /^(https?:\/\/[^#?]*\.git([#?].*)?$|git:\/\/|ssh:\/\/|git@[\w.-]+:)/.test(text);
 }
 
-/** Whether bytes begin an archive; anything else on standard input is a Dockerfile. */
+/** Whether the bytes start a tar or a compressed archive. Any other input on stdin is a Dockerfile. */
 export function isArchive(head: Buffer): boolean {
   const isTar = head.subarray(TAR_MAGIC_OFFSET, TAR_MAGIC_OFFSET + 5).toString('latin1') === 'ustar';
   return isTar || PACKED_MAGICS.some((magic) => head.subarray(0, magic.length).equals(magic));
 }
 
-/** Opens what `swarm build` was given: a directory, `-` for standard input, or a git URL. */
+/** Opens the context argument of `swarm build`: a directory, `-` for stdin, or a Git URL. */
 export async function openContext(
   context: string,
   file: string | undefined,
@@ -49,7 +49,7 @@ export async function openContext(
     return isArchive(head) ? { archive: rest, ...named } : { archive: archiveOf(await readAll(rest)) };
   }
   assertDirectory(context);
-  // Before packing starts: a refusal must not leave a program behind that nobody reads from.
+  // Validate before starting tar, so that an error does not leak the process.
   const dockerfile = file === undefined ? {} : { dockerfile: insideOf(context, file) };
   return { archive: packDirectory(context), ...dockerfile };
 }
@@ -60,7 +60,7 @@ function assertDirectory(context: string): void {
   }
 }
 
-/** The Dockerfile's path in the context; as with docker it is given relative to where the command runs. */
+/** Returns the Dockerfile's path in the context. As in Docker, `file` is relative to the working directory. */
 function insideOf(context: string, file: string): string {
   const path = relative(resolve(context), resolve(file));
   if (path.startsWith('..') || isAbsolute(path)) {
@@ -72,13 +72,13 @@ function insideOf(context: string, file: string): string {
   return path;
 }
 
-/** Files of another directory, laid over those of a context. */
+/** Files from another directory that are added on top of a context. */
 interface Above {
   readonly directory: string;
   readonly names: readonly string[];
 }
 
-/** A directory as a tar; what .dockerignore leaves out is left out by the host. */
+/** Streams a directory as a tar archive. The engine applies .dockerignore. */
 export function packDirectory(directory: string, above?: Above): Readable {
   const output = new PassThrough();
   const more = above === undefined ? [] : [`--directory=${above.directory}`, ...above.names];
@@ -101,7 +101,7 @@ export function packDirectory(directory: string, above?: Above): Readable {
   return output;
 }
 
-/** A context with nothing but a Dockerfile. */
+/** Creates a context that contains only a Dockerfile. */
 function archiveOf(dockerfile: Buffer): Readable {
   const directory = mkdtempSync(join(tmpdir(), 'swarm-build-'));
   writeFileSync(join(directory, 'Dockerfile'), dockerfile);
@@ -115,7 +115,7 @@ function archiveOf(dockerfile: Buffer): Readable {
 const BROUGHT_DOCKERFILE = '.swarm.Dockerfile';
 const IGNORE_FILE = '.dockerignore';
 
-/** A directory with a Dockerfile that is not of it, which COPY does not see. */
+/** Archives a directory with an external Dockerfile, which is hidden from COPY. */
 export function withDockerfile(directory: string, dockerfile: string | Uint8Array): ContextToSend {
   assertDirectory(directory);
   const own = join(directory, IGNORE_FILE);
@@ -164,7 +164,7 @@ async function readAll(stream: Readable): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** `KEY=VALUE` flags as a map; a key alone takes its value from the environment, as with docker. */
+/** Parses `KEY=VALUE` flags. As in Docker, a key without a value takes it from the environment. */
 export function parsePairs(
   pairs: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,

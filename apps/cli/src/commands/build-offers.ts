@@ -4,7 +4,7 @@ import { SwarmError } from '@skep/kernel';
 
 export type SecretSource = { readonly path: string } | { readonly text: string };
 
-/** `-` as the path of a tar is standard output. */
+/** The destination of `--output`. For a tar, the path `-` is stdout. */
 export interface BuildOutput {
   readonly kind: 'tar' | 'directory';
   readonly path: string;
@@ -12,7 +12,7 @@ export interface BuildOutput {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** `id=npm,src=.npmrc` as pairs; a part without `=` has the key `''`. */
+/** Splits `id=npm,src=.npmrc` into fields. A field without `=` has the key `''`. */
 function partsOf(text: string): Map<string, string> {
   return new Map(
     text.split(',').map((part) => {
@@ -26,7 +26,9 @@ function refuse(flag: string, text: string, remedy: string): SwarmError {
   return new SwarmError('invalid_argument', `${flag} ${text}: ${remedy}`);
 }
 
-/** `--secret id=npm,src=.npmrc` or `id=token,env=TOKEN`; an id alone is a variable of that name, or else a file. */
+/**
+ * Parses `--secret id=npm,src=.npmrc` or `id=token,env=TOKEN`. A bare ID names an environment variable, or else a file.
+ */
 export function parseSecrets(
   flags: readonly string[],
   environment: Environment,
@@ -56,7 +58,7 @@ export function parseSecrets(
   );
 }
 
-/** `--ssh default`, or `--ssh id=/path/of/agent.sock`. */
+/** Parses `--ssh default` or `--ssh id=/path/of/agent.sock`. */
 export function parseAgents(flags: readonly string[], environment: Environment): ReadonlyMap<string, string> {
   return new Map(
     flags.map((flag): [string, string] => {
@@ -82,7 +84,7 @@ export function parseAgents(flags: readonly string[], environment: Environment):
   );
 }
 
-/** `type=local,dest=out` or `type=tar,dest=out.tar`; a path alone is a directory, and `-` a tar on standard output. */
+/** Parses `type=local,dest=out` or `type=tar,dest=out.tar`. A bare path is a directory, and `-` is a tar on stdout. */
 export function parseOutput(flag: string): BuildOutput {
   const parts = partsOf(flag);
   const alone = parts.get('');
@@ -97,12 +99,12 @@ export function parseOutput(flag: string): BuildOutput {
   return { kind: type === 'tar' ? 'tar' : 'directory', path };
 }
 
-/** Whether the host gets a context by itself. */
+/** Whether the engine fetches this context itself. */
 export function isElsewhere(where: string): boolean {
   return /^(docker-image|https?|git|ssh):\/\/|^git@/.test(where);
 }
 
-/** `--build-context name=directory`, `name=docker-image://alpine`, `name=https://host/repository.git`. */
+/** Parses `--build-context name=directory`, `name=docker-image://alpine` or `name=https://host/repository.git`. */
 export function parseContexts(flags: readonly string[]): ReadonlyMap<string, string> {
   return new Map(
     flags.map((flag): [string, string] => {

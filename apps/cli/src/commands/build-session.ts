@@ -23,12 +23,12 @@ import type { Connection } from '../connection/connection.ts';
 import { packDirectory } from './build-context.ts';
 import { isElsewhere, type BuildOutput, type SecretSource } from './build-offers.ts';
 
-/** What the host may ask of us while it builds. */
+/** The client resources that the builder can request during a build. */
 export interface BuildOffers {
   readonly secrets: ReadonlyMap<string, SecretSource>;
-  /** Id -> socket of an ssh-agent. */
+  /** ssh-agent socket paths by ID. */
   readonly agents: ReadonlyMap<string, string>;
-  /** Further contexts: directories, which are packed when they are asked for, and what the host gets by itself. */
+  /** Named contexts: directories, which are archived on request, and remote sources. */
   readonly contexts: ReadonlyMap<string, string>;
   readonly output: BuildOutput | undefined;
 }
@@ -38,8 +38,8 @@ export interface BuildSession extends GrpcServer {
 }
 
 /**
- * Lets the host's builder ask for secrets, keys and files: on a connection of its own, where we answer. Undefined when there
- * is nothing to ask for.
+ * Opens a BuildKit session: a separate connection on which the CLI serves secrets, SSH agents and files to the builder.
+ * Returns undefined if there is nothing to serve.
  */
 export async function offerToBuild(
   connection: Connection,
@@ -54,7 +54,7 @@ export async function offerToBuild(
   return { id, ...serveGrpc(socket, answersTo(offers)) };
 }
 
-/** By path, as BuildKit's clients answer them. */
+/** Returns the gRPC handlers of a BuildKit client, by method path. */
 export function answersTo(offers: BuildOffers): ReadonlyMap<string, GrpcMethod> {
   const agentOf = (id: string): string => {
     const socket = offers.agents.get(id === '' ? 'default' : id);
@@ -116,7 +116,7 @@ export function answersTo(offers: BuildOffers): ReadonlyMap<string, GrpcMethod> 
   ]);
 }
 
-/** Where the tar of the result goes: into a file, to standard output, or unpacked into a directory. */
+/** Opens the destination of the exported tar: a file, stdout, or a directory to extract into. */
 function openOutput(output: BuildOutput): { readonly target: Writable; readonly ended: Promise<void> } {
   if (output.kind === 'tar') {
     const target = output.path === '-' ? process.stdout : createWriteStream(output.path);

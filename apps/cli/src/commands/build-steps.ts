@@ -1,27 +1,24 @@
-/** What is kept of steps that are not shown: enough to see why one failed. */
+/** Limit of the buffered output: enough to show why a step failed. */
 const HELD_LENGTH_MAX = 16 * 1024;
 
-/**
- * The steps of a build as they are shown while others wait for it: not at all while every one is taken from the cache, and
- * from the first that is not all of them.
- */
+/** Filters build output. Buffers it while every step is cached, and shows all of it from the first cache miss. */
 export class BuildSteps {
   readonly #isQuiet: boolean;
   #held = '';
   #isShown = false;
-  /** A step has begun, and it is not known yet whether the cache has it. */
+  /** A step has started, and its cache status is not known yet. */
   #isOpen = false;
 
   constructor({ isQuiet = false }: { readonly isQuiet?: boolean } = {}) {
     this.#isQuiet = isQuiet;
   }
 
-  /** Whether something was done, and shown. */
+  /** Whether the output has been revealed. */
   get isShown(): boolean {
     return this.#isShown;
   }
 
-  /** Takes a piece of the build's output; answers what is to be shown now. */
+  /** Consumes a chunk of build output and returns the text to show. */
   take(text: string): string {
     if (this.#isShown) {
       return text;
@@ -31,7 +28,7 @@ export class BuildSteps {
     return isNews && !this.#isQuiet ? this.reveal() : '';
   }
 
-  /** Everything that was held back: a step takes its time, or has failed. */
+  /** Stops buffering and returns the buffered output. Called when a step is slow or has failed. */
   reveal(): string {
     const text = this.#held;
     this.#held = '';
@@ -45,7 +42,7 @@ export class BuildSteps {
     }
     const step = /^(?:\[\d+\/\d+\] )?Step \d+\/\d+ : (\S*)/.exec(line);
     if (step !== null) {
-      // The base is there or is fetched, which is told by itself.
+      // FROM has no cache status, and a pull prints its own output.
       this.#isOpen = step[1]?.toUpperCase() !== 'FROM';
       return false;
     }

@@ -32,18 +32,18 @@ interface BuildFlags {
   readonly iidfile?: string;
 }
 
-/** One line of a build's stream, in Docker's shape. */
+/** One message of a build's JSON stream, in Docker's format. */
 export interface BuildLine {
   readonly stream?: string;
   readonly status?: string;
   readonly id?: string;
   readonly progressDetail?: { readonly current?: number };
   readonly errorDetail?: { readonly code?: number; readonly message: string };
-  /** Of the image, at the end. */
+  /** The image ID, sent last. */
   readonly aux?: { readonly ID?: string };
 }
 
-/** `swarm build`: an image of this host, made from a Dockerfile. */
+/** Registers `swarm build`. */
 export function registerBuild(program: Command): void {
   program
     .command('build <context>')
@@ -101,7 +101,6 @@ export function registerBuild(program: Command): void {
     );
 }
 
-/** What the flags offer to the host. */
 function offer(
   connection: Connection,
   { secret = [], ssh = [], buildContext = [], output }: BuildFlags,
@@ -114,7 +113,7 @@ function offer(
   });
 }
 
-/** The query of `POST /build`. */
+/** Builds the query string of `POST /build`. */
 export function buildQuery(
   flags: Partial<BuildFlags> & { readonly session?: string | undefined },
   context: Pick<ContextToSend, 'remote' | 'dockerfile'>,
@@ -144,7 +143,7 @@ export function buildQuery(
   set('q', flags.quiet === true ? '1' : undefined);
   set('session', flags.session);
   if (flags.buildContext !== undefined && flags.buildContext.length > 0) {
-    // A directory is had from us, when it is needed.
+    // The builder fetches a local directory through the session, on demand.
     const places = [...parseContexts(flags.buildContext)].map(([name, where]) => [
       name,
       isElsewhere(where) ? where : `http://buildkit-session/${encodeURIComponent(name)}`,
@@ -155,7 +154,7 @@ export function buildQuery(
   return query.toString();
 }
 
-/** Answers the id of the image. With the files on standard output, what is said goes elsewhere. */
+/** Prints the build output and returns the image ID. Prints to stderr if `--output` uses stdout. */
 async function show(
   lines: AsyncIterable<BuildLine>,
   { output }: Pick<BuildFlags, 'output'>,

@@ -1,18 +1,18 @@
-/** An image of this host, as its engine tells of it. */
+/** A local image, as the engine reports it. */
 export interface HostImage {
   readonly id: string;
-  /** Other nodes get it by this. */
+  /** The manifest digest, by which other nodes pull the image. */
   readonly manifest: string | undefined;
-  /** `name@digest`, as registries have it. */
+  /** Registry references, as `name@digest`. */
   readonly digests: readonly string[];
 }
 
-/** Finds an image of this host by an id, a name, or a name with a digest. */
+/** Finds a local image by ID, name, or name with digest. */
 export type FindImage = (reference: string) => Promise<HostImage | undefined>;
 
 /**
- * The reference by which a stack is to run an image of this host. The one that it runs already stays while it means the same
- * image: what is unchanged restarts nothing. Undefined when the host tells no digest, as older ones do.
+ * Returns the digest reference under which a stack runs a local image. Keeps the deployed reference if it resolves to
+ * the same image, so that tasks do not restart. Returns undefined if the engine is too old to report a digest.
  */
 export async function digestToRun(
   name: string,
@@ -23,7 +23,7 @@ export async function digestToRun(
     return present;
   }
   const inRegistry = `${name.replace(/:[^:/]*$/, '')}@`;
-  // What a registry has may be for several platforms; the manifest of this host is for its own.
+  // Prefer the registry's digest: it may cover several platforms, and the local manifest covers only one.
   const pushed = image.digests.find((reference) => reference.startsWith(inRegistry));
   const digest = pushed?.slice(inRegistry.length) ?? image.manifest;
   return digest === undefined ? undefined : `${name}@${digest}`;

@@ -21,7 +21,7 @@ interface SettingsOptions {
 
 const NS_PER_MS = 1_000_000;
 
-/** `swarm update`. */
+/** Registers `swarm update`. */
 export function registerSettings(program: Command): void {
   program
     .command('update')
@@ -60,7 +60,7 @@ export function registerSettings(program: Command): void {
     );
 }
 
-/** The merge patch of the cluster's spec that flags ask for. */
+/** Converts flags to a merge patch of the cluster spec. */
 export function settingsPatch(options: SettingsOptions): Result<Record<string, unknown>> {
   const { autolock, certExpiry, deployerPermissions, dispatcherHeartbeat, taskHistoryLimit, volumeFailover } =
     options;

@@ -19,7 +19,7 @@ interface InitOptions {
   readonly autolock?: boolean;
 }
 
-/** `swarm init`, `join`, `leave`, `join-token`, `ca`, `info`. */
+/** Registers `swarm init`, `join`, `leave`, `join-token`, `ca` and `info`. */
 export function registerCluster(program: Command): void {
   program
     .command('init')
@@ -96,7 +96,7 @@ function registerLeave(program: Command): void {
     .action(
       action<{ force?: boolean; yes?: boolean }>(async ({ connection, options }) => {
         if (options.force === true && (await hostInfo(connection)).state === 'inactive') {
-          // A host that was removed while it was away leaves by itself when it learns of it: then all is done.
+          // A node that was removed while it was offline leaves automatically when it reconnects.
           note('This host is not part of a cluster.');
           return;
         }
@@ -107,7 +107,7 @@ function registerLeave(program: Command): void {
     );
 }
 
-/** The addresses of this host stay as they are unless others are given. */
+/** Keeps the host's addresses unless the options set others. */
 async function forceNewCluster(
   connection: Connection,
   options: Omit<InitOptions, 'autolock'>,
@@ -190,7 +190,7 @@ function registerTokens(program: Command): void {
     );
 }
 
-/** A line a fact; what a host outside of any cluster has not is left out. */
+/** Renders one line per field and omits empty fields. */
 export function renderInfo(info: HostInfo): string {
   const facts: readonly (readonly [string, string | undefined])[] = [
     ['Host', info.hostname],

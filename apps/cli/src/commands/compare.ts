@@ -6,7 +6,7 @@ import { print } from '../output.ts';
 import { action } from '../run.ts';
 import { readBytes } from './read-bytes.ts';
 
-/** `swarm secret compare`: whether a value is the one that is stored, which nobody can read. */
+/** Registers `swarm secret compare`. The manager compares the values, because a secret cannot be read back. */
 export function registerCompare(noun: Command): void {
   noun
     .command('compare <name> [file]')

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { print } from '../output.ts';
 import { visibleCommands, visibleOptions } from '../usage/tree.ts';
 
-/** `swarm completion`: a bash script that completes nouns, verbs and flags. */
+/** Registers `swarm completion`. */
 export function registerCompletion(program: Command): void {
   program
     .command('completion')
@@ -13,7 +13,7 @@ export function registerCompletion(program: Command): void {
     });
 }
 
-/** The script: one case per noun, made from the commands themselves. */
+/** Generates the bash completion script from the command tree. */
 export function renderCompletion(program: Command): string {
   const nouns = visibleCommands(program).map((command) => command.name());
   const cases = program.commands
@@ -30,7 +30,7 @@ export function renderCompletion(program: Command): string {
       const names = visibleOptions(command)
         .map((option) => option.long ?? '')
         .filter((name) => name !== '');
-      // A command without verbs has an argument or a flag in the place of the verb.
+      // In a command without subcommands, the second word is an argument or a flag.
       const rest = command === noun && noun.commands.length === 0 ? '" "*' : '';
       return `    "${path}"${rest}) flags="${names.join(' ')}" ;;`;
     }),

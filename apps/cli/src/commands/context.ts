@@ -24,7 +24,7 @@ interface LoginOptions {
   readonly days: string;
 }
 
-/** `swarm context ...` and `swarm login`. */
+/** Registers `swarm context` and `swarm login`. */
 export function registerContext(program: Command): void {
   const context = program.command('context').description('manage contexts (saved cluster connections)');
   addListOptions(context.command('ls').description('list contexts'), 'names').action(
@@ -33,7 +33,7 @@ export function registerContext(program: Command): void {
       const all = { [DEFAULT_CONTEXT]: { host: `unix://${DEFAULT_SOCKET}` }, ...contexts };
       printList(
         {
-          // The tokens stay in the file.
+          // Never print the tokens.
           items: Object.entries(all).map(([name, { host }]) => ({ name, host, current: name === current })),
           header: ['NAME', 'HOST'],
           row: (item) => [`${item.name}${item.current ? ' *' : ''}`, item.host],
@@ -131,7 +131,7 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
   const tokenName = `${LOGIN_TOKEN_PREFIX}${hostname()}`.slice(0, 100);
   let made = await makeToken(tokenName);
   if (made.statusCode === 409) {
-    // An earlier sign-in from this host, which another context may still use.
+    // An earlier login from this host has the name, and another context may still use its token.
     await made.body.dump();
     made = await makeToken(`${tokenName} ${new Date().toISOString().replace(/[^\d]/g, '')}`);
   }
@@ -152,7 +152,7 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
   );
 }
 
-/** The CA the manager shows, when its fingerprint is the given one or a person says yes to it. */
+/** Returns the manager's root CA if it matches the fingerprint or the user accepts it. */
 async function trustedCa(url: URL, fingerprint: string | undefined): Promise<string> {
   const root = await shownRoot(url);
   const actual = fingerprintOf(root);

@@ -1,7 +1,7 @@
 import type { Connection } from '../connection/connection.ts';
 import type { Finding } from './volume/doctor.ts';
 
-/** Advises masking where it is off, as in clusters created by 0.1.0 and 0.2.0. */
+/** Recommends masking when it is disabled, as in clusters created by 0.1.0 and 0.2.0. */
 export async function checkMasking({ client }: Pick<Connection, 'client'>): Promise<Finding[]> {
   const { maskSensitiveValues } = await client.call('getCluster', {});
   const text =

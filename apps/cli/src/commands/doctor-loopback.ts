@@ -1,7 +1,10 @@
 import type { Connection } from '../connection/connection.ts';
 import type { Finding } from './volume/doctor.ts';
 
-/** A hint for upgraded clusters, where deployers without `host.network` can still name servers on a host's loopback. */
+/**
+ * Returns a hint for upgraded clusters, where deployers without `host.network` can still use servers on loopback
+ * addresses.
+ */
 export async function checkLoopback({ client }: Pick<Connection, 'client'>): Promise<Finding[]> {
   const { restrictLoopback, deployerPermissions } = await client.call('getCluster', {});
   if (restrictLoopback !== undefined || deployerPermissions?.includes('host.network') !== false) {

@@ -6,13 +6,13 @@ import type { Finding } from './volume/doctor.ts';
 
 const NAMES_MAX = 8;
 
-/** The names of the nodes; a long list is cut. */
+/** Joins node names and truncates a long list. */
 export function namesOf(nodes: readonly Node[]): string {
   const rest = nodes.length - NAMES_MAX;
   return [...nodes.slice(0, NAMES_MAX).map(nodeName), ...(rest > 0 ? [`+${String(rest)}`] : [])].join(', ');
 }
 
-/** The summary of the data path probe. The failures themselves are node conditions, and are listed with the nodes. */
+/** Summarizes the data path probe. Individual failures are node conditions and are listed with the nodes. */
 export function checkDataPath(nodes: readonly Node[]): Finding[] {
   const unprobed = unprobedNodes(nodes);
   const probed = nodes.filter((node) => node.status.state === 'ready' && !unprobed.includes(node));
@@ -35,7 +35,7 @@ export function checkDataPath(nodes: readonly Node[]): Finding[] {
   return findings;
 }
 
-/** The problems that a host knows without the managers. */
+/** Returns the network problems that the host detects without the managers. */
 export function checkHostNetwork(info: HostInfo): Finding[] {
   const { state, isConnected, networkProblems = [] } = info;
   const texts = [

@@ -21,7 +21,7 @@ const NEED_QUORUM: ReadonlySet<string> = new Set(['nodes', 'volumes', 'backups']
 
 type Look = (connection: Connection) => Promise<readonly Finding[]>;
 
-/** What is looked at, in this order. One that cannot be asked is itself a finding. */
+/** The checks, in order. A check that throws is reported as a failure. */
 const LOOKS: Readonly<Record<string, Look>> = {
   'this host': lookAtHost,
   managers: async ({ client }) => {
@@ -61,7 +61,7 @@ const LOOKS: Readonly<Record<string, Look>> = {
   },
   backups: (connection) =>
     lookAtBackups(connection).catch((error: unknown) => {
-      // A manager of version 0.1.0 knows no schedule.
+      // A 0.1.0 manager has no backup schedule endpoint.
       if (isSwarmError(error, 'not_found')) {
         return [];
       }
@@ -91,7 +91,7 @@ async function isWorker(connection: Connection): Promise<boolean> {
   return info?.role === 'worker';
 }
 
-/** `swarm doctor`: says what is well and what is not; exit code 1 when something is not. */
+/** Runs `swarm doctor`: prints the result of each check, and sets exit code 1 if any fails. */
 export async function examine(connection: Connection): Promise<void> {
   let isAllOk = true;
   const raft = await connection.client.call('getRaft', {}).catch(() => undefined);
@@ -116,7 +116,7 @@ function asUnchecked(finding: Finding): Finding {
     : finding;
 }
 
-/** Over a remote context there is no host of one's own to look at: only its managers can be asked. */
+/** A remote connection has no local host to check. */
 async function lookAtHost(connection: Connection): Promise<readonly Finding[]> {
   if (connection.target.kind !== 'socket') {
     return [
@@ -146,7 +146,7 @@ async function lookAtServices(connection: Connection): Promise<readonly Finding[
   }
   const [{ items }, tasks] = await Promise.all([
     connection.client.call('listServices', {}),
-    // With those that ended: they hold the last lines of a loop.
+    // Includes terminated tasks, which have the last log lines of a crash loop.
     connection.client.call('listTasks', { query: { limit: 10_000 } }),
   ]);
   const bad = items.filter(
@@ -175,7 +175,10 @@ async function lookAtServices(connection: Connection): Promise<readonly Finding[
   ];
 }
 
-/** A one-shot task that has completed is not missing. A global service does not count it as desired. */
+/**
+ * Whether a service lacks tasks. A completed one-shot task is not missing, and a global service does not count it as
+ * desired.
+ */
 function isShort({
   spec,
   tasks: { running, desired, completed = 0 },
@@ -198,7 +201,7 @@ async function lookAtBackups({ client }: Connection): Promise<readonly Finding[]
   return judgeBackups({ isScheduled: schedule !== null, items, bornMs: cluster.createdAtMs }, Date.now());
 }
 
-/** What is to be said of the backups: that they fail or are damaged, that there are none, or how old the last is. */
+/** Reports failed or incomplete backups, and the age or absence of the last good one. */
 export function judgeBackups(
   known: {
     readonly isScheduled: boolean;
@@ -240,7 +243,7 @@ function missingParts(backup: ResponseOf<'listBackups'>['items'][number] | undef
   ].flatMap(({ part, error }) => (error === undefined ? [] : `the last backup is missing ${part}: ${error}`));
 }
 
-/** Jobs run until they are done; that none of their tasks runs is no fault. */
+/** A job runs to completion, so it is healthy without running tasks. */
 function isJob(mode: string): boolean {
   return mode.endsWith('-job');
 }

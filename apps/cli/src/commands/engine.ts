@@ -8,7 +8,7 @@ import { asksNodes, printHostList, type HostNoun, type NodeOptions } from './hos
 import { shortDigest } from './image-names.ts';
 import { registerImagePush } from './image-push.ts';
 
-/** What a noun of this host's engine shows; paths are those of the Docker Engine API. */
+/** Describes a command group for a local engine resource. The paths belong to the Docker Engine API. */
 interface EngineNoun {
   readonly noun: HostNoun;
   readonly description: string;
@@ -18,9 +18,9 @@ interface EngineNoun {
   readonly id: (item: Record<string, unknown>) => string;
   readonly inspectPath: (name: string) => string;
   readonly removePath: (name: string, isForced: boolean) => string;
-  /** Adds the verbs that only this noun has. */
+  /** Adds the subcommands that are specific to this resource. */
   readonly registerMore?: (command: Command) => void;
-  /** Its list takes names, and then tells which nodes have them. */
+  /** Whether `ls` accepts names and shows which nodes have them. */
   readonly isFoundByName?: true;
 }
 
@@ -70,7 +70,7 @@ const NOUNS: readonly EngineNoun[] = [
   },
 ];
 
-/** `swarm container|image ...`: what this host's engine holds. For everything else there is the docker CLI. */
+/** Registers `swarm container` and `swarm image`. The Docker CLI covers the other engine commands. */
 export function registerEngineNouns(program: Command): void {
   for (const noun of NOUNS) {
     const command = registerNoun(program, noun);
@@ -122,7 +122,7 @@ function registerNoun(program: Command, noun: EngineNoun): Command {
   return command;
 }
 
-/** One line of a pull's stream, in Docker's shape. */
+/** One message of a pull's JSON stream, in Docker's format. */
 interface PullLine {
   readonly status?: string;
   readonly id?: string;
@@ -158,7 +158,7 @@ function registerImagePull(image: Command): void {
     );
 }
 
-/** `registry:5000/web:1.2` in the parameters of Docker's API; without a tag it is `latest`. */
+/** Splits `registry:5000/web:1.2` into Docker API parameters. The default tag is `latest`. */
 export function imageQuery(image: string): { fromImage: string; tag?: string } {
   const [, name = image, tag = 'latest'] = /^(.*?)(?::([^:/@]+))?$/.exec(image) ?? [];
   return image.includes('@') ? { fromImage: image } : { fromImage: name, tag };

@@ -16,7 +16,7 @@ interface ExecOptions {
   readonly env?: readonly string[];
 }
 
-/** `swarm exec TASK [COMMAND...]`: a command in a running task, wherever it runs. */
+/** Registers `swarm exec`. */
 export function registerExec(program: Command): void {
   program
     .command('exec <task> [command...]')

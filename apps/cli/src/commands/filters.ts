@@ -5,7 +5,7 @@ import { SwarmError } from '@skep/kernel';
 import { collect } from '../run.ts';
 import { pairOf } from './service/parse.ts';
 
-/** Adds `--filter`; `keys` are those that {@link toQuery} will take. */
+/** Adds `--filter` with the keys that {@link toQuery} accepts. */
 export function addFilterOption(command: Command, keys: readonly string[]): Command {
   return command.option(
     '--filter <filter>',
@@ -14,7 +14,7 @@ export function addFilterOption(command: Command, keys: readonly string[]): Comm
   );
 }
 
-/** Filters as list parameters: `name=web` becomes `{name: ['web']}`. */
+/** Converts filters to query parameters: `name=web` becomes `{name: ['web']}`. */
 export function toQuery(
   filters: readonly string[] | undefined,
   keys: readonly string[],

@@ -4,8 +4,8 @@ import type { Task } from '@skep/model';
 import type { Connection } from '../connection/connection.ts';
 
 /**
- * A task by id, by the beginning of its id, by its place (`web.1`), or the first of a service of that name.
- * @throws SwarmError `not_found` when none fits.
+ * Finds a task by ID, ID prefix, slot name (`web.1`) or service name (its first task).
+ * @throws SwarmError `not_found` if none matches.
  */
 export async function findTask(
   { client }: Connection,

@@ -9,14 +9,14 @@ export interface NodeOptions extends ListOptions {
   readonly node?: readonly string[];
 }
 
-/** Whether a list is to be that of other hosts than this one. */
+/** Whether the flags select nodes instead of the local host. */
 export function asksNodes({ allNodes, node }: NodeOptions): boolean {
   return allNodes === true || node !== undefined;
 }
 
 export type HostNoun = 'container' | 'image';
 
-/** Prints what nodes have (of images only those with one of `names`, if there are any), and tells of those that did not answer. */
+/** Lists the containers or images on nodes, and warns about nodes that did not respond. `names` filters images. */
 export async function printHostList(
   client: Client,
   noun: HostNoun,

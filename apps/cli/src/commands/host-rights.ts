@@ -3,7 +3,7 @@ import { HostRight } from '@skep/model';
 
 const KNOWN = HostRight.options.join(', ');
 
-/** Rights on the hosts as a flag names them. @throws SwarmError `invalid_argument` with those that there are. */
+/** Parses a list of host permissions. @throws SwarmError `invalid_argument` that lists the valid ones. */
 export function parseHostRights(text: string): readonly HostRight[] {
   if (text === 'all' || text === 'none') {
     return text === 'all' ? HostRight.options : [];

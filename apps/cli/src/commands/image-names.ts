@@ -6,7 +6,7 @@ export function shortDigest(id: string): string {
   return shortId(id.replace(/^sha256:/, ''));
 }
 
-/** Whether people mean this image by `shop:2`, by `shop` with any tag, by a digest, or by the beginning of its id. */
+/** Whether a reference matches the image: `shop:2`, `shop` with any tag, a digest, or an ID prefix. */
 export function isCalled({ id, tags, digests }: ImageView, wanted: string): boolean {
   const name = wanted.replace(/^(?:index\.)?docker\.io\//, '').replace(/^library\//, '');
   return (
@@ -18,7 +18,9 @@ export function isCalled({ id, tags, digests }: ImageView, wanted: string): bool
   );
 }
 
-/** A sentence for each tag that means different images on different nodes, with the command that ends it. */
+/**
+ * Returns a warning for each tag that refers to different images on different nodes, with the command that fixes it.
+ */
 export function tellAmbiguous(images: readonly ImageView[]): string[] {
   const tags = new Set(images.flatMap(({ ambiguousTags }) => ambiguousTags ?? []));
   return [...tags].sort().map((tag) => {

@@ -16,7 +16,7 @@ interface PushOptions {
 
 type Pull = ResponseOf<'pullImage'>['nodes'][number];
 
-/** `swarm image push`: to nodes, ahead of the tasks that need it there. Registries are `docker push`'s. */
+/** Registers `swarm image push`, which copies an image to nodes before their tasks need it. */
 export function registerImagePush(image: Command): void {
   image
     .command('push <image>')
@@ -48,7 +48,7 @@ export function registerImagePush(image: Command): void {
     );
 }
 
-/** Follows the nodes until each has the image or has failed; answers those that failed. */
+/** Polls until every node has the image or has failed. Returns the failures. */
 async function bring(client: Client, image: string, options: PushOptions): Promise<readonly Pull[]> {
   const line = new ProgressLine(options.quiet !== true);
   const failed: Pull[] = [];

@@ -1,2 +1,2 @@
-/** An image as a table shows it: beside a tag, the digest is for machines. Docker's CLI shows it so as well. */
+/** Formats an image for a table. Like the Docker CLI, it omits the digest when there is a tag. */
 export const imageTitle = (image: string): string => image.replace(/(:[^/@]+)@.*$/, '$1');

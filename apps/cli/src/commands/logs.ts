@@ -25,7 +25,7 @@ interface LogsOptions {
   readonly raw?: boolean;
 }
 
-/** `logs <name>` below a noun: of a service or a whole stack; by itself also of a task. */
+/** Registers `logs` for a service or a stack. The top-level command also accepts a task. */
 export function registerLogs(parent: Command, kind: 'service' | 'stack' | 'any'): void {
   parent
     .command(`logs <${kind === 'any' ? 'service-or-task' : kind}>`)
@@ -44,7 +44,7 @@ export function registerLogs(parent: Command, kind: 'service' | 'stack' | 'any')
     );
 }
 
-/** A service of that name, or else a task, which may have ended. */
+/** Selects the service with this name, or else a task, which may have terminated. */
 async function selectAny(connection: Connection, name: string): Promise<StartFrame['select']> {
   try {
     await connection.client.call('getService', { params: { service: name } });

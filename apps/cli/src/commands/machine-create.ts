@@ -33,7 +33,7 @@ interface CreateOptions extends WantedShape {
   readonly use: boolean;
 }
 
-/** `swarm machine create`. */
+/** Registers `swarm machine create`. */
 export function registerMachineCreate(machine: Command): void {
   machine
     .command('create [name]')
@@ -79,7 +79,7 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
   const image = await readImage(
     options.image ?? findImage(imageFolders(process.argv[1] ?? ''), imageArchitectureOf(laptop) ?? 'amd64'),
   );
-  // What is missing is said before anything is made.
+  // Check the prerequisites before creating anything.
   await chooseAccelerator(image.architecture);
   machineSockets(name);
   checkContexts(name);
@@ -116,7 +116,7 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
     await startAndUse(name, { isUsed: options.use, isNew: true, signal: interruption.signal });
   } catch (error) {
     progress.clear();
-    // A machine that never ran is of no use to anybody.
+    // Clean up a machine that never started.
     await stopMachine(name, { isForced: true, progress: new ProgressLine(false) });
     removeContexts(name);
     deleteMachine(name);
@@ -126,7 +126,7 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
   }
 }
 
-/** Says each second how long some work takes already. */
+/** Runs `work` and reports the elapsed time every second. */
 async function withTime(say: (time: string) => void, work: () => Promise<void>): Promise<void> {
   let seconds = 1;
   say('1s');
@@ -141,7 +141,7 @@ async function withTime(say: (time: string) => void, work: () => Promise<void>):
   }
 }
 
-/** Starts a machine, makes a new one a swarm, and says how to go on. */
+/** Starts a machine, initializes the cluster on a new one, and prints the next steps. */
 export async function startAndUse(
   name: string,
   options: { readonly isUsed: boolean; readonly isNew?: boolean; readonly signal?: AbortSignal },
@@ -163,7 +163,7 @@ export async function startAndUse(
   sayHowToGoOn(name, { ...options, isDocker, consoleUrl: `${consoleOf(status)}${consolePath}` });
 }
 
-/** A host gives a new manager a minute, of which an emulated one needs more the first time. */
+/** Retries `init`: the agent waits one minute for a new manager, and the first start under emulation takes longer. */
 async function beginSwarm(connection: Connection): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
     try {

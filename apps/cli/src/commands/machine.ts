@@ -34,7 +34,7 @@ import { addListOptions } from '../run.ts';
 import { ProgressLine } from '../wait/progress-line.ts';
 import { registerMachineCreate, startAndUse } from './machine-create.ts';
 
-/** `swarm machine ...`: a small Linux machine with Skep in it, on a laptop. */
+/** Registers `swarm machine`, which manages local Linux VMs that run Skep. */
 export function registerMachine(program: Command): void {
   const machine = program.command('machine').description('manage local virtual machines that run Skep');
   registerMachineCreate(machine);
@@ -78,13 +78,13 @@ export function registerMachine(program: Command): void {
     .action((name: string, accelerator: string) => keepMachine(name, accelerator as Accelerator));
 }
 
-/** Who has one machine need not name it. */
+/** The name is optional when there is exactly one machine. */
 function nameOf(given: string | undefined): string {
   const [only, ...others] = machineNames();
   return given ?? (only !== undefined && others.length === 0 ? only : DEFAULT_MACHINE);
 }
 
-/** @throws SwarmError `failed_precondition` when it is off. */
+/** @throws SwarmError `failed_precondition` if the machine is not running. */
 function requireRunning(name: string): MachineStatus {
   requireRecord(name);
   const status = readStatus(name);
@@ -184,7 +184,7 @@ function registerLs(machine: Command): void {
       options,
     );
     if (options.format === 'table') {
-      // Why a published port does not answer is asked here.
+      // Explain the published ports that are not forwarded.
       items
         .flatMap(({ status }) => status?.published ?? [])
         .forEach(({ problem }) => problem !== undefined && note(problem));
@@ -209,7 +209,7 @@ function rowOf(name: string): Row {
   };
 }
 
-/** What was never written takes no room. */
+/** Returns the allocated size of the sparse disk image. */
 function usedDisk(name: string): string {
   const stat = statSync(join(machineFolder(name), 'disk.img'), { throwIfNoEntry: false });
   return formatBytes((stat?.blocks ?? 0) * 512);
@@ -234,9 +234,9 @@ function registerRm(machine: Command): void {
     });
 }
 
-/** Nothing of it is left on this computer. */
+/** Removes a machine with its files and contexts. */
 export async function removeMachine(name: string): Promise<void> {
-  // Its disk is thrown away: there is nothing to write in order.
+  // The disk is deleted, so a clean shutdown is unnecessary.
   await stopMachine(name, { isForced: true, progress: new ProgressLine(false) });
   removeContexts(name);
   deleteMachine(name);

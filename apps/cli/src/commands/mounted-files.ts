@@ -5,14 +5,14 @@ import { formatListing } from '@skep/compose';
 
 type Listing = Parameters<typeof formatListing>[0];
 
-/** More than a stack may bring: who reads the listing tells how many it may have. */
+/** Above the limit for a stack, so that the consumer of the listing reports that limit. */
 const FILES_MAX = 200;
-/** A folder of data may have more than anybody wants to wait for. */
+/** Bounds the time spent in a large data directory. */
 const ENTRIES_MAX = 10_000;
 
 /**
- * What lies at a path that a service mounts: the file itself, or those of the folder. Links are followed inside the
- * folder alone; sockets, devices and what nobody may read are left out. Undefined when nothing lies there.
+ * Lists the file or directory that a service mounts. Follows symlinks only within the directory, and skips sockets,
+ * devices and unreadable entries. Returns undefined if the path does not exist.
  */
 export function listMounted(path: string): Uint8Array | undefined {
   const stats = statOf(path);
@@ -24,7 +24,7 @@ export function listMounted(path: string): Uint8Array | undefined {
 
 function filesOf(root: string): Listing {
   const found: Listing[number][] = [];
-  // A link to a folder above it would lead round and round.
+  // Detects symlink loops.
   const open = new Set<string>();
   let entries = 0;
   const visit = (folder: string, way: string): void => {
@@ -56,7 +56,7 @@ function describe(path: string, { size, mode, uid, gid }: Stats): Listing[number
   return { path, size, mode: mode & 0o7777, uid, gid };
 }
 
-/** Undefined for what is not there, or a link that leads nowhere. */
+/** Returns undefined for a missing file or a dangling symlink. */
 function statOf(path: string): Stats | undefined {
   try {
     return statSync(path);

@@ -21,7 +21,7 @@ interface CreateOptions {
   readonly label?: readonly string[];
 }
 
-/** `swarm network ...` */
+/** Registers `swarm network`. */
 export function registerNetwork(program: Command): void {
   const network = program.command('network').description('manage overlay networks');
   network
@@ -89,7 +89,7 @@ export function registerNetwork(program: Command): void {
     );
 }
 
-/** @throws SwarmError `invalid_argument` for a driver of one host's networks, which the cluster does not keep. */
+/** Converts flags to a network spec. @throws SwarmError `invalid_argument` for a driver other than overlay. */
 export function toSpec(name: string, options: CreateOptions): NetworkSpec {
   if (options.driver !== 'overlay') {
     throw new SwarmError(

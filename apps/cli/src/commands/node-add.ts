@@ -28,7 +28,7 @@ interface AddOptions extends ListOptions {
   readonly startCommand?: string;
 }
 
-/** `swarm node add`, and what it runs on the host to join. */
+/** Registers `swarm node add`, and the hidden command that it runs on the host to join. */
 export function registerNodeAdd(node: Command): void {
   addListOptions(
     node
@@ -56,7 +56,7 @@ export function registerNodeAdd(node: Command): void {
         await printNodes(connection, added, options);
       }
       if (options.manager === true && added.length > 0) {
-        // Standard output is for the nodes alone: scripts read their ids there.
+        // Warn on stderr, because scripts read the node IDs from stdout.
         await warnOfManagers(connection, note);
       }
       const error = endOf(failures, addresses.length, 'added');
@@ -70,7 +70,7 @@ export function registerNodeAdd(node: Command): void {
     .description('join a cluster with the request on stdin (used by "node add")')
     .action(
       action(async ({ connection }) => {
-        // As a body, so that the token stands in no command line.
+        // The request arrives on stdin to keep the token out of the process list.
         const body = JSON.parse(await askSecret('Request')) as unknown;
         const info = await connection.local('POST', '/local/v1/join', body);
         printExactly(`${JSON.stringify(info)}\n`);

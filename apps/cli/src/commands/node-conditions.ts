@@ -10,7 +10,7 @@ import {
 import type { HostInfo } from '../connection/host-info.ts';
 import type { Finding } from './volume/doctor.ts';
 
-/** A failed check of `swarm doctor` for a reason: the problem, the remedy and its command. */
+/** Formats a reason as a failed `swarm doctor` check, with the problem, the remedy and its command. */
 export function failedCheck(section: string, reason: Reason, reader: Reader): Finding {
   const { headline, next, command } = explainFinding(reason, reader);
   const lines = [`${section}: ${headline}`, next, ...(command === undefined ? [] : [command])];

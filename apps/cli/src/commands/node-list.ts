@@ -3,7 +3,7 @@ import type { NodeView } from '@skep/contract';
 import type { Connection } from '../connection/connection.ts';
 import { print, printList, shortId, type ListOptions } from '../output.ts';
 
-/** Prints nodes in the way of `swarm node ls`; the one that answers is marked. */
+/** Prints nodes as `swarm node ls` does, and marks the connected manager. */
 export async function printNodes(
   { client }: Connection,
   items: readonly NodeView[],
@@ -53,7 +53,7 @@ function managerStatus({ manager }: NodeView): string {
   return manager.isLeader ? 'leader' : manager.reachability;
 }
 
-/** Says how many managers there will be when everybody has taken the wanted role, if that is a bad number. */
+/** Warns if the number of managers will be even once all role changes complete. */
 export async function warnOfManagers(
   connection: Connection,
   say: (text: string) => void = print,

@@ -19,7 +19,7 @@ interface RemoveOptions {
   readonly yes?: boolean;
 }
 
-/** `swarm node rm`: nodes that are down, or with `--uninstall` nodes that run, and Skep with them. */
+/** Registers `swarm node rm`. */
 export function registerNodeRm(node: Command): void {
   node
     .command('rm <node...>')
@@ -59,7 +59,7 @@ export function registerNodeRm(node: Command): void {
     );
 }
 
-/** An address belongs to the node before it; one that follows none is asked which node it is. */
+/** Pairs each SSH address with the preceding node. For an address on its own, the host reports its node ID later. */
 export function targetsOf(args: readonly string[]): Target[] {
   const targets: Target[] = [];
   for (const word of args) {
@@ -75,7 +75,10 @@ export function targetsOf(args: readonly string[]): Target[] {
   return targets;
 }
 
-/** One after another: each manager that goes changes the majority, and tasks would move onto the next to go. */
+/**
+ * Removes hosts sequentially: each removed manager changes the quorum, and tasks could move to a host that is being
+ * removed.
+ */
 async function uninstall(
   connection: Connection,
   targets: readonly Target[],

@@ -37,7 +37,7 @@ interface DrainOptions extends WaitFlags {
 
 const YES = 'do not prompt when services have data on a drained node';
 
-/** `swarm node ...` */
+/** Registers `swarm node`. */
 export function registerNode(program: Command): void {
   const node = program.command('node').description('manage nodes');
   registerLs(node);
@@ -187,7 +187,7 @@ async function drainTasks(
   }
 }
 
-/** The leader drains each node when its moves have completed, also if this command has ended by then. */
+/** The leader drains each node when its moves have completed, even if this command has exited. */
 async function drainWithVolumes(
   connection: Connection,
   names: readonly string[],
@@ -212,7 +212,7 @@ async function drainWithVolumes(
   }
 }
 
-/** Tasks that had to leave and fit nowhere else. */
+/** Warns about evicted tasks that no other node can run. */
 async function warnOfHomeless({ client }: Connection): Promise<void> {
   const { items } = await client.call('listTasks', { query: { state: ['pending'], limit: 10_000 } });
   const reason = reasonOf(items);

@@ -33,7 +33,7 @@ export interface ChannelOptions {
   readonly stack?: readonly string[];
 }
 
-/** Secrets of a channel: from files, or typed. */
+/** The secrets of a channel, read from files or a prompt. */
 export interface ChannelSecrets {
   readonly url?: string | undefined;
   readonly signingKey?: string | undefined;
@@ -43,7 +43,7 @@ export interface ChannelSecrets {
 
 const PORTS: Readonly<Record<Security, number>> = { tls: 465, starttls: 587, none: 25 };
 
-/** `swarm notification ...`: who is told what happens. */
+/** Registers `swarm notification`. */
 export function registerNotification(program: Command): void {
   const noun = program
     .command('notification')
@@ -154,7 +154,7 @@ function registerSet(noun: Command): void {
     );
 }
 
-/** What is not in a file is asked for, unless the channel has it already. */
+/** Reads secrets from files. Prompts for a missing one unless the channel already has it. */
 async function readSecrets(
   options: ChannelOptions,
   former: NotificationChannelView | undefined,
@@ -177,7 +177,7 @@ async function readSecrets(
   };
 }
 
-/** Whether the channel has the password of this account already: managers give it to no other server. */
+/** Whether the stored password applies. Managers reuse it only for the same server and account. */
 function isSameAccount(
   { smtp = '', security = 'starttls', username, caFile }: ChannelOptions,
   former: NotificationChannelView | undefined,
@@ -207,7 +207,7 @@ function lineOf(path: string | undefined): string | undefined {
   return path === undefined ? undefined : (textOf(path).split('\n')[0] ?? '').trim();
 }
 
-/** The flags as a channel. @throws SwarmError `invalid_argument` that says which flag is missing. */
+/** Converts flags to a channel. @throws SwarmError `invalid_argument` that names the missing flag. */
 export function toChannel(
   options: ChannelOptions,
   secrets: ChannelSecrets,
@@ -221,7 +221,7 @@ export function toChannel(
     );
   }
   const destination = webhook === undefined ? toMailPlace(options, secrets) : toWebhook(webhook, secrets);
-  // The flag takes no others.
+  // The option parser has validated the values.
   const kinds = kind as Body['kinds'];
   return defined({
     destination,

@@ -20,7 +20,7 @@ interface PayloadItem {
   readonly updatedAtMs: number;
 }
 
-/** `swarm secret ...` and `swarm config ...`: the same verbs for both. */
+/** Registers `swarm secret` or `swarm config`, which share their subcommands. */
 export function registerPayload(program: Command, kind: 'secret' | 'config'): void {
   const noun = program.command(kind).description(`manage ${kind}s`);
   noun

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 
-/** The bytes of a file; `-` is standard input. @throws SwarmError `not_found` "cannot read x: ...". */
+/** Reads a file, or stdin for `-`. @throws SwarmError `not_found` if it cannot be read. */
 export function readBytes(file: string): Buffer {
   try {
     return readFileSync(file === '-' ? 0 : file);

@@ -21,7 +21,7 @@ interface RestoreOptions extends PassphraseOptions {
   readonly dataPathAddr?: string;
 }
 
-/** `swarm unlock`, `unlock-key`, `backup`, `restore`. */
+/** Registers `swarm unlock`, `unlock-key`, `backup` and `restore`. */
 export function registerRecovery(program: Command): void {
   registerLock(program);
   registerBackup(program);

@@ -9,13 +9,13 @@ import { ago, note, print, printList, shortId, type ListOptions } from '../outpu
 import { action, addListOptions } from '../run.ts';
 import { askSecret } from '../secret-input.ts';
 
-/** A registry, or some of its repositories. */
+/** A registry with an optional repository prefix. */
 interface Place {
   readonly registry: string;
   readonly repositories: string | undefined;
 }
 
-/** `registry.example.com/team`, or as `docker login` takes it: `https://index.docker.io/v1/`. */
+/** Parses `registry.example.com/team`, or a `docker login` URL such as `https://index.docker.io/v1/`. */
 export function parsePlace(text: string): Place {
   const withoutScheme = text.replace(/^https?:\/\//, '').replace(/\/+$/, '');
   const [host = '', ...rest] = withoutScheme.split('/');
@@ -32,7 +32,7 @@ interface LoginOptions {
   readonly credentialHelper?: string;
 }
 
-/** `swarm registry ...`: who the cluster is to private registries. */
+/** Registers `swarm registry`. */
 export function registerRegistry(program: Command): void {
   const noun = program.command('registry').description('manage registry credentials');
   registerLogin(noun);
@@ -104,7 +104,7 @@ function registerLogin(noun: Command): void {
     );
 }
 
-/** This host asks the registry, where there is one to ask: a wrong password is told now and not by the next pull. */
+/** Verifies the credentials through the local engine, if any, so that a wrong password fails before the next pull. */
 async function checkLogin(
   connection: Connection,
   registry: string,

@@ -16,7 +16,7 @@ interface RotateFlags extends WaitFlags {
 
 type Rotated = Pick<ResponseOf<'rotateSecret'>, 'services' | 'outdatedServices'>;
 
-/** `swarm secret rotate` and `swarm config rotate`. */
+/** Registers `swarm secret rotate` or `swarm config rotate`. */
 export function registerRotate(noun: Command, kind: 'secret' | 'config'): void {
   const command = noun
     .command('rotate <name> [file]')
@@ -49,7 +49,7 @@ export function registerRotate(noun: Command, kind: 'secret' | 'config'): void {
   );
 }
 
-/** A service that does not come up with the new value keeps the others from getting it. */
+/** Stops at the first service that fails with the new value, so that the others keep the old one. */
 async function updateInTurn(
   services: readonly string[],
   update: (service: string) => Promise<void>,
@@ -82,7 +82,7 @@ function ask(
     : client.call('rotateConfig', { params: { config: name }, body });
 }
 
-/** Services with a former version of it. */
+/** Returns the services that use a previous value. */
 async function behind(
   { client }: Connection,
   kind: 'secret' | 'config',

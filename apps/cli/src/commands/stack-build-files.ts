@@ -13,7 +13,7 @@ import { offerToBuild, type BuildOffers } from './build-session.ts';
 import type { BuildLine } from './build.ts';
 import { stackBuildQuery } from './stack-build-query.ts';
 
-/** Has the host build, with the files of this folder and what the text lends to the build. Answers what it says. */
+/** Runs one build of a Compose file on the local engine, and yields its output. */
 export async function* sendBuild(
   connection: Connection,
   build: StackBuild,
@@ -30,7 +30,7 @@ export async function* sendBuild(
   }
 }
 
-/** What the text lends to a build, from this host. */
+/** Resolves the secrets, SSH agents and named contexts of a build on this host. */
 function offersOf({ contexts, ssh, secrets }: BuildRecipe, folder: string): BuildOffers {
   const from = (path: string): string => resolve(folder, path.replace(/^~(?=\/|$)/, homedir()));
   const places = Object.entries(contexts).map(
@@ -56,7 +56,7 @@ function existing(path: string): string {
   return path;
 }
 
-/** The files of a build. A Dockerfile may stand in the text, or outside of the context. */
+/** Opens the build context. The Dockerfile may be inline or outside the context. */
 async function openBuild({ recipe }: StackBuild, folder: string): Promise<ContextToSend> {
   const { context, dockerfile, dockerfileText } = recipe;
   if (isRemoteContext(context)) {

@@ -4,7 +4,7 @@ import { defined } from '@skep/kernel';
 import type { ContextToSend } from './build-context.ts';
 import { buildQuery } from './build.ts';
 
-/** The query of `POST /build` for what a compose file says under `build`. */
+/** Converts the `build` section of a Compose service to the query string of `POST /build`. */
 export function stackBuildQuery(
   { images, tags, recipe }: StackBuild,
   context: Pick<ContextToSend, 'remote' | 'dockerfile'>,

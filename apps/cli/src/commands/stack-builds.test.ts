@@ -72,7 +72,7 @@ const FIRST = 'a'.repeat(64);
 const SECOND = 'b'.repeat(64);
 const linesFor = (path: string): BuildLine[] => built(path.includes('shop%3A1') ? FIRST : SECOND);
 
-/** A host and its managers, as far as builds ask them. */
+/** Fakes the engine and manager calls that builds make. */
 function connectionTo(host: Host): Connection {
   const { lines = linesFor, warnings = [], blockers = [], running = [], images = {} } = host;
   const answers: Readonly<Record<string, unknown>> = {

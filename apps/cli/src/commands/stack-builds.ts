@@ -17,7 +17,7 @@ import { sendBuild } from './stack-build-files.ts';
 import { isLegacyBuildWarning } from './legacy-warnings.ts';
 import type { StackInput, StackText } from './stack-input.ts';
 
-/** A step that takes longer is shown though nobody knows yet whether the cache has it. */
+/** A step that takes longer is shown even though its cache status is unknown. */
 const SILENCE_MS = 1000;
 
 interface Deploy {
@@ -27,8 +27,8 @@ interface Deploy {
 }
 
 /**
- * Builds what the text of a stack says, and answers the text with the digests of the images. Before, the managers are asked
- * what stands in the way of the deploy: nobody waits for a build in vain.
+ * Builds the images of a stack and returns its source with their digests. Plans the deploy first, so that a blocker
+ * fails before the builds.
  */
 export async function withBuiltImages(
   deploy: Deploy,
@@ -61,7 +61,7 @@ export async function withBuiltImages(
   return withImages(input, built);
 }
 
-/** The text with the images that are there: those of this host, else those that the stack has. */
+/** Returns the source with the digests of existing images: local ones first, then those that the stack runs. */
 export async function withPresentImages({ connection, stack, input }: Deploy): Promise<StackText> {
   const names = new Set(input.builtNames.values());
   if (names.size === 0) {
@@ -83,7 +83,7 @@ export async function withPresentImages({ connection, stack, input }: Deploy): P
   return withImages(input, found);
 }
 
-/** What a deploy would build. */
+/** Prints the builds that a deploy would run. */
 export function tellBuilds({ builds }: StackInput): void {
   for (const { services, images, recipe } of builds) {
     note(`a deploy will build ${services.join(', ')} from ${recipe.context}: ${images.join(', ')}`);
@@ -113,7 +113,10 @@ function assertEngine({ target }: Connection, builds: readonly StackBuild[]): vo
 
 const ANY_DIGEST = `sha256:${'0'.repeat(64)}`;
 
-/** @throws SwarmError for what stands in the way, and for managers that take no images by their digests. */
+/**
+ * Plans the deploy with placeholder digests. @throws SwarmError for a blocker, or if the managers are too old to run
+ * built images.
+ */
 async function rehearse({ connection, stack, input }: Deploy, how: object): Promise<void> {
   const names = [...new Set(input.builtNames.values())];
   const text = withImages(input, new Map(names.map((name) => [name, `${name}@${ANY_DIGEST}`])));
@@ -132,7 +135,7 @@ async function rehearse({ connection, stack, input }: Deploy, how: object): Prom
   }
 }
 
-/** What the services of the stack run by a digest, by the names before it. */
+/** Returns the digest references that the stack's services run, by image name. */
 async function presentImages({ client }: Connection, stack: string): Promise<BuiltImages> {
   const { items } = await client.call('listServices', { query: { stack } });
   return parseBuiltImages(items.map(({ spec }) => spec.task.container.image).join(' '));
@@ -159,7 +162,7 @@ function imagesOf(connection: Connection): FindImage {
   };
 }
 
-/** The id of the image. @throws SwarmError that names the service. */
+/** Runs a build and returns the image ID. @throws SwarmError that names the service. */
 async function runBuild(
   connection: Connection,
   build: StackBuild,
