@@ -23,7 +23,7 @@ import { createProgram } from './program.ts';
 describe('the command line', () => {
   const program = createProgram();
 
-  test('has the nouns and verbs of the design', () => {
+  test('has the expected top-level commands', () => {
     const names = program.commands.map((command) => command.name());
     for (const name of 'init join leave ca unlock node service stack task secret config network volume image container build logs exec events top doctor login context completion'.split(
       ' ',
@@ -32,13 +32,13 @@ describe('the command line', () => {
     }
   });
 
-  test('every command says what it does', () => {
+  test('every command has a description', () => {
     for (const command of program.commands.flatMap((noun) => [noun, ...noun.commands])) {
       expect(command.description(), command.name()).not.toBe('');
     }
   });
 
-  test.each(Object.entries(EXAMPLES))('the examples of %s are taken by its parser', (path, lines) => {
+  test.each(Object.entries(EXAMPLES))('the examples of %s use only its own flags', (path, lines) => {
     for (const line of lines) {
       const words = (/swarm ([^)]*)/.exec(line)?.[1] ?? '').split(' ');
       const names = path.split(' ');
@@ -55,13 +55,13 @@ describe('the command line', () => {
     }
   });
 
-  test('completion knows the verbs of a noun', () => {
+  test('completion lists the subcommands of a command', () => {
     expect(renderCompletion(program)).toMatch(/service\) words="create update ls/);
   });
 });
 
 describe('info', () => {
-  test('tells of a host in a cluster, and of one in none, only what it has', () => {
+  test('prints only the fields that are set, inside and outside a cluster', () => {
     const outside = { version: '0.1.0', hostname: 'h1', state: 'inactive', error: '', managers: [] };
     expect(renderInfo(outside)).toBe('Host:     h1\nVersion:  0.1.0\nCluster:  inactive');
     expect(
@@ -76,13 +76,13 @@ describe('info', () => {
       null,
       'deployers have unrestricted host access; "swarm update --deployer-permissions none" restricts it',
     ],
-  ])('tells what deployers may do to the hosts: %j', (deployerPermissions, text) => {
+  ])('prints the host permissions of deployers: %j', (deployerPermissions, text) => {
     expect(renderInfo({ deployerPermissions })).toBe(`RBAC:     ${text}`);
   });
 });
 
 describe('a network', () => {
-  test('has the driver overlay, and another is refused with what to do', () => {
+  test('uses the overlay driver, and rejects other drivers with a hint', () => {
     expect(toSpec('front', { driver: 'overlay' })).toEqual({ name: 'front', driver: 'overlay' });
     expect(() => toSpec('front', { driver: 'bridge' })).toThrow(/docker network create/);
   });
@@ -97,13 +97,13 @@ describe('addresses', () => {
     expect(parseHost(text)).toEqual(target);
   });
 
-  test.each(['m1:8377', 'http://10.0.0.1:8377', 'ftp://x', ''])('"%s" is refused', (text) => {
+  test.each(['m1:8377', 'http://10.0.0.1:8377', 'ftp://x', ''])('rejects "%s"', (text) => {
     expect(() => parseHost(text)).toThrow(/--host/);
   });
 });
 
 describe('flags', () => {
-  test('limits, restart and health land where they belong', () => {
+  test('maps limit, restart and health flags to the task spec', () => {
     const task = applyTaskFlags(
       { container: { image: 'x' } },
       { limitMemory: '64m', limitCpu: '0.5', restartDelay: '2s', healthCmd: 'true', user: 'nobody' },
@@ -115,7 +115,7 @@ describe('flags', () => {
     });
   });
 
-  test('what flags do not speak of stays', () => {
+  test('keeps fields that no flag sets', () => {
     const before = { container: { image: 'x', env: ['A=1'] }, resources: { limits: { pids: 5 } } };
     expect(applyTaskFlags(before, { limitMemory: '8m' }).resources).toEqual({
       limits: { pids: 5, memoryBytes: 8 * 1024 ** 2 },
@@ -198,7 +198,7 @@ describe('flags', () => {
     ['a negative number', () => parseMode('replicated', '-1')],
     ['an unknown filter', () => toQuery(['colour=red'], ['name'])],
     ['a bad size', () => applyTaskFlags({ container: { image: 'x' } }, { limitMemory: 'lots' })],
-  ])('%s is refused', (_name, run) => {
+  ])('rejects %s', (_name, run) => {
     expect(run).toThrow();
   });
 
@@ -211,7 +211,7 @@ describe('flags', () => {
 });
 
 describe('output', () => {
-  test('tables have aligned columns and no trailing blanks', () => {
+  test('tables have aligned columns and no trailing spaces', () => {
     expect(
       renderTable(
         ['ID', 'NAME'],
@@ -223,7 +223,7 @@ describe('output', () => {
     ).toBe('ID     NAME\n1      web\n12345  a');
   });
 
-  test('a plan shows what changes and what blocks', () => {
+  test('a plan shows changes, drift and blockers', () => {
     const plan = {
       planId: 'p',
       baseRev: 1,

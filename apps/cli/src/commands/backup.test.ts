@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { describeHistory, describeSchedule, toSchedule } from './backup.ts';
 
-test('a folder each night, with what is kept when nobody says', () => {
+test('parses a nightly schedule to a directory, with the default retention', () => {
   expect(toSchedule({ at: '03:30', timeZone: 'Europe/Paris', directory: '/mnt/backups' })).toEqual({
     destination: { type: 'folder', path: '/mnt/backups' },
     frequency: { type: 'daily', at: '03:30', timeZone: 'Europe/Paris' },
@@ -10,7 +10,7 @@ test('a folder each night, with what is kept when nobody says', () => {
   });
 });
 
-test('a bucket every six hours', () => {
+test('parses a six-hour interval to an S3 bucket', () => {
   const flags = { interval: '6h', s3: 'https://s3.example.com/', bucket: 'skep', accessKey: 'AK' };
   expect(toSchedule({ ...flags, pathStyle: true, prefix: 'a/', keepLast: '5' })).toEqual({
     destination: {
@@ -28,7 +28,7 @@ test('a bucket every six hours', () => {
   });
 });
 
-test('with volumes, of all names or of some', () => {
+test('includes all volumes or the named ones', () => {
   const flags = { interval: '6h', directory: '/mnt/b' };
   expect(toSchedule({ ...flags, volumes: true }).volumes).toBe('all');
   expect(toSchedule({ ...flags, volumes: 'data,uploads' }).volumes).toEqual(['data', 'uploads']);
@@ -42,11 +42,11 @@ test.each([
   [{ interval: '6h', directory: '/a', s3: 'https://a' }, /--directory .* or --s3/],
   [{ interval: '6h', s3: 'https://a', bucket: 'b' }, /--access-key/],
   [{ interval: '6h', s3: 'https://a', bucket: 'b', accessKey: 'k', s3Ca: '/no/such/file' }, /--s3-ca: /],
-])('%j lacks something', (options, wanted) => {
+])('rejects %j', (options, wanted) => {
   expect(() => toSchedule(options)).toThrow(wanted);
 });
 
-test('a schedule in sentences', () => {
+test('describes a schedule', () => {
   const at = Date.parse('2026-12-01T03:30:00Z');
   const view = {
     ...toSchedule({ interval: '6h', directory: '/mnt/b', keepDaily: '7' }),
@@ -59,7 +59,7 @@ test('a schedule in sentences', () => {
   );
 });
 
-test('what a backup has of the history', () => {
+test('describes the history in a backup', () => {
   const sinceMs = Date.parse('2026-01-02T03:04:05Z');
   expect(describeHistory({ records: 7, sinceMs })).toBe('7 records, since 2026-01-02T03:04:05.000Z');
   expect(describeHistory({ records: 7, sinceMs, isTruncated: true })).toMatch(

@@ -19,7 +19,7 @@ test.each<[string, readonly string[], string]>([
   expect(steps.isShown).toBe(shown !== '');
 });
 
-test('one that is quiet tells its last steps when it has failed', () => {
+test('a quiet build buffers its last output for a failure', () => {
   const steps = new BuildSteps({ isQuiet: true });
   expect(steps.take(FROM) + steps.take(`x${'y'.repeat(20_000)}\n`) + steps.take('no such file\n')).toBe('');
   const last = steps.reveal();

@@ -31,7 +31,7 @@ test.each([
   expect(isGitUrl(text)).toBe(expected);
 });
 
-test('a directory becomes an archive, and the Dockerfile is named relative to it', async () => {
+test('archives a directory and makes the Dockerfile path relative to it', async () => {
   writeFileSync(join(directory, 'Dockerfile'), 'FROM scratch');
   const sent = await openContext(directory, join(directory, 'Other'), Readable.from([]));
   expect(sent.dockerfile).toBe('Other');
@@ -44,7 +44,7 @@ test('a directory becomes an archive, and the Dockerfile is named relative to it
   await expect(openContext('/nosuch', undefined, Readable.from([]))).rejects.toThrow('is not a directory');
 });
 
-test('standard input is an archive, or a Dockerfile', async () => {
+test('reads an archive or a Dockerfile from stdin', async () => {
   writeFileSync(join(directory, 'file'), 'content');
   const packed = await buffer(
     (await openContext(directory, undefined, Readable.from([]))).archive ?? Readable.from([]),
@@ -63,7 +63,7 @@ test('standard input is an archive, or a Dockerfile', async () => {
   expect(archive.includes('FROM busybox')).toBe(true);
 });
 
-test('flags become the query of the build', () => {
+test('converts flags to the build query', () => {
   const query = new URLSearchParams(
     buildQuery(
       { tag: ['a', 'b:1'], buildArg: ['A=1=2'], cacheFrom: ['c'], cache: false, quiet: true },

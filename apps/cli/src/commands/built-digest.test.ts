@@ -22,7 +22,7 @@ test.each<[string, Partial<HostImage>, Readonly<Record<string, HostImage>>, stri
   ).toBe(reference);
 });
 
-test('not by a digest, when the host tells none', async () => {
+test('returns no reference when the engine reports no digest', async () => {
   const old = { image: { ...image, manifest: undefined }, present: undefined };
   expect(await digestToRun('shop', old, () => Promise.resolve(undefined))).toBeUndefined();
 });

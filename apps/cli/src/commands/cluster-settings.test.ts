@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { settingsPatch } from './cluster-settings.ts';
 
-test('only what is named is changed, in the units of the API', () => {
+test('patches only the given settings, in the units of the API', () => {
   expect(settingsPatch({ dispatcherHeartbeat: '20s' })).toEqual({
     ok: true,
     value: { dispatcher: { heartbeatPeriodNs: 20_000_000_000 } },
@@ -17,7 +17,7 @@ test('only what is named is changed, in the units of the API', () => {
   });
 });
 
-test('without any setting it says how to name one', () => {
+test('rejects an update without settings', () => {
   expect(settingsPatch({})).toMatchObject({ ok: false, error: { code: 'invalid_argument' } });
 });
 
@@ -25,14 +25,14 @@ test.each([
   ['host.paths, host.network', ['host.paths', 'host.network']],
   ['all', ['host.paths', 'host.privileges', 'host.network']],
   ['none', []],
-])('deployers get the rights %s', (deployerPermissions, expected) => {
+])('parses the deployer permissions %s', (deployerPermissions, expected) => {
   expect(settingsPatch({ deployerPermissions })).toEqual({
     ok: true,
     value: { deployerPermissions: expected },
   });
 });
 
-test('a right that there is not is refused with those that there are', () => {
+test('rejects an unknown permission and lists the valid ones', () => {
   expect(() => settingsPatch({ deployerPermissions: 'paths' })).toThrow(
     'unknown permission "paths"; use all, none, or a comma-separated list of host.paths, host.privileges, host.network',
   );

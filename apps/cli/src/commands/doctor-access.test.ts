@@ -7,7 +7,7 @@ import { checkMasking } from './doctor-access.ts';
 const check = (cluster: object) =>
   checkMasking({ client: { call: () => Promise.resolve(cluster) } as Client });
 
-test('doctor advises masking only where it is off', async () => {
+test('doctor recommends masking only when it is disabled', async () => {
   const text = expect.stringContaining('swarm update --mask-sensitive-values=true') as string;
   expect(await check({})).toEqual([{ isOk: true, isHint: true, text }]);
   expect(await check({ maskSensitiveValues: true })).toEqual([]);

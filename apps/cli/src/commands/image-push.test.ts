@@ -35,7 +35,7 @@ async function run(...words: string[]): Promise<{ said: string; printed: string;
   }
 }
 
-test('nodes are followed until each has the image; one that failed is named, and makes the exit code 1', async () => {
+test('polls until every node is done, and reports a failed node with exit code 1', async () => {
   const [a, b] = ['a', 'b'].map((name) => ({ nodeId: `id-${name}`, node: name, isDone: true, status: '' }));
   answers.push(
     [a, { ...b, isDone: false, status: 'Downloading', currentBytes: 1, totalBytes: 4 }],
@@ -53,7 +53,7 @@ test('nodes are followed until each has the image; one that failed is named, and
   expect(asked.at(-1)).toEqual({ image: 'app:1', from: 'a' });
 });
 
-test('who means a registry is told of docker push', async () => {
+test('suggests docker push when no target node is given', async () => {
   await expect(run('registry.example/app:1')).rejects.toThrow(/--all-nodes.*docker push registry.example/);
 });
 
@@ -63,7 +63,7 @@ const image = (id: string, node: string): ImageView => ({
   nodes: [{ nodeId: node, node, tags: ['app:1'], usedBy: [] }],
 });
 
-test('a tag with two meanings is told once, with whose is which', () => {
+test('reports an ambiguous tag once, with the nodes of each image', () => {
   expect(tellAmbiguous([image('aaaa', 'one'), image('bbbb', 'two')])).toEqual([
     'app:1 refers to different images: aaaa on one; bbbb on two. To use one image on all nodes: swarm image push --from NODE --all-nodes app:1',
   ]);

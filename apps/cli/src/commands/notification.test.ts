@@ -4,7 +4,7 @@ import { toChannel } from './notification.ts';
 
 const mail = { smtp: 'mail.example.com', from: 'skep@example.com', to: ['ops@example.com'] };
 
-test('a webhook is told of warnings, in the language of the terminal, unless flags say else', () => {
+test('a webhook defaults to warnings and the language of the terminal', () => {
   const url = 'https://hooks.example.com/x';
   expect(toChannel({ webhook: 'slack' }, { url }, 'fr')).toEqual({
     destination: { type: 'webhook', format: 'slack', url },
@@ -36,7 +36,7 @@ test.each([
   ],
   [{ smtp: 'fd00::1' }, { host: 'fd00::1', port: 587 }],
   [{ smtp: '[fd00::1]:25' }, { host: 'fd00::1', port: 25 }],
-] as const)('a mail server with %j', (options, destination) => {
+] as const)('parses an SMTP server with %j', (options, destination) => {
   expect(toChannel({ ...mail, ...options }, {}, 'en').destination).toMatchObject(destination);
 });
 
@@ -45,6 +45,6 @@ test.each([
   [{ ...mail, webhook: 'json' }, /--webhook, or --smtp/],
   [{ smtp: 'mail.example.com' }, /--from and --to/],
   [{ ...mail, smtp: 'mail.example.com:smtp' }, /--smtp: "mail.example.com:smtp" is not a valid address/],
-] as const)('%j is refused', (options, message) => {
+] as const)('rejects %j', (options, message) => {
   expect(() => toChannel(options, {}, 'en')).toThrow(message);
 });

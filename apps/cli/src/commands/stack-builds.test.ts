@@ -107,7 +107,7 @@ const deploy = (host: Host, options?: FileOptions) =>
   withBuiltImages({ connection: connectionTo(host), stack: 'shop', input: read(options) }, {}, false);
 
 describe('a deploy', () => {
-  test('builds what the file says, and runs it by its digest', async () => {
+  test('builds each image and pins it by digest', async () => {
     const { variables, source } = await deploy({});
     expect(source).toBe(TEXT);
     expect(variables).toEqual({ STACK_IMAGES: `shop-other@sha256:${SECOND} shop:1@sha256:${FIRST}` });
@@ -136,7 +136,7 @@ describe('a deploy', () => {
     );
   });
 
-  test('ends with the first build that fails', async () => {
+  test('stops at the first failed build', async () => {
     const lines = (): BuildLine[] => [
       { stream: 'Step 1/2 : FROM busybox\n' },
       { errorDetail: { message: "The command 'make' returned a non-zero code: 2" } },
@@ -160,7 +160,7 @@ describe('a deploy', () => {
       { isRemote: true },
       'cannot build web, other over a remote connection; run the command on a node',
     ],
-  ])('builds nothing for %s', async (_name, host, message) => {
+  ])('does not build with %s', async (_name, host, message) => {
     await expect(deploy(host)).rejects.toThrow(message);
     expect(asked.filter((path) => path.startsWith('/build?'))).toEqual([]);
   });
@@ -169,7 +169,7 @@ describe('a deploy', () => {
 describe('without a build', () => {
   const running = [`shop-other@sha256:${SECOND}`, 'nginx'];
 
-  test('the images of this host are run, then those that the stack has', async () => {
+  test('prefers local images, then the deployed ones', async () => {
     const input = read({ build: false });
     expect([input.builds, said]).toEqual([[], '']);
     const connection = connectionTo({ running, images: { 'shop:1': `sha256:${FIRST}` } });
@@ -180,7 +180,7 @@ describe('without a build', () => {
     expect(text.variables).toEqual({ STACK_IMAGES: `shop-other@sha256:${SECOND}` });
   });
 
-  test('a plan says what would be built', () => {
+  test('a plan lists the builds', () => {
     tellBuilds(read());
     expect(said).toBe(
       'a deploy will build web from ./web: shop:1\na deploy will build other from ./other: shop-other\n',

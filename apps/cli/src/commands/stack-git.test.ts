@@ -4,7 +4,7 @@ import { describeGit, readChanges, readFollowing, readGitPlace } from './stack-g
 
 const ADDRESS = 'https://git.example/team/shop.git';
 
-test('flags become the place of the files', () => {
+test('converts flags to a Git source', () => {
   expect(readGitPlace({ env: ['A=1'] })).toBeUndefined();
   const options = {
     git: ADDRESS,
@@ -30,11 +30,11 @@ test.each([
   [{ webhook: true }, /require --git/],
   [{ git: ADDRESS, composeFile: ['a.yaml'] }, /-c cannot be used with --git; use --path/],
   [{ git: ADDRESS, message: 'why' }, /--message cannot be used with --git/],
-])('%j does not fit', (options, why) => {
+])('rejects %j', (options, why) => {
   expect(() => readGitPlace(options)).toThrow(why);
 });
 
-test('changes name only what is given, and null takes away', () => {
+test('a patch has only the given fields, and null clears a field', () => {
   expect(readChanges({ json: true, sync: true })).toEqual({});
   expect(readChanges({ pollInterval: false, gitSecret: false, webhook: false })).toEqual({
     pollIntervalMs: null,
@@ -44,7 +44,7 @@ test('changes name only what is given, and null takes away', () => {
   expect(() => readChanges({ pollInterval: '5s' })).toThrow(/at least 1m/);
 });
 
-test('what a stack follows, in lines', () => {
+test('describes the Git source of a stack', () => {
   const git = {
     address: ADDRESS,
     ref: 'main',
