@@ -3,14 +3,14 @@ import pc from 'picocolors';
 
 import { ERROR_FACES, errorMessage, isSwarmError } from '@skep/kernel';
 
-import { harmless, harmlessLine } from './harmless.ts';
+import { sanitize, sanitizeLine } from './harmless.ts';
 import { note } from './output.ts';
 import { createProgram } from './program.ts';
 
 /** Runs a command line and returns its exit code. This is the only place that prints a command's error. */
-export async function runCommandLine(words: readonly string[]): Promise<number> {
+export async function runCommandLine(argv: readonly string[]): Promise<number> {
   try {
-    await createProgram().parseAsync([...words], { from: 'user' });
+    await createProgram().parseAsync([...argv], { from: 'user' });
     return Number(process.exitCode ?? 0);
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) {
@@ -21,10 +21,10 @@ export async function runCommandLine(words: readonly string[]): Promise<number> 
       for (const { path, message } of error.fields.filter(
         (field) => !error.message.includes(field.message),
       )) {
-        note(`  ${path}: ${harmlessLine(message)}`);
+        note(`  ${path}: ${sanitizeLine(message)}`);
       }
     }
-    process.stderr.write(`${pc.red('error:')} ${harmless(errorMessage(error))}\n`);
+    process.stderr.write(`${pc.red('error:')} ${sanitize(errorMessage(error))}\n`);
     return isSwarmError(error) ? ERROR_FACES[error.code].exitCode : 1;
   }
 }

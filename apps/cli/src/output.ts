@@ -1,15 +1,15 @@
 import { compileTemplate, formatDurationMs, SwarmError, type Template } from '@skep/kernel';
 
-import { harmless, harmlessJson, harmlessLine } from './harmless.ts';
+import { sanitize, sanitizeJson, sanitizeLine } from './harmless.ts';
 
 /** Prints a sanitized line to stdout. */
 export function print(text: string): void {
-  process.stdout.write(`${harmless(text)}\n`);
+  process.stdout.write(`${sanitize(text)}\n`);
 }
 
 /** Prints a sanitized line to stderr, for warnings and progress. */
 export function note(text: string): void {
-  process.stderr.write(`${harmless(text)}\n`);
+  process.stderr.write(`${sanitize(text)}\n`);
 }
 
 /** Prints warnings to stderr. */
@@ -18,17 +18,17 @@ export function noteWarnings(warnings: readonly string[] = []): void {
 }
 
 /** Writes text to stdout: unchanged to a file or pipe, sanitized to a terminal. */
-export function printExactly(text: string): void {
-  process.stdout.write(process.stdout.isTTY ? harmless(text) : text);
+export function printRaw(text: string): void {
+  process.stdout.write(process.stdout.isTTY ? sanitize(text) : text);
 }
 
 export function printJson(value: unknown, indent = 2): void {
-  process.stdout.write(`${harmlessJson(value, indent)}\n`);
+  process.stdout.write(`${sanitizeJson(value, indent)}\n`);
 }
 
 /** Renders left-aligned columns, separated by two spaces. */
 export function renderTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
-  const all = [header, ...rows].map((row) => row.map(harmlessLine));
+  const all = [header, ...rows].map((row) => row.map(sanitizeLine));
   const widths = header.map((_, column) =>
     all.reduce((width, row) => Math.max(width, (row[column] ?? '').length), 0),
   );
@@ -81,24 +81,24 @@ export function printList<T>(listing: Listing<T>, { format = 'table', quiet }: L
   } else if (format === 'table') {
     print(renderTable(header, items.map(row)));
   } else {
-    printByTemplate(listing, format);
+    printWithTemplate(listing, format);
   }
 }
 
-function printByTemplate<T>({ items, header, row, fields }: Listing<T>, format: string): void {
+function printWithTemplate<T>({ items, header, row, fields }: Listing<T>, format: string): void {
   const names = header.map(fieldName);
   const rowFields = (item: T): Record<string, unknown> => {
     const cells = row(item);
     return Object.fromEntries(names.map((name, column) => [name, cells[column] ?? '']));
   };
-  const fill = templateOf(format);
+  const render = compileFormat(format);
   const texts = items.map((item) => {
     const shown = { ...rowFields(item), ...fields?.(item) };
     // `{{json .}}` prints the table's columns. A template can also name the fields of the object itself.
-    return fill(withHidden(shown, item));
+    return render(withHiddenFields(shown, item));
   });
   if (!/^table(\s|$)/.test(format)) {
-    texts.forEach((text) => printExactly(`${text}\n`));
+    texts.forEach((text) => printRaw(`${text}\n`));
     return;
   }
   const titles = new Map(names.map((name, column) => [name.toLowerCase(), header[column] ?? '']));
@@ -116,7 +116,7 @@ function printByTemplate<T>({ items, header, row, fields }: Listing<T>, format: 
 }
 
 /** Adds the item's fields as non-enumerable properties, so that `json` and `range` skip them. */
-function withHidden(shown: Record<string, unknown>, item: unknown): Record<string, unknown> {
+function withHiddenFields(shown: Record<string, unknown>, item: unknown): Record<string, unknown> {
   for (const [key, value] of item !== null && typeof item === 'object' ? Object.entries(item) : []) {
     if (!Object.hasOwn(shown, key)) {
       Object.defineProperty(shown, key, { value, enumerable: false });
@@ -137,7 +137,7 @@ function fieldName(title: string): string {
 }
 
 /** Compiles a `--format` template. @throws SwarmError `invalid_argument` if the format is not a template. */
-export function templateOf(format: string): Template {
+export function compileFormat(format: string): Template {
   const text = format
     .replace(/^table\s+/, '')
     .replaceAll('\\t', '\t')
@@ -156,7 +156,7 @@ export function printObject(value: unknown, format: string): void {
   if (format === 'json') {
     printJson(value);
   } else {
-    printExactly(`${templateOf(format)(value)}\n`);
+    printRaw(`${compileFormat(format)(value)}\n`);
   }
 }
 

@@ -5,7 +5,7 @@ import { registerBuild } from './commands/build.ts';
 import { registerCluster } from './commands/cluster.ts';
 import { registerCompletion } from './commands/completion.ts';
 import { registerContext } from './commands/context.ts';
-import { registerEngineNouns } from './commands/engine.ts';
+import { registerEngine } from './commands/engine.ts';
 import { registerExec } from './commands/exec.ts';
 import { registerLogs } from './commands/logs.ts';
 import { registerMachine } from './commands/machine.ts';
@@ -33,7 +33,7 @@ import { checkValues } from './usage/values.ts';
 import { VERSION } from './version.ts';
 
 /** Aliases that every command group accepts for its subcommands. */
-const LONG_VERBS: Readonly<Record<string, string>> = { ls: 'list', rm: 'remove' };
+const SUBCOMMAND_ALIASES: Readonly<Record<string, string>> = { ls: 'list', rm: 'remove' };
 
 /** Builds the command tree, which is also the source for completion and the reference pages. */
 export function createProgram(): Command {
@@ -62,7 +62,7 @@ export function createProgram(): Command {
   registerNetwork(program);
   registerRegistry(program);
   registerNotification(program);
-  registerEngineNouns(program);
+  registerEngine(program);
   registerVolume(program);
   registerBuild(program);
   registerLogs(program, 'any');
@@ -75,9 +75,9 @@ export function createProgram(): Command {
   registerMachine(program);
   registerCompletion(program);
   addExamples(program);
-  for (const noun of program.commands) {
-    for (const command of [noun, ...noun.commands]) {
-      const alias = command === noun ? undefined : LONG_VERBS[command.name()];
+  for (const group of program.commands) {
+    for (const command of [group, ...group.commands]) {
+      const alias = command === group ? undefined : SUBCOMMAND_ALIASES[command.name()];
       if (alias !== undefined) {
         command.alias(alias);
       }
@@ -88,7 +88,7 @@ export function createProgram(): Command {
         command.passThroughOptions();
       }
     }
-    noun.enablePositionalOptions();
+    group.enablePositionalOptions();
   }
   checkValues(program);
   allowSwitchValues(program);

@@ -12,20 +12,22 @@ function connectionOf(command: Command): Connection {
 }
 
 /** The argument of a command handler. */
-export interface Call<O> {
+export interface CommandContext<O> {
   readonly connection: Connection;
   readonly options: O;
   readonly args: readonly string[];
 }
 
 /** Adapts a handler to commander, which passes the arguments, the options and the command. */
-export function action<O>(work: (call: Call<O>) => Promise<void>): (...given: unknown[]) => Promise<void> {
-  return async (...given) => {
-    const command = given.at(-1) as Command;
-    await work({
+export function action<O>(
+  handler: (call: CommandContext<O>) => Promise<void>,
+): (...params: unknown[]) => Promise<void> {
+  return async (...params) => {
+    const command = params.at(-1) as Command;
+    await handler({
       connection: connectionOf(command),
       options: command.opts<O & Record<string, unknown>>(),
-      args: given
+      args: params
         .slice(0, -2)
         .flat()
         .filter((argument): argument is string => typeof argument === 'string'),

@@ -3,7 +3,7 @@ import { isCancel, password as askPassword } from '@clack/prompts';
 import { SwarmError } from '@skep/kernel';
 
 /** Prompts for a secret without echo. Without a terminal, reads the first line of stdin. */
-export async function askSecret(message: string): Promise<string> {
+export async function promptSecret(message: string): Promise<string> {
   if (!process.stdin.isTTY) {
     const chunks: Buffer[] = [];
     for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
@@ -11,9 +11,9 @@ export async function askSecret(message: string): Promise<string> {
     }
     return Buffer.concat(chunks).toString().split('\n')[0]?.trim() ?? '';
   }
-  const answer = await askPassword({ message });
-  if (isCancel(answer)) {
+  const response = await askPassword({ message });
+  if (isCancel(response)) {
     throw new SwarmError('cancelled', 'cancelled at the prompt');
   }
-  return answer;
+  return response;
 }

@@ -7,7 +7,7 @@ import type { Role, UserRole } from '@skep/model';
 import type { Connection } from '../connection/connection.ts';
 import { ago, note, print, printList, printObjects, shortId, type ListOptions } from '../output.ts';
 import { action, addFormatOption, addListOptions } from '../run.ts';
-import { askSecret } from '../secret-input.ts';
+import { promptSecret } from '../secret-input.ts';
 
 const ROLES = 'viewer|operator|deployer|admin';
 const LINK_HELP = 'print a single-use link for the user to set a password (valid for 3 days)';
@@ -71,9 +71,11 @@ function registerUserChanges(user: Command): void {
         const [name = ''] = args;
         const { role, link } = options;
         const body =
-          link === true ? { name, role } : { name, role, password: await askSecret(`Password for ${name}`) };
+          link === true
+            ? { name, role }
+            : { name, role, password: await promptSecret(`Password for ${name}`) };
         await connection.client.call('createUser', { body });
-        print(link === true ? await passwordLink(connection, name) : name);
+        print(link === true ? await createPasswordLink(connection, name) : name);
       }),
     );
   user
@@ -89,7 +91,7 @@ function registerUserChanges(user: Command): void {
     .option('--disable', 'disable the user and revoke their sessions')
     .option('--enable', 'enable a disabled user')
     .action(
-      action<UserChange>(async ({ connection, options, args }) => {
+      action<UserUpdateOptions>(async ({ connection, options, args }) => {
         const [name = ''] = args;
         const { role, password, disable, enable, link, revokeSessions } = options;
         if (disable === true && enable === true) {
@@ -99,7 +101,7 @@ function registerUserChanges(user: Command): void {
         const body = defined<RequestOf<'patchUser'>['body']>({
           role,
           disabled: isDisabled,
-          password: password === true ? await askSecret(`New password for ${name}`) : undefined,
+          password: password === true ? await promptSecret(`New password for ${name}`) : undefined,
         });
         const isChanged = Object.keys(body).length > 0;
         if (!isChanged && link !== true && revokeSessions !== true) {
@@ -112,12 +114,12 @@ function registerUserChanges(user: Command): void {
           await connection.client.call('patchUser', { params: { user: name }, body });
         }
         if (revokeSessions === true) {
-          const ended = await connection.client.call('endUserSessions', { params: { user: name } });
-          remainingTokenNotes(name, ended.remainingTokens).forEach((line) => {
+          const revoked = await connection.client.call('endUserSessions', { params: { user: name } });
+          remainingTokenNotes(name, revoked.remainingTokens).forEach((line) => {
             note(line);
           });
         }
-        print(link === true ? await passwordLink(connection, name) : name);
+        print(link === true ? await createPasswordLink(connection, name) : name);
       }),
     );
   user
@@ -145,12 +147,12 @@ function remainingTokenNotes(user: string, tokens: readonly TokenView[] | undefi
     : [`These API tokens of ${user} are still valid. Remove one with "swarm token rm ID":`, ...lines];
 }
 
-async function passwordLink({ client }: Connection, user: string): Promise<string> {
+async function createPasswordLink({ client }: Connection, user: string): Promise<string> {
   const { url } = await client.call('createPasswordLink', { params: { user } });
   return url;
 }
 
-interface UserChange {
+interface UserUpdateOptions {
   readonly role?: UserRole;
   readonly password?: boolean;
   readonly link?: boolean;

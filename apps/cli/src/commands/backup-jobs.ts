@@ -32,7 +32,7 @@ export function addPassphraseOption(command: Command): Command {
   );
 }
 
-export function passphraseOf({ passphraseFile }: PassphraseFlag): string | undefined {
+export function readPassphraseFile({ passphraseFile }: PassphraseFlag): string | undefined {
   try {
     return passphraseFile === undefined
       ? undefined
@@ -60,7 +60,7 @@ export async function runBackupJob(
     }
     return (await fallback(error)).item;
   }
-  const { state, error, backup } = await untilJobEnds(client, started, quiet === true);
+  const { state, error, backup } = await waitForJob(client, started, quiet === true);
   if (state === 'failed') {
     const code = Object.hasOwn(ERROR_FACES, error?.code ?? '') ? (error?.code as ErrorCode) : 'internal';
     throw new SwarmError(code, error?.message ?? `the ${TITLES[body.type]} failed`);
@@ -68,7 +68,7 @@ export async function runBackupJob(
   return backup;
 }
 
-async function untilJobEnds(
+async function waitForJob(
   client: Client,
   { id, type }: BackupJobView,
   isQuiet: boolean,

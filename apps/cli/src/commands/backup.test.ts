@@ -42,8 +42,8 @@ test.each([
   [{ interval: '6h', directory: '/a', s3: 'https://a' }, /--directory .* or --s3/],
   [{ interval: '6h', s3: 'https://a', bucket: 'b' }, /--access-key/],
   [{ interval: '6h', s3: 'https://a', bucket: 'b', accessKey: 'k', s3Ca: '/no/such/file' }, /--s3-ca: /],
-])('rejects %j', (options, wanted) => {
-  expect(() => toSchedule(options)).toThrow(wanted);
+])('rejects %j', (options, expected) => {
+  expect(() => toSchedule(options)).toThrow(expected);
 });
 
 test('describes a schedule', () => {

@@ -14,10 +14,10 @@ import {
 
 import { ago, note, noteWarnings, print, printJson, printList, type ListOptions } from '../output.ts';
 import { action, addListOptions } from '../run.ts';
-import { askSecret } from '../secret-input.ts';
+import { promptSecret } from '../secret-input.ts';
 import {
   addPassphraseOption,
-  passphraseOf,
+  readPassphraseFile,
   restoreImages,
   runBackupJob,
   type PassphraseFlag,
@@ -50,7 +50,7 @@ interface ScheduleOptions {
 }
 
 /** The last few backups are kept regardless of their day, because the newest may postdate an incident. */
-const KEEP = { last: 3, daily: 7, weekly: 4, monthly: 6 };
+const DEFAULT_RETENTION = { last: 3, daily: 7, weekly: 4, monthly: 6 };
 
 /** Registers `swarm backup schedule|unschedule|run|ls|check|rm|restore-*`. */
 export function registerScheduledBackups(backup: Command): void {
@@ -108,10 +108,10 @@ function registerRun(backup: Command): void {
     .action(
       action<{ quiet?: boolean }>(async ({ connection: { client }, options }) => {
         const fallback = (): Promise<{ item: Backup }> => client.call('makeBackup', {});
-        const item = required(await runBackupJob(client, { type: 'backup' }, { ...options, fallback }));
-        const made =
+        const item = requireBackup(await runBackupJob(client, { type: 'backup' }, { ...options, fallback }));
+        const outcome =
           missingParts(item).length === 0 ? 'Created and verified backup' : 'Created incomplete backup';
-        print(`${made} ${item.name} in ${item.destination} (${formatBytes(item.sizeBytes ?? 0)}).`);
+        print(`${outcome} ${item.name} in ${item.destination} (${formatBytes(item.sizeBytes ?? 0)}).`);
         (item.volumes ?? []).forEach((each) => print(`  ${each.node}/${each.name}: ${describeSaved(each)}`));
         (item.images ?? []).forEach((each) => print(`  image ${each.name}: ${describeSaved(each)}`));
         if (item.history !== undefined) {
@@ -122,7 +122,7 @@ function registerRun(backup: Command): void {
     );
 }
 
-function required(backup: Backup | undefined): Backup {
+function requireBackup(backup: Backup | undefined): Backup {
   if (backup === undefined) {
     throw new SwarmError('internal', 'the job completed without a backup; see "swarm backup ls"');
   }
@@ -152,19 +152,19 @@ function registerSchedule(backup: Command): void {
     .option('--s3-ca <file>', 'CA certificate of the S3 server')
     .option(
       '--keep-last <count>',
-      `number of most recent backups to keep (default: ${String(KEEP.last)}, if no --keep option is set)`,
+      `number of most recent backups to keep (default: ${String(DEFAULT_RETENTION.last)}, if no --keep option is set)`,
     )
     .option(
       '--keep-daily <count>',
-      `number of daily backups to keep (default: ${String(KEEP.daily)}, if no --keep option is set)`,
+      `number of daily backups to keep (default: ${String(DEFAULT_RETENTION.daily)}, if no --keep option is set)`,
     )
     .option(
       '--keep-weekly <count>',
-      `number of weekly backups to keep (default: ${String(KEEP.weekly)}, if no --keep option is set)`,
+      `number of weekly backups to keep (default: ${String(DEFAULT_RETENTION.weekly)}, if no --keep option is set)`,
     )
     .option(
       '--keep-monthly <count>',
-      `number of monthly backups to keep (default: ${String(KEEP.monthly)}, if no --keep option is set)`,
+      `number of monthly backups to keep (default: ${String(DEFAULT_RETENTION.monthly)}, if no --keep option is set)`,
     )
     .option(
       '--volumes [names]',
@@ -210,9 +210,12 @@ function registerCheck(backup: Command): void {
     .action(
       action<PassphraseFlag & { json?: boolean; quiet?: boolean }>(
         async ({ connection: { client }, options, args }) => {
-          const body = defined<BodyOf<'checkBackup'>>({ name: args[0], passphrase: passphraseOf(options) });
+          const body = defined<BodyOf<'checkBackup'>>({
+            name: args[0],
+            passphrase: readPassphraseFile(options),
+          });
           const fallback = (): Promise<{ item: Backup }> => client.call('checkBackup', { body });
-          const item = required(
+          const item = requireBackup(
             await runBackupJob(client, { type: 'check', ...body }, { ...options, fallback }),
           );
           if (options.json === true) {
@@ -267,7 +270,7 @@ function registerRestoreImages(backup: Command): void {
     action<PassphraseFlag & { node?: string; quiet?: boolean }>(({ connection, options, args }) =>
       restoreImages(
         connection.client,
-        { name: args[0], node: options.node, passphrase: passphraseOf(options) },
+        { name: args[0], node: options.node, passphrase: readPassphraseFile(options) },
         options,
       ),
     ),
@@ -343,15 +346,15 @@ type PlainSchedule = Pick<Schedule, 'frequency' | 'retention' | 'volumes' | 'ima
 export function toSchedule(options: ScheduleOptions): PlainSchedule {
   const { volumes } = options;
   return defined<PlainSchedule>({
-    destination: toPlace(options),
-    frequency: toTiming(options),
-    retention: toKeep(options),
+    destination: toDestination(options),
+    frequency: toFrequency(options),
+    retention: toRetention(options),
     volumes: volumes === true ? 'all' : volumes?.split(',').filter((name) => name !== ''),
     images: options.images === true ? true : undefined,
   });
 }
 
-function toTiming({ interval, at, timeZone }: ScheduleOptions): Schedule['frequency'] {
+function toFrequency({ interval, at, timeZone }: ScheduleOptions): Schedule['frequency'] {
   if ((interval === undefined) === (at === undefined)) {
     throw new SwarmError(
       'invalid_argument',
@@ -369,7 +372,7 @@ function toTiming({ interval, at, timeZone }: ScheduleOptions): Schedule['freque
   return { type: 'interval', intervalMs: Math.round(duration.value) };
 }
 
-function toPlace(options: ScheduleOptions): Schedule['destination'] {
+function toDestination(options: ScheduleOptions): Schedule['destination'] {
   const { directory, s3, bucket, region = 'us-east-1', prefix, accessKey, pathStyle, s3Ca } = options;
   if ((directory === undefined) === (s3 === undefined)) {
     throw new SwarmError(
@@ -383,7 +386,7 @@ function toPlace(options: ScheduleOptions): Schedule['destination'] {
   if (bucket === undefined || accessKey === undefined) {
     throw new SwarmError('invalid_argument', '--s3 requires --bucket and --access-key');
   }
-  const caPem = s3Ca === undefined ? undefined : read('--s3-ca', s3Ca);
+  const caPem = s3Ca === undefined ? undefined : readFlagFile('--s3-ca', s3Ca);
   return {
     type: 's3',
     endpoint: (s3 ?? '').replace(/\/+$/, ''),
@@ -397,33 +400,38 @@ function toPlace(options: ScheduleOptions): Schedule['destination'] {
   };
 }
 
-function toKeep({ keepLast, keepDaily, keepWeekly, keepMonthly }: ScheduleOptions): Schedule['retention'] {
-  const given = Object.entries({
+function toRetention({
+  keepLast,
+  keepDaily,
+  keepWeekly,
+  keepMonthly,
+}: ScheduleOptions): Schedule['retention'] {
+  const rules = Object.entries({
     last: keepLast,
     daily: keepDaily,
     weekly: keepWeekly,
     monthly: keepMonthly,
   }).flatMap(([rule, count]) => (count === undefined ? [] : [[rule, Number(count)] as const]));
-  return given.length === 0 ? KEEP : (Object.fromEntries(given) as Schedule['retention']);
+  return rules.length === 0 ? DEFAULT_RETENTION : (Object.fromEntries(rules) as Schedule['retention']);
 }
 
 async function readSecrets(
   { s3, passphraseFile, secretKeyFile }: ScheduleOptions,
   hasPassphrase: boolean,
 ): Promise<{ readonly passphrase: string | undefined; readonly secretKey: string | undefined }> {
-  const asksPassphrase = passphraseFile === undefined && !hasPassphrase;
-  const asksKey = s3 !== undefined && secretKeyFile === undefined;
-  if (asksPassphrase && asksKey && !process.stdin.isTTY) {
+  const needsPassphrase = passphraseFile === undefined && !hasPassphrase;
+  const needsKey = s3 !== undefined && secretKeyFile === undefined;
+  if (needsPassphrase && needsKey && !process.stdin.isTTY) {
     throw new SwarmError(
       'invalid_argument',
       'only one secret can be read from stdin; use --passphrase-file or --secret-key-file',
     );
   }
-  const secretKey = asksKey
-    ? await askSecret('Secret key: ')
+  const secretKey = needsKey
+    ? await promptSecret('Secret key: ')
     : secretKeyFile && readLine('--secret-key-file', secretKeyFile);
-  const passphrase = asksPassphrase
-    ? await askSecret('Backup passphrase: ')
+  const passphrase = needsPassphrase
+    ? await promptSecret('Backup passphrase: ')
     : passphraseFile && readLine('--passphrase-file', passphraseFile);
   return { secretKey, passphrase };
 }
@@ -452,10 +460,10 @@ export function describeSchedule(
 }
 
 function readLine(flag: string, path: string): string {
-  return read(flag, path).replace(/\r?\n$/, '');
+  return readFlagFile(flag, path).replace(/\r?\n$/, '');
 }
 
-function read(flag: string, path: string): string {
+function readFlagFile(flag: string, path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {

@@ -8,7 +8,7 @@ import { spawn, waitForExit } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
 const TAR_MAGIC_OFFSET = 257;
-const PACKED_MAGICS: readonly Buffer[] = [
+const COMPRESSION_MAGICS: readonly Buffer[] = [
   Buffer.from([0x1f, 0x8b]),
   Buffer.from([0x28, 0xb5, 0x2f, 0xfd]),
   Buffer.from('BZh'),
@@ -16,7 +16,7 @@ const PACKED_MAGICS: readonly Buffer[] = [
 ];
 
 /** A build context: an archive to upload, or a URL that the engine fetches. */
-export interface ContextToSend {
+export interface BuildContext {
   readonly archive?: Readable;
   readonly remote?: string;
   /** Relative to the context. */
@@ -31,7 +31,7 @@ export function isGitUrl(text: string): boolean {
 /** Whether the bytes start a tar or a compressed archive. Any other input on stdin is a Dockerfile. */
 export function isArchive(head: Buffer): boolean {
   const isTar = head.subarray(TAR_MAGIC_OFFSET, TAR_MAGIC_OFFSET + 5).toString('latin1') === 'ustar';
-  return isTar || PACKED_MAGICS.some((magic) => head.subarray(0, magic.length).equals(magic));
+  return isTar || COMPRESSION_MAGICS.some((magic) => head.subarray(0, magic.length).equals(magic));
 }
 
 /** Opens the context argument of `swarm build`: a directory, `-` for stdin, or a Git URL. */
@@ -39,18 +39,18 @@ export async function openContext(
   context: string,
   file: string | undefined,
   input: Readable,
-): Promise<ContextToSend> {
+): Promise<BuildContext> {
   const named = file === undefined ? {} : { dockerfile: file };
   if (isGitUrl(context)) {
     return { remote: context, ...named };
   }
   if (context === '-') {
     const { head, rest } = await peek(input);
-    return isArchive(head) ? { archive: rest, ...named } : { archive: archiveOf(await readAll(rest)) };
+    return isArchive(head) ? { archive: rest, ...named } : { archive: packDockerfile(await readAll(rest)) };
   }
   assertDirectory(context);
   // Validate before starting tar, so that an error does not leak the process.
-  const dockerfile = file === undefined ? {} : { dockerfile: insideOf(context, file) };
+  const dockerfile = file === undefined ? {} : { dockerfile: pathInContext(context, file) };
   return { archive: packDirectory(context), ...dockerfile };
 }
 
@@ -61,7 +61,7 @@ function assertDirectory(context: string): void {
 }
 
 /** Returns the Dockerfile's path in the context. As in Docker, `file` is relative to the working directory. */
-function insideOf(context: string, file: string): string {
+function pathInContext(context: string, file: string): string {
   const path = relative(resolve(context), resolve(file));
   if (path.startsWith('..') || isAbsolute(path)) {
     throw new SwarmError(
@@ -73,18 +73,18 @@ function insideOf(context: string, file: string): string {
 }
 
 /** Files from another directory that are added on top of a context. */
-interface Above {
+interface Overlay {
   readonly directory: string;
   readonly names: readonly string[];
 }
 
 /** Streams a directory as a tar archive. The engine applies .dockerignore. */
-export function packDirectory(directory: string, above?: Above): Readable {
+export function packDirectory(directory: string, overlay?: Overlay): Readable {
   const output = new PassThrough();
-  const more = above === undefined ? [] : [`--directory=${above.directory}`, ...above.names];
+  const overlayArgs = overlay === undefined ? [] : [`--directory=${overlay.directory}`, ...overlay.names];
   const tar = spawn(
     'tar',
-    ['--create', '--file=-', '--numeric-owner', `--directory=${directory}`, '.', ...more],
+    ['--create', '--file=-', '--numeric-owner', `--directory=${directory}`, '.', ...overlayArgs],
     { stdio: ['ignore', 'pipe', 'pipe'] },
   );
   waitForExit(tar).then(
@@ -102,7 +102,7 @@ export function packDirectory(directory: string, above?: Above): Readable {
 }
 
 /** Creates a context that contains only a Dockerfile. */
-function archiveOf(dockerfile: Buffer): Readable {
+function packDockerfile(dockerfile: Buffer): Readable {
   const directory = mkdtempSync(join(tmpdir(), 'swarm-build-'));
   writeFileSync(join(directory, 'Dockerfile'), dockerfile);
   const archive = packDirectory(directory);
@@ -112,23 +112,23 @@ function archiveOf(dockerfile: Buffer): Readable {
   return archive;
 }
 
-const BROUGHT_DOCKERFILE = '.swarm.Dockerfile';
+const EXTERNAL_DOCKERFILE = '.swarm.Dockerfile';
 const IGNORE_FILE = '.dockerignore';
 
 /** Archives a directory with an external Dockerfile, which is hidden from COPY. */
-export function withDockerfile(directory: string, dockerfile: string | Uint8Array): ContextToSend {
+export function withDockerfile(directory: string, dockerfile: string | Uint8Array): BuildContext {
   assertDirectory(directory);
-  const own = join(directory, IGNORE_FILE);
-  const ignored = existsSync(own) ? readFileSync(own, 'utf8') : IGNORE_FILE;
-  const above = mkdtempSync(join(tmpdir(), 'swarm-build-'));
-  writeFileSync(join(above, BROUGHT_DOCKERFILE), dockerfile);
-  writeFileSync(join(above, IGNORE_FILE), `${ignored}\n${BROUGHT_DOCKERFILE}\n`);
-  const names = [BROUGHT_DOCKERFILE, IGNORE_FILE].map((name) => `./${name}`);
-  const archive = packDirectory(directory, { directory: above, names });
+  const ignorePath = join(directory, IGNORE_FILE);
+  const ignored = existsSync(ignorePath) ? readFileSync(ignorePath, 'utf8') : IGNORE_FILE;
+  const overlay = mkdtempSync(join(tmpdir(), 'swarm-build-'));
+  writeFileSync(join(overlay, EXTERNAL_DOCKERFILE), dockerfile);
+  writeFileSync(join(overlay, IGNORE_FILE), `${ignored}\n${EXTERNAL_DOCKERFILE}\n`);
+  const names = [EXTERNAL_DOCKERFILE, IGNORE_FILE].map((name) => `./${name}`);
+  const archive = packDirectory(directory, { directory: overlay, names });
   archive.once('close', () => {
-    rmSync(above, { recursive: true, force: true });
+    rmSync(overlay, { recursive: true, force: true });
   });
-  return { archive, dockerfile: BROUGHT_DOCKERFILE };
+  return { archive, dockerfile: EXTERNAL_DOCKERFILE };
 }
 
 async function peek(input: Readable): Promise<{ head: Buffer; rest: Readable }> {
@@ -146,10 +146,10 @@ async function peek(input: Readable): Promise<{ head: Buffer; rest: Readable }> 
     }
   }
   const head = Buffer.concat(chunks);
-  return { head, rest: Readable.from(joined(head, input), { objectMode: false }) };
+  return { head, rest: Readable.from(prepend(head, input), { objectMode: false }) };
 }
 
-async function* joined(head: Buffer, input: Readable): AsyncGenerator<Buffer> {
+async function* prepend(head: Buffer, input: Readable): AsyncGenerator<Buffer> {
   yield head;
   if (!input.readableEnded) {
     yield* input as AsyncIterable<Buffer>;

@@ -13,7 +13,7 @@ export interface BuildOutput {
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Splits `id=npm,src=.npmrc` into fields. A field without `=` has the key `''`. */
-function partsOf(text: string): Map<string, string> {
+function parseFields(text: string): Map<string, string> {
   return new Map(
     text.split(',').map((part) => {
       const equals = part.indexOf('=');
@@ -22,7 +22,7 @@ function partsOf(text: string): Map<string, string> {
   );
 }
 
-function refuse(flag: string, text: string, remedy: string): SwarmError {
+function invalidFlag(flag: string, text: string, remedy: string): SwarmError {
   return new SwarmError('invalid_argument', `${flag} ${text}: ${remedy}`);
 }
 
@@ -35,10 +35,10 @@ export function parseSecrets(
 ): ReadonlyMap<string, SecretSource> {
   return new Map(
     flags.map((flag): [string, SecretSource] => {
-      const parts = partsOf(flag);
+      const parts = parseFields(flag);
       const id = parts.get('id') ?? parts.get('') ?? '';
       if (id === '') {
-        throw refuse('--secret', flag, 'id is required, as in id=npm,src=.npmrc');
+        throw invalidFlag('--secret', flag, 'id is required, as in id=npm,src=.npmrc');
       }
       const path = parts.get('src') ?? parts.get('source');
       const variable = parts.get('env') ?? (path === undefined ? id : undefined);
@@ -47,11 +47,11 @@ export function parseSecrets(
         return [id, { text }];
       }
       if (parts.has('env')) {
-        throw refuse('--secret', flag, `environment variable ${parts.get('env') ?? ''} is not set`);
+        throw invalidFlag('--secret', flag, `environment variable ${parts.get('env') ?? ''} is not set`);
       }
       const file = path ?? id;
       if (!existsSync(file)) {
-        throw refuse('--secret', flag, `file ${file} not found`);
+        throw invalidFlag('--secret', flag, `file ${file} not found`);
       }
       return [id, { path: file }];
     }),
@@ -63,17 +63,18 @@ export function parseAgents(flags: readonly string[], environment: Environment):
   return new Map(
     flags.map((flag): [string, string] => {
       const equals = flag.indexOf('=');
-      const [id, given] = equals < 0 ? [flag, undefined] : [flag.slice(0, equals), flag.slice(equals + 1)];
-      const path = given ?? environment['SSH_AUTH_SOCK'];
+      const [id, socketPath] =
+        equals < 0 ? [flag, undefined] : [flag.slice(0, equals), flag.slice(equals + 1)];
+      const path = socketPath ?? environment['SSH_AUTH_SOCK'];
       if (path === undefined || path === '') {
-        throw refuse(
+        throw invalidFlag(
           '--ssh',
           flag,
           'SSH_AUTH_SOCK is not set; start ssh-agent and add your key with ssh-add',
         );
       }
       if (statSync(path, { throwIfNoEntry: false })?.isSocket() !== true) {
-        throw refuse(
+        throw invalidFlag(
           '--ssh',
           flag,
           `${path} is not an ssh-agent socket; start ssh-agent and add your key with ssh-add`,
@@ -86,22 +87,22 @@ export function parseAgents(flags: readonly string[], environment: Environment):
 
 /** Parses `type=local,dest=out` or `type=tar,dest=out.tar`. A bare path is a directory, and `-` is a tar on stdout. */
 export function parseOutput(flag: string): BuildOutput {
-  const parts = partsOf(flag);
-  const alone = parts.get('');
-  if (alone !== undefined && parts.size === 1) {
-    return { kind: alone === '-' ? 'tar' : 'directory', path: alone };
+  const parts = parseFields(flag);
+  const barePath = parts.get('');
+  if (barePath !== undefined && parts.size === 1) {
+    return { kind: barePath === '-' ? 'tar' : 'directory', path: barePath };
   }
   const type = parts.get('type');
   const path = parts.get('dest') ?? (type === 'tar' ? '-' : '');
   if ((type !== 'local' && type !== 'tar') || path === '') {
-    throw refuse('--output', flag, 'expected type=local,dest=DIRECTORY or type=tar,dest=FILE');
+    throw invalidFlag('--output', flag, 'expected type=local,dest=DIRECTORY or type=tar,dest=FILE');
   }
   return { kind: type === 'tar' ? 'tar' : 'directory', path };
 }
 
 /** Whether the engine fetches this context itself. */
-export function isElsewhere(where: string): boolean {
-  return /^(docker-image|https?|git|ssh):\/\/|^git@/.test(where);
+export function isRemoteSource(source: string): boolean {
+  return /^(docker-image|https?|git|ssh):\/\/|^git@/.test(source);
 }
 
 /** Parses `--build-context name=directory`, `name=docker-image://alpine` or `name=https://host/repository.git`. */
@@ -109,14 +110,14 @@ export function parseContexts(flags: readonly string[]): ReadonlyMap<string, str
   return new Map(
     flags.map((flag): [string, string] => {
       const equals = flag.indexOf('=');
-      const where = flag.slice(equals + 1);
-      if (equals < 1 || where === '') {
-        throw refuse('--build-context', flag, 'expected NAME=DIRECTORY');
+      const source = flag.slice(equals + 1);
+      if (equals < 1 || source === '') {
+        throw invalidFlag('--build-context', flag, 'expected NAME=DIRECTORY');
       }
-      if (!isElsewhere(where) && statSync(where, { throwIfNoEntry: false })?.isDirectory() !== true) {
-        throw refuse('--build-context', flag, `${where} is not a directory`);
+      if (!isRemoteSource(source) && statSync(source, { throwIfNoEntry: false })?.isDirectory() !== true) {
+        throw invalidFlag('--build-context', flag, `${source} is not a directory`);
       }
-      return [flag.slice(0, equals), where];
+      return [flag.slice(0, equals), source];
     }),
   );
 }

@@ -21,10 +21,10 @@ import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
 import { packDirectory } from './build-context.ts';
-import { isElsewhere, type BuildOutput, type SecretSource } from './build-offers.ts';
+import { isRemoteSource, type BuildOutput, type SecretSource } from './build-offers.ts';
 
 /** The client resources that the builder can request during a build. */
-export interface BuildOffers {
+export interface SessionResources {
   readonly secrets: ReadonlyMap<string, SecretSource>;
   /** ssh-agent socket paths by ID. */
   readonly agents: ReadonlyMap<string, string>;
@@ -41,23 +41,23 @@ export interface BuildSession extends GrpcServer {
  * Opens a BuildKit session: a separate connection on which the CLI serves secrets, SSH agents and files to the builder.
  * Returns undefined if there is nothing to serve.
  */
-export async function offerToBuild(
+export async function openBuildSession(
   connection: Connection,
-  offers: BuildOffers,
+  resources: SessionResources,
 ): Promise<BuildSession | undefined> {
-  const { secrets, agents, contexts, output } = offers;
+  const { secrets, agents, contexts, output } = resources;
   if (secrets.size + agents.size + contexts.size === 0 && output === undefined) {
     return undefined;
   }
   const id = randomUUID();
   const socket = await connection.engineUpgrade('/session', { [SESSION_ID_HEADER]: id });
-  return { id, ...serveGrpc(socket, answersTo(offers)) };
+  return { id, ...serveGrpc(socket, sessionMethods(resources)) };
 }
 
 /** Returns the gRPC handlers of a BuildKit client, by method path. */
-export function answersTo(offers: BuildOffers): ReadonlyMap<string, GrpcMethod> {
+export function sessionMethods(resources: SessionResources): ReadonlyMap<string, GrpcMethod> {
   const agentOf = (id: string): string => {
-    const socket = offers.agents.get(id === '' ? 'default' : id);
+    const socket = resources.agents.get(id === '' ? 'default' : id);
     if (socket === undefined) {
       throw new GrpcError(GRPC.notFound, `no SSH agent was provided for ${id}; use --ssh`);
     }
@@ -67,7 +67,7 @@ export function answersTo(offers: BuildOffers): ReadonlyMap<string, GrpcMethod> 
     [
       '/moby.buildkit.secrets.v1.Secrets/GetSecret',
       unaryMethod(SESSION.idRequest, SESSION.secret, ({ id }) => {
-        const source = offers.secrets.get(id);
+        const source = resources.secrets.get(id);
         if (source === undefined) {
           throw new GrpcError(GRPC.notFound, `secret ${id} was not provided; use --secret`);
         }
@@ -93,8 +93,8 @@ export function answersTo(offers: BuildOffers): ReadonlyMap<string, GrpcMethod> 
       '/moby.upload.v1.Upload/Pull',
       async (call) => {
         const name = (call.metadata['urlpath']?.[0] ?? '').slice(1);
-        const directory = offers.contexts.get(decodeURIComponent(name));
-        if (directory === undefined || isElsewhere(directory)) {
+        const directory = resources.contexts.get(decodeURIComponent(name));
+        if (directory === undefined || isRemoteSource(directory)) {
           throw new GrpcError(GRPC.notFound, `build context ${name} not found`);
         }
         for await (const data of packDirectory(directory) as AsyncIterable<Buffer>) {
@@ -105,10 +105,10 @@ export function answersTo(offers: BuildOffers): ReadonlyMap<string, GrpcMethod> 
     [
       '/moby.filesync.v1.FileSend/DiffCopy',
       async (call) => {
-        if (offers.output === undefined) {
+        if (resources.output === undefined) {
           throw new GrpcError(GRPC.notFound, 'no output was requested');
         }
-        const { target, ended } = openOutput(offers.output);
+        const { target, ended } = openOutput(resources.output);
         await pipeline(openTunnel(call), target);
         await ended;
       },

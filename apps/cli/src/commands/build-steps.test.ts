@@ -13,9 +13,9 @@ test.each<[string, readonly string[], string]>([
   ['a file that is new', [FROM, CACHED, COPIED, END], FROM + CACHED + COPIED + END],
   ['a program that speaks', [FROM, 'Step 2/3 : RUN make\n', 'cc\n'], `${FROM}Step 2/3 : RUN make\ncc\n`],
   ['a warning', [FROM, CACHED, '[Warning] no such arg\n'], `${FROM}${CACHED}[Warning] no such arg\n`],
-])('%s', (_name, pieces, shown) => {
+])('%s', (_name, chunks, shown) => {
   const steps = new BuildSteps();
-  expect(pieces.map((piece) => steps.take(piece)).join('')).toBe(shown);
+  expect(chunks.map((piece) => steps.take(piece)).join('')).toBe(shown);
   expect(steps.isShown).toBe(shown !== '');
 });
 

@@ -5,12 +5,12 @@ import type { Command } from 'commander';
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
-import { harmlessButColours } from '../harmless.ts';
+import { sanitizeKeepingColors } from '../harmless.ts';
 import { note } from '../output.ts';
 import { action, collect } from '../run.ts';
-import { openContext, parsePairs, type ContextToSend } from './build-context.ts';
-import { isElsewhere, parseAgents, parseContexts, parseOutput, parseSecrets } from './build-offers.ts';
-import { offerToBuild, type BuildSession } from './build-session.ts';
+import { openContext, parsePairs, type BuildContext } from './build-context.ts';
+import { isRemoteSource, parseAgents, parseContexts, parseOutput, parseSecrets } from './build-offers.ts';
+import { openBuildSession, type BuildSession } from './build-session.ts';
 
 interface BuildFlags {
   readonly tag?: string[];
@@ -84,13 +84,13 @@ export function registerBuild(program: Command): void {
     .option('-q, --quiet', 'print only the image ID')
     .action(
       action<BuildFlags>(async ({ connection, options, args }) => {
-        const [where = '.'] = args;
-        const session = await offer(connection, options);
+        const [source = '.'] = args;
+        const session = await openSession(connection, options);
         try {
-          const context = await openContext(where, options.file, process.stdin);
+          const context = await openContext(source, options.file, process.stdin);
           const query = buildQuery({ ...options, session: session?.id }, context);
           const lines = await connection.engineStream(`/build?${query}`, context.archive);
-          const imageId = await show(lines as AsyncIterable<BuildLine>, options);
+          const imageId = await printBuildOutput(lines as AsyncIterable<BuildLine>, options);
           if (options.iidfile !== undefined && imageId !== undefined) {
             writeFileSync(options.iidfile, imageId);
           }
@@ -101,11 +101,11 @@ export function registerBuild(program: Command): void {
     );
 }
 
-function offer(
+function openSession(
   connection: Connection,
   { secret = [], ssh = [], buildContext = [], output }: BuildFlags,
 ): Promise<BuildSession | undefined> {
-  return offerToBuild(connection, {
+  return openBuildSession(connection, {
     secrets: parseSecrets(secret, process.env),
     agents: parseAgents(ssh, process.env),
     contexts: parseContexts(buildContext),
@@ -116,7 +116,7 @@ function offer(
 /** Builds the query string of `POST /build`. */
 export function buildQuery(
   flags: Partial<BuildFlags> & { readonly session?: string | undefined },
-  context: Pick<ContextToSend, 'remote' | 'dockerfile'>,
+  context: Pick<BuildContext, 'remote' | 'dockerfile'>,
 ): string {
   const query = new URLSearchParams();
   const set = (name: string, value: string | undefined): void => {
@@ -144,23 +144,23 @@ export function buildQuery(
   set('session', flags.session);
   if (flags.buildContext !== undefined && flags.buildContext.length > 0) {
     // The builder fetches a local directory through the session, on demand.
-    const places = [...parseContexts(flags.buildContext)].map(([name, where]) => [
+    const sources = [...parseContexts(flags.buildContext)].map(([name, source]) => [
       name,
-      isElsewhere(where) ? where : `http://buildkit-session/${encodeURIComponent(name)}`,
+      isRemoteSource(source) ? source : `http://buildkit-session/${encodeURIComponent(name)}`,
     ]);
-    set('contexts', JSON.stringify(Object.fromEntries(places)));
+    set('contexts', JSON.stringify(Object.fromEntries(sources)));
   }
   set('output', flags.output === undefined ? undefined : 'tar');
   return query.toString();
 }
 
 /** Prints the build output and returns the image ID. Prints to stderr if `--output` uses stdout. */
-async function show(
+async function printBuildOutput(
   lines: AsyncIterable<BuildLine>,
   { output }: Pick<BuildFlags, 'output'>,
 ): Promise<string | undefined> {
-  const isTaken = output !== undefined && parseOutput(output).path === '-';
-  const screen = isTaken ? process.stderr : process.stdout;
+  const isStdoutInUse = output !== undefined && parseOutput(output).path === '-';
+  const out = isStdoutInUse ? process.stderr : process.stdout;
   let imageId: string | undefined;
   for await (const line of lines) {
     imageId = line.aux?.ID ?? imageId;
@@ -168,7 +168,7 @@ async function show(
       throw new SwarmError('failed_precondition', line.errorDetail.message);
     }
     if (line.stream !== undefined) {
-      screen.write(screen.isTTY ? harmlessButColours(line.stream) : line.stream);
+      out.write(out.isTTY ? sanitizeKeepingColors(line.stream) : line.stream);
     } else if (line.status !== undefined && line.progressDetail?.current === undefined) {
       note(`${line.id === undefined ? '' : `${line.id}: `}${line.status}`);
     }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { digestToRun, type HostImage } from './built-digest.ts';
+import { pinnedReference, type HostImage } from './built-digest.ts';
 
 const image: HostImage = { id: 'sha256:new', manifest: 'sha256:m', digests: ['other@sha256:x'] };
 const OLD: HostImage = { ...image, id: 'sha256:old' };
@@ -15,14 +15,14 @@ test.each<[string, Partial<HostImage>, Readonly<Record<string, HostImage>>, stri
   ],
   ['as before, while that is the same image', {}, { before: image }, 'before'],
   ['not as before, once it is another', {}, { before: OLD }, 'host:5000/shop:1@sha256:m'],
-])('%s', async (_name, more, known, reference) => {
-  const find = (name: string) => Promise.resolve(known[name]);
+])('%s', async (_name, overrides, images, reference) => {
+  const find = (name: string) => Promise.resolve(images[name]);
   expect(
-    await digestToRun('host:5000/shop:1', { image: { ...image, ...more }, present: 'before' }, find),
+    await pinnedReference('host:5000/shop:1', { image: { ...image, ...overrides }, present: 'before' }, find),
   ).toBe(reference);
 });
 
 test('returns no reference when the engine reports no digest', async () => {
   const old = { image: { ...image, manifest: undefined }, present: undefined };
-  expect(await digestToRun('shop', old, () => Promise.resolve(undefined))).toBeUndefined();
+  expect(await pinnedReference('shop', old, () => Promise.resolve(undefined))).toBeUndefined();
 });

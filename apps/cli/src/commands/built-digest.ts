@@ -14,7 +14,7 @@ export type FindImage = (reference: string) => Promise<HostImage | undefined>;
  * Returns the digest reference under which a stack runs a local image. Keeps the deployed reference if it resolves to
  * the same image, so that tasks do not restart. Returns undefined if the engine is too old to report a digest.
  */
-export async function digestToRun(
+export async function pinnedReference(
   name: string,
   { image, present }: { readonly image: HostImage; readonly present: string | undefined },
   find: FindImage,
@@ -22,9 +22,9 @@ export async function digestToRun(
   if (present !== undefined && (await find(present))?.id === image.id) {
     return present;
   }
-  const inRegistry = `${name.replace(/:[^:/]*$/, '')}@`;
+  const prefix = `${name.replace(/:[^:/]*$/, '')}@`;
   // Prefer the registry's digest: it may cover several platforms, and the local manifest covers only one.
-  const pushed = image.digests.find((reference) => reference.startsWith(inRegistry));
-  const digest = pushed?.slice(inRegistry.length) ?? image.manifest;
+  const pushed = image.digests.find((reference) => reference.startsWith(prefix));
+  const digest = pushed?.slice(prefix.length) ?? image.manifest;
   return digest === undefined ? undefined : `${name}@${digest}`;
 }

@@ -5,7 +5,7 @@ import { HostRight } from '@skep/model';
 
 import { print } from '../output.ts';
 import { action } from '../run.ts';
-import { parseHostRights } from './host-rights.ts';
+import { parseHostPermissions } from './host-rights.ts';
 import { printUnlockKey } from './recovery.ts';
 
 interface SettingsOptions {
@@ -67,14 +67,15 @@ export function settingsPatch(options: SettingsOptions): Result<Record<string, u
   const patch: Record<string, unknown> = defined({
     autoLockManagers: autolock === undefined ? undefined : autolock === 'true',
     ca: certExpiry === undefined ? undefined : { nodeCertExpiryNs: nanoseconds(certExpiry) },
-    deployerPermissions: deployerPermissions === undefined ? undefined : parseHostRights(deployerPermissions),
+    deployerPermissions:
+      deployerPermissions === undefined ? undefined : parseHostPermissions(deployerPermissions),
     dispatcher:
       dispatcherHeartbeat === undefined ? undefined : { heartbeatPeriodNs: nanoseconds(dispatcherHeartbeat) },
     maskSensitiveValues:
       options.maskSensitiveValues === undefined ? undefined : options.maskSensitiveValues === 'true',
     orchestration:
       taskHistoryLimit === undefined ? undefined : { taskHistoryRetentionLimit: Number(taskHistoryLimit) },
-    restrictLoopback: switchOf(options.restrictLoopback),
+    restrictLoopback: parseBoolean(options.restrictLoopback),
     volumeFailover: volumeFailover === undefined ? undefined : volumeFailover === 'true',
   });
   return Object.keys(patch).length > 0
@@ -82,6 +83,7 @@ export function settingsPatch(options: SettingsOptions): Result<Record<string, u
     : fail('invalid_argument', 'nothing to update; see "swarm update --help" for the settings');
 }
 
-const switchOf = (text?: string): boolean | undefined => (text === undefined ? undefined : text === 'true');
+const parseBoolean = (text?: string): boolean | undefined =>
+  text === undefined ? undefined : text === 'true';
 
 const nanoseconds = (duration: string): number => unwrap(parseDurationMs(duration)) * NS_PER_MS;

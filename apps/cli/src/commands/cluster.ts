@@ -5,7 +5,7 @@ import { SwarmError, formatHostPort } from '@skep/kernel';
 import type { Connection } from '../connection/connection.ts';
 import { fingerprintOf } from '../connection/fingerprint.ts';
 import { hostInfo, hostInfoOfCluster, type HostInfo } from '../connection/host-info.ts';
-import { note, print, printExactly, printObject } from '../output.ts';
+import { note, print, printRaw, printObject } from '../output.ts';
 import { action } from '../run.ts';
 import { confirmHostData } from './volume/node-data.ts';
 
@@ -39,13 +39,13 @@ export function registerCluster(program: Command): void {
     )
     .action(
       action<InitOptions>(async ({ connection, options }) => {
-        const { autolock, ...wanted } = options;
+        const { autolock, ...request } = options;
         if (options.forceNewCluster === true) {
-          await forceNewCluster(connection, wanted);
+          await forceNewCluster(connection, request);
           return;
         }
-        const made = (await connection.local('POST', '/local/v1/init', wanted)) as { nodeId?: string };
-        print(`Cluster initialized: this node (${made.nodeId ?? ''}) is now a manager.\n`);
+        const created = (await connection.local('POST', '/local/v1/init', request)) as { nodeId?: string };
+        print(`Cluster initialized: this node (${created.nodeId ?? ''}) is now a manager.\n`);
         if (autolock === true) {
           await connection.client.call('patchCluster', { body: { autoLockManagers: true } });
           const { unlockKey } = await connection.client.call('getUnlockKey', {});
@@ -169,9 +169,7 @@ function registerTokens(program: Command): void {
     .action(
       action<{ fingerprint?: boolean }>(async ({ connection, options }) => {
         const { ca } = await connection.client.call('getCluster', {});
-        printExactly(
-          options.fingerprint === true ? `${fingerprintOf(ca.certificatePem)}\n` : ca.certificatePem,
-        );
+        printRaw(options.fingerprint === true ? `${fingerprintOf(ca.certificatePem)}\n` : ca.certificatePem);
       }),
     );
   program
@@ -192,7 +190,7 @@ function registerTokens(program: Command): void {
 
 /** Renders one line per field and omits empty fields. */
 export function renderInfo(info: HostInfo): string {
-  const facts: readonly (readonly [string, string | undefined])[] = [
+  const fields: readonly (readonly [string, string | undefined])[] = [
     ['Host', info.hostname],
     ['Version', info.version],
     ['Cluster', info.state],
@@ -200,12 +198,12 @@ export function renderInfo(info: HostInfo): string {
     ['Node', info.nodeId],
     ['Address', info.nodeAddr],
     ['Managers', (info.managers ?? []).map(({ addr }) => addr).join(', ')],
-    ['RBAC', info.deployerPermissions === undefined ? undefined : rightsText(info.deployerPermissions)],
+    ['RBAC', info.deployerPermissions === undefined ? undefined : permissionsText(info.deployerPermissions)],
     ['Volumes', info.volumeFailover === undefined ? undefined : failoverText(info.volumeFailover)],
     ['Recovery', info.recovery && 'waiting for volumes; run "swarm recover"'],
     ['Error', info.error],
   ];
-  return facts
+  return fields
     .flatMap(([name, value]) =>
       value === undefined || value === '' ? [] : `${`${name}:`.padEnd(10)}${value}`,
     )
@@ -218,8 +216,8 @@ function failoverText(isEnabled: boolean): string {
     : 'failover disabled: tasks stay with their data';
 }
 
-function rightsText(rights: readonly string[] | null): string {
-  return rights === null
+function permissionsText(permissions: readonly string[] | null): string {
+  return permissions === null
     ? 'deployers have unrestricted host access; "swarm update --deployer-permissions none" restricts it'
-    : `host permissions of deployers: ${rights.length === 0 ? 'none' : rights.join(', ')}`;
+    : `host permissions of deployers: ${permissions.length === 0 ? 'none' : permissions.join(', ')}`;
 }

@@ -7,8 +7,8 @@ import { action } from '../run.ts';
 import { readBytes } from './read-bytes.ts';
 
 /** Registers `swarm secret compare`. The manager compares the values, because a secret cannot be read back. */
-export function registerCompare(noun: Command): void {
-  noun
+export function registerCompare(group: Command): void {
+  group
     .command('compare <name> [file]')
     .description('compare a secret with a file, stdin or another secret; exit with code 1 if they differ')
     .option('--with <name>', 'compare with another secret, or with a previous value such as db_password.1')

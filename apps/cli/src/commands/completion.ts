@@ -15,30 +15,30 @@ export function registerCompletion(program: Command): void {
 
 /** Generates the bash completion script from the command tree. */
 export function renderCompletion(program: Command): string {
-  const nouns = visibleCommands(program).map((command) => command.name());
+  const groups = visibleCommands(program).map((command) => command.name());
   const cases = program.commands
     .filter(({ commands }) => commands.length > 0)
     .map(
-      (noun) =>
-        `    ${noun.name()}) words="${visibleCommands(noun)
-          .map((verb) => verb.name())
+      (group) =>
+        `    ${group.name()}) words="${visibleCommands(group)
+          .map((subcommand) => subcommand.name())
           .join(' ')}" ;;`,
     );
-  const flags = program.commands.flatMap((noun) =>
-    [noun, ...visibleCommands(noun)].map((command) => {
-      const path = command === noun ? noun.name() : `${noun.name()} ${command.name()}`;
+  const flags = program.commands.flatMap((group) =>
+    [group, ...visibleCommands(group)].map((command) => {
+      const path = command === group ? group.name() : `${group.name()} ${command.name()}`;
       const names = visibleOptions(command)
         .map((option) => option.long ?? '')
         .filter((name) => name !== '');
       // In a command without subcommands, the second word is an argument or a flag.
-      const rest = command === noun && noun.commands.length === 0 ? '" "*' : '';
+      const rest = command === group && group.commands.length === 0 ? '" "*' : '';
       return `    "${path}"${rest}) flags="${names.join(' ')}" ;;`;
     }),
   );
   return [
     '_swarm() {',
     '  local current="${COMP_WORDS[COMP_CWORD]}" noun="${COMP_WORDS[1]}" verb="${COMP_WORDS[2]}" words="" flags=""',
-    `  if [ "$COMP_CWORD" -eq 1 ]; then COMPREPLY=($(compgen -W "${nouns.join(' ')}" -- "$current")); return; fi`,
+    `  if [ "$COMP_CWORD" -eq 1 ]; then COMPREPLY=($(compgen -W "${groups.join(' ')}" -- "$current")); return; fi`,
     '  case "$noun" in',
     ...cases,
     '  esac',

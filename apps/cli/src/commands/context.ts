@@ -126,18 +126,18 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
     .map((line) => line.split(';')[0] ?? '')
     .join('; ');
   const { role } = JSON.parse(text) as { role: string };
-  const makeToken = (tokenName: string) =>
+  const createToken = (tokenName: string) =>
     call('POST', '/tokens', { name: tokenName, role, days: Number(options.days) }, { cookie });
   const tokenName = `${LOGIN_TOKEN_PREFIX}${hostname()}`.slice(0, 100);
-  let made = await makeToken(tokenName);
-  if (made.statusCode === 409) {
+  let created = await createToken(tokenName);
+  if (created.statusCode === 409) {
     // An earlier login from this host has the name, and another context may still use its token.
-    await made.body.dump();
-    made = await makeToken(`${tokenName} ${new Date().toISOString().replace(/[^\d]/g, '')}`);
+    await created.body.dump();
+    created = await createToken(`${tokenName} ${new Date().toISOString().replace(/[^\d]/g, '')}`);
   }
-  const answer = await made.body.text();
+  const response = await created.body.text();
   await call('DELETE', '/session', undefined, { cookie });
-  const { token } = readPlain(made.statusCode, answer) as { token: string };
+  const { token } = readPlain(created.statusCode, response) as { token: string };
   const name = options.name ?? new URL(target.url).hostname;
   const file = readContexts();
   writeContexts({
@@ -154,7 +154,7 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
 
 /** Returns the manager's root CA if it matches the fingerprint or the user accepts it. */
 async function trustedCa(url: URL, fingerprint: string | undefined): Promise<string> {
-  const root = await shownRoot(url);
+  const root = await fetchRootCertificate(url);
   const actual = fingerprintOf(root);
   if (fingerprint !== undefined) {
     if (!hasFingerprint(root, fingerprint)) {
@@ -171,31 +171,31 @@ async function trustedCa(url: URL, fingerprint: string | undefined): Promise<str
       `--ca-fingerprint is required without a terminal; the manager's CA has fingerprint ${actual}`,
     );
   }
-  const answer = await confirm({
+  const response = await confirm({
     message: `The manager's CA has this fingerprint:\n  ${actual}\nDo you trust it?`,
     initialValue: false,
   });
-  if (isCancel(answer) || !answer) {
+  if (isCancel(response) || !response) {
     throw new SwarmError('cancelled', 'sign-in cancelled: the CA is not trusted');
   }
   return root.toString();
 }
 
-function shownRoot(url: URL): Promise<X509Certificate> {
+function fetchRootCertificate(url: URL): Promise<X509Certificate> {
   return new Promise((resolve, reject) => {
     // Only the certificate is read over this connection; nothing is sent before it is trusted.
     const socket = connectTls(
       { host: url.hostname, port: Number(url.port || 443), rejectUnauthorized: false },
       () => {
-        let shown = socket.getPeerCertificate(true);
+        let certificate = socket.getPeerCertificate(true);
         while (
-          (shown.issuerCertificate as typeof shown | undefined) !== undefined &&
-          shown.issuerCertificate.fingerprint256 !== shown.fingerprint256
+          (certificate.issuerCertificate as typeof certificate | undefined) !== undefined &&
+          certificate.issuerCertificate.fingerprint256 !== certificate.fingerprint256
         ) {
-          shown = shown.issuerCertificate;
+          certificate = certificate.issuerCertificate;
         }
         socket.end();
-        resolve(new X509Certificate(shown.raw));
+        resolve(new X509Certificate(certificate.raw));
       },
     );
     socket.on('error', (error: Error) =>
@@ -212,9 +212,9 @@ async function readPassword(isStdin: boolean): Promise<string> {
     }
     return text.replace(/\r?\n$/, '');
   }
-  const answer = await askPassword({ message: 'Password' });
-  if (isCancel(answer)) {
+  const response = await askPassword({ message: 'Password' });
+  if (isCancel(response)) {
     throw new SwarmError('cancelled', 'cancelled at the password prompt');
   }
-  return answer;
+  return response;
 }

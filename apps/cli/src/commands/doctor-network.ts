@@ -7,7 +7,7 @@ import type { Finding } from './volume/doctor.ts';
 const NAMES_MAX = 8;
 
 /** Joins node names and truncates a long list. */
-export function namesOf(nodes: readonly Node[]): string {
+export function formatNodeNames(nodes: readonly Node[]): string {
   const rest = nodes.length - NAMES_MAX;
   return [...nodes.slice(0, NAMES_MAX).map(nodeName), ...(rest > 0 ? [`+${String(rest)}`] : [])].join(', ');
 }
@@ -19,7 +19,7 @@ export function checkDataPath(nodes: readonly Node[]): Finding[] {
   const failing = nodes.filter((node) => conditionFindings(node).some(isDataPathFinding));
   const findings: Finding[] = [];
   if (failing.length > 0) {
-    findings.push({ isOk: false, text: `data path: probes to ${namesOf(failing)} are lost` });
+    findings.push({ isOk: false, text: `data path: probes to ${formatNodeNames(failing)} are lost` });
   } else if (probed.length > 1) {
     const text = `data path: small and full-size probes pass between ${String(probed.length)} nodes`;
     findings.push({ isOk: true, text });
@@ -29,7 +29,7 @@ export function checkDataPath(nodes: readonly Node[]): Finding[] {
     findings.push({
       isOk: true,
       isHint: true,
-      text: `data path: not checked on ${namesOf(unprobed)} (${why})`,
+      text: `data path: not checked on ${formatNodeNames(unprobed)} (${why})`,
     });
   }
   return findings;

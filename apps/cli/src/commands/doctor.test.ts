@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { judgeBackups } from './doctor.ts';
+import { evaluateBackups } from './doctor.ts';
 
 const DAY = 86_400_000;
 const meta = { id: 'b', version: 1, createdAtMs: 0, updatedAtMs: 0, destination: '/mnt/b', nodeId: 'n' };
@@ -28,8 +28,8 @@ test.each([
   ],
   ['one whose backups fail now', { isScheduled: true, items: [failed, good], bornMs: 0 }, [false, true]],
   ['one that made backups once', { isScheduled: false, items: [good], bornMs: 0 }, [false]],
-])('%s', (_what, known, wanted) => {
-  const findings = judgeBackups(known, 10 * DAY);
-  expect(findings.map(({ isOk }) => isOk)).toEqual(wanted);
+])('%s', (_name, state, expected) => {
+  const findings = evaluateBackups(state, 10 * DAY);
+  expect(findings.map(({ isOk }) => isOk)).toEqual(expected);
   expect(findings.every(({ text }) => text.startsWith('backups: '))).toBe(true);
 });

@@ -8,7 +8,7 @@ import { ago, print } from '../output.ts';
 import { terminalReader } from '../terminal-reader.ts';
 import { lastLines } from '../wait/last-lines.ts';
 import { loopsOf, tell } from '../wait/trouble.ts';
-import { checkDataPath, checkHostNetwork, namesOf } from './doctor-network.ts';
+import { checkDataPath, checkHostNetwork, formatNodeNames } from './doctor-network.ts';
 import { checkConditions, checkHostConditions } from './node-conditions.ts';
 import { checkLoopback } from './doctor-loopback.ts';
 import { checkMasking } from './doctor-access.ts';
@@ -19,11 +19,11 @@ import { rolloutNote } from './service/rollout-notes.ts';
 /** These checks read the manager's copy of the state, which is outdated without a quorum. */
 const NEED_QUORUM: ReadonlySet<string> = new Set(['nodes', 'volumes', 'backups']);
 
-type Look = (connection: Connection) => Promise<readonly Finding[]>;
+type Check = (connection: Connection) => Promise<readonly Finding[]>;
 
 /** The checks, in order. A check that throws is reported as a failure. */
-const LOOKS: Readonly<Record<string, Look>> = {
-  'this host': lookAtHost,
+const CHECKS: Readonly<Record<string, Check>> = {
+  'this host': checkHost,
   managers: async ({ client }) => {
     const raft = await client.call('getRaft', {});
     return [
@@ -43,7 +43,7 @@ const LOOKS: Readonly<Record<string, Look>> = {
       ...checkDataPath(items),
     ];
   },
-  services: lookAtServices,
+  services: checkServices,
   volumes: async ({ client }) => {
     const placements = await readPlacements(client);
     if (placements === undefined) {
@@ -53,14 +53,14 @@ const LOOKS: Readonly<Record<string, Look>> = {
     const older = items.filter(
       ({ description }) => description && !supports({ description }, 'volumeInventory'),
     );
-    const text = `volumes: not checked on ${namesOf(older)} (older version)`;
+    const text = `volumes: not checked on ${formatNodeNames(older)} (older version)`;
     return [
       ...checkVolumes(placements, Date.now()),
       ...(older.length > 0 ? [{ isOk: true, isHint: true, text }] : []),
     ];
   },
   backups: (connection) =>
-    lookAtBackups(connection).catch((error: unknown) => {
+    checkBackups(connection).catch((error: unknown) => {
       // A 0.1.0 manager has no backup schedule endpoint.
       if (isSwarmError(error, 'not_found')) {
         return [];
@@ -77,8 +77,8 @@ const LOOKS: Readonly<Record<string, Look>> = {
 };
 
 /** A worker cannot read the state of the cluster. */
-const WORKER_LOOKS: Readonly<Record<string, Look>> = {
-  'this host': lookAtHost,
+const WORKER_CHECKS: Readonly<Record<string, Check>> = {
+  'this host': checkHost,
   cluster: () =>
     Promise.resolve([
       { isOk: true, isHint: true, text: 'cluster: not checked on a worker; run "swarm doctor" on a manager' },
@@ -92,16 +92,16 @@ async function isWorker(connection: Connection): Promise<boolean> {
 }
 
 /** Runs `swarm doctor`: prints the result of each check, and sets exit code 1 if any fails. */
-export async function examine(connection: Connection): Promise<void> {
+export async function runDoctor(connection: Connection): Promise<void> {
   let isAllOk = true;
   const raft = await connection.client.call('getRaft', {}).catch(() => undefined);
-  for (const [what, look] of Object.entries(
-    raft === undefined && (await isWorker(connection)) ? WORKER_LOOKS : LOOKS,
+  for (const [section, check] of Object.entries(
+    raft === undefined && (await isWorker(connection)) ? WORKER_CHECKS : CHECKS,
   )) {
-    const findings = await look(connection).catch((error: unknown): Finding[] => [
-      { isOk: false, text: `${what}: ${errorMessage(error)}` },
+    const findings = await check(connection).catch((error: unknown): Finding[] => [
+      { isOk: false, text: `${section}: ${errorMessage(error)}` },
     ]);
-    const isStale = raft?.hasQuorum !== true && NEED_QUORUM.has(what);
+    const isStale = raft?.hasQuorum !== true && NEED_QUORUM.has(section);
     for (const { isOk, isHint = false, text } of isStale ? findings.map(asUnchecked) : findings) {
       print(`${isHint ? 'hint' : isOk ? 'ok  ' : 'BAD '} ${text}`);
       isAllOk &&= isOk;
@@ -117,7 +117,7 @@ function asUnchecked(finding: Finding): Finding {
 }
 
 /** A remote connection has no local host to check. */
-async function lookAtHost(connection: Connection): Promise<readonly Finding[]> {
+async function checkHost(connection: Connection): Promise<readonly Finding[]> {
   if (connection.target.kind !== 'socket') {
     return [
       {
@@ -140,7 +140,7 @@ async function lookAtHost(connection: Connection): Promise<readonly Finding[]> {
   ];
 }
 
-async function lookAtServices(connection: Connection): Promise<readonly Finding[]> {
+async function checkServices(connection: Connection): Promise<readonly Finding[]> {
   if (!(await connection.client.call('getRaft', {})).hasQuorum) {
     return [{ isOk: false, text: 'services: state unknown, because the managers have no leader' }];
   }
@@ -152,7 +152,7 @@ async function lookAtServices(connection: Connection): Promise<readonly Finding[
   const bad = items.filter(
     (service) =>
       rolloutNote(service) !== undefined ||
-      (isJob(service.spec.mode.type) ? service.why !== undefined : isShort(service)),
+      (isJob(service.spec.mode.type) ? service.why !== undefined : isUnderReplicated(service)),
   );
   const names = bad.map(({ spec }) => spec.name).join(', ');
   const nowMs = Date.now();
@@ -179,7 +179,7 @@ async function lookAtServices(connection: Connection): Promise<readonly Finding[
  * Whether a service lacks tasks. A completed one-shot task is not missing, and a global service does not count it as
  * desired.
  */
-function isShort({
+function isUnderReplicated({
   spec,
   tasks: { running, desired, completed = 0 },
   why,
@@ -190,27 +190,27 @@ function isShort({
 }
 
 /** A cluster that is older than this should have a backup. */
-const NO_BACKUP_MS = 3 * 86_400_000;
+const BACKUP_GRACE_MS = 3 * 86_400_000;
 
-async function lookAtBackups({ client }: Connection): Promise<readonly Finding[]> {
+async function checkBackups({ client }: Connection): Promise<readonly Finding[]> {
   const [{ schedule }, { items }, cluster] = await Promise.all([
     client.call('getBackupSchedule', {}),
     client.call('listBackups', {}),
     client.call('getCluster', {}),
   ]);
-  return judgeBackups({ isScheduled: schedule !== null, items, bornMs: cluster.createdAtMs }, Date.now());
+  return evaluateBackups({ isScheduled: schedule !== null, items, bornMs: cluster.createdAtMs }, Date.now());
 }
 
 /** Reports failed or incomplete backups, and the age or absence of the last good one. */
-export function judgeBackups(
-  known: {
+export function evaluateBackups(
+  state: {
     readonly isScheduled: boolean;
     readonly items: ResponseOf<'listBackups'>['items'];
     readonly bornMs: number;
   },
   nowMs: number,
 ): readonly Finding[] {
-  const { isScheduled, items, bornMs } = known;
+  const { isScheduled, items, bornMs } = state;
   const last = isScheduled
     ? items.find(({ rev, error }) => rev !== undefined && error === undefined)
     : undefined;
@@ -230,7 +230,7 @@ export function judgeBackups(
   const text = `backups: ${isScheduled ? 'none yet' : 'not scheduled; run "swarm backup schedule"'}`;
   return [
     ...problems,
-    nowMs - bornMs < NO_BACKUP_MS ? { isOk: true, isHint: true, text } : { isOk: false, text },
+    nowMs - bornMs < BACKUP_GRACE_MS ? { isOk: true, isHint: true, text } : { isOk: false, text },
   ];
 }
 

@@ -4,13 +4,13 @@ import { SwarmError, formatBytes } from '@skep/kernel';
 
 import { ago, note, print, printList, printObjects, type ListOptions } from '../output.ts';
 import { action, addFormatOption, addListOptions, collect } from '../run.ts';
-import { asksNodes, printHostList, type HostNoun, type NodeOptions } from './host-lists.ts';
+import { selectsNodes, printHostList, type ResourceKind, type NodeOptions } from './host-lists.ts';
 import { shortDigest } from './image-names.ts';
 import { registerImagePush } from './image-push.ts';
 
 /** Describes a command group for a local engine resource. The paths belong to the Docker Engine API. */
-interface EngineNoun {
-  readonly noun: HostNoun;
+interface EngineResource {
+  readonly noun: ResourceKind;
   readonly description: string;
   readonly listPath: string;
   readonly header: readonly string[];
@@ -31,7 +31,7 @@ const all = (value: unknown): string => (Array.isArray(value) ? value.map(text).
 const hexId = (value: unknown): string => shortDigest(text(value));
 const when = (value: unknown): string => (typeof value === 'number' ? ago(value * 1000, Date.now()) : '');
 
-const NOUNS: readonly EngineNoun[] = [
+const RESOURCES: readonly EngineResource[] = [
   {
     noun: 'container',
     description: 'manage the containers on this host, including those of tasks',
@@ -71,50 +71,50 @@ const NOUNS: readonly EngineNoun[] = [
 ];
 
 /** Registers `swarm container` and `swarm image`. The Docker CLI covers the other engine commands. */
-export function registerEngineNouns(program: Command): void {
-  for (const noun of NOUNS) {
-    const command = registerNoun(program, noun);
-    noun.registerMore?.(command);
+export function registerEngine(program: Command): void {
+  for (const resource of RESOURCES) {
+    const command = registerResource(program, resource);
+    resource.registerMore?.(command);
   }
 }
 
-function registerNoun(program: Command, noun: EngineNoun): Command {
-  const command = program.command(noun.noun).description(noun.description);
+function registerResource(program: Command, resource: EngineResource): Command {
+  const command = program.command(resource.noun).description(resource.description);
   addListOptions(
     command
-      .command(noun.isFoundByName === true ? 'ls [name...]' : 'ls')
+      .command(resource.isFoundByName === true ? 'ls [name...]' : 'ls')
       .description(
-        `list the ${noun.noun}s on this host or on other nodes` +
-          (noun.isFoundByName === true ? '; with a name, show which nodes have the image' : ''),
+        `list the ${resource.noun}s on this host or on other nodes` +
+          (resource.isFoundByName === true ? '; with a name, show which nodes have the image' : ''),
       )
-      .option('--all-nodes', `list the ${noun.noun}s on all nodes`)
-      .option('--node <name>', `list the ${noun.noun}s on this node (repeatable)`, collect),
+      .option('--all-nodes', `list the ${resource.noun}s on all nodes`)
+      .option('--node <name>', `list the ${resource.noun}s on this node (repeatable)`, collect),
   ).action(
     action<NodeOptions>(async ({ connection, options, args }) => {
-      if (asksNodes(options) || args.length > 0) {
-        await printHostList(connection.client, noun.noun, { options, names: args });
+      if (selectsNodes(options) || args.length > 0) {
+        await printHostList(connection.client, resource.noun, { options, names: args });
         return;
       }
-      const items = (await connection.engine('GET', noun.listPath)) as Record<string, unknown>[];
-      printList({ items, header: noun.header, row: noun.row, id: noun.id }, options);
+      const items = (await connection.engine('GET', resource.listPath)) as Record<string, unknown>[];
+      printList({ items, header: resource.header, row: resource.row, id: resource.id }, options);
     }),
   );
   addFormatOption(
-    command.command('inspect <name...>').description(`show detailed information on ${noun.noun}s`),
+    command.command('inspect <name...>').description(`show detailed information on ${resource.noun}s`),
   ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
-      const found = args.map((name) => connection.engine('GET', noun.inspectPath(name)));
+      const found = args.map((name) => connection.engine('GET', resource.inspectPath(name)));
       printObjects(await Promise.all(found), options);
     }),
   );
   command
     .command('rm <name...>')
-    .description(`remove ${noun.noun}s`)
-    .option('-f, --force', `remove the ${noun.noun} even if it is in use`)
+    .description(`remove ${resource.noun}s`)
+    .option('-f, --force', `remove the ${resource.noun} even if it is in use`)
     .action(
       action<{ force?: boolean }>(async ({ connection, options, args }) => {
         for (const name of args) {
-          await connection.engine('DELETE', noun.removePath(name, options.force === true));
+          await connection.engine('DELETE', resource.removePath(name, options.force === true));
           print(name);
         }
       }),

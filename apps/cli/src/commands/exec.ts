@@ -32,14 +32,14 @@ export function registerExec(program: Command): void {
       action<ExecOptions>(async ({ connection, options, args }) => {
         const [name = '', ...command] = args;
         const isShell = command.length === 0;
-        const wanted: ExecOptions = isShell
+        const effective: ExecOptions = isShell
           ? { ...options, tty: process.stdin.isTTY, interactive: true }
           : options;
         process.exitCode = await execute(
           connection,
           (await findTask(connection, name, { isRunning: true })).id,
           {
-            ...wanted,
+            ...effective,
             command,
           },
         );
@@ -53,7 +53,7 @@ interface Execution extends ExecOptions {
 
 function execute(connection: Connection, taskId: string, options: Execution): Promise<number> {
   const socket = connection.openSocket(execPath(taskId));
-  const printed = controlOutputFlow(socket);
+  const acknowledge = controlOutputFlow(socket);
   const isTty = options.tty === true;
   const send = (frame: ExecClientFrame): void => socket.send(JSON.stringify(frame));
   const size = (): { cols: number; rows: number } => ({
@@ -94,7 +94,7 @@ function execute(connection: Connection, taskId: string, options: Execution): Pr
     socket.on('message', (data: Buffer, isBinary: boolean) => {
       if (isBinary) {
         writeOutput(data, isTty);
-        printed(data.length);
+        acknowledge(data.length);
         return;
       }
       const frame = JSON.parse(data.toString()) as ExecServerFrame;

@@ -21,14 +21,14 @@ export async function findTask(
     items.find((task) => `${task.serviceName}.${String(task.slot)}` === name) ??
     items.find(({ serviceName }) => serviceName === name);
   if (found === undefined) {
-    const hint = (await scaledAway(client, name)) ?? '"swarm service ps" lists the tasks of a service';
+    const hint = (await scaleDownHint(client, name)) ?? '"swarm service ps" lists the tasks of a service';
     throw new SwarmError('not_found', `no ${isRunning ? 'running ' : ''}task "${name}"; ${hint}`);
   }
   return found;
 }
 
 /** Explains a slot number beyond the replica count, or a task ID that no longer exists. */
-async function scaledAway(client: Connection['client'], name: string): Promise<string | undefined> {
+async function scaleDownHint(client: Connection['client'], name: string): Promise<string | undefined> {
   const removed = 'scaling down removes tasks together with their logs';
   const [, service, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
   if (service === undefined) {

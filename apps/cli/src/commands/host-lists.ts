@@ -2,7 +2,7 @@ import type { Client, ContainerView, ImageView, MissingNode } from '@skep/contra
 import { formatBytes } from '@skep/kernel';
 
 import { ago, note, printList, shortId, type ListOptions } from '../output.ts';
-import { isCalled, shortDigest, tellAmbiguous } from './image-names.ts';
+import { matchesImage, shortDigest, ambiguousTagWarnings } from './image-names.ts';
 
 export interface NodeOptions extends ListOptions {
   readonly allNodes?: boolean;
@@ -10,20 +10,20 @@ export interface NodeOptions extends ListOptions {
 }
 
 /** Whether the flags select nodes instead of the local host. */
-export function asksNodes({ allNodes, node }: NodeOptions): boolean {
+export function selectsNodes({ allNodes, node }: NodeOptions): boolean {
   return allNodes === true || node !== undefined;
 }
 
-export type HostNoun = 'container' | 'image';
+export type ResourceKind = 'container' | 'image';
 
 /** Lists the containers or images on nodes, and warns about nodes that did not respond. `names` filters images. */
 export async function printHostList(
   client: Client,
-  noun: HostNoun,
+  kind: ResourceKind,
   { options, names }: { readonly options: NodeOptions; readonly names: readonly string[] },
 ): Promise<void> {
   const query = options.node === undefined ? {} : { node: [...options.node] };
-  const missing = await PRINTERS[noun](client, query, options, names);
+  const missing = await PRINTERS[kind](client, query, options, names);
   for (const { node, reason } of missing) {
     note(`warning: node ${node} is not listed: ${reason}`);
   }
@@ -36,7 +36,7 @@ type Printer = (
   names: readonly string[],
 ) => Promise<readonly MissingNode[]>;
 
-const PRINTERS: Readonly<Record<HostNoun, Printer>> = {
+const PRINTERS: Readonly<Record<ResourceKind, Printer>> = {
   container: async (client, query, options) => {
     const { items, missing } = await client.call('listContainers', { query });
     const header = ['ID', 'NAME', 'NODE', 'IMAGE', 'STATE', 'OWNER', 'CREATED'];
@@ -48,14 +48,14 @@ const PRINTERS: Readonly<Record<HostNoun, Printer>> = {
   image: async (client, query, options, names) => {
     const { items: all, missing } = await client.call('listImages', { query });
     const items =
-      names.length === 0 ? all : all.filter((image) => names.some((name) => isCalled(image, name)));
+      names.length === 0 ? all : all.filter((image) => names.some((name) => matchesImage(image, name)));
     const header = ['ID', 'REFERENCE', 'SIZE', 'NODES', 'SERVICES', 'REGISTRY', 'AMBIGUOUS'];
     printList({ items, header, row: imageRow, id: ({ id }) => shortDigest(id) }, options);
-    for (const name of names.filter((each) => !items.some((image) => isCalled(image, each)))) {
+    for (const name of names.filter((each) => !items.some((image) => matchesImage(image, each)))) {
       note(`image ${name} not found on any node`);
     }
     if (options.format === 'table' && options.quiet !== true) {
-      tellAmbiguous(items).forEach(note);
+      ambiguousTagWarnings(items).forEach(note);
     }
     return missing;
   },

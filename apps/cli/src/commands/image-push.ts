@@ -37,7 +37,7 @@ export function registerImagePush(image: Command): void {
             `specify the target nodes for ${name} with either --node or --all-nodes. To push to a registry: docker push ${name}`,
           );
         }
-        const failed = await bring(connection.client, name, options);
+        const failed = await pushToNodes(connection.client, name, options);
         if (failed.length > 0) {
           failed.forEach(({ node, error }) => note(`${node}: failed: ${error?.message ?? ''}`));
           process.exitCode = 1;
@@ -49,24 +49,24 @@ export function registerImagePush(image: Command): void {
 }
 
 /** Polls until every node has the image or has failed. Returns the failures. */
-async function bring(client: Client, image: string, options: PushOptions): Promise<readonly Pull[]> {
+async function pushToNodes(client: Client, image: string, options: PushOptions): Promise<readonly Pull[]> {
   const line = new ProgressLine(options.quiet !== true);
   const failed: Pull[] = [];
-  let wanted = options.node === undefined ? {} : { nodes: [...options.node] };
+  let targets = options.node === undefined ? {} : { nodes: [...options.node] };
   try {
     for (;;) {
-      const body = { image, from: options.from ?? '*', ...wanted };
+      const body = { image, from: options.from ?? '*', ...targets };
       const { nodes } = await client.call('pullImage', { body });
       failed.push(...nodes.filter(({ error }) => error !== undefined));
       nodes
         .filter(({ isDone, error }) => isDone && error === undefined)
         .forEach(({ node }) => line.end(`${node}: done`));
-      const going = nodes.filter(({ isDone }) => !isDone);
-      if (going.length === 0) {
+      const pending = nodes.filter(({ isDone }) => !isDone);
+      if (pending.length === 0) {
         return failed;
       }
-      line.show(going.map(progressOf).join(', '));
-      wanted = { nodes: going.map(({ nodeId }) => nodeId) };
+      line.show(pending.map(progressOf).join(', '));
+      targets = { nodes: pending.map(({ nodeId }) => nodeId) };
     }
   } finally {
     line.clear();

@@ -11,7 +11,7 @@ import { SwarmError, defined, isSwarmError, parseDurationMs } from '@skep/kernel
 
 import type { Connection } from '../connection/connection.ts';
 import { controlOutputFlow } from '../connection/output-flow.ts';
-import { harmlessLine } from '../harmless.ts';
+import { sanitizeLine } from '../harmless.ts';
 import { note } from '../output.ts';
 import { action } from '../run.ts';
 import { findTask } from './find-task.ts';
@@ -84,7 +84,7 @@ function parseSince(text: string): number {
 function streamLogs(connection: Connection, start: StartFrame, options: LogsOptions): Promise<void> {
   const socket = connection.openSocket(LOGS_PATH);
   const reader = new LogReader();
-  const printed = controlOutputFlow(socket);
+  const acknowledge = controlOutputFlow(socket);
   const stop = (): void => {
     socket.resume();
     socket.close();
@@ -95,7 +95,7 @@ function streamLogs(connection: Connection, start: StartFrame, options: LogsOpti
     socket.on('message', (data: Buffer) => {
       const frame = JSON.parse(data.toString()) as LogsServerFrame;
       try {
-        show(frame, reader, options);
+        printFrame(frame, reader, options);
       } catch (error) {
         if (!isSwarmError(error)) {
           throw error;
@@ -106,7 +106,7 @@ function streamLogs(connection: Connection, start: StartFrame, options: LogsOpti
       if (frame.t === 'end') {
         socket.close();
       } else if (frame.t === 'l') {
-        printed(data.length);
+        acknowledge(data.length);
       }
     });
     socket.on('unexpected-response', (_request, response) => {
@@ -124,7 +124,7 @@ function streamLogs(connection: Connection, start: StartFrame, options: LogsOpti
   }).finally(() => process.off('SIGINT', stop));
 }
 
-function show(frame: LogsServerFrame, reader: LogReader, { timestamps, raw }: LogsOptions): void {
+function printFrame(frame: LogsServerFrame, reader: LogReader, { timestamps, raw }: LogsOptions): void {
   for (const line of reader.read(frame)) {
     const atMs = Number(BigInt(line.tsNs) / 1_000_000n);
     const time = timestamps === true ? `${new Date(atMs).toISOString()} ` : '';
@@ -140,5 +140,5 @@ function label({ taskId, service, slot, node }: LogTask): string {
   if (taskId === '') {
     return '?';
   }
-  return harmlessLine(`${service}.${slot > 0 ? `${String(slot)}.` : ''}${taskId.slice(0, 12)}@${node}`);
+  return sanitizeLine(`${service}.${slot > 0 ? `${String(slot)}.` : ''}${taskId.slice(0, 12)}@${node}`);
 }

@@ -66,9 +66,9 @@ export function registerMachineCreate(machine: Command): void {
 
 async function createMachine(name: string, options: CreateOptions): Promise<void> {
   checkMachineName(name);
-  const laptop = { os: process.platform, arch: process.arch };
+  const platform = { os: process.platform, arch: process.arch };
   const shape = shapeFor(options, { cpus: cpus().length, memoryBytes: totalmem() });
-  const isSharing = canShareFolders(laptop);
+  const isSharing = canShareFolders(platform);
   if (!isSharing && options.share !== undefined && options.share[0] !== 'none') {
     throw new SwarmError(
       'unimplemented',
@@ -77,7 +77,7 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
   }
   const folders = isSharing ? sharedFolders(options.share, homedir()) : [];
   const image = await readImage(
-    options.image ?? findImage(imageFolders(process.argv[1] ?? ''), imageArchitectureOf(laptop) ?? 'amd64'),
+    options.image ?? findImage(imageFolders(process.argv[1] ?? ''), imageArchitectureOf(platform) ?? 'amd64'),
   );
   // Check the prerequisites before creating anything.
   await chooseAccelerator(image.architecture);
@@ -99,7 +99,7 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
   };
   const progress = new ProgressLine(true);
   try {
-    await withTime(
+    await withElapsedTime(
       (time) => {
         progress.show(`Extracting the disk image of ${name} (${time})`);
       },
@@ -127,12 +127,12 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
 }
 
 /** Runs `work` and reports the elapsed time every second. */
-async function withTime(say: (time: string) => void, work: () => Promise<void>): Promise<void> {
+async function withElapsedTime(report: (time: string) => void, work: () => Promise<void>): Promise<void> {
   let seconds = 1;
-  say('1s');
+  report('1s');
   const timer = setInterval(() => {
     seconds += 1;
-    say(formatDurationMs(seconds * 1000));
+    report(formatDurationMs(seconds * 1000));
   }, 1000);
   try {
     await work();
@@ -153,25 +153,25 @@ export async function startAndUse(
   let consolePath = '';
   if (options.isNew === true) {
     progress.show(`Initializing the cluster on ${name}`);
-    await beginSwarm(connection);
+    await initCluster(connection);
     const { token } = await connection.client.call('createSetupToken', {});
     consolePath = `/setup#token=${token}`;
   }
   progress.clear();
   const isDocker = options.isUsed && useContexts(name);
   print(`Machine "${name}" is running (${ACCELERATOR_NAMES[choice.accelerator]}).`);
-  sayHowToGoOn(name, { ...options, isDocker, consoleUrl: `${consoleOf(status)}${consolePath}` });
+  printNextSteps(name, { ...options, isDocker, consoleUrl: `${consoleOf(status)}${consolePath}` });
 }
 
 /** Retries `init`: the agent waits one minute for a new manager, and the first start under emulation takes longer. */
-async function beginSwarm(connection: Connection): Promise<void> {
+async function initCluster(connection: Connection): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       await connection.local('POST', '/local/v1/init', { advertiseAddr: MACHINE_ADDRESS });
       return;
     } catch (error) {
-      const isLate = isSwarmError(error) && ['deadline_exceeded', 'unavailable'].includes(error.code);
-      if (!isLate || attempt === INIT_ATTEMPTS) {
+      const isTimeout = isSwarmError(error) && ['deadline_exceeded', 'unavailable'].includes(error.code);
+      if (!isTimeout || attempt === INIT_ATTEMPTS) {
         throw error;
       }
     }
@@ -182,13 +182,13 @@ function consoleOf({ ports }: MachineStatus): string {
   return `https://localhost:${String(ports?.console)}`;
 }
 
-function sayHowToGoOn(
+function printNextSteps(
   name: string,
-  told: { readonly isUsed: boolean; readonly isDocker: boolean; readonly consoleUrl: string },
+  setup: { readonly isUsed: boolean; readonly isDocker: boolean; readonly consoleUrl: string },
 ): void {
-  if (!told.isUsed) {
+  if (!setup.isUsed) {
     print(`To use it in this shell: eval "$(swarm machine env ${name})"`);
-  } else if (told.isDocker) {
+  } else if (setup.isDocker) {
     print('It is now the current context of docker and swarm. Try "docker ps" or "swarm node ls".');
   } else {
     print(
@@ -196,9 +196,9 @@ function sayHowToGoOn(
     );
     print(`eval "$(swarm machine env ${name})"`);
   }
-  print(`Console: ${told.consoleUrl}`);
+  print(`Console: ${setup.consoleUrl}`);
   const host = process.env['DOCKER_HOST'] ?? process.env['DOCKER_CONTEXT'];
-  if (told.isDocker && host !== undefined) {
+  if (setup.isDocker && host !== undefined) {
     note(
       `DOCKER_HOST or DOCKER_CONTEXT is set to ${host} in this shell and overrides the docker context. Unset it to use the machine.`,
     );

@@ -29,7 +29,7 @@ import {
   type MachineRecord,
   type MachineStatus,
 } from '../machine/record.ts';
-import { note, print, printExactly, printList, type ListOptions } from '../output.ts';
+import { note, print, printRaw, printList, type ListOptions } from '../output.ts';
 import { addListOptions } from '../run.ts';
 import { ProgressLine } from '../wait/progress-line.ts';
 import { registerMachineCreate, startAndUse } from './machine-create.ts';
@@ -42,8 +42,8 @@ export function registerMachine(program: Command): void {
     .command('start [name]')
     .description('start a machine and its workloads')
     .option('--no-use', 'do not change the current context of docker and swarm')
-    .action(async (given: string | undefined, { use }: { use: boolean }) => {
-      const name = nameOf(given);
+    .action(async (nameArg: string | undefined, { use }: { use: boolean }) => {
+      const name = resolveName(nameArg);
       requireRecord(name);
       if (readStatus(name)?.phase === 'running') {
         note(`Machine "${name}" is already running.`);
@@ -55,14 +55,14 @@ export function registerMachine(program: Command): void {
     .command('stop [name]')
     .description('stop a machine and keep its disk')
     .option('-f, --force', 'power off immediately, without a clean shutdown')
-    .action(async (given: string | undefined, { force = false }: { force?: boolean }) => {
-      const name = nameOf(given);
+    .action(async (nameArg: string | undefined, { force = false }: { force?: boolean }) => {
+      const name = resolveName(nameArg);
       requireRecord(name);
       const progress = new ProgressLine(true);
-      const ran = await stopMachine(name, { isForced: force, progress });
+      const wasRunning = await stopMachine(name, { isForced: force, progress });
       progress.clear();
       leaveContexts(name);
-      if (ran) {
+      if (wasRunning) {
         print(name);
       } else {
         note(`Machine "${name}" is already stopped.`);
@@ -79,9 +79,9 @@ export function registerMachine(program: Command): void {
 }
 
 /** The name is optional when there is exactly one machine. */
-function nameOf(given: string | undefined): string {
+function resolveName(nameArg: string | undefined): string {
   const [only, ...others] = machineNames();
-  return given ?? (only !== undefined && others.length === 0 ? only : DEFAULT_MACHINE);
+  return nameArg ?? (only !== undefined && others.length === 0 ? only : DEFAULT_MACHINE);
 }
 
 /** @throws SwarmError `failed_precondition` if the machine is not running. */
@@ -104,7 +104,7 @@ function registerSsh(machine: Command): void {
     .passThroughOptions()
     .action(async (first: string | undefined, rest: readonly string[]) => {
       const isNamed = first !== undefined && readRecord(first) !== undefined;
-      const name = nameOf(isNamed ? first : undefined);
+      const name = resolveName(isNamed ? first : undefined);
       const words = isNamed || first === undefined ? rest : [first, ...rest];
       const { ports } = requireRunning(name);
       const folder = folderInMachine(process.cwd(), requireRecord(name).folders);
@@ -126,8 +126,8 @@ function registerEnv(machine: Command): void {
     .description('print the shell commands that point docker and swarm at a machine')
     .option(`--shell <${SHELLS.join('|')}>`, 'shell syntax (default: detected)')
     .option('-u, --unset', 'print the commands that unset the variables')
-    .action((given: string | undefined, options: { shell?: Shell; unset?: boolean }) => {
-      const name = nameOf(given);
+    .action((nameArg: string | undefined, options: { shell?: Shell; unset?: boolean }) => {
+      const name = resolveName(nameArg);
       requireRecord(name);
       const sockets = machineSockets(name);
       const isUnset = options.unset === true;
@@ -144,10 +144,10 @@ function registerEnv(machine: Command): void {
       const words = [
         'swarm machine env',
         ...(isUnset ? ['--unset'] : []),
-        ...(given === undefined ? [] : [given]),
+        ...(nameArg === undefined ? [] : [nameArg]),
       ];
       const shell = options.shell ?? shellOf(process.platform, process.env['SHELL']);
-      printExactly(`${environmentLines(shell, variables, words.join(' '))}\n`);
+      printRaw(`${environmentLines(shell, variables, words.join(' '))}\n`);
     });
 }
 
@@ -226,7 +226,7 @@ function registerRm(machine: Command): void {
           requireRecord(name);
         }
         if (!force) {
-          await askFirst(name);
+          await confirmRemoval(name);
         }
         await removeMachine(name);
         print(name);
@@ -242,18 +242,18 @@ export async function removeMachine(name: string): Promise<void> {
   deleteMachine(name);
 }
 
-async function askFirst(name: string): Promise<void> {
+async function confirmRemoval(name: string): Promise<void> {
   if (!process.stdin.isTTY) {
     throw new SwarmError(
       'failed_precondition',
       `removing machine "${name}" deletes all its data; add --force to confirm`,
     );
   }
-  const answer = await confirm({
+  const response = await confirm({
     message: `Remove machine "${name}" with all its containers, images and volumes?`,
     initialValue: false,
   });
-  if (isCancel(answer) || !answer) {
+  if (isCancel(response) || !response) {
     throw new SwarmError('cancelled', `machine "${name}" was not removed`);
   }
 }

@@ -17,7 +17,7 @@ const ENTRIES_MAX = 10_000;
 export function listMounted(path: string): Uint8Array | undefined {
   const stats = statOf(path);
   if (stats?.isFile() === true) {
-    return formatListing([describe('', stats)]);
+    return formatListing([toEntry('', stats)]);
   }
   return stats?.isDirectory() === true ? formatListing(filesOf(realpathSync(path))) : undefined;
 }
@@ -25,14 +25,14 @@ export function listMounted(path: string): Uint8Array | undefined {
 function filesOf(root: string): Listing {
   const found: Listing[number][] = [];
   // Detects symlink loops.
-  const open = new Set<string>();
+  const ancestors = new Set<string>();
   let entries = 0;
-  const visit = (folder: string, way: string): void => {
+  const visit = (folder: string, prefix: string): void => {
     const real = realpathSync(folder);
-    if (open.has(real)) {
+    if (ancestors.has(real)) {
       return;
     }
-    open.add(real);
+    ancestors.add(real);
     for (const name of namesIn(folder)) {
       entries += 1;
       if (found.length >= FILES_MAX || entries > ENTRIES_MAX) {
@@ -41,18 +41,18 @@ function filesOf(root: string): Listing {
       const path = join(folder, name);
       const stats = isInside(root, path) ? statOf(path) : undefined;
       if (stats?.isFile() === true) {
-        found.push(describe(`${way}${name}`, stats));
+        found.push(toEntry(`${prefix}${name}`, stats));
       } else if (stats?.isDirectory() === true) {
-        visit(path, `${way}${name}/`);
+        visit(path, `${prefix}${name}/`);
       }
     }
-    open.delete(real);
+    ancestors.delete(real);
   };
   visit(root, '');
   return found;
 }
 
-function describe(path: string, { size, mode, uid, gid }: Stats): Listing[number] {
+function toEntry(path: string, { size, mode, uid, gid }: Stats): Listing[number] {
   return { path, size, mode: mode & 0o7777, uid, gid };
 }
 

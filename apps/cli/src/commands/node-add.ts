@@ -12,10 +12,10 @@ import { endOf, type Failure } from '../hosts/each-host.ts';
 import { givenPackage, ownInstallation } from '../hosts/package-source.ts';
 import { parseSshAddress, renderSshAddress, type SshAddress } from '../hosts/ssh-address.ts';
 import type { SshHost } from '../hosts/ssh.ts';
-import { note, printExactly, type ListOptions } from '../output.ts';
+import { note, printRaw, type ListOptions } from '../output.ts';
 import { action, addListOptions, collect } from '../run.ts';
-import { askSecret } from '../secret-input.ts';
-import { printNodes, warnOfManagers } from './node-list.ts';
+import { promptSecret } from '../secret-input.ts';
+import { printNodes, warnOnEvenManagers } from './node-list.ts';
 import { pairOf } from './service/parse.ts';
 
 interface AddOptions extends ListOptions {
@@ -57,7 +57,7 @@ export function registerNodeAdd(node: Command): void {
       }
       if (options.manager === true && added.length > 0) {
         // Warn on stderr, because scripts read the node IDs from stdout.
-        await warnOfManagers(connection, note);
+        await warnOnEvenManagers(connection, note);
       }
       const error = endOf(failures, addresses.length, 'added');
       if (error !== undefined) {
@@ -71,9 +71,9 @@ export function registerNodeAdd(node: Command): void {
     .action(
       action(async ({ connection }) => {
         // The request arrives on stdin to keep the token out of the process list.
-        const body = JSON.parse(await askSecret('Request')) as unknown;
+        const body = JSON.parse(await promptSecret('Request')) as unknown;
         const info = await connection.local('POST', '/local/v1/join', body);
-        printExactly(`${JSON.stringify(info)}\n`);
+        printRaw(`${JSON.stringify(info)}\n`);
       }),
     );
 }

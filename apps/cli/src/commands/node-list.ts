@@ -54,17 +54,17 @@ function managerStatus({ manager }: NodeView): string {
 }
 
 /** Warns if the number of managers will be even once all role changes complete. */
-export async function warnOfManagers(
+export async function warnOnEvenManagers(
   connection: Connection,
-  say: (text: string) => void = print,
+  report: (text: string) => void = print,
 ): Promise<void> {
   const { items } = await connection.client.call('listNodes', { query: { role: 'manager' } });
   if (items.length === 2) {
-    say(
+    report(
       'Warning: a cluster with 2 managers loses quorum if either fails. Promote a third or demote one: swarm node promote|demote',
     );
   } else if (items.length % 2 === 0) {
-    say(
+    report(
       `Warning: ${String(items.length)} managers tolerate no more failures than ${String(items.length - 1)}. Use an odd number of managers.`,
     );
   }

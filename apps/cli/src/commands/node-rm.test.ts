@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 
-import { targetsOf } from './node-rm.ts';
+import { parseTargets } from './node-rm.ts';
 
 test('pairs an SSH address with the preceding node', () => {
   const address = { user: 'root', host: 'h2' };
-  expect(targetsOf(['one', 'two', 'ssh://root@h2', 'ssh://h3'])).toEqual([
+  expect(parseTargets(['one', 'two', 'ssh://root@h2', 'ssh://h3'])).toEqual([
     { node: 'one' },
     { node: 'two', address },
     { address: { host: 'h3' } },

@@ -35,16 +35,16 @@ export function registerNodeRm(node: Command): void {
     .action(
       action<RemoveOptions>(async ({ connection, options, args }) => {
         if (options.uninstall === true) {
-          await uninstall(connection, targetsOf(args), options);
+          await uninstall(connection, parseTargets(args), options);
           return;
         }
         const flag =
           options.purge === true ? '--purge' : options.identity === undefined ? undefined : '--identity';
-        const word = flag ?? args.find(isSshAddress);
-        if (word !== undefined) {
+        const arg = flag ?? args.find(isSshAddress);
+        if (arg !== undefined) {
           throw new SwarmError(
             'invalid_argument',
-            `${word} requires --uninstall, which removes Skep from the host`,
+            `${arg} requires --uninstall, which removes Skep from the host`,
           );
         }
         for (const name of args) {
@@ -60,16 +60,16 @@ export function registerNodeRm(node: Command): void {
 }
 
 /** Pairs each SSH address with the preceding node. For an address on its own, the host reports its node ID later. */
-export function targetsOf(args: readonly string[]): Target[] {
+export function parseTargets(args: readonly string[]): Target[] {
   const targets: Target[] = [];
-  for (const word of args) {
-    const before = targets.at(-1);
-    if (!isSshAddress(word)) {
-      targets.push({ node: word });
-    } else if (before !== undefined && before.address === undefined) {
-      targets[targets.length - 1] = { ...before, address: parseSshAddress(word) };
+  for (const arg of args) {
+    const previous = targets.at(-1);
+    if (!isSshAddress(arg)) {
+      targets.push({ node: arg });
+    } else if (previous !== undefined && previous.address === undefined) {
+      targets[targets.length - 1] = { ...previous, address: parseSshAddress(arg) };
     } else {
-      targets.push({ address: parseSshAddress(word) });
+      targets.push({ address: parseSshAddress(arg) });
     }
   }
   return targets;
@@ -88,16 +88,23 @@ async function uninstall(
   const failures: Failure[] = [];
   for (const target of targets) {
     const name = target.node ?? (target.address === undefined ? '' : renderSshAddress(target.address));
-    const say = (line: string): void => note(`${name}: ${line}`);
+    const report = (line: string): void => note(`${name}: ${line}`);
     const confirm = (nodeId: string): Promise<void> =>
       confirmNodeData(connection, [nodeId], { question: `Remove ${name} anyway?`, yes, isPurge: purge });
     try {
-      await removeHost(target, { connection, connect, isPurge: purge, isForced: force, say, confirm });
+      await removeHost(target, {
+        connection,
+        connect,
+        isPurge: purge,
+        isForced: force,
+        say: report,
+        confirm,
+      });
       print(name);
     } catch (error) {
       failures.push({ name, error });
       if (targets.length > 1) {
-        say(errorMessage(error));
+        report(errorMessage(error));
       }
     }
   }

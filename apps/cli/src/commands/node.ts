@@ -10,7 +10,7 @@ import { addWaitFlags, type WaitFlags } from '../wait/flags.ts';
 import { reasonOf, tell } from '../wait/trouble.ts';
 import { addFilterOption, toQuery } from './filters.ts';
 import { registerNodeAdd } from './node-add.ts';
-import { printNodes, warnOfManagers } from './node-list.ts';
+import { printNodes, warnOnEvenManagers } from './node-list.ts';
 import { registerNodeRm } from './node-rm.ts';
 import { pairOf } from './service/parse.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from './task.ts';
@@ -35,7 +35,7 @@ interface DrainOptions extends WaitFlags {
   readonly yes?: boolean;
 }
 
-const YES = 'do not prompt when services have data on a drained node';
+const YES_HELP = 'do not prompt when services have data on a drained node';
 
 /** Registers `swarm node`. */
 export function registerNode(program: Command): void {
@@ -73,7 +73,7 @@ export function registerNode(program: Command): void {
             await connection.client.call(operation, { params: { node: name } });
             print(`${name} ${verb}d`);
           }
-          await warnOfManagers(connection);
+          await warnOnEvenManagers(connection);
         }),
       );
   }
@@ -108,7 +108,7 @@ function registerUpdate(node: Command): void {
     .option('--role <worker|manager>', 'role of the node')
     .option('--label-add <key=value>', 'add or update a label (repeatable)', collect)
     .option('--label-rm <key>', 'remove a label (repeatable)', collect)
-    .option('-y, --yes', YES)
+    .option('-y, --yes', YES_HELP)
     .action(
       action<UpdateOptions>(async ({ connection, options, args }) => {
         const [name = ''] = args;
@@ -143,7 +143,7 @@ function registerDrain(node: Command): void {
     .option('--move-volumes', 'move the volumes of their services first')
     .option('--to <node>', 'with --move-volumes: target node (default: chosen by the scheduler)')
     .option('--replace', 'with --move-volumes: overwrite unused copies on the target node')
-    .option('-y, --yes', YES);
+    .option('-y, --yes', YES_HELP);
   addWaitFlags(drain, 'for the tasks to stop').action(
     action<DrainOptions>(async ({ connection, options, args }) => {
       await (options.moveVolumes === true ? drainWithVolumes : drainTasks)(connection, args, options);
@@ -151,7 +151,7 @@ function registerDrain(node: Command): void {
         (await connection.client.call('listTasks', { query: { node: [...args], limit: 10_000 } })).items;
       await untilEnded(connection, { what: args.join(', '), tasks }, options);
       args.forEach((name) => print(`${name} ${options.detach === true ? 'draining' : 'drained'}`));
-      await warnOfHomeless(connection);
+      await warnOnUnschedulable(connection);
     }),
   );
   node
@@ -213,7 +213,7 @@ async function drainWithVolumes(
 }
 
 /** Warns about evicted tasks that no other node can run. */
-async function warnOfHomeless({ client }: Connection): Promise<void> {
+async function warnOnUnschedulable({ client }: Connection): Promise<void> {
   const { items } = await client.call('listTasks', { query: { state: ['pending'], limit: 10_000 } });
   const reason = reasonOf(items);
   if (reason !== undefined) {

@@ -8,16 +8,16 @@ import { NotificationKind } from '@skep/model';
 
 import { ago, print, printList, type ListOptions } from '../output.ts';
 import { action, addListOptions, collect } from '../run.ts';
-import { askSecret } from '../secret-input.ts';
+import { promptSecret } from '../secret-input.ts';
 import { terminalLanguage } from '../terminal-reader.ts';
 
 type Body = BodyOf<'putNotificationChannel'>;
-type Place = Body['destination'];
-type Form = Extract<Place, { type: 'webhook' }>['format'];
-type Security = Extract<Place, { type: 'email' }>['security'];
+type Destination = Body['destination'];
+type WebhookFormat = Extract<Destination, { type: 'webhook' }>['format'];
+type Security = Extract<Destination, { type: 'email' }>['security'];
 
 export interface ChannelOptions {
-  readonly webhook?: Form;
+  readonly webhook?: WebhookFormat;
   readonly urlFile?: string;
   readonly signingKeyFile?: string;
   readonly smtp?: string;
@@ -45,12 +45,12 @@ const PORTS: Readonly<Record<Security, number>> = { tls: 465, starttls: 587, non
 
 /** Registers `swarm notification`. */
 export function registerNotification(program: Command): void {
-  const noun = program
+  const group = program
     .command('notification')
     .description('manage notification channels (webhooks and email)');
-  registerSet(noun);
+  registerSet(group);
   addListOptions(
-    noun.command('ls').description('list notification channels and their delivery status'),
+    group.command('ls').description('list notification channels and their delivery status'),
     'names',
   ).action(
     action<ListOptions>(async ({ connection, options }) => {
@@ -62,7 +62,7 @@ export function registerNotification(program: Command): void {
           header: ['NAME', 'DESTINATION', 'MIN SEVERITY', 'LAST SENT', 'STATUS'],
           row: (item) => [
             item.name,
-            placeTitle(item),
+            formatDestination(item),
             item.minSeverity,
             ago(item.sentAtMs, nowMs),
             statusOf(item, 'ok'),
@@ -70,7 +70,7 @@ export function registerNotification(program: Command): void {
           id: ({ name }) => name,
           // Template fields of 0.2.0.
           fields: (item) => ({
-            To: placeTitle(item),
+            To: formatDestination(item),
             From: item.minSeverity,
             Sent: ago(item.sentAtMs, nowMs),
             State: statusOf(item, 'well'),
@@ -80,16 +80,16 @@ export function registerNotification(program: Command): void {
       );
     }),
   );
-  noun
+  group
     .command('test <channel>')
     .description('send a test message to a notification channel')
     .action(
       action(async ({ connection, args: [channel = ''] }) => {
         const { item } = await connection.client.call('testNotificationChannel', { params: { channel } });
-        print(`Test message sent to ${placeTitle(item)}.`);
+        print(`Test message sent to ${formatDestination(item)}.`);
       }),
     );
-  noun
+  group
     .command('rm <channel...>')
     .description('remove notification channels')
     .action(
@@ -106,14 +106,14 @@ function statusOf({ error, waiting }: NotificationChannelView, healthy: string):
   return error ?? (waiting > 0 ? `${String(waiting)} waiting` : healthy);
 }
 
-function placeTitle({ destination }: NotificationChannelView): string {
+function formatDestination({ destination }: NotificationChannelView): string {
   return destination.type === 'webhook'
     ? `${destination.format} webhook at ${destination.host}`
     : destination.to.join(', ');
 }
 
-function registerSet(noun: Command): void {
-  noun
+function registerSet(group: Command): void {
+  group
     .command('set <channel>')
     .description(
       'create or replace a notification channel (prompts for the webhook URL or SMTP password, or reads it from stdin)',
@@ -145,8 +145,8 @@ function registerSet(noun: Command): void {
     .action(
       action<ChannelOptions>(async ({ connection, options, args: [channel = ''] }) => {
         const { items } = await connection.client.call('listNotificationChannels', {});
-        const former = items.find(({ name }) => name === channel);
-        const secrets = await readSecrets(options, former);
+        const existing = items.find(({ name }) => name === channel);
+        const secrets = await readSecrets(options, existing);
         const body = toChannel(options, secrets, terminalLanguage());
         await connection.client.call('putNotificationChannel', { params: { channel }, body });
         print(`Notification channel ${channel} saved. Test it with: swarm notification test ${channel}`);
@@ -157,43 +157,42 @@ function registerSet(noun: Command): void {
 /** Reads secrets from files. Prompts for a missing one unless the channel already has it. */
 async function readSecrets(
   options: ChannelOptions,
-  former: NotificationChannelView | undefined,
+  existing: NotificationChannelView | undefined,
 ): Promise<ChannelSecrets> {
   const { webhook, urlFile, signingKeyFile, smtp, username, passwordFile, caFile } = options;
-  const isUrlWanted =
-    webhook !== undefined && urlFile === undefined && former?.destination.type !== 'webhook';
-  const isPasswordWanted =
+  const needsUrl = webhook !== undefined && urlFile === undefined && existing?.destination.type !== 'webhook';
+  const needsPassword =
     smtp !== undefined &&
     username !== undefined &&
     passwordFile === undefined &&
-    !isSameAccount(options, former);
+    !isSameAccount(options, existing);
   return {
-    url: isUrlWanted ? await askSecret('Webhook URL') : lineOf(urlFile),
-    signingKey: lineOf(signingKeyFile),
-    password: isPasswordWanted
-      ? await askSecret(`Password for ${username} at ${smtp}`)
-      : lineOf(passwordFile),
-    caPem: caFile === undefined ? undefined : textOf(caFile),
+    url: needsUrl ? await promptSecret('Webhook URL') : readFirstLine(urlFile),
+    signingKey: readFirstLine(signingKeyFile),
+    password: needsPassword
+      ? await promptSecret(`Password for ${username} at ${smtp}`)
+      : readFirstLine(passwordFile),
+    caPem: caFile === undefined ? undefined : readText(caFile),
   };
 }
 
 /** Whether the stored password applies. Managers reuse it only for the same server and account. */
 function isSameAccount(
   { smtp = '', security = 'starttls', username, caFile }: ChannelOptions,
-  former: NotificationChannelView | undefined,
+  existing: NotificationChannelView | undefined,
 ): boolean {
   const server = parseHostPort(smtp);
   return (
-    former?.destination.type === 'email' &&
+    existing?.destination.type === 'email' &&
     server.ok &&
-    former.destination.host === server.value.host &&
-    former.destination.port === (server.value.port ?? PORTS[security]) &&
-    former.destination.username === username &&
-    former.destination.caPem === (caFile === undefined ? undefined : textOf(caFile))
+    existing.destination.host === server.value.host &&
+    existing.destination.port === (server.value.port ?? PORTS[security]) &&
+    existing.destination.username === username &&
+    existing.destination.caPem === (caFile === undefined ? undefined : readText(caFile))
   );
 }
 
-function textOf(path: string): string {
+function readText(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
@@ -203,24 +202,24 @@ function textOf(path: string): string {
   }
 }
 
-function lineOf(path: string | undefined): string | undefined {
-  return path === undefined ? undefined : (textOf(path).split('\n')[0] ?? '').trim();
+function readFirstLine(path: string | undefined): string | undefined {
+  return path === undefined ? undefined : (readText(path).split('\n')[0] ?? '').trim();
 }
 
 /** Converts flags to a channel. @throws SwarmError `invalid_argument` that names the missing flag. */
 export function toChannel(
   options: ChannelOptions,
   secrets: ChannelSecrets,
-  terminal: Body['language'],
+  defaultLanguage: Body['language'],
 ): Body {
-  const { webhook, smtp, minSeverity = 'warning', language = terminal, kind, stack } = options;
+  const { webhook, smtp, minSeverity = 'warning', language = defaultLanguage, kind, stack } = options;
   if ((webhook === undefined) === (smtp === undefined)) {
     throw new SwarmError(
       'invalid_argument',
       'specify exactly one destination: --webhook, or --smtp with --from and --to',
     );
   }
-  const destination = webhook === undefined ? toMailPlace(options, secrets) : toWebhook(webhook, secrets);
+  const destination = webhook === undefined ? toEmail(options, secrets) : toWebhook(webhook, secrets);
   // The option parser has validated the values.
   const kinds = kind as Body['kinds'];
   return defined({
@@ -232,14 +231,14 @@ export function toChannel(
   });
 }
 
-function toWebhook(format: Form, { url, signingKey, caPem }: ChannelSecrets): Place {
+function toWebhook(format: WebhookFormat, { url, signingKey, caPem }: ChannelSecrets): Destination {
   return defined({ type: 'webhook' as const, format, url, signingKey, caPem });
 }
 
-function toMailPlace(
+function toEmail(
   { smtp = '', security = 'starttls', username, from, to }: ChannelOptions,
   { password, caPem }: ChannelSecrets,
-): Place {
+): Destination {
   if (from === undefined || to === undefined) {
     throw new SwarmError('invalid_argument', '--smtp requires --from and --to');
   }

@@ -22,8 +22,8 @@ interface PayloadItem {
 
 /** Registers `swarm secret` or `swarm config`, which share their subcommands. */
 export function registerPayload(program: Command, kind: 'secret' | 'config'): void {
-  const noun = program.command(kind).description(`manage ${kind}s`);
-  noun
+  const group = program.command(kind).description(`manage ${kind}s`);
+  group
     .command('create <name> [file]')
     .description(`create a ${kind} from a file, or from stdin if the file is - or omitted`)
     .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
@@ -45,7 +45,7 @@ export function registerPayload(program: Command, kind: 'secret' | 'config'): vo
         },
       ),
     );
-  addListOptions(addFilterOption(noun.command('ls').description(`list ${kind}s`), FILTERS)).action(
+  addListOptions(addFilterOption(group.command('ls').description(`list ${kind}s`), FILTERS)).action(
     action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
       const query = toQuery(options.filter, FILTERS);
       const { items } = await connection.client.call(kind === 'secret' ? 'listSecrets' : 'listConfigs', {
@@ -68,15 +68,15 @@ export function registerPayload(program: Command, kind: 'secret' | 'config'): vo
       );
     }),
   );
-  registerInspectAndRm(noun, kind);
-  registerRotate(noun, kind);
+  registerInspectAndRm(group, kind);
+  registerRotate(group, kind);
   if (kind === 'secret') {
-    registerCompare(noun);
+    registerCompare(group);
   }
 }
 
-function registerInspectAndRm(noun: Command, kind: 'secret' | 'config'): void {
-  const inspect = noun
+function registerInspectAndRm(group: Command, kind: 'secret' | 'config'): void {
+  const inspect = group
     .command('inspect <name...>')
     .description(
       kind === 'secret'
@@ -97,7 +97,7 @@ function registerInspectAndRm(noun: Command, kind: 'secret' | 'config'): void {
       );
     }),
   );
-  noun
+  group
     .command('rm <name...>')
     .description(`remove ${kind}s that are not in use`)
     .action(

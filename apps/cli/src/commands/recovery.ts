@@ -8,7 +8,7 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { Connection } from '../connection/connection.ts';
 import { print } from '../output.ts';
 import { action } from '../run.ts';
-import { askSecret } from '../secret-input.ts';
+import { promptSecret } from '../secret-input.ts';
 import { describeHistory, registerScheduledBackups } from './backup.ts';
 
 interface PassphraseOptions {
@@ -49,7 +49,7 @@ function registerLock(program: Command): void {
     .description('unlock the manager on this host (prompts for the key, or reads it from stdin)')
     .action(
       action(async ({ connection }) => {
-        await connection.local('POST', '/local/v1/unlock', { key: await askSecret('Unlock key: ') });
+        await connection.local('POST', '/local/v1/unlock', { key: await promptSecret('Unlock key: ') });
       }),
     );
 }
@@ -115,9 +115,9 @@ function registerBackup(program: Command): void {
     .action(
       action<RestoreOptions>(async ({ connection, options, args }) => {
         const [path = ''] = args;
-        const { passphraseFile: _file, ...where } = options;
+        const { passphraseFile: _file, ...addresses } = options;
         const passphrase = await readPassphrase(options);
-        const query = new URLSearchParams({ ...where });
+        const query = new URLSearchParams({ ...addresses });
         await connection.localFile(`/local/v1/restore?${query.toString()}`, createReadStream(path), {
           'x-skep-passphrase': Buffer.from(passphrase).toString('base64'),
         });
@@ -140,7 +140,7 @@ function registerBackup(program: Command): void {
 
 async function readPassphrase({ passphraseFile }: PassphraseOptions): Promise<string> {
   if (passphraseFile === undefined) {
-    return askSecret('Passphrase: ');
+    return promptSecret('Passphrase: ');
   }
   try {
     return readFileSync(passphraseFile, 'utf8').replace(/\r?\n$/, '');

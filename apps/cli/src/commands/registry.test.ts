@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { parsePlace } from './registry.ts';
+import { parseRegistryScope } from './registry.ts';
 
 test.each([
   ['registry.example.com', 'registry.example.com', undefined],
@@ -9,5 +9,5 @@ test.each([
   ['https://index.docker.io/v1/', 'docker.io', undefined],
   ['registry.example.com/v1', 'registry.example.com', 'v1'],
 ])('%s is the registry %s', (text, registry, repositories) => {
-  expect(parsePlace(text)).toEqual({ registry, repositories });
+  expect(parseRegistryScope(text)).toEqual({ registry, repositories });
 });

@@ -7,16 +7,16 @@ import { registryName } from '@skep/model';
 import type { Connection } from '../connection/connection.ts';
 import { ago, note, print, printList, shortId, type ListOptions } from '../output.ts';
 import { action, addListOptions } from '../run.ts';
-import { askSecret } from '../secret-input.ts';
+import { promptSecret } from '../secret-input.ts';
 
 /** A registry with an optional repository prefix. */
-interface Place {
+interface RegistryScope {
   readonly registry: string;
   readonly repositories: string | undefined;
 }
 
 /** Parses `registry.example.com/team`, or a `docker login` URL such as `https://index.docker.io/v1/`. */
-export function parsePlace(text: string): Place {
+export function parseRegistryScope(text: string): RegistryScope {
   const withoutScheme = text.replace(/^https?:\/\//, '').replace(/\/+$/, '');
   const [host = '', ...rest] = withoutScheme.split('/');
   const registry = registryName(host);
@@ -34,10 +34,10 @@ interface LoginOptions {
 
 /** Registers `swarm registry`. */
 export function registerRegistry(program: Command): void {
-  const noun = program.command('registry').description('manage registry credentials');
-  registerLogin(noun);
-  registerLogout(noun);
-  addListOptions(noun.command('ls').description('list registry credentials, without passwords')).action(
+  const group = program.command('registry').description('manage registry credentials');
+  registerLogin(group);
+  registerLogout(group);
+  addListOptions(group.command('ls').description('list registry credentials, without passwords')).action(
     action<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listRegistryLogins', {});
       const nowMs = Date.now();
@@ -69,8 +69,8 @@ export function registerRegistry(program: Command): void {
   );
 }
 
-function registerLogin(noun: Command): void {
-  noun
+function registerLogin(group: Command): void {
+  group
     .command('login <registry>')
     .description(
       'store cluster-wide credentials for a registry or a repository prefix (prompts for the password, or reads it from stdin)',
@@ -82,7 +82,7 @@ function registerLogin(noun: Command): void {
     )
     .action(
       action<LoginOptions>(async ({ connection, options, args }) => {
-        const place = parsePlace(args[0] ?? '');
+        const scope = parseRegistryScope(args[0] ?? '');
         const { username, credentialHelper: helper } = options;
         if ((username === undefined) === (helper === undefined)) {
           throw new SwarmError(
@@ -93,11 +93,11 @@ function registerLogin(noun: Command): void {
         const credentials =
           username === undefined
             ? undefined
-            : { username, password: await askSecret(`Password for ${username} at ${place.registry}`) };
+            : { username, password: await promptSecret(`Password for ${username} at ${scope.registry}`) };
         if (credentials !== undefined) {
-          await checkLogin(connection, place.registry, credentials);
+          await verifyCredentials(connection, scope.registry, credentials);
         }
-        const body = defined<BodyOf<'createRegistryLogin'>>({ ...place, credentials, helper });
+        const body = defined<BodyOf<'createRegistryLogin'>>({ ...scope, credentials, helper });
         await connection.client.call('createRegistryLogin', { body });
         print(titleOf(body));
       }),
@@ -105,7 +105,7 @@ function registerLogin(noun: Command): void {
 }
 
 /** Verifies the credentials through the local engine, if any, so that a wrong password fails before the next pull. */
-async function checkLogin(
+async function verifyCredentials(
   connection: Connection,
   registry: string,
   credentials: { readonly username: string; readonly password: string },
@@ -117,20 +117,20 @@ async function checkLogin(
   await connection.engine('POST', '/auth', { ...credentials, serveraddress: registry });
 }
 
-function registerLogout(noun: Command): void {
-  noun
+function registerLogout(group: Command): void {
+  group
     .command('logout <registry...>')
     .description('remove registry credentials by registry or ID; running tasks are not affected')
     .action(
       action(async ({ connection: { client }, args }) => {
         const { items } = await client.call('listRegistryLogins', {});
-        for (const wanted of args) {
-          const title = titleOf(defined(parsePlace(wanted)));
+        for (const name of args) {
+          const title = titleOf(defined(parseRegistryScope(name)));
           const found =
             items.find((item) => item.serviceId === undefined && titleOf(item) === title) ??
-            items.find(({ id }) => id === wanted || shortId(id) === wanted);
+            items.find(({ id }) => id === name || shortId(id) === name);
           if (found === undefined) {
-            throw new SwarmError('not_found', `no credentials found for ${wanted}; see "swarm registry ls"`);
+            throw new SwarmError('not_found', `no credentials found for ${name}; see "swarm registry ls"`);
           }
           await client.call('removeRegistryLogin', { params: { login: found.id } });
           print(titleOf(found));

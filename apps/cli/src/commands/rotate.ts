@@ -17,8 +17,8 @@ interface RotateFlags extends WaitFlags {
 type Rotated = Pick<ResponseOf<'rotateSecret'>, 'services' | 'outdatedServices'>;
 
 /** Registers `swarm secret rotate` or `swarm config rotate`. */
-export function registerRotate(noun: Command, kind: 'secret' | 'config'): void {
-  const command = noun
+export function registerRotate(group: Command, kind: 'secret' | 'config'): void {
+  const command = group
     .command('rotate <name> [file]')
     .description(`replace the value of a ${kind} from a file or stdin, and update its services one at a time`)
     .option('--service <name>', 'update only this service (repeatable)', collect)
@@ -33,15 +33,15 @@ export function registerRotate(noun: Command, kind: 'secret' | 'config'): void {
         );
       }
       const rotate = (body: BodyOf<'rotateSecret'>): Promise<Rotated> =>
-        ask(connection, { kind, name, body });
+        requestRotation(connection, { kind, name, body });
       const data = options.continue === true ? undefined : readBytes(file ?? '-').toString('base64');
-      const left =
+      const outdated =
         data === undefined ? undefined : (await rotate({ data })).outdatedServices.map((each) => each.name);
       if (data !== undefined) {
         print(name);
       }
-      const services = options.service ?? left ?? (await behind(connection, kind, name));
-      await updateInTurn(services, async (service) => {
+      const services = options.service ?? outdated ?? (await findOutdatedServices(connection, kind, name));
+      await updateSequentially(services, async (service) => {
         const { services: updated } = await rotate({ services: [service] });
         await afterChange(connection, updated, options);
       });
@@ -50,7 +50,7 @@ export function registerRotate(noun: Command, kind: 'secret' | 'config'): void {
 }
 
 /** Stops at the first service that fails with the new value, so that the others keep the old one. */
-async function updateInTurn(
+async function updateSequentially(
   services: readonly string[],
   update: (service: string) => Promise<void>,
 ): Promise<void> {
@@ -69,7 +69,7 @@ async function updateInTurn(
   }
 }
 
-function ask(
+function requestRotation(
   { client }: Connection,
   {
     kind,
@@ -83,19 +83,19 @@ function ask(
 }
 
 /** Returns the services that use a previous value. */
-async function behind(
+async function findOutdatedServices(
   { client }: Connection,
   kind: 'secret' | 'config',
   name: string,
 ): Promise<readonly string[]> {
   const query = { label: [`skep.former=${name}`], limit: 1000 };
   const { items } = await client.call(kind === 'secret' ? 'listSecrets' : 'listConfigs', { query });
-  const former = new Set(items.map(({ id }) => id));
+  const previousIds = new Set(items.map(({ id }) => id));
   const { items: services } = await client.call('listServices', { query: { limit: 10_000 } });
   return services.flatMap(({ spec }) => {
     const { secrets = [], configs = [] } = spec.task.container;
     const ids =
       kind === 'secret' ? secrets.map((each) => each.secretId) : configs.map((each) => each.configId);
-    return ids.some((id) => former.has(id)) ? [spec.name] : [];
+    return ids.some((id) => previousIds.has(id)) ? [spec.name] : [];
   });
 }

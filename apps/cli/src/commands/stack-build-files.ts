@@ -7,9 +7,9 @@ import { isRemoteContext, type BuildRecipe, type StackBuild } from '@skep/compos
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
-import { openContext, withDockerfile, type ContextToSend } from './build-context.ts';
-import { isElsewhere, parseAgents, parseContexts } from './build-offers.ts';
-import { offerToBuild, type BuildOffers } from './build-session.ts';
+import { openContext, withDockerfile, type BuildContext } from './build-context.ts';
+import { isRemoteSource, parseAgents, parseContexts } from './build-offers.ts';
+import { openBuildSession, type SessionResources } from './build-session.ts';
 import type { BuildLine } from './build.ts';
 import { stackBuildQuery } from './stack-build-query.ts';
 
@@ -19,11 +19,11 @@ export async function* sendBuild(
   build: StackBuild,
   folder: string,
 ): AsyncGenerator<BuildLine, void, undefined> {
-  const offers = offersOf(build.recipe, folder);
-  const session = await offerToBuild(connection, offers);
+  const resources = sessionResources(build.recipe, folder);
+  const session = await openBuildSession(connection, resources);
   try {
     const context = await openBuild(build, folder);
-    const query = stackBuildQuery(build, context, { session: session?.id, contexts: offers.contexts });
+    const query = stackBuildQuery(build, context, { session: session?.id, contexts: resources.contexts });
     yield* (await connection.engineStream(`/build?${query}`, context.archive)) as AsyncIterable<BuildLine>;
   } finally {
     session?.close();
@@ -31,25 +31,25 @@ export async function* sendBuild(
 }
 
 /** Resolves the secrets, SSH agents and named contexts of a build on this host. */
-function offersOf({ contexts, ssh, secrets }: BuildRecipe, folder: string): BuildOffers {
-  const from = (path: string): string => resolve(folder, path.replace(/^~(?=\/|$)/, homedir()));
-  const places = Object.entries(contexts).map(
-    ([name, where]) => `${name}=${isElsewhere(where) ? where : from(where)}`,
+function sessionResources({ contexts, ssh, secrets }: BuildRecipe, folder: string): SessionResources {
+  const resolvePath = (path: string): string => resolve(folder, path.replace(/^~(?=\/|$)/, homedir()));
+  const sources = Object.entries(contexts).map(
+    ([name, source]) => `${name}=${isRemoteSource(source) ? source : resolvePath(source)}`,
   );
   return {
     secrets: new Map(
       secrets.map((secret) => [
         secret.id,
-        'text' in secret ? { text: secret.text } : { path: existing(from(secret.file)) },
+        'text' in secret ? { text: secret.text } : { path: requireSecretFile(resolvePath(secret.file)) },
       ]),
     ),
     agents: parseAgents(ssh, process.env),
-    contexts: parseContexts(places),
+    contexts: parseContexts(sources),
     output: undefined,
   };
 }
 
-function existing(path: string): string {
+function requireSecretFile(path: string): string {
   if (!existsSync(path)) {
     throw new SwarmError('invalid_argument', `build secret file ${path} not found`);
   }
@@ -57,7 +57,7 @@ function existing(path: string): string {
 }
 
 /** Opens the build context. The Dockerfile may be inline or outside the context. */
-async function openBuild({ recipe }: StackBuild, folder: string): Promise<ContextToSend> {
+async function openBuild({ recipe }: StackBuild, folder: string): Promise<BuildContext> {
   const { context, dockerfile, dockerfileText } = recipe;
   if (isRemoteContext(context)) {
     return { remote: context, ...(dockerfile === undefined ? {} : { dockerfile }) };

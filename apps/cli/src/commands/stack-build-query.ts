@@ -1,14 +1,14 @@
 import type { BuildRecipe, StackBuild } from '@skep/compose';
 import { defined } from '@skep/kernel';
 
-import type { ContextToSend } from './build-context.ts';
+import type { BuildContext } from './build-context.ts';
 import { buildQuery } from './build.ts';
 
 /** Converts the `build` section of a Compose service to the query string of `POST /build`. */
 export function stackBuildQuery(
   { images, tags, recipe }: StackBuild,
-  context: Pick<ContextToSend, 'remote' | 'dockerfile'>,
-  lent: { readonly session?: string | undefined; readonly contexts: ReadonlyMap<string, string> },
+  context: Pick<BuildContext, 'remote' | 'dockerfile'>,
+  resources: { readonly session?: string | undefined; readonly contexts: ReadonlyMap<string, string> },
 ): string {
   const { args, labels, target, platform, network, cacheFrom, extraHosts, noCache, pull } = recipe;
   const flags = defined({
@@ -18,8 +18,8 @@ export function stackBuildQuery(
     ...{ target, platform, network, pull, cacheFrom },
     addHost: [...extraHosts],
     cache: !noCache,
-    session: lent.session,
-    buildContext: [...lent.contexts].map(([name, where]) => `${name}=${where}`),
+    session: resources.session,
+    buildContext: [...resources.contexts].map(([name, source]) => `${name}=${source}`),
   });
   const query = new URLSearchParams(buildQuery(flags, context));
   for (const [name, value] of limits(recipe)) {
@@ -32,9 +32,9 @@ const pairs = (values: Readonly<Record<string, string>>): string[] =>
   Object.entries(values).map(([name, value]) => `${name}=${value}`);
 
 function limits({ shmBytes, ulimits }: BuildRecipe): [string, string][] {
-  const written = ulimits.map(({ name, soft, hard }) => ({ Name: name, Soft: soft, Hard: hard }));
+  const entries = ulimits.map(({ name, soft, hard }) => ({ Name: name, Soft: soft, Hard: hard }));
   return [
     ...(shmBytes === undefined ? [] : [['shmsize', String(shmBytes)] satisfies [string, string]]),
-    ...(written.length === 0 ? [] : [['ulimits', JSON.stringify(written)] satisfies [string, string]]),
+    ...(entries.length === 0 ? [] : [['ulimits', JSON.stringify(entries)] satisfies [string, string]]),
   ];
 }

@@ -10,7 +10,7 @@ import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
 import type { BuildLine } from './build.ts';
-import { tellBuilds, withBuiltImages, withPresentImages } from './stack-builds.ts';
+import { printPlannedBuilds, withBuiltImages, withExistingImages } from './stack-builds.ts';
 import { readInput, type FileOptions } from './stack-input.ts';
 
 const TEXT = `services:
@@ -34,13 +34,13 @@ interface Host {
 }
 
 let folder = '';
-let said = '';
-let asked: string[] = [];
+let stderr = '';
+let calls: string[] = [];
 let archives: Buffer[] = [];
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'skep-builds-'));
-  [said, asked, archives] = ['', [], []];
+  [stderr, calls, archives] = ['', [], []];
   for (const name of ['web', 'other']) {
     mkdirSync(join(folder, name));
     writeFileSync(join(folder, name, 'Dockerfile'), 'FROM busybox\n');
@@ -50,7 +50,7 @@ beforeEach(() => {
   writeFileSync(join(folder, 'compose.yaml'), TEXT);
   vi.stubEnv('A', '1');
   vi.spyOn(process.stderr, 'write').mockImplementation((chunk) => {
-    said += String(chunk);
+    stderr += String(chunk);
     return true;
   });
 });
@@ -75,7 +75,7 @@ const linesFor = (path: string): BuildLine[] => built(path.includes('shop%3A1') 
 /** Fakes the engine and manager calls that builds make. */
 function connectionTo(host: Host): Connection {
   const { lines = linesFor, warnings = [], blockers = [], running = [], images = {} } = host;
-  const answers: Readonly<Record<string, unknown>> = {
+  const responses: Readonly<Record<string, unknown>> = {
     planStack: { warnings, blockers },
     listServices: { items: running.map((image) => ({ spec: { task: { container: { image } } } })) },
   };
@@ -83,8 +83,8 @@ function connectionTo(host: Host): Connection {
     target: { kind: host.isRemote === true ? 'tls' : 'socket' },
     client: {
       call: (name: string) => {
-        asked.push(name);
-        return Promise.resolve(answers[name]);
+        calls.push(name);
+        return Promise.resolve(responses[name]);
       },
     },
     engine: (_method: string, path: string) => {
@@ -95,7 +95,7 @@ function connectionTo(host: Host): Connection {
         : Promise.resolve({ Id: id, RepoDigests: [], Descriptor: { digest: id } });
     },
     engineStream: async (path: string, archive: Readable) => {
-      asked.push(path);
+      calls.push(path);
       archives.push(await buffer(archive));
       return lines(path);
     },
@@ -111,7 +111,7 @@ describe('a deploy', () => {
     const { variables, source } = await deploy({});
     expect(source).toBe(TEXT);
     expect(variables).toEqual({ STACK_IMAGES: `shop-other@sha256:${SECOND} shop:1@sha256:${FIRST}` });
-    const [first = '', second = ''] = asked.filter((path) => path.startsWith('/build?'));
+    const [first = '', second = ''] = calls.filter((path) => path.startsWith('/build?'));
     const query = new URLSearchParams(first.slice('/build?'.length));
     expect(Object.fromEntries(query)).toEqual({
       ...{
@@ -130,7 +130,7 @@ describe('a deploy', () => {
     expect(second).toContain('dockerfile=.swarm.Dockerfile');
     expect(archives[1]?.includes('FROM outside')).toBe(true);
     expect(archives[1]?.includes('node_modules\n\n.swarm.Dockerfile\n')).toBe(true);
-    expect(said).toBe(
+    expect(stderr).toBe(
       'building web (shop:1)\n  up to date: all steps are cached\n' +
         'building other (shop-other)\n  up to date: all steps are cached\n',
     );
@@ -144,8 +144,8 @@ describe('a deploy', () => {
     await expect(deploy({ lines })).rejects.toThrow(
       "failed to build web, so nothing was deployed: The command 'make' returned",
     );
-    expect(said).toContain('Step 1/2 : FROM busybox\n');
-    expect(asked.filter((path) => path.startsWith('/build?'))).toHaveLength(1);
+    expect(stderr).toContain('Step 1/2 : FROM busybox\n');
+    expect(calls.filter((path) => path.startsWith('/build?'))).toHaveLength(1);
   });
 
   test.each<[string, Host, string]>([
@@ -162,7 +162,7 @@ describe('a deploy', () => {
     ],
   ])('does not build with %s', async (_name, host, message) => {
     await expect(deploy(host)).rejects.toThrow(message);
-    expect(asked.filter((path) => path.startsWith('/build?'))).toEqual([]);
+    expect(calls.filter((path) => path.startsWith('/build?'))).toEqual([]);
   });
 });
 
@@ -171,18 +171,18 @@ describe('without a build', () => {
 
   test('prefers local images, then the deployed ones', async () => {
     const input = read({ build: false });
-    expect([input.builds, said]).toEqual([[], '']);
+    expect([input.builds, stderr]).toEqual([[], '']);
     const connection = connectionTo({ running, images: { 'shop:1': `sha256:${FIRST}` } });
-    const { variables } = await withPresentImages({ connection, stack: 'shop', input });
+    const { variables } = await withExistingImages({ connection, stack: 'shop', input });
     expect(variables).toEqual({ STACK_IMAGES: `shop-other@sha256:${SECOND} shop:1@sha256:${FIRST}` });
     const remote = connectionTo({ running, isRemote: true });
-    const text = await withPresentImages({ connection: remote, stack: 'shop', input });
+    const text = await withExistingImages({ connection: remote, stack: 'shop', input });
     expect(text.variables).toEqual({ STACK_IMAGES: `shop-other@sha256:${SECOND}` });
   });
 
   test('a plan lists the builds', () => {
-    tellBuilds(read());
-    expect(said).toBe(
+    printPlannedBuilds(read());
+    expect(stderr).toBe(
       'a deploy will build web from ./web: shop:1\na deploy will build other from ./other: shop-other\n',
     );
   });

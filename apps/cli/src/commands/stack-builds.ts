@@ -9,16 +9,16 @@ import type { BodyOf } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
-import { harmlessButColours } from '../harmless.ts';
+import { sanitizeKeepingColors } from '../harmless.ts';
 import { note } from '../output.ts';
 import { BuildSteps } from './build-steps.ts';
-import { digestToRun, type FindImage } from './built-digest.ts';
+import { pinnedReference, type FindImage } from './built-digest.ts';
 import { sendBuild } from './stack-build-files.ts';
 import { isLegacyBuildWarning } from './legacy-warnings.ts';
 import type { StackInput, StackText } from './stack-input.ts';
 
 /** A step that takes longer is shown even though its cache status is unknown. */
-const SILENCE_MS = 1000;
+const REVEAL_AFTER_MS = 1000;
 
 interface Deploy {
   readonly connection: Connection;
@@ -32,23 +32,23 @@ interface Deploy {
  */
 export async function withBuiltImages(
   deploy: Deploy,
-  how: Pick<BodyOf<'planStack'>, 'prune' | 'reset'>,
+  planOptions: Pick<BodyOf<'planStack'>, 'prune' | 'reset'>,
   isQuiet: boolean,
 ): Promise<StackText> {
   const { connection, stack, input } = deploy;
   if (input.builds.length === 0) {
-    return withPresentImages(deploy);
+    return withExistingImages(deploy);
   }
   assertEngine(connection, input.builds);
-  await rehearse(deploy, how);
-  const present = await presentImages(connection, stack);
-  const find = imagesOf(connection);
+  await preflight(deploy, planOptions);
+  const present = await deployedImages(connection, stack);
+  const find = localImageFinder(connection);
   const built = new Map<string, string>();
   for (const build of input.builds) {
     const id = await runBuild(connection, build, { folder: input.folder, isQuiet });
     const image = await find(id);
     for (const name of build.images) {
-      const reference = image && (await digestToRun(name, { image, present: present.get(name) }, find));
+      const reference = image && (await pinnedReference(name, { image, present: present.get(name) }, find));
       if (reference === undefined) {
         throw new SwarmError(
           'failed_precondition',
@@ -62,29 +62,30 @@ export async function withBuiltImages(
 }
 
 /** Returns the source with the digests of existing images: local ones first, then those that the stack runs. */
-export async function withPresentImages({ connection, stack, input }: Deploy): Promise<StackText> {
+export async function withExistingImages({ connection, stack, input }: Deploy): Promise<StackText> {
   const names = new Set(input.builtNames.values());
   if (names.size === 0) {
     return textOf(input);
   }
-  const present = await presentImages(connection, stack);
-  const find = connection.target.kind === 'socket' ? imagesOf(connection) : () => Promise.resolve(undefined);
+  const present = await deployedImages(connection, stack);
+  const find =
+    connection.target.kind === 'socket' ? localImageFinder(connection) : () => Promise.resolve(undefined);
   const found = new Map<string, string>();
   for (const name of names) {
     const image = await find(name);
-    const former = present.get(name);
+    const deployed = present.get(name);
     const reference =
-      image === undefined ? undefined : await digestToRun(name, { image, present: former }, find);
-    const known = reference ?? former;
-    if (known !== undefined) {
-      found.set(name, known);
+      image === undefined ? undefined : await pinnedReference(name, { image, present: deployed }, find);
+    const pinned = reference ?? deployed;
+    if (pinned !== undefined) {
+      found.set(name, pinned);
     }
   }
   return withImages(input, found);
 }
 
 /** Prints the builds that a deploy would run. */
-export function tellBuilds({ builds }: StackInput): void {
+export function printPlannedBuilds({ builds }: StackInput): void {
   for (const { services, images, recipe } of builds) {
     note(`a deploy will build ${services.join(', ')} from ${recipe.context}: ${images.join(', ')}`);
   }
@@ -111,18 +112,18 @@ function assertEngine({ target }: Connection, builds: readonly StackBuild[]): vo
   }
 }
 
-const ANY_DIGEST = `sha256:${'0'.repeat(64)}`;
+const PLACEHOLDER_DIGEST = `sha256:${'0'.repeat(64)}`;
 
 /**
  * Plans the deploy with placeholder digests. @throws SwarmError for a blocker, or if the managers are too old to run
  * built images.
  */
-async function rehearse({ connection, stack, input }: Deploy, how: object): Promise<void> {
+async function preflight({ connection, stack, input }: Deploy, planOptions: object): Promise<void> {
   const names = [...new Set(input.builtNames.values())];
-  const text = withImages(input, new Map(names.map((name) => [name, `${name}@${ANY_DIGEST}`])));
+  const text = withImages(input, new Map(names.map((name) => [name, `${name}@${PLACEHOLDER_DIGEST}`])));
   const { blockers, warnings } = await connection.client.call('planStack', {
     params: { stack },
-    body: { ...text, ...how },
+    body: { ...text, ...planOptions },
   });
   if (blockers.length > 0) {
     throw new SwarmError('failed_precondition', blockers.map(({ message }) => message).join('\n'));
@@ -136,7 +137,7 @@ async function rehearse({ connection, stack, input }: Deploy, how: object): Prom
 }
 
 /** Returns the digest references that the stack's services run, by image name. */
-async function presentImages({ client }: Connection, stack: string): Promise<BuiltImages> {
+async function deployedImages({ client }: Connection, stack: string): Promise<BuiltImages> {
   const { items } = await client.call('listServices', { query: { stack } });
   return parseBuiltImages(items.map(({ spec }) => spec.task.container.image).join(' '));
 }
@@ -147,7 +148,7 @@ interface InspectedImage {
   readonly Descriptor?: { readonly digest: string };
 }
 
-function imagesOf(connection: Connection): FindImage {
+function localImageFinder(connection: Connection): FindImage {
   return async (reference) => {
     try {
       const path = `/images/${reference}/json?manifests=1`;
@@ -168,13 +169,13 @@ async function runBuild(
   build: StackBuild,
   { folder, isQuiet }: { readonly folder: string; readonly isQuiet: boolean },
 ): Promise<string> {
-  const what = `${build.services.join(', ')} (${build.images.join(', ')})`;
+  const title = `${build.services.join(', ')} (${build.images.join(', ')})`;
   const steps = new BuildSteps({ isQuiet });
   const write = (text: string): void => {
-    process.stderr.write(process.stderr.isTTY ? harmlessButColours(text) : text);
+    process.stderr.write(process.stderr.isTTY ? sanitizeKeepingColors(text) : text);
   };
   if (!isQuiet) {
-    note(`building ${what}`);
+    note(`building ${title}`);
   }
   let timer: NodeJS.Timeout | undefined;
   try {
@@ -189,7 +190,7 @@ async function runBuild(
       if (!isQuiet && !steps.isShown) {
         timer = setTimeout(() => {
           write(steps.reveal());
-        }, SILENCE_MS);
+        }, REVEAL_AFTER_MS);
       }
     }
     if (id === '') {

@@ -30,8 +30,8 @@ test.each([
   [{ webhook: true }, /require --git/],
   [{ git: ADDRESS, composeFile: ['a.yaml'] }, /-c cannot be used with --git; use --path/],
   [{ git: ADDRESS, message: 'why' }, /--message cannot be used with --git/],
-])('rejects %j', (options, why) => {
-  expect(() => readGitPlace(options)).toThrow(why);
+])('rejects %j', (options, message) => {
+  expect(() => readGitPlace(options)).toThrow(message);
 });
 
 test('a patch has only the given fields, and null clears a field', () => {

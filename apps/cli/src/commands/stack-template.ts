@@ -14,7 +14,7 @@ import {
 } from '@skep/templates';
 
 import type { Connection } from '../connection/connection.ts';
-import { note, printExactly, printList, type ListOptions } from '../output.ts';
+import { note, printRaw, printList, type ListOptions } from '../output.ts';
 import { addListOptions } from '../run.ts';
 import { flaggedVariables, type FileOptions } from './stack-input.ts';
 
@@ -48,7 +48,7 @@ export function registerTemplate(program: Command): void {
     .command('show <template>')
     .description('print the Compose file and the parameters of a template')
     .action((name: string) => {
-      printExactly(withQuestions(findTemplate(name)));
+      printRaw(withQuestions(findTemplate(name)));
     });
 }
 

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import type { Plan, ServiceView, StackRevisionView, StackView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 
-import { ago, print, printExactly, printJson, printList, type ListOptions } from '../output.ts';
+import { ago, print, printRaw, printJson, printList, type ListOptions } from '../output.ts';
 import { action, addListOptions, collect } from '../run.ts';
 import { tasksOfRemoved, untilEnded } from '../wait/ended.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../wait/flags.ts';
@@ -18,7 +18,7 @@ import {
   withGitOptions,
   type GitOptions,
 } from './stack-git.ts';
-import { tellBuilds, withBuiltImages, withPresentImages } from './stack-builds.ts';
+import { printPlannedBuilds, withBuiltImages, withExistingImages } from './stack-builds.ts';
 import { readInput, type FileOptions, type StackInput } from './stack-input.ts';
 import { printDeferred, renderPlan } from './stack-plan.ts';
 import { readTemplate, tellMade, type TemplateInput, type TemplateOptions } from './stack-template.ts';
@@ -137,8 +137,8 @@ function registerDeployAndPlan(stack: Command): void {
           return;
         }
         const input = inputOf(name, options, template);
-        tellBuilds(input);
-        const text = await withPresentImages({ connection, stack: name, input });
+        printPlannedBuilds(input);
+        const text = await withExistingImages({ connection, stack: name, input });
         const body = { ...text, ...howOf(options) };
         tellPlan(await connection.client.call('planStack', { params, body }), input);
       }),
@@ -316,7 +316,7 @@ function registerRevisions(stack: Command): void {
     .action(
       action(async ({ connection, args }) => {
         const { source } = await connection.client.call('exportStack', { params: { stack: args[0] ?? '' } });
-        printExactly(source);
+        printRaw(source);
       }),
     );
   stack
@@ -333,7 +333,7 @@ function registerRevisions(stack: Command): void {
         if (options.json === true) {
           printJson(view);
         } else {
-          printExactly(view.source);
+          printRaw(view.source);
         }
       }),
     );

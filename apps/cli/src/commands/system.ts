@@ -8,12 +8,12 @@ import { describeEvent } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
 import { hostInfo } from '../connection/host-info.ts';
-import { harmlessLine } from '../harmless.ts';
+import { sanitizeLine } from '../harmless.ts';
 import { print, printJson, printObject, type ListOptions } from '../output.ts';
 import { action } from '../run.ts';
 import { terminalReader } from '../terminal-reader.ts';
 import { VERSION } from '../version.ts';
-import { examine } from './doctor.ts';
+import { runDoctor } from './doctor.ts';
 import { registerTop } from './top.ts';
 
 interface EventsOptions {
@@ -40,7 +40,7 @@ export function registerSystem(program: Command): void {
   program
     .command('doctor')
     .description('check the health of this host and the cluster; exit with code 1 if a check fails')
-    .action(action(({ connection }) => examine(connection)));
+    .action(action(({ connection }) => runDoctor(connection)));
 }
 
 function addFormatFlag(command: Command, forms: string): Command {
@@ -104,7 +104,7 @@ function printEvent(event: EventView, format: string): void {
     const { atMs, severity, action: verb } = event;
     const message = describeEvent(event, terminalReader(Date.now())) ?? event.message;
     print(
-      `${new Date(atMs).toISOString()}  ${severity.padEnd(7)}  ${verb.padEnd(22)}  ${harmlessLine(message)}`,
+      `${new Date(atMs).toISOString()}  ${severity.padEnd(7)}  ${verb.padEnd(22)}  ${sanitizeLine(message)}`,
     );
   } else {
     printObject(event, format);

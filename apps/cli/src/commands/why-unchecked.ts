@@ -2,7 +2,7 @@ import type { Client } from '@skep/contract';
 import type { Node } from '@skep/model';
 import { unprobedNodes, type Reader } from '@skep/reasons';
 
-import { namesOf } from './doctor-network.ts';
+import { formatNodeNames } from './doctor-network.ts';
 
 /** What `swarm why` could not verify about something that runs on the nodes `ids`. */
 export async function uncheckedOf(
@@ -14,6 +14,8 @@ export async function uncheckedOf(
   const { hasQuorum } = await client.call('getRaft', {});
   return [
     ...(hasQuorum ? [] : [labels.uncheckedQuorum]),
-    ...(unprobed.length === 0 ? [] : [labels.uncheckedDataPath.replace('{nodes}', () => namesOf(unprobed))]),
+    ...(unprobed.length === 0
+      ? []
+      : [labels.uncheckedDataPath.replace('{nodes}', () => formatNodeNames(unprobed))]),
   ];
 }

@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-import { askSecret } from '../secret-input.ts';
+import { promptSecret } from '../secret-input.ts';
 import type { AskPassword } from './ssh.ts';
 
 /** Whether somebody sits there who can answer questions. */
@@ -19,7 +19,7 @@ export function passwordForAll(): AskPassword {
       );
     }
     if (known === undefined || isAgain) {
-      known = await askSecret(
+      known = await promptSecret(
         `Password for sudo on ${host}${isAgain ? ' (incorrect password, try again)' : ''}`,
       );
     }

@@ -7,7 +7,7 @@ import { errorMessage, parseBytes, parseDurationMs, type Result } from '@skep/ke
 import { parseConstraint } from '@skep/model';
 
 import { parseContexts, parseOutput, parseSecrets } from '../commands/build-offers.ts';
-import { parseHostRights } from '../commands/host-rights.ts';
+import { parseHostPermissions } from '../commands/host-rights.ts';
 import {
   hostLine,
   keyValues,
@@ -19,7 +19,7 @@ import {
   wordsOf,
 } from '../commands/service/parse.ts';
 import { parseHost } from '../connection/target.ts';
-import { templateOf } from '../output.ts';
+import { compileFormat } from '../output.ts';
 import { allCommands } from './tree.ts';
 
 /** Looks at the value of a flag: throws, or answers a sentence, when it is a bad one. */
@@ -54,7 +54,7 @@ const readable: Check = (text) => {
 };
 const format: Check = (text) => {
   if (!['table', 'json', 'text'].includes(text)) {
-    templateOf(text);
+    compileFormat(text);
   }
 };
 const time: Check = (text) =>
@@ -114,7 +114,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   option: given,
   output: (text) => void parseOutput(text),
   path: given,
-  permissions: parseHostRights,
+  permissions: parseHostPermissions,
   platform: matches(/^[a-z\d]+(\/[a-z\d]+){0,2}$/i, 'a platform such as linux/amd64'),
   port: parsePublishFlag,
   ratio: between(0, 1),

@@ -1,4 +1,4 @@
-import { harmlessLine } from '../harmless.ts';
+import { sanitizeLine } from '../harmless.ts';
 
 /** One line that is rewritten on a terminal, and printed once per change elsewhere. On standard error. */
 export class ProgressLine {
@@ -19,7 +19,7 @@ export class ProgressLine {
       return;
     }
     this.#last.set(subject, news);
-    const line = harmlessLine(text);
+    const line = sanitizeLine(text);
     const { isTTY, columns } = process.stderr;
     process.stderr.write(isTTY ? `\r\u001b[K${line.slice(0, Math.max(20, columns || 80) - 1)}` : `${line}\n`);
   }
@@ -27,7 +27,7 @@ export class ProgressLine {
   /** A line that stays; progress goes on below it. */
   end(text: string): void {
     if (this.#isOn) {
-      process.stderr.write(`${process.stderr.isTTY ? '\r\u001b[K' : ''}${harmlessLine(text)}\n`);
+      process.stderr.write(`${process.stderr.isTTY ? '\r\u001b[K' : ''}${sanitizeLine(text)}\n`);
       this.#last.delete('');
     }
   }

@@ -8,7 +8,7 @@ import type { Connection } from '../../connection/connection.ts';
 import {
   noteWarnings,
   print,
-  printExactly,
+  printRaw,
   printList,
   printObjects,
   shortId,
@@ -157,7 +157,7 @@ function registerInspectAndPs(service: Command): void {
         const { source } = await connection.client.call('exportService', {
           params: { service: args[0] ?? '' },
         });
-        printExactly(source);
+        printRaw(source);
       }),
     );
   addTaskListOptions(service.command('ps <service...>').description('list the tasks of services')).action(

@@ -5,7 +5,7 @@ import { SwarmError, formatBytes } from '@skep/kernel';
 import type { Connection } from '../../connection/connection.ts';
 import { ago, note, print, printJson, printList, printObjects, type ListOptions } from '../../output.ts';
 import { action, addFormatOption, addListOptions, collect } from '../../run.ts';
-import { asksNodes, type NodeOptions } from '../host-lists.ts';
+import { selectsNodes, type NodeOptions } from '../host-lists.ts';
 import {
   enginePath,
   listEngineVolumes,
@@ -30,7 +30,7 @@ export function registerVolumeList(volume: Command): void {
   addListOptions(ls, 'names').action(
     action<NodeOptions & { size?: boolean }>(async ({ connection, options }) => {
       const query = { nodes: options.node, measure: options.size };
-      const inventory = await readInventory(connection, query, asksNodes(options));
+      const inventory = await readInventory(connection, query, selectsNodes(options));
       if (inventory === undefined) {
         printHostVolumes(await listEngineVolumes(connection), options);
         return;
@@ -76,7 +76,7 @@ async function printCopies(
   options: NodeOptions,
 ): Promise<void> {
   const { copies, localNodeId } = inventory;
-  const isRestFormat = asksNodes(options);
+  const isRestFormat = selectsNodes(options);
   if (options.quiet === true && options.format !== 'json') {
     const names = copies.filter(({ type }) => type === 'volume').map(({ name }) => name);
     (isRestFormat ? names : [...new Set(names)]).forEach(print);

@@ -15,7 +15,12 @@ import { patiently } from '../../hosts/patiently.ts';
 import { ago, noteWarnings, print, renderTable } from '../../output.ts';
 import { action } from '../../run.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
-import { addPassphraseOption, passphraseOf, restoreImages, type PassphraseFlag } from '../backup-jobs.ts';
+import {
+  addPassphraseOption,
+  readPassphraseFile,
+  restoreImages,
+  type PassphraseFlag,
+} from '../backup-jobs.ts';
 import { resolveNodes } from './copies.ts';
 import { followTransfers } from './follow.ts';
 import { copyTitle, requirePlacements, type Placements } from './placements.ts';
@@ -82,7 +87,7 @@ async function recover(
   options: RecoverOptions,
 ): Promise<void> {
   const { client } = connection;
-  const passphrase = passphraseOf(options);
+  const passphrase = readPassphraseFile(options);
   const body = defined<BodyOf<'recoverVolumes'>>({ node, to: options.to, passphrase });
   const plan = await client.call('recoverVolumes', { body: { ...body, dryRun: true } });
   const { items: backups } = await client.call('listBackups', {});

@@ -6,7 +6,7 @@ import { defined, formatBytes } from '@skep/kernel';
 import { note, noteWarnings, print } from '../../output.ts';
 import { action } from '../../run.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
-import { addPassphraseOption, passphraseOf, type PassphraseFlag } from '../backup-jobs.ts';
+import { addPassphraseOption, readPassphraseFile, type PassphraseFlag } from '../backup-jobs.ts';
 import { followTransfers } from './follow.ts';
 import { isMissingEndpoint, requirePlacements } from './placements.ts';
 
@@ -38,7 +38,7 @@ export function registerVolumeRestore(parent: Command, verb: string): void {
       const [volume = '', node] = name.startsWith('/') ? [name] : name.split('/').reverse();
       const body = defined<BodyOf<'restoreVolume'>>({
         ...{ volume, node, backup: options.from, toNode: options.to, toVolume: options.as },
-        passphrase: passphraseOf(options),
+        passphrase: readPassphraseFile(options),
       });
       const replace = options.replace === true;
       const started = await client
