@@ -8,3 +8,17 @@ export async function checkMasking({ client }: Pick<Connection, 'client'>): Prom
     'access: viewers and operators can read environment values, command lines and config contents; run "swarm update --mask-sensitive-values=true"';
   return maskSensitiveValues === true ? [] : [{ isOk: true, isHint: true, text }];
 }
+
+/**
+ * Returns a hint for upgraded clusters, where deployers without `host.network` can still use servers on loopback
+ * addresses.
+ */
+export async function checkLoopback({ client }: Pick<Connection, 'client'>): Promise<Finding[]> {
+  const { restrictLoopback, deployerPermissions } = await client.call('getCluster', {});
+  if (restrictLoopback !== undefined || deployerPermissions?.includes('host.network') !== false) {
+    return [];
+  }
+  const text =
+    'access: deployers can use Git servers and registries on loopback addresses; to require host.network for that, run "swarm update --restrict-loopback=true"';
+  return [{ isOk: true, isHint: true, text }];
+}

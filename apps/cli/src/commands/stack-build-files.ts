@@ -4,14 +4,48 @@ import { relative, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 
 import { isRemoteContext, type BuildRecipe, type StackBuild } from '@skep/compose';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
 import { openContext, withDockerfile, type BuildContext } from './build-context.ts';
 import { isRemoteSource, parseAgents, parseContexts } from './build-offers.ts';
 import { openBuildSession, type SessionResources } from './build-session.ts';
-import type { BuildLine } from './build.ts';
-import { stackBuildQuery } from './stack-build-query.ts';
+import { buildQuery, type BuildLine } from './build.ts';
+
+/** Converts the `build` section of a Compose service to the query string of `POST /build`. */
+function stackBuildQuery(
+  { images, tags, recipe }: StackBuild,
+  context: Pick<BuildContext, 'remote' | 'dockerfile'>,
+  resources: { readonly session?: string | undefined; readonly contexts: ReadonlyMap<string, string> },
+): string {
+  const { args, labels, target, platform, network, cacheFrom, extraHosts, noCache, pull } = recipe;
+  const flags = defined({
+    tag: [...images, ...tags],
+    buildArg: pairs(args),
+    label: pairs(labels),
+    ...{ target, platform, network, pull, cacheFrom },
+    addHost: [...extraHosts],
+    cache: !noCache,
+    session: resources.session,
+    buildContext: [...resources.contexts].map(([name, source]) => `${name}=${source}`),
+  });
+  const query = new URLSearchParams(buildQuery(flags, context));
+  for (const [name, value] of limits(recipe)) {
+    query.set(name, value);
+  }
+  return query.toString();
+}
+
+const pairs = (values: Readonly<Record<string, string>>): string[] =>
+  Object.entries(values).map(([name, value]) => `${name}=${value}`);
+
+function limits({ shmBytes, ulimits }: BuildRecipe): [string, string][] {
+  const entries = ulimits.map(({ name, soft, hard }) => ({ Name: name, Soft: soft, Hard: hard }));
+  return [
+    ...(shmBytes === undefined ? [] : [['shmsize', String(shmBytes)] satisfies [string, string]]),
+    ...(entries.length === 0 ? [] : [['ulimits', JSON.stringify(entries)] satisfies [string, string]]),
+  ];
+}
 
 /** Runs one build of a Compose file on the local engine, and yields its output. */
 export async function* sendBuild(
