@@ -3,7 +3,7 @@ import pc from 'picocolors';
 
 import { ERROR_FACES, errorMessage, isSwarmError } from '@skep/kernel';
 
-import { sanitize, sanitizeLine } from './harmless.ts';
+import { sanitize, sanitizeLine } from './sanitize.ts';
 import { note } from './output.ts';
 import { createProgram } from './program.ts';
 

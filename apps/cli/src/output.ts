@@ -1,6 +1,6 @@
 import { compileTemplate, formatDurationMs, SwarmError, type Template } from '@skep/kernel';
 
-import { sanitize, sanitizeJson, sanitizeLine } from './harmless.ts';
+import { sanitize, sanitizeJson, sanitizeLine } from './sanitize.ts';
 
 /** Prints a sanitized line to stdout. */
 export function print(text: string): void {

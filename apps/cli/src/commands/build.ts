@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
-import { sanitizeKeepingColors } from '../harmless.ts';
+import { sanitizeKeepingColors } from '../sanitize.ts';
 import { note } from '../output.ts';
 import { action, collect } from '../run.ts';
 import { openContext, parsePairs, type BuildContext } from './build-context.ts';

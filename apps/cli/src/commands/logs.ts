@@ -11,7 +11,7 @@ import { SwarmError, defined, isSwarmError, parseDurationMs } from '@skep/kernel
 
 import type { Connection } from '../connection/connection.ts';
 import { controlOutputFlow } from '../connection/output-flow.ts';
-import { sanitizeLine } from '../harmless.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { note } from '../output.ts';
 import { action } from '../run.ts';
 import { findTask } from './find-task.ts';

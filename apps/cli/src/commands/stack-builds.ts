@@ -9,7 +9,7 @@ import type { BodyOf } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
-import { sanitizeKeepingColors } from '../harmless.ts';
+import { sanitizeKeepingColors } from '../sanitize.ts';
 import { note } from '../output.ts';
 import { BuildSteps } from './build-steps.ts';
 import { pinnedReference, type FindImage } from './built-digest.ts';

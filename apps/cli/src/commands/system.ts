@@ -8,7 +8,7 @@ import { describeEvent } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
 import { hostInfo } from '../connection/host-info.ts';
-import { sanitizeLine } from '../harmless.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { print, printJson, printObject, type ListOptions } from '../output.ts';
 import { action } from '../run.ts';
 import { terminalReader } from '../terminal-reader.ts';

@@ -1,4 +1,4 @@
-import { sanitizeLine } from '../harmless.ts';
+import { sanitizeLine } from '../sanitize.ts';
 
 /** One line that is rewritten on a terminal, and printed once per change elsewhere. On standard error. */
 export class ProgressLine {

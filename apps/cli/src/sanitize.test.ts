@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { sanitize, sanitizeKeepingColors, sanitizeJson, sanitizeLine } from './harmless.ts';
+import { sanitize, sanitizeKeepingColors, sanitizeJson, sanitizeLine } from './sanitize.ts';
 
 const ESCAPE = String.fromCharCode(27);
 const EVIL = `${ESCAPE}]0;title${String.fromCharCode(7)}\u009b2J\u202eweb\rok\u007f`;
