@@ -13,8 +13,8 @@ const idMap: IdMap = {
 };
 
 /**
- * Goal: AppArmor closes what capabilities and masks leave open. Method: take all of those away, and open files for writing
- * without writing anything. Debian's kernel has it on, the one in most test machines has not.
+ * Checks that AppArmor alone blocks access: the tests disable capability limits and masks, then open files for writing
+ * without writing to them. Debian's kernel enables AppArmor; the kernels of most test machines do not.
  */
 const { isEnabled, fault } = new AppArmor();
 describe.skipIf(!isEnabled || fault !== undefined)('with AppArmor', () => {
@@ -49,7 +49,7 @@ describe.skipIf(!isEnabled || fault !== undefined)('with AppArmor', () => {
     const confined = await fixture.start({ ...sleeper, security: open });
     const own = ['/proc/self/comm', '/proc/self/oom_score_adj', '/proc/sys/kernel/shmmax', '/tmp/x'];
     expect((await fixture.inside(confined, `(${tryAll}) 2>/dev/null`)).trim().split('\n')).toEqual(own);
-    // The same without it: the profile is what refuses.
+    // Control: without the profile, the same operations succeed.
     const options = [...open.options, 'apparmor=unconfined'];
     const free = await fixture.start({ ...sleeper, security: { ...open, options } });
     const allowed = await fixture.inside(free, `(${tryAll}) 2>/dev/null`);

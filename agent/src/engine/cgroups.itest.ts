@@ -11,9 +11,8 @@ import { EngineProcess } from './testing/engine-process.ts';
 import { reservationShown } from './testing/soft-limit.ts';
 
 /*
- * Goal: what a container is limited to, what it has used and when it stands still are the kernel's own words. Method:
- * read them in the host's hierarchy, under each runtime. The tests are the same with either version of cgroups:
- * `npm run vm` runs them with version 2 alone.
+ * Checks limits, usage and freezing against the host's cgroup hierarchy, under each runtime. The tests support both
+ * cgroup versions; `npm run vm` runs them on cgroup v2.
  */
 
 const MIB = 1024 * 1024;
@@ -39,7 +38,7 @@ const OTHER_LIMITS: ResourceConfig = {
   pidsLimit: 80,
 };
 
-/** A file of a container's cgroup: its controller and name in version 1, its name in version 2. */
+/** A cgroup file: its controller and name in v1, and its name in v2. */
 type GroupFile = readonly [controller: string, version1: string, version2: string];
 
 const FILES = {
@@ -51,7 +50,7 @@ const FILES = {
   pids: ['pids', 'pids.max', 'pids.max'],
 } as const satisfies Record<string, GroupFile>;
 
-/** Version 2 counts swap without memory and has quota and period in one line. */
+/** cgroup v2 counts swap without memory, and stores quota and period in one line. */
 const LIMITS_WRITTEN = {
   memory: String(64 * MIB),
   swap: String((host.version === 2 ? 32 : 96) * MIB),
@@ -69,7 +68,7 @@ const OTHER_LIMITS_WRITTEN = {
   pids: '80',
 };
 
-/** A whole disk of this machine with its numbers, if it has any: what is made of memory or files has no queue. */
+/** Returns a physical disk and its device numbers, if any. Memory-backed and file-backed devices have no I/O queue. */
 function findDisk(): { readonly path: string; readonly numbers: string } | undefined {
   const name = readdirSync('/sys/block').find(
     (each) => !/^(loop|ram|zram|sr|fd|dm-|md)/.test(each) && existsSync(`/dev/${each}`),
@@ -125,7 +124,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     return cgroupDirectories(host, join(fixture.cgroupParent, id)).some((path) => existsSync(path));
   }
 
-  /** Waiters are told of the end before the cgroup goes. */
+  /** Waiters are notified of the exit before the cgroup is removed. */
   async function untilGone(id: string): Promise<void> {
     await until(() => !isThere(id));
   }
@@ -151,7 +150,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     const shares = Number(read(id, ['cpu', 'cpu.shares', 'cpu.weight']));
     await fixture.engine.containers.update(id, { resources: OTHER_LIMITS });
     expect(written(id)).toEqual(OTHER_LIMITS_WRITTEN);
-    // Four times the shares: in version 2 the runtime's own scale, which is not quite linear.
+    // Four times the shares. In v2 the runtime converts them on a scale that is not quite linear.
     const factor = Number(read(id, ['cpu', 'cpu.shares', 'cpu.weight'])) / shares;
     expect(factor).toBeGreaterThan(1.9);
     expect(factor).toBeLessThan(4.3);
@@ -194,7 +193,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
       expect(warnings.join()).toContain('Your kernel does not support Block I/O weight');
     } else {
       expect(warnings).toEqual([]);
-      // Version 2 counts from 1 to 10,000 where version 1 counts from 10 to 1,000.
+      // Weights range from 1 to 10,000 in v2, and from 10 to 1,000 in v1.
       const texts = files.map((path) => readFileSync(path, 'utf8'));
       expect(texts.some((text) => !/^(default )?100$/m.test(text))).toBe(true);
     }
@@ -272,7 +271,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     expect(after.memoryLimitBytes).toBe(64 * MIB);
     expect(after.pids).toBe(1);
     if (host.version === 2) {
-      // Version 1 charges buffered writes to nobody.
+      // v1 does not account for buffered writes.
       expect(after.blockWriteBytes - before.blockWriteBytes).toBeGreaterThanOrEqual(4 * MIB);
     }
     await remove(id);

@@ -14,8 +14,8 @@ import { mount, unmount } from './runtime/system-calls.ts';
 import { EngineFixture } from './testing/engine-fixture.ts';
 
 /*
- * Goal: a full disk and a damaged file are told in a clear sentence, harm nothing else, and are mended by pulling again.
- * Method: a data root on a small file system of its own; bytes turned over in the store's files.
+ * Checks that a full disk or a corrupt file produces a clear error, affects nothing else, and is repaired by another
+ * pull. The data root is a small tmpfs, and the tests flip bits in the store's files.
  */
 
 const LAYER_BYTES = 7_000_000;
@@ -44,7 +44,7 @@ afterEach(async () => {
   expect(left).toEqual([]);
 });
 
-/** Puts an image of random layers into the registry, by way of an engine with room enough. */
+/** Pushes an image with random layers to the registry, using a second engine that has enough disk space. */
 async function publish(name: string, layers: number, layerBytes = LAYER_BYTES): Promise<string> {
   const reference = `${registry.domain}/${name}:1`;
   const image = buildImage({
@@ -59,7 +59,7 @@ async function publish(name: string, layers: number, layerBytes = LAYER_BYTES): 
   return reference;
 }
 
-/** Every blob is what its name says, and nothing half done lies about. */
+/** Asserts that every blob matches its digest and that no partial files remain. */
 async function expectSoundStore(): Promise<void> {
   const content = await ContentStore.open(join(disk, 'engine', 'content'));
   for (const digest of await content.list()) {
@@ -126,7 +126,7 @@ test('a container that fills the disk is told so, and its end is known all the s
   expect((await engine.containers.inspect(id)).state).toMatchObject({ status: 'exited', exitCode: 9 });
   await until(async () => (await engine.containers.inspect(keeper.id)).state.status === 'exited');
   expect((await engine.containers.inspect(keeper.id)).state).toMatchObject({ status: 'exited', exitCode: 7 });
-  // What a person does next: remove the container, and all is well.
+  // Removing the container frees the space.
   await engine.containers.remove(keeper.id, {});
   await engine.containers.start(id);
   expect((await engine.containers.wait(id, 'not-running')).exitCode).toBe(9);
@@ -144,7 +144,7 @@ test('a damaged blob is found by its digest and fetched again', async () => {
     .find((path) => statSync(path).size >= LAYER_BYTES);
   for (const path of [config, layer ?? '']) {
     turnOver(path);
-    // The layer is not unpacked any more, as after a pull that was cut off.
+    // Remove the unpacked layer, as after an interrupted pull.
     await engine.images.remove(reference, {}).catch(() => undefined);
     turnOver(path);
     await engine.images.pull(reference);
@@ -165,7 +165,7 @@ test('an engine opens although a blob is damaged, and mends it by a pull', async
   await expectSoundStore();
 });
 
-/** Turns over one bit in the middle of a file, if it is there. */
+/** Flips one bit in the middle of a file, if the file exists. */
 function turnOver(path: string): void {
   if (!existsSync(path)) {
     return;

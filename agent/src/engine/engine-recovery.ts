@@ -17,8 +17,8 @@ import type { EngineContext } from './state/engine-context.ts';
 import { removeMapped } from './state/user-namespaces.ts';
 
 /**
- * Brings the engine's records into line with what it finds at open. What runs is taken over; what ended meanwhile gets
- * its exit; what was being started is undone; what belongs to nobody is removed. Restart policies are honoured last.
+ * Reconciles the container records with the host at startup. Adopts running containers, records missed exits, rolls
+ * back interrupted starts and removes orphaned resources. Applies restart policies last.
  */
 export async function recover(context: EngineContext, lifecycle: ContainerLifecycle): Promise<void> {
   const entries = context.containers.list();
@@ -61,7 +61,7 @@ export async function recover(context: EngineContext, lifecycle: ContainerLifecy
   }
 }
 
-/** A container that was to go at its end (`--rm`) and ended with its host. */
+/** Removes an auto-remove (`--rm`) container that stopped with the host. */
 async function removeAtOpen(
   context: EngineContext,
   lifecycle: ContainerLifecycle,
@@ -75,7 +75,7 @@ async function removeAtOpen(
   });
 }
 
-/** Earlier versions kept a network under whatever it was called by, and so some twice. */
+/** Merges duplicate attachments. Earlier versions stored each under the name or ID that the user gave. */
 async function settleNetworks(context: EngineContext, entry: ContainerEntry): Promise<void> {
   const { config, network } = entry.record;
   const kept = config.network?.attachments;
@@ -94,27 +94,27 @@ function isUp({ record: { state } }: ContainerEntry): boolean {
   return isAlive(state.status) || state.status === 'restarting';
 }
 
-/** Looks at one container's traces: bundle, process, exit file. */
+/** Reconciles one container's record with its bundle, process and exit file. */
 async function observe(context: EngineContext, entry: ContainerEntry): Promise<void> {
   const { record } = entry;
   const { bundle } = context.paths.container(record.id);
   const found = await findProcess(context, entry);
   if (found === 'started' || hasUnrecordedExit(context, entry)) {
-    // Its exit, if there is one, is dealt with as if it came now.
+    // An exit, if there is one, goes through the normal exit handling.
     if (!isAlive(record.state.status)) {
       await adoptUnrecorded(context, entry);
     }
     return;
   }
   if (found === 'waiting' || existsSync(bundle)) {
-    // Whoever still makes it must not go on while it is unmade.
+    // The interrupted start must not race with the teardown.
     await endCutOffStart(bundle);
     context.log.info({ containerId: record.id }, 'cleaned up an interrupted container start');
   }
   await teardown(context, entry);
   context.exits.forget(record.id);
   if (isAlive(record.state.status)) {
-    // It ran when its host stopped: nobody knows how it ended.
+    // It was running when the host stopped, so its exit code is unknown.
     await context.containers.updateState(entry, {
       status: 'exited',
       pid: 0,
@@ -159,7 +159,7 @@ async function adoptUnrecorded(context: EngineContext, entry: ContainerEntry): P
   });
 }
 
-/** Whether a container's process runs, waits to be started, or is not there. */
+/** Returns whether a container's process is running, waiting to be started, or absent. */
 async function findProcess(
   context: EngineContext,
   entry: ContainerEntry,
@@ -183,7 +183,7 @@ function restartAtOpen(lifecycle: ContainerLifecycle, entry: ContainerEntry, was
     return;
   }
   const policy = config.restartPolicy ?? { name: 'no' };
-  // What was about to be started again had been decided upon before.
+  // The restart of a `restarting` container is already decided.
   if (state.status === 'restarting' || startsWithEngine({ ...state, policy, wasUp })) {
     entry.record = { ...entry.record, state: { ...state, status: 'restarting' } };
     lifecycle.scheduleRestart(entry, 100);
@@ -193,7 +193,7 @@ function restartAtOpen(lifecycle: ContainerLifecycle, entry: ContainerEntry, was
 /** Removes mounts, bundles, runtime states and directories that no container owns. */
 async function removeLeftovers(context: EngineContext): Promise<void> {
   const { paths, runtimes } = context;
-  // No root is being mounted: what was mounted for one was cut off.
+  // No root filesystem is being mounted at this point, so these mounts are left from interrupted starts.
   for (const id of await readdir(paths.mapped)) {
     removeMapped(join(paths.mapped, id));
   }

@@ -9,7 +9,7 @@ import type { OciRuntime } from './runtime/conmon.ts';
 import { abilitiesOf, type HostPrograms } from './runtime/program-rules.ts';
 import type { EnginePaths } from './state/engine-paths.ts';
 
-/** @throws SwarmError `failed_precondition` that names the package. */
+/** Returns the path of conmon. @throws SwarmError `failed_precondition` if it is not installed. */
 export function requireConmon({ conmon }: HostPrograms['programs']): string {
   if (conmon === undefined) {
     throw new SwarmError('failed_precondition', 'conmon is not installed on this host: apt install conmon');
@@ -17,7 +17,7 @@ export function requireConmon({ conmon }: HostPrograms['programs']): string {
   return conmon.path;
 }
 
-/** The runtimes of this host by their names. @throws SwarmError `failed_precondition` when there is none. */
+/** Returns the installed OCI runtimes by name. @throws SwarmError `failed_precondition` if there are none. */
 export function findRuntimes(
   paths: EnginePaths,
   programs: HostPrograms['programs'],
@@ -37,7 +37,7 @@ export function findRuntimes(
   return new Map(found);
 }
 
-/** The runtime of containers that ask for none: crun, where it can work with the cgroups. */
+/** Returns the default runtime: the configured one, or else crun if it supports the host's cgroup setup. */
 export function chooseRuntime(choice: {
   readonly paths: EnginePaths;
   readonly runtimes: ReadonlyMap<string, OciRuntime>;

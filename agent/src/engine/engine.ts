@@ -62,40 +62,40 @@ import { StateDb } from './state/state-db.ts';
 import { UserNamespaces } from './state/user-namespaces.ts';
 
 const UPKEEP_INTERVAL_MS = 2000;
-/** Containers that are looked at before others have their turn. */
+/** Number of containers to check before yielding to the event loop. */
 const UPKEEP_AT_A_STRETCH = 50;
 const COLLECTION_INTERVAL_MS = 60_000;
 const BUILD_CACHE_BYTES_DEFAULT = 10 * 1024 ** 3;
 
 export interface EngineOptions {
-  /** Lasts: content, layers, containers, volumes. Such as `/var/lib/skep`. */
+  /** Persistent data: content, layers, containers and volumes. For example `/var/lib/skep`. */
   readonly dataRoot: string;
-  /** Of one boot: bundles, exit files, sockets. Such as `/run/skep`. */
+  /** Data that does not survive a reboot: bundles, exit files and sockets. For example `/run/skep`. */
   readonly runRoot: string;
-  /** Cgroup below which containers get theirs; `/skep` when absent. */
+  /** Parent of the containers' cgroups. Default: `/skep`. */
   readonly cgroupParent?: string;
-  /** Absent: only the modes `none`, `host` and `container:` work. */
+  /** Without a provider, only the network modes `none`, `host` and `container:` work. */
   readonly networks?: NetworkProvider | undefined;
   readonly registries?: RegistryConfig;
   /** Socket of the Docker API that this engine is served on. */
   readonly apiSocket?: string;
   readonly log?: Logger;
-  /** `crun` when it is there and works on this host, else `runc`. */
+  /** Default: `crun` if it is installed and works on this host, otherwise `runc`. */
   readonly defaultRuntime?: string;
-  /** New containers get a user namespace with this map; absent: they share the host's. */
+  /** ID mapping for the user namespace of new containers. By default they use the host's namespace. */
   readonly idMap?: IdMap;
-  /** Bound of the build cache; 10 GiB when absent. */
+  /** Size limit of the build cache. Default: 10 GiB. */
   readonly buildCacheBytesMax?: number;
-  /** When a filling disk costs unused images; 90 and 80 percent when absent. */
+  /** Disk usage thresholds for image garbage collection. Default: 90 and 80 percent. */
   readonly imageWatermarks?: Partial<Watermarks>;
-  /** How full the disk is, in percent, for tests. */
+  /** Returns the disk usage in percent. Used by tests. */
   readonly measureDisk?: () => Promise<number>;
 }
 
-/** The container engine of one host. See {@link EngineApi} for what it does, and `open` for how to get one. */
+/** The container engine of one host. Create it with {@link Engine.open}. */
 export class Engine implements EngineApi {
   readonly images: ImageApi;
-  /** Between this engine and those of other nodes. */
+  /** Transfers images to and from other nodes. */
   readonly shared: SharedImages;
   readonly builds: ImageBuilds;
   readonly containers: ContainerApi;
@@ -182,8 +182,8 @@ export class Engine implements EngineApi {
   }
 
   /**
-   * Opens the engine of one data root and run root: takes over what runs, records what ended meanwhile, removes what
-   * belongs to nobody, honours restart policies. One engine at a time may be open on a root.
+   * Opens the engine and recovers its containers (see {@link recover}). Only one engine at a time may use a data root
+   * or run root.
    */
   static async open(options: EngineOptions): Promise<Engine> {
     const log = options.log ?? pino({ level: 'silent' });
@@ -221,7 +221,7 @@ export class Engine implements EngineApi {
       root: `${options.dataRoot}/volumes`,
       db,
       events,
-      // Of their own: people take as long as they like with a file, and images and new volumes must not wait for them.
+      // A separate pool, so that slow file transfers by users do not block image unpacking and new volumes.
       pool: new ArchivePool(12),
       usersOf: (name) => volumeUsers(containers, name),
     });
@@ -263,7 +263,7 @@ export class Engine implements EngineApi {
     return engine;
   }
 
-  /** Removes images nobody needs when the disk is too full; it is looked at every minute. Answers their ids. */
+  /** Removes unused images if disk usage is above the high watermark, and returns their IDs. Runs every minute. */
   collectImages(): Promise<readonly string[]> {
     return this.#collector.run();
   }
@@ -358,7 +358,7 @@ export class Engine implements EngineApi {
     }
   }
 
-  /** The parent of containers' cgroups goes when there is none left in it. */
+  /** Removes the parent cgroup if it is empty. */
   #removeEmptyCgroups(): void {
     for (const directory of cgroupDirectories(this.#context.cgroups, this.#context.cgroupParent)) {
       try {
@@ -369,7 +369,7 @@ export class Engine implements EngineApi {
     }
   }
 
-  /** Compiles the filter that most containers get, so that the first one does not wait for it. */
+  /** Compiles the default seccomp filter in advance, so that the first container does not wait for it. */
   #warmUp(): void {
     const { seccomp, seccompIsAvailable, architecture, availableCapabilities } = this.#context;
     const chosen = chooseCapabilities({
@@ -391,7 +391,7 @@ export class Engine implements EngineApi {
     }
   }
 
-  /** Rotates logs that have grown too long and finds containers whose conmon was killed. */
+  /** Rotates oversized logs and detects containers whose conmon was killed. */
   async #keepUp(): Promise<void> {
     for (const [index, { record }] of this.#context.containers.list().entries()) {
       if (index % UPKEEP_AT_A_STRETCH === UPKEEP_AT_A_STRETCH - 1) {
@@ -416,7 +416,7 @@ export class Engine implements EngineApi {
     }
   }
 
-  /** The process is gone: conmon gets some time to write the exit down, if it lives. */
+  /** Declares a container lost if its conmon is gone too. A running conmon will still write the exit file. */
   async #checkLost(containerId: string): Promise<void> {
     const entry = this.#context.containers.find(containerId);
     const { bundle } = this.#context.paths.container(containerId);

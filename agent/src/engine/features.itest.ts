@@ -275,7 +275,7 @@ test('a commit becomes an image, is pushed, pulled anew, and run', async () => {
   const again = await fixture.start({ ...none, image: reference });
   await containers.wait(again);
   expect(await logText(again)).toBe('committed\n');
-  // A whiteout of the mark is in the image, and the new container has a mark of its own all the same.
+  // The image has a whiteout for /.dockerenv, but the new container still gets the file.
   expect(await containers.statPath(again, '/.dockerenv')).toMatchObject({ sizeBytes: 0 });
   const nameless = await images.commit(again, {});
   expect(await images.inspect(nameless)).toMatchObject({ comment: '', author: '' });

@@ -15,8 +15,8 @@ import { WorkerStore } from '../worker/worker-store.ts';
 import { EngineFixture } from './testing/engine-fixture.ts';
 
 /*
- * Goal: on a full disk the stores of swarmd open, accept changes, remove things, and catch up when there is room.
- * Method: a small file system per test, filled to its last block or inode.
+ * Checks that swarmd's stores open, accept changes and delete objects on a full disk, and flush once space is
+ * available. Each test fills a small filesystem to its last block or inode.
  */
 
 const FILL_BLOCKS = 'cat /dev/zero >>big; i=0; while echo x >small$$-$i; do i=$((i+1)); done';
@@ -43,7 +43,7 @@ afterEach(async () => {
 });
 
 describe.each(DISKS)('$name', ({ mount, fill: script }) => {
-  /** Undefined on a machine without loop devices. */
+  /** Mounts the filesystem. Returns undefined if it needs a loop device and the host has none. */
   function makeDisk(): { readonly root: string; fill(): void; refill(): void; free(): void } | undefined {
     outside = mkdtempSync(join(tmpdir(), 'skep-full-'));
     const root = join(outside, 'disk');

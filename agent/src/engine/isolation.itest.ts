@@ -10,19 +10,25 @@ const recorded = JSON.parse(
   readFileSync(new URL('testdata/isolation-docker.json', import.meta.url), 'utf8'),
 ) as IsolationTable;
 
-/** x86-64 numbers of what Docker's profile has come to refuse since the recorded version: io_uring. */
+/** x86-64 syscalls that Docker's profile has denied since the recorded version: io_uring. */
 const REFUSED_SINCE: readonly string[] = ['425', '426', '427'];
-/** And to allow: name_to_handle_at, process_vm_readv and writev, pkey_mprotect, pkey_alloc, pkey_free. */
+/**
+ * Syscalls that it has allowed since: name_to_handle_at, process_vm_readv and writev, pkey_mprotect, pkey_alloc,
+ * pkey_free.
+ */
 const ALLOWED_SINCE: readonly string[] = ['303', '310', '311', '329', '330', '331'];
-/** landlock_restrict_self, which both profiles allow: the kernel itself answers EPERM, or new ones that its flags are wrong. */
+/**
+ * landlock_restrict_self. Both profiles allow it, but the kernel returns EPERM or, in newer versions, rejects the
+ * flags.
+ */
 const OF_THE_KERNEL = '446';
 const ENOSYS = 38;
-/** Where the runtimes hide and lock in ways of their own: what counts is that they do. */
+/** Each runtime masks paths and makes them read-only in a different way. Only the effect is compared. */
 const LOCKED = /^\/proc\/(bus|fs|irq|sys|sysrq-trigger) \S+ ro/;
 const MASKED =
   /^\/(proc\/(acpi|asound|interrupts|kcore|keys|scsi|sched_debug|timer_list)|sys\/firmware|sys\/devices\S*) /;
 
-/** Mounts of a container in words that do not depend on the runtime. */
+/** Returns a container's mounts in a form that does not depend on the runtime. */
 function protectionOf({ mounts }: IsolationTable): string[] {
   const words = mounts.map((line) => {
     const target = line.split(' ')[0] ?? '';
@@ -32,7 +38,7 @@ function protectionOf({ mounts }: IsolationTable): string[] {
   return words.map((line) => line.replace(/^(\/sys\/fs\/cgroup .*noexec),.*/, '$1')).sort();
 }
 
-/** Docker was recorded on a host with version 1 of cgroups; with version 2 the one hierarchy is mounted itself. */
+/** Adapts a line that was recorded on cgroup v1. On v2 the unified hierarchy is mounted directly. */
 function inThisHierarchy(line: string): string {
   const isUnified = existsSync('/sys/fs/cgroup/cgroup.controllers');
   return isUnified && nameOf(line) === '/sys/fs/cgroup'
@@ -63,7 +69,7 @@ afterAll(async () => {
   expect(await fixture.destroy()).toEqual([]);
 });
 
-/** Goal: what a process sees inside is what Docker's defaults show. Method: look from inside, under each runtime. */
+/** Checks from inside a container that its isolation matches Docker's defaults, under each runtime. */
 describe.each(['crun', 'runc'])('under %s', (runtime) => {
   let id: string;
 
@@ -165,7 +171,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     const seen = parseProbe(output);
     expect(seen.status).toEqual(recorded.status);
     expect(seen.devices).toEqual(recorded.devices);
-    // Which of these files there are depends on the kernel; of those that there are, nothing is to be read.
+    // The set of these files depends on the kernel. Those that exist must be empty.
     expect(seen.masks.filter((line) => !line.endsWith(' 0 0'))).toEqual([]);
     expect(seen.masks.map(nameOf)).toEqual(
       expect.arrayContaining(recorded.masks.map(nameOf).filter((path) => existsSync(path))),
@@ -179,7 +185,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
       ),
     );
     const refused = difference(seen.refusedCalls, recorded.refusedCalls);
-    // What this kernel itself does not have is no work of a filter, which answers EPERM.
+    // ENOSYS means that the kernel lacks the syscall. The filter returns EPERM.
     expect(refused.filter((number) => seen.refusedCalls[number] !== ENOSYS)).toEqual(REFUSED_SINCE);
     expect(difference(recorded.refusedCalls, seen.refusedCalls)).toEqual(ALLOWED_SINCE);
   });

@@ -12,8 +12,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { EngineFixture } from './testing/engine-fixture.ts';
 
 /*
- * Goal: other versions of the programs than this host's do no harm. Method: small scripts, found first on PATH, say that
- * they are another version and do what that one does, by means of the real program.
+ * Checks compatibility with other versions of the host programs. Wrapper scripts on PATH report another version and
+ * emulate its behavior with the real program.
  */
 
 const none = { image: 'busybox', network: { mode: 'none' } } as const;
@@ -22,7 +22,7 @@ const idMap: IdMap = {
   uids: [{ containerId: 0, hostId: 1_000_000, size: 65_536 }],
   gids: [{ containerId: 0, hostId: 1_000_000, size: 65_536 }],
 };
-/** As with `crun` 0.17: the compiled filter and `rro` are unknown words, which are passed over. */
+/** Emulates crun 0.17, which ignores the compiled seccomp filter and `rro`. */
 const OLD_CRUN = `
 for word; do
   [ "$last" = --bundle ] || [ "$last" = -b ] && sed -i 's/run.oci.seccomp_bpf_data/unknown/; s/"rro"/"unknown"/' "$word/config.json"
@@ -47,7 +47,7 @@ afterEach(async () => {
   expect(left ?? []).toEqual([]);
 });
 
-/** Puts a program on PATH that says `version` and otherwise does what the script says. */
+/** Puts a program on PATH that prints `version` for `--version` and otherwise runs `script`. */
 async function play(name: string, version: string, script: string): Promise<void> {
   const path = join(programs, name);
   await writeFile(path, `#!/bin/sh\nif [ "$1" = --version ]; then echo '${version}'; exit; fi\n${script}\n`);
@@ -64,7 +64,7 @@ test('a runtime that knows no compiled filter is given the profile, and read-onl
   for (const options of [[], ['no-new-privileges']]) {
     const id = await fixture.start({ ...sleeper, mounts, security: { options } });
     const { pid } = (await fixture.engine.containers.inspect(id)).state;
-    // The runtime may be about to become the program yet.
+    // The runtime may not have called exec yet.
     await expect.poll(() => readFileSync(`/proc/${String(pid)}/status`, 'utf8')).toMatch(/^Seccomp:\s*2$/m);
     expect(await fixture.inside(id, 'grep Seccomp: /proc/self/status')).toMatch(/2$/m);
     expect(await fixture.inside(id, 'touch /source/x 2>&1')).toContain('Read-only file system');

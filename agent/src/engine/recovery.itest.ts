@@ -28,7 +28,7 @@ async function killChild(): Promise<void> {
   child = undefined;
 }
 
-/** Without an engine: conmon leaves word of the end. */
+/** Waits for conmon's exit file, which appears even when no engine is running. */
 async function untilEnded(id: string): Promise<void> {
   await until(() => existsSync(join(fixture.root, 'run/engine/exits', id)));
 }
@@ -97,7 +97,7 @@ describe.each([
     const engine = await fixture.open();
     const { state } = await engine.containers.inspect(id);
     expect(state).toMatchObject({ status: 'exited', exitCode: 42, pid: 0 });
-    // The time of its end, not that of the engine's return.
+    // The time of the exit, not of the engine restart.
     expect(state.finishedAtMs).toBeLessThanOrEqual(knownMs);
   });
 
@@ -206,7 +206,7 @@ describe.each([
         expect(found.length, `seed ${String(seed)} round ${String(round)}`).toBeLessThanOrEqual(1);
         const [container] = found;
         if (container !== undefined) {
-          // Whatever it is, it can be started, used and removed.
+          // In any state, the container can be started, used and removed.
           await engine.containers.start(container.id);
           expect((await engine.execs.run(container.id, { cmd: ['true'] })).exitCode).toBe(0);
           await engine.containers.remove(container.id, { force: true });

@@ -15,7 +15,7 @@ export interface ListedFile {
 /** A directory whose files the client sends on demand. */
 export interface ClientDirectory {
   readonly kind: 'client';
-  /** The same for later builds of this directory. */
+  /** Identifies the directory across builds. */
   readonly key: string;
   /** The patterns of its ignore file, for the build checks. */
   readonly ignorePatterns?: () => Promise<readonly string[]>;
@@ -26,35 +26,35 @@ export interface ClientDirectory {
   ) => Promise<Readable>;
 }
 
-/** Where the files of a build come from. */
+/** The source of a build context. */
 export type BuildSource =
-  /** A tar archive, plain or packed with gzip, zstd, bzip2 or xz. */
+  /** A tar archive, uncompressed or compressed with gzip, zstd, bzip2 or xz. */
   | { readonly kind: 'archive'; readonly archive: Readable }
   | ClientDirectory
   /** `https://host/repository.git#branch:directory`. */
   | { readonly kind: 'git'; readonly url: string }
-  /** What is at an address (http, https): an archive as above, or a Dockerfile alone. */
+  /** An HTTP or HTTPS URL of an archive or a Dockerfile. */
   | { readonly kind: 'url'; readonly url: string };
 
-/** A further place that `COPY --from=name`, `FROM name` and `RUN --mount=from=name` can take from. */
+/** An additional context for `COPY --from=name`, `FROM name` and `RUN --mount=from=name`. */
 export type NamedContext =
   | BuildSource
-  /** A reference or an id. */
+  /** An image reference or ID. */
   | { readonly kind: 'image'; readonly reference: string };
 
-/** What `docker build` can say. */
+/** The options of `docker build`. */
 export interface BuildRequest {
   readonly source: BuildSource;
-  /** Path of the Dockerfile in the context; `Dockerfile` when absent. */
+  /** Path of the Dockerfile in the context. Default: `Dockerfile`. */
   readonly dockerfile?: string;
-  /** The Dockerfile itself, when it is not among the files. */
+  /** The content of a Dockerfile that is not in the context. */
   readonly dockerfileText?: string;
-  /** The archive holds exactly what the build may see: a `.dockerignore` in it is a file like any other. */
+  /** The client has already filtered the archive, so its `.dockerignore` is not applied. */
   readonly isFiltered?: boolean;
   readonly contexts?: Readonly<Record<string, NamedContext>>;
-  /** For `RUN --mount=type=secret`, by id: undefined where there is none. They are never written to a disk. */
+  /** Returns a secret for `RUN --mount=type=secret`, if it exists. Secrets are never written to disk. */
   readonly secret?: (id: string) => Promise<Uint8Array | undefined>;
-  /** For `RUN --mount=type=ssh`, by id: what opens one more connection to the user's ssh-agent. */
+  /** Returns a function that connects to the user's ssh-agent, for `RUN --mount=type=ssh`. */
   readonly sshAgent?: (id: string) => Promise<(() => Duplex) | undefined>;
   readonly tags?: readonly string[];
   readonly buildArgs?: Readonly<Record<string, string>>;
@@ -69,7 +69,7 @@ export interface BuildRequest {
   readonly allowsHostNetwork?: boolean;
   /** Local or remote images whose steps count as cached. */
   readonly cacheFrom?: readonly string[];
-  /** Fetch base images even when they are there. */
+  /** Pull base images even if they exist locally. */
   readonly pull?: boolean;
   readonly platform?: string;
   /** `bridge` (default), `host`, `none`, a network, or `container:<ref>`. */
@@ -77,11 +77,11 @@ export interface BuildRequest {
   /** `name:address`. */
   readonly extraHosts?: readonly string[];
   readonly resources?: BuildResources;
-  /** By registry host. */
+  /** Returns the credentials for a registry host. */
   readonly credentials?: (
     registry: string,
   ) => RegistryCredentials | undefined | Promise<RegistryCredentials | undefined>;
-  /** Called once the Dockerfile is read: what fails from then on is the failure of a step. */
+  /** Called once the Dockerfile is parsed. Any later error is the failure of a step. */
   readonly onAccepted?: () => void;
   /** The output of Docker's classic builder, which runs one stage at a time. A returned promise pauses the build. */
   readonly onOutput?: (text: string, stream: 'stdout' | 'stderr') => void | Promise<void>;
@@ -106,7 +106,7 @@ export type BuildEvent =
   | { readonly kind: 'done'; readonly step: number; readonly error?: unknown }
   | { readonly kind: 'warning'; readonly text: string };
 
-/** Limits of the processes of RUN instructions. */
+/** Resource limits for RUN instructions. */
 export interface BuildResources {
   readonly memoryBytes?: number;
   readonly memorySwapBytes?: number;
@@ -121,7 +121,7 @@ export interface BuildResources {
 
 export interface BuildResult {
   readonly imageId: string;
-  /** The image was not here before. */
+  /** The image did not exist before the build. */
   readonly isNew: boolean;
   /** `SOURCE_DATE_EPOCH`. */
   readonly epochMs?: number | undefined;
@@ -129,15 +129,15 @@ export interface BuildResult {
   readonly tags: readonly string[];
 }
 
-/** The result of one step, kept so that the step need not be done again. */
+/** A build cache entry. */
 export interface BuildCacheRecord {
   readonly id: string;
   /** The layer of a step, a cache mount, or the copy of a client's context. */
   readonly kind: 'step' | 'mount' | 'context';
   readonly parent: string | undefined;
-  /** The instruction that made it, or the place of the mount. */
+  /** The instruction that created it, or the mount target. */
   readonly description: string;
-  /** A build uses it now. */
+  /** A running build uses it. */
   readonly isInUse: boolean;
   /** An image in the store has the same layers. */
   readonly isShared: boolean;
@@ -148,27 +148,27 @@ export interface BuildCacheRecord {
 }
 
 export interface CachePruneOptions {
-  /** Also what present images share. */
+  /** Also prune entries that share layers with images. */
   readonly all?: boolean;
-  /** Leave this much, the latest used. */
+  /** Keep this many bytes of the most recently used entries. */
   readonly keepBytes?: number;
   readonly isPrunable?: (record: BuildCacheRecord) => boolean;
 }
 
-/** The files of an image as a container would see them, read-only, until `close`. */
+/** A read-only view of an image's root filesystem, valid until `close`. */
 export interface ImageFiles {
   readonly directory: string;
-  /** All of them as a tar. `fixedTimeMs` replaces all modification times. */
+  /** Returns all files as a tar stream. `fixedTimeMs` replaces all modification times. */
   pack(signal?: AbortSignal, fixedTimeMs?: number): Readable;
   close(): Promise<void>;
 }
 
-/** Making images out of Dockerfiles. */
+/** Builds images from Dockerfiles. */
 export interface BuildApi {
   /**
-   * Errors of the Dockerfile or its commands are `failed_precondition` with Docker's words; `details.exitCode` is the
-   * code of a command that failed and `details.command` the words that were started, `details.lines` the first and the
-   * last line of what failed in the Dockerfile.
+   * Builds an image. An error in the Dockerfile or in a command is `failed_precondition` with Docker's message.
+   * `details.exitCode` and `details.command` describe the failed command, and `details.lines` is its line range in the
+   * Dockerfile.
    */
   build(request: BuildRequest): Promise<BuildResult>;
   /** Checks or describes the Dockerfile without running a step. */

@@ -11,7 +11,7 @@ import type {
 import type { AttachedStreams } from './engine-api.ts';
 import type { AttachedInterface, NetworkAttachment, PublishedPort } from './network-provider.ts';
 
-/** Docker's words for the life of a container. */
+/** Container states, as Docker names them. */
 export type ContainerStateName =
   | 'created'
   | 'running'
@@ -34,7 +34,7 @@ export interface HealthProbe {
 export interface HealthState {
   readonly status: HealthStatus;
   readonly failingStreak: number;
-  /** The last five. */
+  /** The last five probes. */
   readonly log: readonly HealthProbe[];
 }
 
@@ -45,14 +45,14 @@ export interface ContainerState {
   readonly exitCode: number;
   /** The kernel killed a process of this run for lack of memory. */
   readonly isOomKilled: boolean;
-  /** The run ended for another reason than that kill. */
+  /** The OOM kill did not cause the exit. */
   readonly hasSurvivedOom?: boolean;
-  /** Why the last start failed, else empty. */
+  /** The error of the last start, or empty. */
   readonly error: string;
-  /** 0: never. */
+  /** 0 if it never started. */
   readonly startedAtMs: number;
   readonly finishedAtMs: number;
-  /** Null without a health check. */
+  /** Undefined without a health check. */
   readonly health: HealthState | undefined;
 }
 
@@ -64,26 +64,26 @@ export interface ContainerSummary {
   readonly image: string;
   /** `sha256:...` of the image configuration. */
   readonly imageId: string;
-  /** Entrypoint and arguments as they run. */
+  /** The effective entrypoint and arguments. */
   readonly command: readonly string[];
   readonly createdAtMs: number;
   readonly state: ContainerState;
   readonly labels: Readonly<Record<string, string>>;
   readonly networkMode: string;
   readonly annotations?: Readonly<Record<string, string>>;
-  /** The networks it is to be on, each once; absent: that of its mode. */
+  /** The configured networks, without duplicates. Default: the network that `networkMode` names. */
   readonly attachments?: readonly NetworkAttachment[];
   readonly interfaces: readonly AttachedInterface[];
   readonly ports: readonly PublishedPort[];
   /** Ports exposed and not published, such as `80/tcp`. */
   readonly exposedPorts: readonly string[];
   readonly mounts: readonly MountPoint[];
-  /** Present when `withSizes` was asked for. */
+  /** Set only with `withSizes`. */
   readonly writableBytes?: number;
   readonly rootfsBytes?: number;
 }
 
-/** A mount as it came true. */
+/** A resolved mount. */
 export interface MountPoint {
   readonly type: 'bind' | 'volume' | 'tmpfs' | 'image';
   readonly name?: string;
@@ -96,7 +96,7 @@ export interface MountPoint {
   readonly modeText?: string;
 }
 
-/** What image and config say together, as it was written and without defaults. */
+/** The merged image and container settings as written, without defaults. */
 export interface ShownConfig {
   /** `80`, `80/tcp`, `8000-8010/udp`. */
   readonly exposedPorts: readonly string[];
@@ -107,9 +107,9 @@ export interface ShownConfig {
 
 /** `docker inspect`. */
 export interface ContainerDetails extends ContainerSummary {
-  /** As it was given, without the content of `files`, with the name the engine made up when there was none. */
+  /** The submitted config, without the content of `files` and with the generated name, if any. */
   readonly config: ContainerConfig;
-  /** What results from image and config. */
+  /** The image's settings merged with the container's. */
   readonly effective: {
     readonly env: readonly string[];
     readonly cmd: readonly string[];
@@ -138,12 +138,12 @@ export interface ContainerDetails extends ContainerSummary {
   };
   readonly netnsPath: string;
   readonly execIds: readonly string[];
-  /** What it was started with; absent without AppArmor. */
+  /** The profile of the last start. Absent without AppArmor. */
   readonly appArmorProfile?: string;
 }
 
 export interface ContainerListOptions {
-  /** Stopped ones too. */
+  /** Include stopped containers. */
   readonly all?: boolean;
   readonly withSizes?: boolean;
 }
@@ -151,12 +151,12 @@ export interface ContainerListOptions {
 export interface LogOptions {
   readonly stdout?: boolean;
   readonly stderr?: boolean;
-  /** Milliseconds since the epoch; fractions count. */
+  /** Milliseconds since the epoch. May be fractional. */
   readonly sinceMs?: number;
   readonly untilMs?: number;
-  /** Number of last lines; all when absent. */
+  /** Number of lines from the end. Default: all. */
   readonly tail?: number;
-  /** Go on until the container has stopped. */
+  /** Stream new lines until the container stops. */
   readonly follow?: boolean;
   /** With `follow`: how long an unfinished line waits for more text before a part of it is returned. Default 0. */
   readonly partialLineHoldMs?: number;
@@ -189,10 +189,10 @@ export interface ExitStatus {
   readonly exitCode: number;
   /** The kernel killed a process of this run for lack of memory. */
   readonly isOomKilled: boolean;
-  /** The run ended for another reason than that kill. */
+  /** The OOM kill did not cause the exit. */
   readonly hasSurvivedOom?: boolean;
   readonly finishedAtMs: number;
-  /** Why the container could not start, else empty. */
+  /** The error of a failed start, or empty. */
   readonly error: string;
 }
 
@@ -201,26 +201,26 @@ export interface ProcessTable {
   readonly processes: readonly (readonly string[])[];
 }
 
-/** One sample; counters grow since the container started. */
+/** A usage sample. Counters are cumulative since the container started. */
 export interface ContainerStats {
   readonly timeMs: number;
   readonly cpuUsageNano: number;
   readonly cpuUserNano: number;
   readonly cpuSystemNano: number;
-  /** Of the whole host, in nanoseconds. */
+  /** Total CPU time of the host. */
   readonly hostCpuNano: number;
   readonly onlineCpus: number;
   readonly throttledPeriods: number;
   readonly throttledNano: number;
   readonly memoryUsageBytes: number;
-  /** Page cache that could go at once; `docker stats` takes it off. */
+  /** Reclaimable page cache, which `docker stats` subtracts from the usage. */
   readonly memoryInactiveFileBytes: number;
   readonly memoryLimitBytes: number;
-  /** The kernel's own counters of memory, by its names for them: those of cgroups 1 and 2 differ. */
+  /** The raw counters of `memory.stat`. Their names differ between cgroup v1 and v2. */
   readonly memoryCounters: Readonly<Record<string, number>>;
-  /** The most that was ever used; cgroups 1 only. */
+  /** cgroup v1 only. */
   readonly memoryPeakBytes?: number;
-  /** By processor; cgroups 1 only. */
+  /** cgroup v1 only. */
   readonly cpuUsageByCpuNano?: readonly number[];
   readonly pids: number;
   readonly pidsLimit: number;
@@ -254,18 +254,23 @@ export interface FilesystemChange {
   readonly kind: 'modified' | 'added' | 'deleted';
 }
 
-/** Containers of one host. `ref` is an id, a name, or an unambiguous prefix of an id. */
+/** Manages the containers of one host. `ref` is an ID, a name, or a unique ID prefix. */
 export interface ContainerApi {
-  /** Answers the new container's id. The image must be there already (`not_found` names it). */
+  /** Creates a container. @throws SwarmError `not_found` if the image is not present. */
   create(config: ContainerConfig): Promise<{ readonly id: string; readonly warnings: readonly string[] }>;
   /**
-   * Does what a start does before the program begins, so that `start` is over in a moment. The container still counts as
-   * created, and can be removed. When `until` comes before the start, all of it is undone.
+   * Performs every step of a start except running the process, so that `start` is fast. The container keeps the status
+   * `created` and can be removed. If `until` aborts before the start, the preparation is rolled back.
    */
   makeReady(ref: string, until?: AbortSignal): Promise<void>;
-  /** No-op answer `false` when it runs already. `files` replaces the injected files (they do not survive a reboot). */
+  /**
+   * Returns false if the container is already running. `files` replaces the injected files, which do not survive a
+   * reboot.
+   */
   start(ref: string, options?: { readonly files?: readonly InjectedFile[] }): Promise<boolean>;
-  /** Stop signal, then SIGKILL after the timeout (-1: never). Answers `false` when it was not running. */
+  /**
+   * Sends the stop signal, then SIGKILL after the timeout (-1: never). Returns false if the container was not running.
+   */
   stop(
     ref: string,
     options?: { readonly signal?: string; readonly timeoutSeconds?: number },
@@ -289,7 +294,7 @@ export interface ContainerApi {
    */
   wait(ref: string, condition?: WaitCondition, signal?: AbortSignal): Promise<ExitStatus>;
 
-  /** The id behind a reference. */
+  /** Returns the full ID. */
   resolve(ref: string): string;
   /** The exit status of a container that was auto-removed in the last seconds, unless `ref` names an existing one. */
   recentExit(ref: string): ExitStatus | undefined;
@@ -298,20 +303,19 @@ export interface ContainerApi {
 
   logs(ref: string, options?: LogOptions): AsyncIterable<LogRecord>;
   attach(ref: string, options?: AttachOptions): Promise<AttachedStreams>;
-  /** Tells the world that an attached client has left a container that goes on; nothing when the container is gone. */
+  /** Publishes a `detach` event. Does nothing if the container does not exist. */
   noteDetach(ref: string): void;
   /** Resizes the terminal. */
   resize(ref: string, rows: number, columns: number): Promise<void>;
   /** `ps` options as in `docker top`; `-ef` when absent. */
   top(ref: string, psOptions?: string): Promise<ProcessTable>;
-  /** One sample now. */
   stats(ref: string): Promise<ContainerStats>;
-  /** The counters that are followed all the time, read at little cost; undefined for a container that does not run. */
+  /** Returns the counters for usage monitoring, which are cheap to read. Undefined if the container is not running. */
   usage(id: string): TaskFigures | undefined;
   diff(ref: string): Promise<readonly FilesystemChange[]>;
 
   statPath(ref: string, path: string): Promise<PathStat>;
-  /** A tar of `path` (`docker cp` out of a container). */
+  /** Returns `path` as a tar stream (`docker cp` from a container). */
   getArchive(ref: string, path: string): Promise<{ readonly stat: PathStat; readonly tar: Readable }>;
   /** Unpacks a tar (plain, gzip, zstd, xz, bzip2) into the directory `path`. */
   putArchive(
@@ -320,16 +324,16 @@ export interface ContainerApi {
     tar: Readable,
     options?: { readonly noOverwriteDirNonDir?: boolean; readonly copyUidGid?: boolean },
   ): Promise<void>;
-  /** A tar of the whole root file system. */
+  /** Returns the root filesystem as a tar stream. */
   exportArchive(ref: string): Promise<Readable>;
 
   connectNetwork(ref: string, attachment: NetworkAttachment): Promise<void>;
   disconnectNetwork(ref: string, network: string, options?: { readonly force?: boolean }): Promise<void>;
 
-  /** Takes a link away; whoever runs keeps the variables it was started with. */
+  /** Removes a link. A running container keeps the link's environment variables. */
   removeLink(ref: string, alias: string): Promise<void>;
 
-  /** Removes every stopped container that `isWanted` does not keep; answers ids and bytes freed. */
+  /** Removes the stopped containers that match `isPrunable`. */
   prune(
     isPrunable?: (summary: ContainerSummary) => boolean,
   ): Promise<{ readonly ids: readonly string[]; readonly reclaimedBytes: number }>;

@@ -1,25 +1,25 @@
 import type { DnsSettings, NetworkAttachment, PortPublication } from './network-provider.ts';
 
 /**
- * What a container is to be: everything `docker create` can say, in our own words. Sizes are in bytes, times in the
- * unit their name ends with. Absent means: the image's value, else Docker's default.
+ * The options of `docker create`. Sizes are in bytes, and durations in the unit that ends their name. An absent field
+ * defaults to the image's value, then to Docker's default.
  */
 export interface ContainerConfig {
   /** Reference (`busybox`, `host/repo:tag@sha256:...`) or image id (`sha256:...`, or an unambiguous prefix). */
   readonly image: string;
-  /** Without a leading slash; the engine makes one up (`wise_heron_3f2a`) when it is absent. */
+  /** Without a leading slash. Default: a generated name such as `wise_heron_3f2a`. */
   readonly name?: string;
   readonly platform?: string;
   readonly cmd?: readonly string[];
   /** `[]` removes the image's entrypoint, and `['']` also its command. */
   readonly entrypoint?: readonly string[];
-  /** `KEY=value`; `KEY` alone: there is no such variable, whatever image and engine say. */
+  /** `KEY=value`. `KEY` alone unsets a variable that the image or the engine sets. */
   readonly env?: readonly string[];
   readonly labels?: Readonly<Record<string, string>>;
   /** `user`, `uid`, `user:group` or `uid:gid`. */
   readonly user?: string;
   readonly workingDir?: string;
-  /** The first 12 digits of the id when absent. */
+  /** Default: the first 12 characters of the ID. */
   readonly hostname?: string;
   readonly domainname?: string;
   readonly tty?: boolean;
@@ -29,7 +29,7 @@ export interface ContainerConfig {
   readonly shell?: readonly string[];
   /** Keep standard input open, so that an attach can write to it. */
   readonly openStdin?: boolean;
-  /** Close standard input when the first attached client has ended its side. */
+  /** Close standard input when the first attached client closes it. */
   readonly stdinOnce?: boolean;
   /** Name (`SIGTERM`, `TERM`) or number. */
   readonly stopSignal?: string;
@@ -38,7 +38,7 @@ export interface ContainerConfig {
   readonly exposedPorts?: readonly string[];
   readonly healthcheck?: HealthcheckConfig;
   readonly mounts?: readonly MountConfig[];
-  /** Mount points that get an anonymous volume (the image's own are added to them). */
+  /** Mount points that get an anonymous volume, in addition to those of the image. */
   readonly anonymousVolumes?: readonly string[];
   /** Files whose content never touches a disk: secrets and configs. */
   readonly files?: readonly InjectedFile[];
@@ -56,8 +56,7 @@ export interface ContainerConfig {
   readonly runtime?: string;
   readonly annotations?: Readonly<Record<string, string>>;
   /**
-   * JSON that a face of the engine wants back unchanged at `inspect` (such as the Docker create body);
-   * the engine stores it and never looks inside.
+   * Opaque JSON that the engine stores and `inspect` returns unchanged, such as the body of a Docker create request.
    */
   readonly echo?: unknown;
 }
@@ -91,27 +90,27 @@ export interface BindMountConfig {
   readonly target: string;
   readonly readOnly?: boolean;
   readonly propagation?: 'private' | 'rprivate' | 'shared' | 'rshared' | 'slave' | 'rslave';
-  /** Leave out what is mounted below the source. */
+  /** Exclude mounts below the source. */
   readonly nonRecursive?: boolean;
   /**
-   * What `readOnly` means for what is mounted below the source. `writable` leaves it as it is, `readonly` refuses to start
-   * where the kernel cannot protect it; absent: protected where the kernel can.
+   * How `readOnly` applies to mounts below the source. `writable` leaves them unchanged. `readonly` fails the start if
+   * the kernel cannot make them read-only. Default: read-only if the kernel supports it.
    */
   readonly submounts?: 'writable' | 'readonly';
-  /** Make the source directory when it is missing (`-v`, not `--mount`). */
+  /** Create a missing source directory (`-v`, not `--mount`). */
   readonly createSource?: boolean;
-  /** The options as they were written after the second colon of `-v`; only shown. */
+  /** The options after the second colon of `-v`, for display only. */
   readonly modeText?: string;
 }
 
 export interface VolumeMountConfig {
   readonly type: 'volume';
-  /** Name of the volume; absent: an anonymous one. It is created when it is missing. */
+  /** The volume name, or absent for an anonymous volume. A missing volume is created. */
   readonly source?: string;
   readonly target: string;
   readonly readOnly?: boolean;
   readonly subpath?: string;
-  /** Do not copy what the image has at `target` into an empty volume. */
+  /** Do not copy the image's files at `target` into an empty volume. */
   readonly noCopy?: boolean;
   readonly driver?: string;
   readonly driverOptions?: Readonly<Record<string, string>>;
@@ -129,25 +128,25 @@ export interface TmpfsMountConfig {
   /** Further mount options: `exec`, `uid=1000`. */
   readonly options?: readonly string[];
   readonly readOnly?: boolean;
-  /** Given by `--tmpfs`: Docker does not list those among the mounts of a container. */
+  /** Set for `--tmpfs`, which Docker omits from a container's mount list. */
   readonly isUnlisted?: boolean;
 }
 
-/** A file that appears inside the container; its content is kept in memory (ramfs) only. */
+/** A file that is mounted into the container. Its content is stored only in memory (ramfs). */
 export interface InjectedFile {
-  /** `secret` files without a leading slash in `target` land in `/run/secrets/`, `config` files in `/`. */
+  /** A relative `target` is resolved against `/run/secrets/` for a secret, and against `/` for a config. */
   readonly kind: 'secret' | 'config';
   readonly target: string;
   readonly content: Uint8Array;
   readonly uid?: number;
   readonly gid?: number;
-  /** Permission bits; 0o444 when absent. */
+  /** Permission bits. Default: 0o444. */
   readonly mode?: number;
 }
 
 export interface RestartPolicy {
   readonly name: 'no' | 'always' | 'unless-stopped' | 'on-failure';
-  /** For `on-failure`: 0 or absent means without limit. */
+  /** For `on-failure`. 0 or absent means unlimited. */
   readonly maximumRetryCount?: number;
 }
 
@@ -159,7 +158,7 @@ export interface ResourceConfig {
   readonly memorySwappiness?: number;
   readonly oomKillDisable?: boolean;
   readonly oomScoreAdj?: number;
-  /** Billionths of a processor: 1.5 CPUs = 1 500 000 000. */
+  /** Billionths of a CPU: 1.5 CPUs = 1 500 000 000. */
   readonly nanoCpus?: number;
   readonly cpuShares?: number;
   readonly cpuPeriodMicros?: number;
@@ -179,10 +178,10 @@ export interface ResourceConfig {
   readonly cgroupParent?: string;
 }
 
-/** How much of one disk may be used in a second. */
+/** An I/O rate limit for one disk. */
 export interface BlockIoLimit {
   readonly kind: 'readBytes' | 'writeBytes' | 'readOperations' | 'writeOperations';
-  /** The disk's device file, such as `/dev/sda`; partitions have no limits of their own. */
+  /** The disk's device file, such as `/dev/sda`. Partitions cannot be limited separately. */
   readonly path: string;
   readonly perSecond: number;
 }
@@ -198,22 +197,25 @@ export interface Ulimit {
 export interface DeviceMapping {
   readonly pathOnHost: string;
   readonly pathInContainer?: string;
-  /** Subset of `rwm`; all when absent. */
+  /** A subset of `rwm`. Default: all. */
   readonly permissions?: string;
 }
 
-/** Devices that their driver describes in files of the Container Device Interface. */
+/** A request for Container Device Interface (CDI) devices. */
 export interface GpuRequest {
-  /** `nvidia`; with `cdi` the ids are whole names, such as `nvidia.com/gpu=0`. Absent: what this host has. */
+  /**
+   * For example `nvidia`. With `cdi`, the IDs are qualified names such as `nvidia.com/gpu=0`. Default: the host's
+   * driver.
+   */
   readonly driver?: string;
-  /** Absent without ids: all. */
+  /** Default without `ids`: all devices. */
   readonly count?: number;
   readonly ids?: readonly string[];
 }
 
 export interface SecurityConfig {
   readonly privileged?: boolean;
-  /** With or without `CAP_`; `ALL` is understood. */
+  /** Names with or without `CAP_`, or `ALL`. */
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
   /** `no-new-privileges`, `seccomp=unconfined`, `seccomp=<JSON profile>`, `systempaths=unconfined`, `apparmor=...`. */
@@ -244,18 +246,18 @@ export interface NamespaceConfig {
   readonly uts?: string;
   /** `host`; the engine's remapping when absent. */
   readonly user?: string;
-  /** `private` or `host`; absent: as Docker's default, private on cgroups version 2 only. */
+  /** `private` or `host`. Default, as in Docker: private on cgroup v2 only. */
   readonly cgroup?: string;
 }
 
 export interface LoggingConfig {
-  /** `json-file` and `local` keep a file that `logs` reads; `none` keeps nothing. */
+  /** `json-file` and `local` write a file that `logs` reads. `none` discards the output. */
   readonly driver?: string;
   /** `max-size` (`10m`), `max-file`, `tag`, `labels`, `env`. */
   readonly options?: Readonly<Record<string, string>>;
 }
 
-/** What may be changed on an existing container (`docker update`). */
+/** The options of `docker update`. */
 export interface ContainerUpdate {
   readonly resources?: ResourceConfig;
   readonly restartPolicy?: RestartPolicy;

@@ -9,11 +9,10 @@ import type { ExecApi } from './exec-api.ts';
 import type { ImageApi } from './image-api.ts';
 
 /**
- * The container engine of one host as its callers see it: the Docker face, the worker and the console's streams.
- *
- * Errors are `SwarmError`s. `not_found` names the object; `failed_precondition` means "not in this state" and carries
- * `details.dockerStatus` where Docker answers with another status than the table in libs/kernel says.
- * Ids may be abbreviated wherever a `ref` is taken: full id, name, or an unambiguous prefix of an id.
+ * The container engine of one host, used by the Docker API, the worker and the console's streams.
+ * Errors are `SwarmError`s. `not_found` names the object. `failed_precondition` means that the object is in the wrong
+ * state; it carries `details.dockerStatus` where Docker's HTTP status differs from the mapping in libs/kernel. A `ref`
+ * is a full ID, a name, or a unique ID prefix.
  */
 export interface EngineApi {
   readonly images: ImageApi;
@@ -24,15 +23,14 @@ export interface EngineApi {
   readonly events: EventApi;
   info(): Promise<EngineInfo>;
   diskUsage(): Promise<DiskUsage>;
-  /** What this host uses now, containers and all else. */
+  /** Returns the resource usage of the entire host. */
   hostUsage(): Promise<HostFigures>;
-  /** Lets go of everything; running containers go on. */
+  /** Releases the engine's resources. Containers keep running. */
   close(): Promise<void>;
 }
 
-/** Facts about this host's engine. */
 export interface EngineInfo {
-  /** Stable over restarts: made once and kept under the data root. */
+  /** Generated once and stored under the data root. */
   readonly engineId: string;
   readonly dataRoot: string;
   readonly storageDriver: 'overlay2';
@@ -53,11 +51,11 @@ export interface EngineInfo {
   readonly cpus: number;
   readonly memoryBytes: number;
   readonly insecureRegistries: readonly string[];
-  /** Of Docker Hub, as URLs. */
+  /** URLs of Docker Hub mirrors. */
   readonly registryMirrors: readonly string[];
   readonly seccompIsAvailable: boolean;
   readonly appArmorIsEnabled?: boolean;
-  /** New containers get a user namespace of their own. */
+  /** New containers run in a user namespace. */
   readonly usersAreRemapped: boolean;
 }
 
@@ -79,7 +77,7 @@ export type EventKind =
   | 'secret'
   | 'config';
 
-/** Something that happened, in Docker's vocabulary (`docker events`). */
+/** An event as reported by `docker events`. */
 export interface EngineEvent {
   readonly kind: EventKind;
   /** `create`, `start`, `die`, `oom`, `health_status: healthy`, `pull`... */
@@ -88,36 +86,36 @@ export interface EngineEvent {
   readonly actorId: string;
   /** Labels plus `name`, `image`, `exitCode`, `signal` where they apply. */
   readonly attributes: Readonly<Record<string, string>>;
-  /** Of an object of the swarm: filters find it by them, and Docker does not show them. */
+  /** Labels of a swarm object. Filters match them, but Docker does not show them. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
-  /** Absent for what happens on this host alone. */
+  /** Absent for local events. */
   readonly scope?: 'swarm' | undefined;
   readonly timeMs: number;
-  /** Nanoseconds since the epoch; strictly growing within one process. */
+  /** Nanoseconds since the epoch. Strictly increasing within one process. */
   readonly timeNano: bigint;
 }
 
 export interface EventApi {
-  /** Calls `listener` for each event from now on; answers a function that ends it. */
+  /** Calls `listener` for each new event. Returns a function that unsubscribes. */
   subscribe(listener: (event: EngineEvent) => void): () => void;
-  /** The last events (a bounded number of them), oldest first. */
+  /** Returns the buffered events, oldest first. */
   recent(): readonly EngineEvent[];
-  /** For neighbours (network, volume) that have events of their own. */
+  /** Publishes an event of another subsystem, such as networks or volumes. */
   publish(event: Omit<EngineEvent, 'timeMs' | 'timeNano'>): void;
 }
 
 /**
- * Both ends of something that runs with attached streams. With a terminal everything arrives on `stdout` and
- * `stderr` is undefined. Reading slowly slows the process down; nothing is dropped and nothing is buffered without limit.
+ * The standard streams of an attached process. With a terminal, all output arrives on `stdout` and `stderr` is
+ * undefined. A slow reader applies backpressure to the process: no output is dropped, and buffers are bounded.
  */
 export interface AttachedStreams {
   readonly stdout: Readable;
   readonly stderr: Readable | undefined;
   /**
-   * Null when standard input was not asked for. Ending it closes the process's standard input. What a write has called
-   * back for is with the kernel: its memory can be used again.
+   * Undefined unless requested. Ending it closes the process's standard input. A buffer may be reused once its write
+   * callback has run.
    */
   readonly stdin: NodeJS.WritableStream | undefined;
-  /** Ends this attachment; the process goes on. Idempotent. */
+  /** Detaches and leaves the process running. Idempotent. */
   detach(): void;
 }

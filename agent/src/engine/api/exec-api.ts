@@ -1,6 +1,6 @@
 import type { AttachedStreams } from './engine-api.ts';
 
-/** What to run in a running container (`docker exec`). */
+/** The options of `docker exec`. */
 export interface ExecConfig {
   readonly cmd: readonly string[];
   /** `KEY=value`, on top of the container's. */
@@ -12,7 +12,7 @@ export interface ExecConfig {
   readonly attachStdout?: boolean;
   readonly attachStderr?: boolean;
   readonly privileged?: boolean;
-  /** Keys that detach a client; kept for inspect. */
+  /** The key sequence that detaches a client. Stored only for inspect. */
   readonly detachKeys?: string;
 }
 
@@ -21,9 +21,9 @@ export interface ExecDetails {
   readonly containerId: string;
   readonly config: ExecConfig;
   readonly isRunning: boolean;
-  /** Null until it has ended. */
+  /** Undefined until the process exits. */
   readonly exitCode: number | undefined;
-  /** Its program could not be run: the exit code says why. */
+  /** The executable could not be run. The exit code gives the reason. */
   readonly hasFailedToStart?: boolean;
   /** 0 when no process runs. */
   readonly pid: number;
@@ -36,7 +36,7 @@ export interface StartedExec extends AttachedStreams {
 }
 
 export interface ExecApi {
-  /** The container must run and not be paused. Answers the exec's id (64 hexadecimal digits). */
+  /** Creates an exec and returns its ID (64 hex digits). The container must be running and not paused. */
   create(containerRef: string, config: ExecConfig): Promise<string>;
   /** Starts with attached streams. */
   start(
@@ -44,22 +44,25 @@ export interface ExecApi {
     options?: {
       readonly rows?: number;
       readonly columns?: number;
-      /** Only this engine can show its terminal to anybody: when it was killed, the next one ends what still runs. */
+      /**
+       * The terminal is reachable only through this engine process. If the engine is killed, the next one kills the
+       * exec.
+       */
       readonly endsWithEngine?: boolean;
     },
   ): Promise<StartedExec>;
-  /** Starts without streams and answers once the process runs. */
+  /** Starts without streams. Resolves once the process is running. */
   startDetached(execId: string): Promise<void>;
   resize(execId: string, rows: number, columns: number): Promise<void>;
-  /** Ends an exec as a terminal that is closed ends what runs in it; what does not listen is killed soon after. */
+  /** Sends SIGHUP, like a closed terminal, and kills the remaining processes after a grace period. */
   hangUp(execId: string): Promise<void>;
-  /** Tells the world that a client has left an exec that goes on; nothing when the exec is forgotten. */
+  /** Publishes an `exec_detach` event. Does nothing if the exec does not exist. */
   noteDetach(execId: string): void;
   inspect(execId: string): ExecDetails;
   /**
-   * Runs to the end and collects output, for probes and small jobs.
-   * Of its output the first `outputBytesMax` (64 KiB when absent) are kept, with `keepsLast` the last; after `timeoutMs` the process is killed
-   * together with its descendants and its session, and `isTimedOut` is set.
+   * Runs a command to completion, for probes and small jobs. Returns the first `outputBytesMax` bytes of its output
+   * (default 64 KiB), or the last with `keepsLast`. After `timeoutMs`, kills the process with its descendants and its
+   * session, and sets `isTimedOut`.
    */
   run(
     containerRef: string,

@@ -2,19 +2,19 @@ import type { Readable } from 'node:stream';
 
 import type { PushFormat } from '@skep/oci';
 
-/** Who we are to a registry. Never logged. */
+/** Never logged. */
 export interface RegistryCredentials {
   readonly username?: string;
   readonly password?: string;
   /** An OAuth2 refresh token, used instead of a password. */
   readonly identityToken?: string;
-  /** A ready bearer token. */
+  /** A bearer token that is sent as is. */
   readonly registryToken?: string;
 }
 
-/** Progress of a pull, push or load in the words of `docker pull`. */
+/** Progress of a pull, push or load, with the status messages of `docker pull`. */
 export interface TransferProgress {
-  /** Short layer digest (12 digits), or empty for a line about the whole. */
+  /** The short layer digest (12 digits), or empty for a message about the image. */
   readonly id: string;
   /** `Pulling fs layer`, `Downloading`, `Verifying Checksum`, `Download complete`, `Extracting`, `Pull complete`,
    * `Already exists`, `Pushing`, `Pushed`, `Layer already exists`, `Mounted from ...`, or free text. */
@@ -27,11 +27,11 @@ export type ProgressListener = (progress: TransferProgress) => void;
 
 export interface PullOptions {
   readonly credentials?: RegistryCredentials;
-  /** `linux/amd64`, `linux/arm64/v8`; this host's when absent. */
+  /** For example `linux/arm64/v8`. Default: the host's platform. */
   readonly platform?: string;
   readonly onProgress?: ProgressListener;
   readonly signal?: AbortSignal;
-  /** Do without the other nodes of the cluster, which are asked when the registry does not give the image. */
+  /** Do not fall back to other nodes when the registry pull fails. */
   readonly isRegistryOnly?: boolean;
 }
 
@@ -52,17 +52,17 @@ export interface ImageSummary {
   readonly tags: readonly string[];
   /** Familiar names with digests: `busybox@sha256:...`. */
   readonly digests: readonly string[];
-  /** Absent: a registry has it if it has a digest. */
+  /** Whether a registry has the image. Default: true if it has a digest. */
   readonly isInRegistry?: boolean;
   readonly createdAtMs: number;
   /** Sum of the unpacked layers. */
   readonly sizeBytes: number;
-  /** Its unpacked layers, lowest first. Images that have one in common keep it once. */
+  /** The unpacked layers, lowest first. A layer that images share is stored once. */
   readonly chain: readonly { readonly chainId: string; readonly sizeBytes: number }[];
   readonly labels: Readonly<Record<string, string>>;
   readonly architecture: string;
   readonly os: string;
-  /** Number of containers made from it. */
+  /** Number of containers created from it. */
   readonly containers: number;
 }
 
@@ -133,7 +133,7 @@ export interface CommitOptions extends ImportOptions {
   readonly config?: CommitConfig;
 }
 
-/** Images of one host. `ref` is a reference, an id, or an unambiguous prefix of an id. */
+/** Manages the images of one host. `ref` is a reference, an ID, or a unique ID prefix. */
 export interface ImageApi {
   pull(reference: string, options?: PullOptions): Promise<PullResult>;
   /** Lists the tags of a repository in its registry. */
@@ -146,13 +146,13 @@ export interface ImageApi {
     options?: PullOptions,
   ): Promise<{ readonly digest: string; readonly sizeBytes: number }>;
   /**
-   * Asks a registry (its domain; absent: Docker Hub) whether it takes these credentials.
-   * @throws SwarmError `unauthenticated` when it does not.
+   * Verifies credentials with a registry (default: Docker Hub).
+   * @throws SwarmError `unauthenticated` if the registry rejects them.
    */
   checkLogin(credentials: RegistryCredentials, domain?: string): Promise<void>;
   /**
-   * Asks the registry without downloading (`docker service create` pins digests with it). With `isForAllNodes` an image
-   * that only nodes have is found as well.
+   * Resolves a reference to a digest without pulling, as `docker service create` does to pin an image. With
+   * `isForAllNodes`, also resolves images that exist only on nodes.
    */
   resolveDigest(
     reference: string,
@@ -170,8 +170,8 @@ export interface ImageApi {
   /** The `VOLUME` paths of an image in its registry. No layer is downloaded. */
   registryVolumes(reference: string, options?: Pick<PullOptions, 'credentials'>): Promise<readonly string[]>;
   /**
-   * Those of these images that no registry has and that the cluster keeps on this node; none outside a cluster. If no leader
-   * responds, `isConfirmed` is false and `ids` has all that no registry has.
+   * Returns the images that no registry has and whose copy on this node the cluster needs. Empty outside a cluster. If
+   * no leader responds, `isConfirmed` is false and `ids` lists all images that no registry has.
    */
   lastCopies(
     imageIds: readonly string[],
@@ -188,22 +188,22 @@ export interface ImageApi {
     options?: { readonly force?: boolean; readonly noPrune?: boolean },
   ): Promise<ImageRemoval>;
   prune(options?: {
-    /** Also images with tags that no container uses. */
+    /** Also prune tagged images that no container uses. */
     readonly all?: boolean;
     readonly isPrunable?: (summary: ImageSummary) => boolean;
   }): Promise<ImageRemoval & { readonly reclaimedBytes: number }>;
-  /** A `docker save` archive of one or more images. */
+  /** Returns a `docker save` archive. */
   save(refs: readonly string[]): Promise<Readable>;
   /**
-   * Reads a `docker save` archive or an OCI layout in a tar (plain or compressed); answers what was loaded: of each image
-   * the variant for this host, or with `platform` only what is for that one.
+   * Loads a `docker save` archive or an OCI layout tar, optionally compressed. Loads the host's variant of each image
+   * or, with `platform`, only the images for that platform.
    */
   load(
     tar: Readable,
     options?: { readonly onProgress?: ProgressListener; readonly platform?: string },
   ): Promise<readonly { readonly imageId: string; readonly tags: readonly string[] }[]>;
-  /** A root file system in a tar becomes an image with one layer (`docker import`). */
+  /** Creates a single-layer image from a root filesystem tar (`docker import`). Returns the image ID. */
   importRootfs(tar: Readable | URL, options?: ImportOptions): Promise<string>;
-  /** A container's changes become an image (`docker commit`). Answers the image id. */
+  /** Creates an image from a container's changes (`docker commit`). Returns the image ID. */
   commit(containerRef: string, options?: CommitOptions): Promise<string>;
 }

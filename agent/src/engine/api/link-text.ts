@@ -1,12 +1,12 @@
 import { SwarmError } from '@skep/kernel';
 
-/** Another container, and the name by which it is to be known. */
+/** A legacy link: another container and its alias. */
 export interface Link {
   readonly target: string;
   readonly alias: string;
 }
 
-/** `name` or `name:alias`, as `--link` and compose files write it. @throws SwarmError `invalid_argument`. */
+/** Parses `name` or `name:alias`, as in `--link` and Compose files. @throws SwarmError `invalid_argument`. */
 export function parseLink(text: string): Link {
   const [target = '', alias = target, ...more] = text.split(':');
   if (target === '' || alias === '' || more.length > 0) {

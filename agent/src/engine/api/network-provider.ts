@@ -1,52 +1,51 @@
 /**
- * The seam between the container engine and whoever makes networks.
- *
- * The engine never touches a link, an address or a packet filter. Before a container starts it asks a
- * `NetworkProvider` for a network namespace; after the container is gone it gives the namespace back. The modes
- * `none`, `host` and `container:<id>` never reach a provider: the engine answers those by itself.
+ * The interface between the container engine and the network subsystem.
+ * The engine never configures links, addresses or packet filters. It requests a network namespace from a
+ * `NetworkProvider` before a container starts, and releases it after the container exits. The engine handles the modes
+ * `none`, `host` and `container:<id>` without a provider.
  */
 
 export type TransportProtocol = 'tcp' | 'udp' | 'sctp';
 
-/** One network a container wants to be part of (`docker run --network`, `docker network connect`). */
+/** A requested network connection (`docker run --network`, `docker network connect`). */
 export interface NetworkAttachment {
   /** Name or id of the network, as the user or the manager wrote it. */
   readonly network: string;
-  /** Further names under which others on this network find the container. */
+  /** Additional DNS names of the container on this network. */
   readonly aliases?: readonly string[];
-  /** Wanted IPv4 address without prefix length; the provider chooses when it is absent. */
+  /** A static IPv4 address without prefix length. By default the provider allocates one. */
   readonly ipv4Address?: string;
   readonly ipv6Address?: string;
-  /** Further addresses of the interface (169.254.0.0/16, fe80::/10), without prefix length. */
+  /** Link-local addresses (169.254.0.0/16, fe80::/10), without prefix length. */
   readonly linkLocalAddresses?: readonly string[];
   readonly macAddress?: string;
-  /** The network whose gateway becomes the default route when it has the greatest value. */
+  /** The network with the highest priority provides the default route. */
   readonly gatewayPriority?: number;
   readonly driverOptions?: Readonly<Record<string, string>>;
-  /** Other containers on this network to be known by further names: `name:alias`. The engine writes them into hosts. */
+  /** Links to other containers on this network, as `name:alias`. The engine writes them to `/etc/hosts`. */
   readonly links?: readonly string[];
 }
 
-/** A container port to be reached from outside the container's networks. */
+/** A request to publish a container port. */
 export interface PortPublication {
   readonly containerPort: number;
   readonly protocol: TransportProtocol;
-  /** Address of the host to listen on; every address when absent. */
+  /** The host address to listen on. Default: all addresses. */
   readonly hostAddress?: string;
-  /** First port of the host that may be taken; absent or 0: the provider chooses a free one. */
+  /** Start of the host port range. If absent or 0, the provider allocates a free port. */
   readonly hostPort?: number;
-  /** Last port of the host that may be taken (`-p 8000-8010:80`); equals `hostPort` when absent. */
+  /** End of the host port range (`-p 8000-8010:80`). Default: `hostPort`. */
   readonly hostPortEnd?: number;
 }
 
-/** Resolver settings a user gave with `--dns`, `--dns-search` and `--dns-option`. */
+/** Resolver settings from `--dns`, `--dns-search` and `--dns-option`. */
 export interface DnsSettings {
   readonly nameservers?: readonly string[];
   readonly searches?: readonly string[];
   readonly options?: readonly string[];
 }
 
-/** Everything a provider may want to know about a container that is about to start. */
+/** The network settings of a container that is about to start. */
 export interface NetworkRequest {
   /** 64 hexadecimal digits. */
   readonly containerId: string;
@@ -56,7 +55,7 @@ export interface NetworkRequest {
   readonly hostname: string;
   /** `bridge` (Docker's default network), or the name or id of a network; never none, host or container:<id>. */
   readonly mode: string;
-  /** One entry per network, the first one being `mode` when the user named no more; none after the last disconnect. */
+  /** One entry per network. Only `mode` if the user named no others, and empty after the last disconnect. */
   readonly attachments: readonly NetworkAttachment[];
   readonly publications: readonly PortPublication[];
   /** `-P`: publish every port in `exposedPorts` on a free port of the host. */
@@ -66,7 +65,7 @@ export interface NetworkRequest {
   readonly hasHealthcheck?: boolean;
   readonly dns: DnsSettings;
   readonly labels: Readonly<Record<string, string>>;
-  /** sysctls of the network namespace (`net.*`); the provider need not apply them, the runtime does. */
+  /** Sysctls of the network namespace (`net.*`). The OCI runtime applies them. */
   readonly sysctls: Readonly<Record<string, string>>;
 }
 
@@ -80,7 +79,7 @@ export interface HostsEntry {
 export interface AttachedInterface {
   readonly networkId: string;
   readonly networkName: string;
-  /** `bridge` when absent. */
+  /** Default: `bridge`. */
   readonly driver?: string;
   readonly endpointId: string;
   /** Name inside the container, such as `eth0`. */
@@ -93,11 +92,11 @@ export interface AttachedInterface {
   readonly gateway?: string;
   readonly ipv6Gateway?: string;
   readonly aliases: readonly string[];
-  /** Names the embedded DNS answers for this container on this network. */
+  /** The container's names in the embedded DNS server on this network. */
   readonly dnsNames: readonly string[];
 }
 
-/** A publication as it came true. */
+/** A published port with its allocated host port. */
 export interface PublishedPort {
   readonly containerPort: number;
   readonly protocol: TransportProtocol;
@@ -105,19 +104,19 @@ export interface PublishedPort {
   readonly hostPort: number;
 }
 
-/** What the engine needs to start a container in the network that was made for it. */
+/** A network namespace that is ready for a container to start in. */
 export interface PreparedNetwork {
   /** A path that can be given to setns(2), valid until `release`. */
   readonly netnsPath: string;
-  /** Lines to add to `/etc/hosts` after those of localhost; must name the container's own host name. */
+  /** Lines to add to `/etc/hosts` after those of localhost. They must include the container's hostname. */
   readonly hostsEntries: readonly HostsEntry[];
-  /** The whole content of the container's `/etc/resolv.conf`. */
+  /** The content of the container's `/etc/resolv.conf`. */
   readonly resolvConf: string;
   readonly interfaces: readonly AttachedInterface[];
   readonly ports: readonly PublishedPort[];
 }
 
-/** A container that was running before this process started and still runs. */
+/** The network of a container that survived an engine restart. */
 export interface LiveNetwork {
   readonly request: NetworkRequest;
   readonly prepared: PreparedNetwork;
@@ -126,17 +125,15 @@ export interface LiveNetwork {
 }
 
 /**
- * Makes and unmakes the network of containers.
- *
- * Each call for one container comes after the previous one for it has ended; calls for different containers run
- * side by side. Errors are `SwarmError`s whose message names the network and the remedy.
+ * Sets up and tears down container networking.
+ * Calls for one container are serialized; calls for different containers run concurrently. Errors are `SwarmError`s
+ * whose message names the network and the remedy.
  */
 export interface NetworkProvider {
   /**
-   * Makes the network namespace and all that belongs to it.
-   * On failure the provider has undone what it had begun: the engine does not call `release`. With `namespacePath` the
-   * namespace is there already (a user namespace owns it) and has nothing in it. `opened` is told the path of the
-   * namespace as soon as it can be joined: its interfaces come while others go on.
+   * Creates and configures the network namespace. On failure the provider rolls back, and the engine does not call
+   * `release`. `namespacePath` is an existing, empty namespace to use, owned by a user namespace. `opened` is called as
+   * soon as the namespace can be joined, so that the caller can continue while the interfaces are created.
    */
   prepare(
     request: NetworkRequest,
@@ -144,30 +141,30 @@ export interface NetworkProvider {
     opened?: (path: string) => void,
   ): Promise<PreparedNetwork>;
 
-  /** Removes all that `prepare` made. Idempotent; must succeed for a container that was never prepared. */
+  /** Removes everything that `prepare` created. Idempotent; must succeed for a container that was never prepared. */
   release(containerId: string): Promise<void>;
 
   /**
-   * Called once when the engine opens, before any other call: these containers run, and nothing else does.
-   * The provider takes them over and removes leftovers of all others.
+   * Adopts the networks of all running containers and removes those of all others. Called once at startup, before any
+   * other method.
    */
   adopt(live: readonly LiveNetwork[]): Promise<void>;
 
-  /** Adds a running container to one more network; answers the container's network as it is then. */
+  /** Connects a running container to a network and returns the updated state. */
   connect(containerId: string, attachment: NetworkAttachment): Promise<PreparedNetwork>;
 
-  /** Takes a running container off a network; answers the container's network as it is then. */
+  /** Disconnects a running container from a network and returns the updated state. */
   disconnect(containerId: string, network: string): Promise<PreparedNetwork>;
 
   /**
-   * The reference by which the engine remembers a network that a user named by name, id or a prefix of it; undefined when
-   * there is none. Optional: without it every reference stands for itself.
+   * Returns the canonical reference for a network name, ID or ID prefix, or undefined if no network matches. Without
+   * this method, references are stored as given.
    */
   referenceOf?(reference: string): string | undefined;
 
   /**
-   * Tells the provider that the container's process runs (or no longer does) while its namespace stays; `pid` is 0 when it
-   * does not. Optional: a provider that publishes names only for running containers needs it.
+   * Notifies the provider that the container's process started or exited (`pid` 0) while its namespace remains. Needed
+   * by providers that publish DNS names only for running containers.
    */
   running?(containerId: string, isRunning: boolean, pid: number): void;
 }

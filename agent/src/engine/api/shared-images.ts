@@ -4,16 +4,16 @@ import type { NodeImage } from '@skep/wire';
 
 import type { ImageApi, PullOptions, PullResult } from './image-api.ts';
 
-/** What a name means by now. */
+/** The manifest that a reference currently points to. */
 export type ResolvedImage = Awaited<ReturnType<ImageApi['resolveDigest']>>;
 
-/** A manifest, configuration or layer of an image that is here. */
+/** A manifest, config or layer in the local content store. */
 export interface HeldBlob {
   readonly path: string;
   readonly sizeBytes: number;
-  /** Of a manifest only. */
+  /** Set only for a manifest. */
   readonly mediaType?: string | undefined;
-  /** Of a manifest only: under which names with digests registries have its image. */
+  /** The image's digest references in registries. Set only for a manifest. */
   readonly registryNames?: readonly string[];
 }
 
@@ -23,51 +23,57 @@ export interface ImageSourceNode {
   /** host:port */
   readonly addr: string;
   readonly tls: ConnectionOptions;
-  /** Why the other end is not this node; asked before anything is sent. */
+  /** Returns an error if the TLS peer is not this node. Called before any data is sent. */
   readonly refuse: (socket: TLSSocket) => Error | undefined;
 }
 
 /** An image that other nodes have. */
 export interface ImageAtNodes {
-  /** What it was asked for by, and is called here. */
+  /** The requested reference, which also becomes the local name. */
   readonly reference: string;
   readonly manifest: string;
-  /** The nearest first. */
+  /** Nearest first. */
   readonly nodes: readonly ImageSourceNode[];
 }
 
-/** Images between this engine and those of other nodes. */
+/** Transfers images between this engine and other nodes. */
 export interface SharedImages {
-  /** All that are here. */
+  /** Returns all local images. */
   list(): readonly NodeImage[];
-  /** Undefined when it is not here. Layers are given before the rest of their image has come. */
+  /** Returns a local blob, if present. A layer is available before the rest of its image has been downloaded. */
   findBlob(digest: string): Promise<HeldBlob | undefined>;
-  /** Brings an image here, from several nodes at once. `failed` is told of each node that did not give what it should. */
+  /** Downloads an image from several nodes in parallel. Calls `failed` for each node whose transfer failed. */
   fetch(
     image: ImageAtNodes,
     options: Pick<PullOptions, 'onProgress' | 'signal'> & { readonly failed?: (nodeId: string) => void },
   ): Promise<PullResult>;
-  /** What such an image is, without bringing it here. */
+  /** Returns the image's digest and platforms without downloading it. */
   describe(image: ImageAtNodes): Promise<ResolvedImage>;
-  /** The cluster whose images this engine has from now on; undefined: none. */
+  /** Sets the cluster to share images with, or undefined for none. */
   join(cluster: ClusterImages | undefined): void;
 }
 
-/** What the engine asks the cluster that its host is in. */
+/** The cluster operations that the engine needs to share images. */
 export interface ClusterImages {
-  /** Brings an image here that its registry did not give for this cause. @throws the cause when no other node has it. */
+  /**
+   * Pulls an image from other nodes after the registry pull failed with `cause`. @throws `cause` if no other node has
+   * it.
+   */
   pullInstead(
     reference: string,
     options: Pick<PullOptions, 'onProgress' | 'signal'>,
     cause: unknown,
   ): Promise<PullResult>;
   /**
-   * What a name means that is not here; undefined when it is for a registry to say.
-   * @throws SwarmError `failed_precondition` when it means different images on different nodes.
+   * Resolves a reference that is not local. Returns undefined if a registry should resolve it.
+   * @throws SwarmError `failed_precondition` if nodes have different images under this name.
    */
   resolve(reference: string): Promise<ResolvedImage | undefined>;
-  /** Resolves when the cluster has heard of all images that are here now, or cannot be told. */
+  /** Resolves once the current local images have been reported to the leader, or the report has failed. */
   told(): Promise<void>;
-  /** Those of these images (ids) that the cluster can do without here; undefined when no leader responds. See `spareImages` for `isRequested`. */
+  /**
+   * Returns the images whose local copy the cluster does not need, or undefined if no leader responds. See
+   * `spareImages` for `isRequested`.
+   */
   spare(imageIds: readonly string[], isRequested?: boolean): Promise<ReadonlySet<string> | undefined>;
 }
