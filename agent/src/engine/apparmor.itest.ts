@@ -29,7 +29,7 @@ describe.skipIf(!isEnabled || fault !== undefined)('with AppArmor', () => {
     expect(await fixture.destroy()).toEqual([]);
   });
 
-  test('a container and its execs have the default profile, which inspect tells', async () => {
+  test('applies the default profile to a container and reports it in inspect', async () => {
     const id = await fixture.start(sleeper);
     expect(await fixture.inside(id, LABEL)).toBe('skep-default (enforce)\n');
     const exec = { cmd: ['sh', '-c', LABEL], privileged: true };
@@ -39,7 +39,7 @@ describe.skipIf(!isEnabled || fault !== undefined)('with AppArmor', () => {
     expect(await fixture.engine.containers.stop(id, { signal: 'KILL' })).toBe(true);
   });
 
-  test('it allows what is the container’s own, and nothing of the host', async () => {
+  test("allows writes to the container's files and denies writes to the host's", async () => {
     const open = { options: ['seccomp=unconfined', 'systempaths=unconfined'], capAdd: ['ALL'] };
     const tryAll =
       'mount -o remount,rw /sys; mount -o remount,rw /proc/sys; mount -t tmpfs none /mnt && echo mounted; ' +
@@ -59,7 +59,7 @@ describe.skipIf(!isEnabled || fault !== undefined)('with AppArmor', () => {
     expect(await fixture.inside(free, LABEL)).toBe('unconfined\n');
   });
 
-  test('it goes with other means of confinement', async () => {
+  test('works with no-new-privileges, runc and privileged mode, and rejects an unknown profile', async () => {
     const strict = await fixture.start({ ...sleeper, security: { options: ['no-new-privileges'] } });
     expect(await fixture.inside(strict, LABEL)).toBe('skep-default (enforce)\n');
     const byRunc = await fixture.start({ ...sleeper, runtime: 'runc' });
@@ -70,7 +70,7 @@ describe.skipIf(!isEnabled || fault !== undefined)('with AppArmor', () => {
     await expect(fixture.engine.containers.create(wrong)).rejects.toThrow('profile not found on this host');
   });
 
-  test('users of their own are confined too', async () => {
+  test('confines containers with a user namespace', async () => {
     await fixture.close();
     await fixture.open({ idMap });
     for (const runtime of ['crun', 'runc']) {

@@ -91,7 +91,7 @@ afterAll(async () => {
   expect(await fixture.destroy()).toEqual([]);
 });
 
-test('the engine says which version there is', async () => {
+test('reports the cgroup version', async () => {
   const isUnified = existsSync('/sys/fs/cgroup/cgroup.controllers');
   expect((await fixture.engine.info()).cgroupVersion).toBe(isUnified ? 2 : 1);
 });
@@ -144,7 +144,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     expect(isThere(id)).toBe(false);
   }
 
-  test('each limit is written to the kernel, and so is its change', async () => {
+  test('writes each limit to the cgroup on start and on update', async () => {
     const id = await start({ resources: LIMITS });
     expect(written(id)).toEqual(LIMITS_WRITTEN);
     const shares = Number(read(id, ['cpu', 'cpu.shares', 'cpu.weight']));
@@ -157,7 +157,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await remove(id);
   });
 
-  test('one limit is changed and the others stay as they are', async () => {
+  test('updates one limit and preserves the others', async () => {
     const id = await start({ resources: LIMITS });
     await fixture.engine.containers.update(id, { resources: { pidsLimit: 60 } });
     expect(written(id)).toEqual({ ...LIMITS_WRITTEN, pids: '60' });
@@ -167,7 +167,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await remove(id);
   });
 
-  test('without a limit nothing is limited', async () => {
+  test('sets no limits by default', async () => {
     const id = await start();
     const unlimited = { memory: 'max', swap: 'max', pids: 'max', cpu: 'max 100000' };
     if (host.version === 2) {
@@ -181,7 +181,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await remove(id);
   });
 
-  test('the weight of its input and output reaches the kernel where the kernel has such weights', async () => {
+  test('sets the block I/O weight, or warns if the kernel does not support it', async () => {
     const { id, warnings } = await fixture.engine.containers.create({
       ...sleeper,
       resources: { blkioWeight: 300 },
@@ -200,41 +200,38 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await remove(id);
   });
 
-  test.skipIf(disk === undefined)(
-    'how much of a disk it may use in a second is written to the kernel',
-    async () => {
-      const path = disk?.path ?? '';
-      const limits: ResourceConfig = {
-        blockIoLimits: [
-          { kind: 'readBytes', path, perSecond: MIB },
-          { kind: 'writeBytes', path, perSecond: 2 * MIB },
-          { kind: 'readOperations', path, perSecond: 300 },
-          { kind: 'writeOperations', path, perSecond: 400 },
-        ],
-      };
-      const id = await start({ resources: limits });
-      const line = (...values: readonly string[]): string => [disk?.numbers ?? '', ...values].join(' ');
-      const seen = (): string[] =>
-        host.version === 2
-          ? [read(id, ['', '', 'io.max'])]
-          : ['read_bps', 'write_bps', 'read_iops', 'write_iops'].map((name) =>
-              read(id, ['blkio', `blkio.throttle.${name}_device`, '']),
-            );
-      const expected =
-        host.version === 2
-          ? [line(`rbps=${String(MIB)}`, `wbps=${String(2 * MIB)}`, 'riops=300', 'wiops=400')]
-          : [String(MIB), String(2 * MIB), '300', '400'].map((value) => line(value));
-      expect(seen()).toEqual(expected);
-      await expect(fixture.engine.containers.update(id, { resources: limits })).rejects.toThrow(
-        'Device I/O limits cannot be updated',
-      );
-      await fixture.engine.containers.update(id, { resources: { pidsLimit: 60 } });
-      expect(seen()).toEqual(expected);
-      await remove(id);
-    },
-  );
+  test.skipIf(disk === undefined)('writes block I/O rate limits to the cgroup', async () => {
+    const path = disk?.path ?? '';
+    const limits: ResourceConfig = {
+      blockIoLimits: [
+        { kind: 'readBytes', path, perSecond: MIB },
+        { kind: 'writeBytes', path, perSecond: 2 * MIB },
+        { kind: 'readOperations', path, perSecond: 300 },
+        { kind: 'writeOperations', path, perSecond: 400 },
+      ],
+    };
+    const id = await start({ resources: limits });
+    const line = (...values: readonly string[]): string => [disk?.numbers ?? '', ...values].join(' ');
+    const seen = (): string[] =>
+      host.version === 2
+        ? [read(id, ['', '', 'io.max'])]
+        : ['read_bps', 'write_bps', 'read_iops', 'write_iops'].map((name) =>
+            read(id, ['blkio', `blkio.throttle.${name}_device`, '']),
+          );
+    const expected =
+      host.version === 2
+        ? [line(`rbps=${String(MIB)}`, `wbps=${String(2 * MIB)}`, 'riops=300', 'wiops=400')]
+        : [String(MIB), String(2 * MIB), '300', '400'].map((value) => line(value));
+    expect(seen()).toEqual(expected);
+    await expect(fixture.engine.containers.update(id, { resources: limits })).rejects.toThrow(
+      'Device I/O limits cannot be updated',
+    );
+    await fixture.engine.containers.update(id, { resources: { pidsLimit: 60 } });
+    expect(seen()).toEqual(expected);
+    await remove(id);
+  });
 
-  test('limits of what is no disk are refused', async () => {
+  test('rejects I/O limits for a path that is not a block device', async () => {
     const limited = (path: string): Promise<unknown> =>
       fixture.engine.containers.create({
         ...sleeper,
@@ -244,7 +241,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await expect(limited('/dev/null')).rejects.toThrow('/dev/null is not a block device');
   });
 
-  test('processes beyond the limit are refused', async () => {
+  test('enforces the PID limit', async () => {
     const id = await start({ resources: { pidsLimit: 6 } });
     const said = await inside(
       id,
@@ -254,7 +251,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await remove(id);
   });
 
-  test('what it uses is counted: processor, memory, processes, bytes on the disk', async () => {
+  test('reports CPU, memory, PID and block I/O usage', async () => {
     const id = await start({ resources: { memoryBytes: 64 * MIB } });
     const { containers } = fixture.engine;
     const before = await containers.stats(id);
@@ -277,7 +274,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await remove(id);
   });
 
-  test('how often and how long it had to wait for its share of a processor is counted', async () => {
+  test('reports CPU throttling', async () => {
     const { containers } = fixture.engine;
     const id = await start({ cmd: BUSY, resources: { nanoCpus: 100_000_000 } });
     await until(async () => {
@@ -287,7 +284,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await remove(id);
   });
 
-  test('paused, it is frozen by the kernel and uses no processor; unpaused, it goes on', async () => {
+  test('uses no CPU while paused and resumes on unpause', async () => {
     const { containers } = fixture.engine;
     const id = await start({ cmd: BUSY });
     expect(isFrozen(id)).toBe(false);
@@ -303,7 +300,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await remove(id);
   });
 
-  test('it may be paused right after its start, while its program is only just being put into its place', async () => {
+  test('pauses a container immediately after its start', async () => {
     const { containers } = fixture.engine;
     for (let round = 0; round < 15; round += 1) {
       const id = await start({ cmd: BUSY });
@@ -313,7 +310,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     }
   });
 
-  test('out of memory, it is killed by the kernel and says so', async () => {
+  test('reports an OOM kill', async () => {
     const { actions } = recordEvents(fixture.engine);
     const id = await start({
       cmd: ['dd', 'if=/dev/zero', 'of=/dev/null', 'bs=200M', 'count=1'],
@@ -325,7 +322,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await remove(id);
   });
 
-  test('cgroups that it made inside its own go with it', async () => {
+  test('removes nested cgroups with the container', async () => {
     const id = await start({ security: { privileged: true } });
     const own = host.version === 2 ? '/sys/fs/cgroup' : '/sys/fs/cgroup/pids';
     const said = await inside(
@@ -339,7 +336,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await remove(id);
   });
 
-  test('it outlives its engine with its limits, and the next one limits, freezes and removes it', async () => {
+  test('preserves limits across an engine crash, and the next engine can update, pause and remove the container', async () => {
     const { id } = await fixture.engine.containers.create({ ...sleeper, resources: LIMITS });
     await fixture.close();
     const child = new EngineProcess(fixture, [{ call: 'containers.start', args: [id] }]);

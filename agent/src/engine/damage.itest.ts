@@ -73,7 +73,7 @@ async function expectSoundStore(): Promise<void> {
 test.each([
   { when: 'during a pull', layers: 6, layerBytes: LAYER_BYTES },
   { when: 'while a layer is unpacked', layers: 1, layerBytes: 25_000_000 },
-])('a disk that fills up $when', async ({ layers, layerBytes }) => {
+])('fails cleanly when the disk fills up $when', async ({ layers, layerBytes }) => {
   const large = await publish('large', layers, layerBytes);
   const small = await publish('small', 1);
   await expect(fixture.engine.images.pull(large)).rejects.toMatchObject({
@@ -88,7 +88,7 @@ test.each([
   await expectSoundStore();
 });
 
-test('a disk that fills up while documents of an image are written', async () => {
+test('fails cleanly when the disk is full while image metadata is written', async () => {
   const small = await publish('small', 1);
   const { containers } = fixture.engine;
   const { id } = await containers.create({
@@ -105,7 +105,7 @@ test('a disk that fills up while documents of an image are written', async () =>
   await expectSoundStore();
 });
 
-test('a container that fills the disk is told so, and its end is known all the same', async () => {
+test('records the exit of a container that fills the disk', async () => {
   const { containers } = fixture.engine;
   const { id } = await containers.create({
     image: 'busybox',
@@ -132,7 +132,7 @@ test('a container that fills the disk is told so, and its end is known all the s
   expect((await engine.containers.wait(id, 'not-running')).exitCode).toBe(9);
 });
 
-test('a damaged blob is found by its digest and fetched again', async () => {
+test('detects a corrupt blob by its digest and downloads it again', async () => {
   const reference = await publish('small', 1);
   const { engine } = fixture;
   await engine.images.pull(reference);
@@ -153,7 +153,7 @@ test('a damaged blob is found by its digest and fetched again', async () => {
   expect(existsSync(config)).toBe(true);
 });
 
-test('an engine opens although a blob is damaged, and mends it by a pull', async () => {
+test('opens with a corrupt blob and repairs it on the next pull', async () => {
   const reference = await publish('small', 1);
   await fixture.engine.images.pull(reference);
   const { id } = await fixture.engine.images.inspect(reference);

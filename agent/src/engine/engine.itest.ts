@@ -45,7 +45,7 @@ test('runs a command and reports its output, log and exit code', async () => {
   expect(recorded.actions()).toEqual(['create', 'attach', 'start', 'die', 'destroy']);
 });
 
-test('a program that is not there is an error in words the docker CLI knows', async () => {
+test("reports a missing executable with Docker's error message", async () => {
   const { containers } = fixture.engine;
   const { id } = await containers.create({ image: 'busybox', ...none, cmd: ['nonsense'] });
   await expect(containers.start(id)).rejects.toThrow('exec: "nonsense": executable file not found in $PATH');
@@ -53,7 +53,7 @@ test('a program that is not there is an error in words the docker CLI knows', as
   await containers.remove(id);
 });
 
-test('a container that was made ready still counts as created, and starts, changes or goes like any other', async () => {
+test('a prepared container has the status created, and can be started, renamed or removed', async () => {
   const { containers } = fixture.engine;
   const ids = await Promise.all(
     ['started', 'renamed', 'removed'].map(async (name) => {
@@ -79,7 +79,7 @@ test('a container that was made ready still counts as created, and starts, chang
   }
 });
 
-test('what was made ready for a start that does not come goes again', async () => {
+test('rolls back a prepared start when its signal aborts', async () => {
   const { containers } = fixture.engine;
   const { id } = await containers.create({ image: 'busybox', ...none, autoRemove: true, cmd: ['true'] });
   const bundle = join(fixture.root, 'run/engine/bundles', id);
@@ -95,7 +95,7 @@ test('what was made ready for a start that does not come goes again', async () =
   expect(await removed).toMatchObject({ exitCode: 0 });
 });
 
-test('files are kept from stop to start and the stop signal is honoured', async () => {
+test('preserves files across stop and start, and sends the stop signal', async () => {
   const { containers } = fixture.engine;
   const { id } = await containers.create({
     image: 'busybox',
@@ -114,7 +114,7 @@ test('files are kept from stop to start and the stop signal is honoured', async 
   await containers.remove(id, { force: true });
 });
 
-test('a container that goes at its end keeps its files over a restart', async () => {
+test('an auto-remove container keeps its files across a restart', async () => {
   const { containers, execs } = fixture.engine;
   const id = await fixture.start({ image: 'busybox', ...none, cmd: ['sleep', '1000'], autoRemove: true });
   await execs.run(id, { cmd: ['sh', '-c', 'echo x > /data; sync'] });
@@ -134,7 +134,7 @@ async function logText(id: string): Promise<string> {
   return text;
 }
 
-test('standard input streams through with back-pressure, many megabytes', async () => {
+test('streams 64 MiB through stdin with backpressure', async () => {
   const { containers } = fixture.engine;
   const { id } = await containers.create({
     image: 'busybox',
@@ -157,7 +157,7 @@ test('standard input streams through with back-pressure, many megabytes', async 
   await containers.remove(id, { force: true });
 });
 
-test('what is typed right before leaving a terminal still arrives', async () => {
+test('delivers terminal input that was written just before a detach', async () => {
   const { containers } = fixture.engine;
   const { id } = await containers.create({
     image: 'busybox',

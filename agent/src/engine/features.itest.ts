@@ -54,7 +54,7 @@ test('volumes are populated from the image, shared, kept, and protected while in
   await volumes.remove('shared');
 });
 
-test('a volume may be a tmpfs by its options, mounted only while it is used', async () => {
+test('mounts a volume as tmpfs according to its options', async () => {
   const { volumes } = fixture.engine;
   await volumes.create({ name: 'fast', options: { type: 'tmpfs', device: 'tmpfs', o: 'size=1m' } });
   const id = await fixture.start({
@@ -66,7 +66,7 @@ test('a volume may be a tmpfs by its options, mounted only while it is used', as
   await volumes.remove('fast');
 });
 
-test('secrets and configs are there with owner and mode, and nowhere on the disk', async () => {
+test('mounts secrets and configs with their owner and mode, and never writes them to disk', async () => {
   const canary = 'canary-3f9a7c';
   const id = await fixture.start({
     ...sleeper,
@@ -96,7 +96,7 @@ test('secrets and configs are there with owner and mode, and nowhere on the disk
   await fixture.remove(id);
 });
 
-test('limits reach the cgroup, and a process beyond its memory is reported as killed by it', async () => {
+test('applies resource limits and reports an OOM kill', async () => {
   const recorded = recordEvents(fixture.engine);
   const id = await fixture.start({
     ...sleeper,
@@ -130,7 +130,7 @@ test('limits reach the cgroup, and a process beyond its memory is reported as ki
   await fixture.remove(hungry);
 });
 
-test('pause freezes, unpause goes on, stop works on a paused container', async () => {
+test('pauses and unpauses a container, and stops a paused one', async () => {
   const { containers } = fixture.engine;
   const id = await fixture.start({
     ...none,
@@ -163,7 +163,7 @@ test('a health check goes from starting to healthy to unhealthy', async () => {
   await fixture.remove(id);
 });
 
-test('restart policies: on-failure gives up, always goes on until it is stopped', async () => {
+test('restarts until the retry limit with on-failure, and until stopped with always', async () => {
   const { containers } = fixture.engine;
   const failing = await fixture.start({
     ...none,
@@ -183,7 +183,7 @@ test('restart policies: on-failure gives up, always goes on until it is stopped'
   await fixture.remove(failing, lasting);
 });
 
-test('files are copied in and out of running and stopped containers and stay inside', async () => {
+test('copies files to and from running and stopped containers without escaping the root', async () => {
   const { containers } = fixture.engine;
   const id = await fixture.start({ ...sleeper, mounts: [{ type: 'tmpfs', target: '/tmpfs' }] });
   const tar = (name: string, content: string): Readable =>
@@ -214,7 +214,7 @@ test('files are copied in and out of running and stopped containers and stay ins
 });
 
 test.each(['crun', 'runc'])(
-  'under %s, running containers add nothing to the mounts of the host',
+  'under %s, running containers leave no overlay mounts on the host',
   async (runtime) => {
     const { containers } = fixture.engine;
     const sleeping = { ...sleeper, runtime };
@@ -253,7 +253,7 @@ test.each(['crun', 'runc'])(
   },
 );
 
-test('a commit becomes an image, is pushed, pulled anew, and run', async () => {
+test('commits, pushes, pulls and runs an image', async () => {
   const { containers, images } = fixture.engine;
   const id = await fixture.start(sleeper);
   await fixture.inside(id, 'echo committed > /note; rm /etc/group /.dockerenv');
@@ -319,7 +319,7 @@ test('logs: tail, since, follow until the end, rotation', async () => {
   await fixture.remove(id);
 });
 
-test('a log keeps its limit while its container writes as fast as it can', async () => {
+test('keeps a log within its size limit under heavy writes', async () => {
   const burst = 'i=$((i+1)); yes "round $i" | head -n 20000; sleep 0.2';
   const id = await fixture.start({
     ...none,
@@ -355,7 +355,7 @@ test('a log keeps its limit while its container writes as fast as it can', async
   await fixture.remove(id);
 });
 
-test('namespaces are shared when asked for', async () => {
+test('shares namespaces with another container or the host', async () => {
   const first = await fixture.start({ ...sleeper, namespaces: { ipc: 'shareable' } });
   const second = await fixture.start({
     ...sleeper,
@@ -372,7 +372,7 @@ test('namespaces are shared when asked for', async () => {
   await fixture.remove(second, first, host);
 });
 
-test('privileged containers have devices, open paths and no filter', async () => {
+test('privileged containers have devices, can mount, and have no seccomp filter', async () => {
   const id = await fixture.start({ ...sleeper, security: { privileged: true } });
   expect(
     await fixture.inside(
@@ -385,7 +385,7 @@ test('privileged containers have devices, open paths and no filter', async () =>
   await fixture.remove(id);
 });
 
-test('devices that a driver describes come with their variables, files and hooks', async () => {
+test('injects CDI devices with their environment, mounts and hooks', async () => {
   const kind = `skep${String(process.pid)}.test/null`;
   const file = `/run/cdi/skep-test-${String(process.pid)}.json`;
   const told = join(fixture.root, 'told');
@@ -416,7 +416,7 @@ test('devices that a driver describes come with their variables, files and hooks
   );
 });
 
-test('names and prefixes are resolved, taken names refused in words of Docker', async () => {
+test("resolves names and ID prefixes, and rejects a duplicate name with Docker's message", async () => {
   const { containers } = fixture.engine;
   const { id } = await containers.create({ ...sleeper, name: 'worker-1' });
   expect(containers.resolve('/worker-1')).toBe(id);

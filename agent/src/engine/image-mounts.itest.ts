@@ -29,7 +29,7 @@ async function loadAssets(content: string): Promise<string> {
 test.each([
   ['runc', {}],
   ['crun', { idMap: { uids: range, gids: range } }],
-])('an image mount is read-only and keeps its image: %s', async (runtime, options) => {
+])('an image mount is read-only and prevents removal of its image: %s', async (runtime, options) => {
   fixture = await EngineFixture.create(options);
   await fixture.loadBusybox();
   const imageId = await loadAssets('first\n');

@@ -93,7 +93,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     return output.toString();
   }
 
-  test('capabilities are the default fourteen', async () => {
+  test('grants the 14 default capabilities', async () => {
     for (const status of ['/proc/1/status', '/proc/self/status']) {
       expect(await inside(`grep -E "Cap(Prm|Eff|Bnd|Inh|Amb)" ${status}`)).toBe(
         ['CapInh', 'CapPrm', 'CapEff', 'CapBnd', 'CapAmb']
@@ -106,7 +106,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     }
   });
 
-  test('seccomp filters the first process and execs, and refuses what it should', async () => {
+  test('applies seccomp to the main process and to execs', async () => {
     expect(await inside('grep Seccomp: /proc/1/status /proc/self/status')).toBe(
       '/proc/1/status:Seccomp:\t2\n/proc/self/status:Seccomp:\t2\n',
     );
@@ -126,7 +126,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     );
   });
 
-  test('devices are only those that every program expects', async () => {
+  test('exposes only the default devices', async () => {
     const names = (await inside('ls /dev'))
       .trim()
       .split('\n')
@@ -153,7 +153,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     );
   });
 
-  test('all of it is what a container of Docker sees', async () => {
+  test('matches the isolation recorded under Docker', async () => {
     const { containers } = fixture.engine;
     const made = await containers.create({
       image: 'skep-probe',
@@ -190,12 +190,12 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     expect(difference(recorded.refusedCalls, seen.refusedCalls)).toEqual(ALLOWED_SINCE);
   });
 
-  test("resource limits of a process are the engine's own, as with Docker", async () => {
+  test("inherits the engine's rlimits, as in Docker", async () => {
     const own = readFileSync('/proc/self/limits', 'utf8');
     expect(await inside('cat /proc/1/limits')).toBe(own);
   });
 
-  test('limits that were asked for are those of the cgroup', async () => {
+  test("shows the requested limits in the container's cgroup", async () => {
     const { containers } = fixture.engine;
     const limited = await containers.create({
       image: 'busybox',
@@ -216,7 +216,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     expect(output.toString()).toBe('67108864\n50000\n50\n');
   });
 
-  test('it is process 1 of its own namespaces', async () => {
+  test('runs as PID 1 in private namespaces', async () => {
     expect(await inside('cat /proc/1/comm; hostname; ls /proc | grep -c "^[0-9]"')).toMatch(
       new RegExp(`^sleep\\n${id.slice(0, 12)}\\n[2-6]\\n$`),
     );
@@ -225,27 +225,24 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
   test.each([
     ['private', /^0\n$/],
     ['host', /^[1-9]\d*\n$/],
-  ] as const)(
-    'with the cgroup namespace %s it sees as much of the cgroups as it is to',
-    async (cgroup, above) => {
-      const { containers } = fixture.engine;
-      const other = await containers.create({
-        image: 'busybox',
-        runtime,
-        network: { mode: 'none' },
-        cmd: ['sleep', '1000'],
-        namespaces: { cgroup },
-      });
-      await containers.start(other.id);
-      const { output } = await fixture.engine.execs.run(other.id, {
-        cmd: ['sh', '-c', 'grep -cv ":/$" /proc/self/cgroup; ls /sys/fs/cgroup > /dev/null'],
-      });
-      await containers.remove(other.id, { force: true });
-      expect(output.toString()).toMatch(above);
-    },
-  );
+  ] as const)('shows the expected cgroup paths with the cgroup namespace mode %s', async (cgroup, above) => {
+    const { containers } = fixture.engine;
+    const other = await containers.create({
+      image: 'busybox',
+      runtime,
+      network: { mode: 'none' },
+      cmd: ['sleep', '1000'],
+      namespaces: { cgroup },
+    });
+    await containers.start(other.id);
+    const { output } = await fixture.engine.execs.run(other.id, {
+      cmd: ['sh', '-c', 'grep -cv ":/$" /proc/self/cgroup; ls /sys/fs/cgroup > /dev/null'],
+    });
+    await containers.remove(other.id, { force: true });
+    expect(output.toString()).toMatch(above);
+  });
 
-  test('the mark of a container is there, and is no change of it', async () => {
+  test('creates /.dockerenv and omits it from the diff', async () => {
     expect(await inside('stat -c "%F %s %a %u:%g" /.dockerenv')).toBe('regular empty file 0 755 0:0\n');
     const changed = (await fixture.engine.containers.diff(id)).map(({ path }) => path);
     expect(changed).not.toContain('/.dockerenv');

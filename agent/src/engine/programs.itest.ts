@@ -54,7 +54,7 @@ async function play(name: string, version: string, script: string): Promise<void
   await chmod(path, 0o755);
 }
 
-test('a runtime that knows no compiled filter is given the profile, and read-only stays read-only', async () => {
+test('passes the seccomp profile to a runtime without compiled filters, and keeps mounts read-only', async () => {
   await play('crun', 'crun version 0.17\n+SYSTEMD +SELINUX +APPARMOR +CAP +SECCOMP', OLD_CRUN);
   fixture = await EngineFixture.create();
   await fixture.loadBusybox();
@@ -71,7 +71,7 @@ test('a runtime that knows no compiled filter is given the profile, and read-onl
   }
 });
 
-test('a container that would go without its filter is refused, unless that was asked for', async () => {
+test('fails a start if the seccomp filter was not applied, unless the container is unconfined', async () => {
   await play('crun', 'crun version 1.8\n+SECCOMP', OLD_CRUN);
   fixture = await EngineFixture.create();
   await fixture.loadBusybox();
@@ -87,7 +87,7 @@ test.each([
   ['the host', {}],
   ['another user namespace', { idMap }],
 ])(
-  'an image of as many layers as there may be is mounted for %s, whatever mount(8) takes',
+  'mounts an image with the maximum number of layers for %s, regardless of mount(8) limits',
   async (_whose, options) => {
     await play('mount', 'mount from util-linux 2.41', 'echo "mount: option is too long" >&2; exit 1');
     fixture = await EngineFixture.create(options);
@@ -108,7 +108,7 @@ test.each([
   },
 );
 
-test('what a runtime warns of is no output of the container, and what it fails of is told', async () => {
+test('keeps runtime warnings out of the container log and reports runtime errors', async () => {
   const warning = 'time="2026-01-01T00:00:00Z" level=warning msg="something is odd"';
   await play(
     'runc',
@@ -153,7 +153,7 @@ test.each([
   expect(await engine.containers.wait(id)).toMatchObject({ exitCode: 143 });
 });
 
-test('what is missing or too old is said once, when the engine opens', async () => {
+test('warns once at startup about missing or outdated programs', async () => {
   await play('conmon', 'conmon version 2.0.20', 'exit 1');
   await play('nft', 'nftables v0.9.8 (E.D.S.)', 'exit 1');
   await writeFile(join(programs, 'runc'), '#!/bin/sh\necho "libseccomp.so.2: cannot open" >&2; exit 127');

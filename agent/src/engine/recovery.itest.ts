@@ -56,7 +56,7 @@ async function makeContainer(config: Omit<ContainerConfig, 'image'>): Promise<st
 describe.each([
   ["the host's users", {}],
   ['users of their own', { idMap: { uids: range, gids: range } }],
-])('of containers with %s', (_name, options) => {
+])('recovery of containers with %s', (_name, options) => {
   beforeEach(async () => {
     fixture = await EngineFixture.create(options);
     await fixture.loadBusybox();
@@ -86,7 +86,7 @@ describe.each([
     expect(Date.now() - before).toBeLessThan(5000);
   });
 
-  test('an end that happened meanwhile is reported with its exit code and time', async () => {
+  test('reports the code and time of an exit that happened while the engine was down', async () => {
     const id = await makeContainer(held('echo bye; exit 42'));
     const lines = startChild([{ call: 'containers.start', args: [id] }]);
     expect(await lines.next()).toBe('true');
@@ -119,7 +119,7 @@ describe.each([
     expect(state.startedAtMs).toBeLessThanOrEqual(state.finishedAtMs);
   });
 
-  test('restart policies are honoured when the engine returns', async () => {
+  test('applies restart policies when the engine restarts', async () => {
     const { containers } = fixture.engine;
     const made = await Promise.all(
       (['always', 'no', 'on-failure'] as const).map((name) =>
@@ -145,7 +145,7 @@ describe.each([
     expect(await count(1)).toBe(0);
   });
 
-  test('what has ended for good while the engine was away stays ended', async () => {
+  test('does not restart containers whose restart policy is exhausted or satisfied', async () => {
     const { containers } = fixture.engine;
     const done = await containers.create({
       ...none,
@@ -177,7 +177,7 @@ describe.each([
   });
 
   test(
-    'a killed engine leaves nothing half done, whenever it is killed',
+    'leaves no partial state, whenever the engine is killed',
     { timeout: 60_000 + ROUNDS * 30_000 },
     async () => {
       const seed = Number(process.env['SKEP_SEED'] ?? '7');
