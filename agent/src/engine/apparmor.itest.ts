@@ -47,16 +47,16 @@ describe.skipIf(!isEnabled || fault !== undefined)('with AppArmor', () => {
       '/proc/sys/kernel/sem /proc/sys/vm/swappiness /proc/sysrq-trigger /proc/irq/default_smp_affinity ' +
       '/sys/kernel/uevent_seqnum /sys/module/apparmor/parameters/mode /tmp/x; do (: >> $f) 2>/dev/null && echo $f; done';
     const confined = await fixture.start({ ...sleeper, security: open });
-    const own = ['/proc/self/comm', '/proc/self/oom_score_adj', '/proc/sys/kernel/shmmax', '/tmp/x'];
-    expect((await fixture.inside(confined, `(${tryAll}) 2>/dev/null`)).trim().split('\n')).toEqual(own);
+    const writable = ['/proc/self/comm', '/proc/self/oom_score_adj', '/proc/sys/kernel/shmmax', '/tmp/x'];
+    expect((await fixture.inside(confined, `(${tryAll}) 2>/dev/null`)).trim().split('\n')).toEqual(writable);
     // Control: without the profile, the same operations succeed.
     const options = [...open.options, 'apparmor=unconfined'];
-    const free = await fixture.start({ ...sleeper, security: { ...open, options } });
-    const allowed = await fixture.inside(free, `(${tryAll}) 2>/dev/null`);
+    const unconfined = await fixture.start({ ...sleeper, security: { ...open, options } });
+    const allowed = await fixture.inside(unconfined, `(${tryAll}) 2>/dev/null`);
     expect(allowed).toContain(
       '/proc/sys/kernel/panic\n/proc/sys/kernel/sem\n/proc/sys/vm/swappiness\n/proc/sysrq-trigger\n',
     );
-    expect(await fixture.inside(free, LABEL)).toBe('unconfined\n');
+    expect(await fixture.inside(unconfined, LABEL)).toBe('unconfined\n');
   });
 
   test('works with no-new-privileges, runc and privileged mode, and rejects an unknown profile', async () => {

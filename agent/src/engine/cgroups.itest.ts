@@ -120,13 +120,13 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     return Object.fromEntries(Object.entries(FILES).map(([name, file]) => [name, read(id, file)]));
   }
 
-  function isThere(id: string): boolean {
+  function cgroupExists(id: string): boolean {
     return cgroupDirectories(host, join(fixture.cgroupParent, id)).some((path) => existsSync(path));
   }
 
   /** Waiters are notified of the exit before the cgroup is removed. */
   async function untilGone(id: string): Promise<void> {
-    await until(() => !isThere(id));
+    await until(() => !cgroupExists(id));
   }
 
   function isFrozen(id: string): boolean {
@@ -141,7 +141,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
 
   async function remove(id: string): Promise<void> {
     await fixture.engine.containers.remove(id, { force: true });
-    expect(isThere(id)).toBe(false);
+    expect(cgroupExists(id)).toBe(false);
   }
 
   test('writes each limit to the cgroup on start and on update', async () => {
@@ -243,11 +243,11 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
 
   test('enforces the PID limit', async () => {
     const id = await start({ resources: { pidsLimit: 6 } });
-    const said = await inside(
+    const output = await inside(
       id,
       'exec 2>&1; for i in 1 2 3 4 5 6 7 8; do sleep 100 > /dev/null 2> /dev/null & done',
     );
-    expect(said).toMatch(/can't fork|Resource temporarily unavailable/);
+    expect(output).toMatch(/can't fork|Resource temporarily unavailable/);
     await remove(id);
   });
 
@@ -324,12 +324,12 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
 
   test('removes nested cgroups with the container', async () => {
     const id = await start({ security: { privileged: true } });
-    const own = host.version === 2 ? '/sys/fs/cgroup' : '/sys/fs/cgroup/pids';
-    const said = await inside(
+    const cgroupRoot = host.version === 2 ? '/sys/fs/cgroup' : '/sys/fs/cgroup/pids';
+    const output = await inside(
       id,
-      `mkdir -p ${own}/inner/most && (sleep 1000 > /dev/null 2>&1 & echo $! > ${own}/inner/most/cgroup.procs) && cat ${own}/inner/most/cgroup.procs`,
+      `mkdir -p ${cgroupRoot}/inner/most && (sleep 1000 > /dev/null 2>&1 & echo $! > ${cgroupRoot}/inner/most/cgroup.procs) && cat ${cgroupRoot}/inner/most/cgroup.procs`,
     );
-    expect(said).toMatch(/^\d+\n$/);
+    expect(output).toMatch(/^\d+\n$/);
     expect(existsSync(join(pathOf(id, 'pids'), 'inner/most'))).toBe(true);
     await fixture.engine.containers.stop(id, { timeoutSeconds: 0 });
     await untilGone(id);

@@ -60,7 +60,7 @@ async function publish(name: string, layers: number, layerBytes = LAYER_BYTES): 
 }
 
 /** Asserts that every blob matches its digest and that no partial files remain. */
-async function expectSoundStore(): Promise<void> {
+async function expectIntactStore(): Promise<void> {
   const content = await ContentStore.open(join(disk, 'engine', 'content'));
   for (const digest of await content.list()) {
     expect(await content.verify(digest), digest).toBe(true);
@@ -82,10 +82,10 @@ test.each([
       /no space left on the disk for .*: remove images or add disk space/,
     ) as string,
   });
-  await expectSoundStore();
+  await expectIntactStore();
   await fixture.engine.images.pull(small);
   expect((await fixture.engine.images.inspect(small)).id).toMatch(/^sha256:/);
-  await expectSoundStore();
+  await expectIntactStore();
 });
 
 test('fails cleanly when the disk is full while image metadata is written', async () => {
@@ -99,10 +99,10 @@ test('fails cleanly when the disk is full while image metadata is written', asyn
   await containers.start(id);
   await containers.wait(id, 'not-running');
   await expect(fixture.engine.images.pull(small)).rejects.toMatchObject({ code: 'resource_exhausted' });
-  await expectSoundStore();
+  await expectIntactStore();
   await containers.remove(id, {});
   await fixture.engine.images.pull(small);
-  await expectSoundStore();
+  await expectIntactStore();
 });
 
 test('records the exit of a container that fills the disk', async () => {
@@ -114,20 +114,20 @@ test('records the exit of a container that fills the disk', async () => {
   });
   await containers.start(id);
   expect((await containers.wait(id, 'not-running')).exitCode).toBe(9);
-  const keeper = await containers.create({
+  const filler = await containers.create({
     image: 'busybox',
     network: { mode: 'none' },
     cmd: ['sh', '-c', 'cat /dev/zero > /f; exit 7'],
   });
-  await containers.start(keeper.id);
-  expect((await containers.wait(keeper.id, 'not-running')).exitCode).toBe(7);
+  await containers.start(filler.id);
+  expect((await containers.wait(filler.id, 'not-running')).exitCode).toBe(7);
   await fixture.close();
   const engine = await fixture.open();
   expect((await engine.containers.inspect(id)).state).toMatchObject({ status: 'exited', exitCode: 9 });
-  await until(async () => (await engine.containers.inspect(keeper.id)).state.status === 'exited');
-  expect((await engine.containers.inspect(keeper.id)).state).toMatchObject({ status: 'exited', exitCode: 7 });
+  await until(async () => (await engine.containers.inspect(filler.id)).state.status === 'exited');
+  expect((await engine.containers.inspect(filler.id)).state).toMatchObject({ status: 'exited', exitCode: 7 });
   // Removing the container frees the space.
-  await engine.containers.remove(keeper.id, {});
+  await engine.containers.remove(filler.id, {});
   await engine.containers.start(id);
   expect((await engine.containers.wait(id, 'not-running')).exitCode).toBe(9);
 });
@@ -143,12 +143,12 @@ test('detects a corrupt blob by its digest and downloads it again', async () => 
     .map((name) => join(blobs, name))
     .find((path) => statSync(path).size >= LAYER_BYTES);
   for (const path of [config, layer ?? '']) {
-    turnOver(path);
+    flipBit(path);
     // Remove the unpacked layer, as after an interrupted pull.
     await engine.images.remove(reference, {}).catch(() => undefined);
-    turnOver(path);
+    flipBit(path);
     await engine.images.pull(reference);
-    await expectSoundStore();
+    await expectIntactStore();
   }
   expect(existsSync(config)).toBe(true);
 });
@@ -158,15 +158,15 @@ test('opens with a corrupt blob and repairs it on the next pull', async () => {
   await fixture.engine.images.pull(reference);
   const { id } = await fixture.engine.images.inspect(reference);
   await fixture.close();
-  turnOver(join(disk, 'engine', 'content', 'blobs', 'sha256', id.slice('sha256:'.length)));
+  flipBit(join(disk, 'engine', 'content', 'blobs', 'sha256', id.slice('sha256:'.length)));
   const engine = await fixture.open();
   await engine.images.pull(reference);
   expect((await engine.images.inspect(reference)).id).toBe(id);
-  await expectSoundStore();
+  await expectIntactStore();
 });
 
 /** Flips one bit in the middle of a file, if the file exists. */
-function turnOver(path: string): void {
+function flipBit(path: string): void {
   if (!existsSync(path)) {
     return;
   }

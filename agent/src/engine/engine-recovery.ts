@@ -25,8 +25,8 @@ export async function recover(context: EngineContext, lifecycle: ContainerLifecy
   const wasUp = new Set(entries.filter(isUp).map((each) => each.record.id));
   for (const entry of entries) {
     lifecycle.hold(entry);
-    await settleNetworks(context, entry);
-    await observe(context, entry);
+    await normalizeAttachments(context, entry);
+    await reconcileContainer(context, entry);
   }
   const live = entries.filter((entry) => isAlive(entry.record.state.status));
   await context.networks?.adopt(
@@ -76,16 +76,16 @@ async function removeAtOpen(
 }
 
 /** Merges duplicate attachments. Earlier versions stored each under the name or ID that the user gave. */
-async function settleNetworks(context: EngineContext, entry: ContainerEntry): Promise<void> {
+async function normalizeAttachments(context: EngineContext, entry: ContainerEntry): Promise<void> {
   const { config, network } = entry.record;
-  const kept = config.network?.attachments;
-  const united = kept && uniteAttachments(context.networks, kept);
-  if (united === undefined || JSON.stringify(united) === JSON.stringify(kept)) {
+  const stored = config.network?.attachments;
+  const merged = stored && uniteAttachments(context.networks, stored);
+  if (merged === undefined || JSON.stringify(merged) === JSON.stringify(stored)) {
     return;
   }
-  const request = network && { ...network.request, attachments: united };
+  const request = network && { ...network.request, attachments: merged };
   await context.containers.update(entry, {
-    config: { ...config, network: { ...config.network, attachments: united } },
+    config: { ...config, network: { ...config.network, attachments: merged } },
     ...(network === undefined || request === undefined ? {} : { network: { ...network, request } }),
   });
 }
@@ -95,7 +95,7 @@ function isUp({ record: { state } }: ContainerEntry): boolean {
 }
 
 /** Reconciles one container's record with its bundle, process and exit file. */
-async function observe(context: EngineContext, entry: ContainerEntry): Promise<void> {
+async function reconcileContainer(context: EngineContext, entry: ContainerEntry): Promise<void> {
   const { record } = entry;
   const { bundle } = context.paths.container(record.id);
   const found = await findProcess(context, entry);

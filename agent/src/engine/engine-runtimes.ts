@@ -23,13 +23,14 @@ export function findRuntimes(
   programs: HostPrograms['programs'],
 ): ReadonlyMap<string, OciRuntime> {
   const found = (['crun', 'runc'] as const).flatMap((name) => {
-    const facts = programs[name];
+    const installed = programs[name];
     const stateRoot = paths.runtimeState(name);
-    if (facts === undefined) {
+    if (installed === undefined) {
       return [];
     }
-    const program = name === 'crun' ? new SealedProgram(facts.path, join(paths.sealed, 'crun')) : facts;
-    return [[name, { name, program, stateRoot, abilities: abilitiesOf(name, facts) }] as const];
+    const program =
+      name === 'crun' ? new SealedProgram(installed.path, join(paths.sealed, 'crun')) : installed;
+    return [[name, { name, program, stateRoot, abilities: abilitiesOf(name, installed) }] as const];
   });
   if (found.length === 0) {
     throw new SwarmError('failed_precondition', 'no OCI runtime is installed on this host: apt install crun');

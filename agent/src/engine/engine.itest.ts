@@ -83,12 +83,12 @@ test('rolls back a prepared start when its signal aborts', async () => {
   const { containers } = fixture.engine;
   const { id } = await containers.create({ image: 'busybox', ...none, autoRemove: true, cmd: ['true'] });
   const bundle = join(fixture.root, 'run/engine/bundles', id);
-  const patience = new AbortController();
-  await containers.makeReady(id, patience.signal);
+  const controller = new AbortController();
+  await containers.makeReady(id, controller.signal);
   expect(existsSync(bundle)).toBe(true);
-  patience.abort();
+  controller.abort();
   await until(() => !existsSync(bundle));
-  await containers.makeReady(id, patience.signal);
+  await containers.makeReady(id, controller.signal);
   expect(existsSync(bundle)).toBe(false);
   const removed = containers.wait(id, 'removed');
   await containers.start(id);

@@ -61,9 +61,9 @@ import { EventBus } from './state/event-bus.ts';
 import { StateDb } from './state/state-db.ts';
 import { UserNamespaces } from './state/user-namespaces.ts';
 
-const UPKEEP_INTERVAL_MS = 2000;
+const CHECK_INTERVAL_MS = 2000;
 /** Number of containers to check before yielding to the event loop. */
-const UPKEEP_AT_A_STRETCH = 50;
+const CHECK_BATCH_SIZE = 50;
 const COLLECTION_INTERVAL_MS = 60_000;
 const BUILD_CACHE_BYTES_DEFAULT = 10 * 1024 ** 3;
 
@@ -109,10 +109,10 @@ export class Engine implements EngineApi {
   readonly #oom: OomMonitor;
   readonly #registries: RegistryConfig;
   readonly #engineId: string;
-  readonly #upkeep: NodeJS.Timeout;
+  readonly #checkTimer: NodeJS.Timeout;
   readonly #logs: LogRotation;
   readonly #collector: ImageCollector;
-  readonly #collection: NodeJS.Timeout;
+  readonly #gcTimer: NodeJS.Timeout;
 
   private constructor(context: EngineContext, options: EngineOptions, engineId: string) {
     const registries = options.registries ?? {};
@@ -163,22 +163,22 @@ export class Engine implements EngineApi {
     this.#logs = new LogRotation((containerId, err) => {
       context.log.warn({ err, containerId }, 'failed to rotate a container log');
     });
-    this.#upkeep = setInterval(() => {
-      void this.#keepUp();
-    }, UPKEEP_INTERVAL_MS);
-    this.#upkeep.unref();
+    this.#checkTimer = setInterval(() => {
+      void this.#checkContainers();
+    }, CHECK_INTERVAL_MS);
+    this.#checkTimer.unref();
     const watermarks = { ...WATERMARKS_DEFAULT, ...options.imageWatermarks };
     this.#collector = new ImageCollector(context, watermarks, {
       measure: options.measureDisk,
       spare: async (imageIds) => exchange.cluster?.spare(imageIds),
       pruneBuildCache: () => this.builds.pruneCache({ isPrunable: ({ kind }) => kind === 'step' }),
     });
-    this.#collection = setInterval(() => {
+    this.#gcTimer = setInterval(() => {
       this.collectImages().catch((err: unknown) => {
         context.log.error({ err }, 'image garbage collection failed');
       });
     }, COLLECTION_INTERVAL_MS);
-    this.#collection.unref();
+    this.#gcTimer.unref();
   }
 
   /**
@@ -199,8 +199,8 @@ export class Engine implements EngineApi {
     const runtimes = findRuntimes(paths, programs);
     const stateRoots = [...runtimes.values()].map(({ stateRoot }) => stateRoot);
     const { runRoot, exits, bundles, execs, mapped, sealed } = paths;
-    const ofThisBoot = [runRoot, exits, bundles, execs, mapped, sealed, ...stateRoots];
-    for (const directory of ofThisBoot) {
+    const runDirectories = [runRoot, exits, bundles, execs, mapped, sealed, ...stateRoots];
+    for (const directory of runDirectories) {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
     }
     await new WriteRetry().writeOrDefer(() => ensureInitLayer(paths.initLayer));
@@ -248,9 +248,9 @@ export class Engine implements EngineApi {
       programs,
       conmonPath: requireConmon(programs),
       defaultRuntime: chooseRuntime({ paths, runtimes, wanted: options.defaultRuntime, log }),
-      availableCapabilities: ownCapabilities(),
+      availableCapabilities: boundingCapabilities(),
       architecture: platformFromNodeArch(process.arch).architecture,
-      seccompIsAvailable: kernelFilters(log),
+      seccompIsAvailable: detectSeccomp(log),
       seccomp: new SeccompCompiler(paths.runRoot),
       appArmor: openAppArmor(log),
     };
@@ -274,11 +274,11 @@ export class Engine implements EngineApi {
 
   async info(): Promise<EngineInfo> {
     const statuses = this.#context.containers.list().map((entry) => entry.record.state.status);
-    const count = (...wanted: string[]): number =>
-      statuses.filter((status) => wanted.includes(status)).length;
+    const count = (...matching: string[]): number =>
+      statuses.filter((status) => matching.includes(status)).length;
     const { crun, runc, conmon } = this.#context.programs;
-    const versions = Object.entries({ crun, runc }).flatMap(([name, facts]) =>
-      facts === undefined ? [] : [[name, { path: facts.path, version: versionText(facts) }] as const],
+    const versions = Object.entries({ crun, runc }).flatMap(([name, program]) =>
+      program === undefined ? [] : [[name, { path: program.path, version: versionText(program) }] as const],
     );
     return Promise.resolve({
       engineId: this.#engineId,
@@ -340,9 +340,9 @@ export class Engine implements EngineApi {
 
   async close(): Promise<void> {
     await this.freezer.close();
-    clearInterval(this.#upkeep);
+    clearInterval(this.#checkTimer);
     this.#logs.close();
-    clearInterval(this.#collection);
+    clearInterval(this.#gcTimer);
     this.#context.exits.stop();
     this.#health.close();
     this.#oom.close();
@@ -392,17 +392,17 @@ export class Engine implements EngineApi {
   }
 
   /** Rotates oversized logs and detects containers whose conmon was killed. */
-  async #keepUp(): Promise<void> {
+  async #checkContainers(): Promise<void> {
     for (const [index, { record }] of this.#context.containers.list().entries()) {
-      if (index % UPKEEP_AT_A_STRETCH === UPKEEP_AT_A_STRETCH - 1) {
+      if (index % CHECK_BATCH_SIZE === CHECK_BATCH_SIZE - 1) {
         await nextTurn();
       }
       if (!isAlive(record.state.status)) {
         continue;
       }
       try {
-        const isThere = processStartTicks(record.state.pid) === record.state.pidStartTicks;
-        if (!isThere && !existsSync(`${this.#context.paths.exits}/${record.id}`)) {
+        const isRunning = processStartTicks(record.state.pid) === record.state.pidStartTicks;
+        if (!isRunning && !existsSync(`${this.#context.paths.exits}/${record.id}`)) {
           await this.#checkLost(record.id);
         }
         const limits = logLimits(record.config.logging);
@@ -423,8 +423,8 @@ export class Engine implements EngineApi {
     const conmonPid = existsSync(`${bundle}/conmon.pid`)
       ? Number.parseInt(readFileSync(`${bundle}/conmon.pid`, 'utf8'), 10)
       : 0;
-    const conmonIsThere = conmonPid > 0 && processStartTicks(conmonPid) !== undefined;
-    if (entry !== undefined && !conmonIsThere) {
+    const isConmonRunning = conmonPid > 0 && processStartTicks(conmonPid) !== undefined;
+    if (entry !== undefined && !isConmonRunning) {
       await this.#lifecycle.declareLost(entry);
     }
   }
@@ -445,7 +445,7 @@ function openAppArmor(log: Logger): AppArmor {
   return appArmor;
 }
 
-function kernelFilters(log: Logger): boolean {
+function detectSeccomp(log: Logger): boolean {
   const isAvailable = existsSync('/proc/sys/kernel/seccomp/actions_avail');
   if (!isAvailable) {
     log.warn('the kernel does not support seccomp: containers run without system call filtering');
@@ -453,15 +453,15 @@ function kernelFilters(log: Logger): boolean {
   return isAvailable;
 }
 
-function ownCapabilities(): readonly string[] {
+function boundingCapabilities(): readonly string[] {
   const mask = /^CapBnd:\s*([0-9a-f]+)$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1] ?? '0';
   return capabilitiesOfMask(mask);
 }
 
 async function ensureEngineId(db: StateDb): Promise<string> {
-  const known = db.load('meta').get('engine-id');
-  if (typeof known === 'string') {
-    return known;
+  const stored = db.load('meta').get('engine-id');
+  if (typeof stored === 'string') {
+    return stored;
   }
   const engineId = newObjectId(randomBytes);
   await db.put('meta', 'engine-id', engineId);

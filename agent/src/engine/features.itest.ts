@@ -118,16 +118,16 @@ test('applies resource limits and reports an OOM kill', async () => {
   });
   expect((await fixture.engine.containers.stats(id)).memoryLimitBytes).toBe(64 * 1024 * 1024);
   await fixture.remove(id);
-  const hungry = await fixture.start({
+  const oomKilled = await fixture.start({
     ...none,
     cmd: ['sh', '-c', 'exec dd if=/dev/zero of=/dev/null bs=200M count=1'],
     resources: { memoryBytes: 16 * 1024 * 1024, memorySwapBytes: 16 * 1024 * 1024 },
   });
-  const status = await fixture.engine.containers.wait(hungry);
+  const status = await fixture.engine.containers.wait(oomKilled);
   expect(status).toMatchObject({ exitCode: 137, isOomKilled: true });
   expect(recorded.actions()).toContain('oom');
-  expect(fixture.engine.containers.usage(hungry)).toBeUndefined();
-  await fixture.remove(hungry);
+  expect(fixture.engine.containers.usage(oomKilled)).toBeUndefined();
+  await fixture.remove(oomKilled);
 });
 
 test('pauses and unpauses a container, and stops a paused one', async () => {
@@ -172,15 +172,15 @@ test('restarts until the retry limit with on-failure, and until stopped with alw
   });
   await until(async () => (await containers.inspect(failing)).state.status === 'exited');
   expect(await containers.inspect(failing)).toMatchObject({ restartCount: 2, state: { exitCode: 3 } });
-  const lasting = await fixture.start({
+  const always = await fixture.start({
     ...none,
     cmd: ['sh', '-c', 'exit 0'],
     restartPolicy: { name: 'always' },
   });
-  await until(async () => (await containers.inspect(lasting)).restartCount >= 2);
-  await containers.stop(lasting);
-  expect((await containers.inspect(lasting)).state.status).toBe('exited');
-  await fixture.remove(failing, lasting);
+  await until(async () => (await containers.inspect(always)).restartCount >= 2);
+  await containers.stop(always);
+  expect((await containers.inspect(always)).state.status).toBe('exited');
+  await fixture.remove(failing, always);
 });
 
 test('copies files to and from running and stopped containers without escaping the root', async () => {
@@ -224,9 +224,9 @@ test.each(['crun', 'runc'])(
         .filter((line) => line.includes(`${fixture.root}/`) && line.startsWith('overlay '));
     const [id, ready] = await Promise.all([
       fixture.start({ ...sleeping, mounts: [{ type: 'tmpfs', target: '/tmpfs' }] }),
-      containers.create(sleeping).then(async (made) => {
-        await containers.makeReady(made.id);
-        return made.id;
+      containers.create(sleeping).then(async (created) => {
+        await containers.makeReady(created.id);
+        return created.id;
       }),
     ]);
     expect(roots()).toEqual([]);
@@ -388,16 +388,16 @@ test('privileged containers have devices, can mount, and have no seccomp filter'
 test('injects CDI devices with their environment, mounts and hooks', async () => {
   const kind = `skep${String(process.pid)}.test/null`;
   const file = `/run/cdi/skep-test-${String(process.pid)}.json`;
-  const told = join(fixture.root, 'told');
+  const hookOutput = join(fixture.root, 'told');
   const containerEdits = {
     env: ['FROM_DRIVER=yes'],
     mounts: [{ hostPath: fixture.root, containerPath: '/driver', options: ['ro'] }],
-    hooks: [{ hookName: 'createContainer', path: '/bin/sh', args: ['sh', '-c', `cat > ${told}`] }],
+    hooks: [{ hookName: 'createContainer', path: '/bin/sh', args: ['sh', '-c', `cat > ${hookOutput}`] }],
   };
   const devices = [
     { name: '0', containerEdits: { deviceNodes: [{ path: '/dev/void', hostPath: '/dev/null' }] } },
   ];
-  const made = mkdirSync(dirname(file), { recursive: true });
+  const created = mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, JSON.stringify({ cdiVersion: '0.6.0', kind, containerEdits, devices }));
   try {
     const gpus = [{ driver: 'cdi', ids: [`${kind}=0`] }];
@@ -405,10 +405,10 @@ test('injects CDI devices with their environment, mounts and hooks', async () =>
     expect(
       await fixture.inside(id, 'echo $FROM_DRIVER; echo x > /dev/void; test -c /dev/void; ls /driver'),
     ).toMatch(/^yes\n(.*\n)*told\n/);
-    expect(JSON.parse(readFileSync(told, 'utf8'))).toMatchObject({ id });
+    expect(JSON.parse(readFileSync(hookOutput, 'utf8'))).toMatchObject({ id });
     await fixture.remove(id);
   } finally {
-    rmSync(made ?? file, { recursive: true });
+    rmSync(created ?? file, { recursive: true });
   }
   const gpus = [{ driver: 'cdi', ids: [`${kind}=0`] }];
   await expect(fixture.start({ ...sleeper, resources: { gpus } })).rejects.toThrow(

@@ -11,7 +11,7 @@ const recorded = JSON.parse(
 ) as IsolationTable;
 
 /** x86-64 syscalls that Docker's profile has denied since the recorded version: io_uring. */
-const REFUSED_SINCE: readonly string[] = ['425', '426', '427'];
+const DENIED_SINCE: readonly string[] = ['425', '426', '427'];
 /**
  * Syscalls that it has allowed since: name_to_handle_at, process_vm_readv and writev, pkey_mprotect, pkey_alloc,
  * pkey_free.
@@ -21,7 +21,7 @@ const ALLOWED_SINCE: readonly string[] = ['303', '310', '311', '329', '330', '33
  * landlock_restrict_self. Both profiles allow it, but the kernel returns EPERM or, in newer versions, rejects the
  * flags.
  */
-const OF_THE_KERNEL = '446';
+const LANDLOCK_RESTRICT_SELF = '446';
 const ENOSYS = 38;
 /** Each runtime masks paths and makes them read-only in a different way. Only the effect is compared. */
 const LOCKED = /^\/proc\/(bus|fs|irq|sys|sysrq-trigger) \S+ ro/;
@@ -29,17 +29,17 @@ const MASKED =
   /^\/(proc\/(acpi|asound|interrupts|kcore|keys|scsi|sched_debug|timer_list)|sys\/firmware|sys\/devices\S*) /;
 
 /** Returns a container's mounts in a form that does not depend on the runtime. */
-function protectionOf({ mounts }: IsolationTable): string[] {
-  const words = mounts.map((line) => {
+function normalizeMounts({ mounts }: IsolationTable): string[] {
+  const lines = mounts.map((line) => {
     const target = line.split(' ')[0] ?? '';
     const isLocked = LOCKED.test(line);
     return isLocked ? `${target} locked` : MASKED.test(line) ? `${target} masked` : line;
   });
-  return words.map((line) => line.replace(/^(\/sys\/fs\/cgroup .*noexec),.*/, '$1')).sort();
+  return lines.map((line) => line.replace(/^(\/sys\/fs\/cgroup .*noexec),.*/, '$1')).sort();
 }
 
 /** Adapts a line that was recorded on cgroup v1. On v2 the unified hierarchy is mounted directly. */
-function inThisHierarchy(line: string): string {
+function forHostCgroupVersion(line: string): string {
   const isUnified = existsSync('/sys/fs/cgroup/cgroup.controllers');
   return isUnified && nameOf(line) === '/sys/fs/cgroup'
     ? '/sys/fs/cgroup cgroup2 ro,nosuid,nodev,noexec'
@@ -54,7 +54,9 @@ function difference(
   some: IsolationTable['refusedCalls'],
   others: IsolationTable['refusedCalls'],
 ): readonly string[] {
-  return Object.keys(some).filter((number) => others[number] === undefined && number !== OF_THE_KERNEL);
+  return Object.keys(some).filter(
+    (number) => others[number] === undefined && number !== LANDLOCK_RESTRICT_SELF,
+  );
 }
 
 let fixture: EngineFixture;
@@ -155,19 +157,19 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
 
   test('matches the isolation recorded under Docker', async () => {
     const { containers } = fixture.engine;
-    const made = await containers.create({
+    const created = await containers.create({
       image: 'skep-probe',
       runtime,
       network: { mode: 'none' },
       cmd: PROBE_COMMAND,
     });
-    await containers.start(made.id);
-    await containers.wait(made.id, 'not-running');
+    await containers.start(created.id);
+    await containers.wait(created.id, 'not-running');
     let output = '';
-    for await (const record of containers.logs(made.id, { stdout: true, stderr: true })) {
+    for await (const record of containers.logs(created.id, { stdout: true, stderr: true })) {
       output += record.data.toString();
     }
-    await containers.remove(made.id, {});
+    await containers.remove(created.id, {});
     const seen = parseProbe(output);
     expect(seen.status).toEqual(recorded.status);
     expect(seen.devices).toEqual(recorded.devices);
@@ -176,23 +178,28 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     expect(seen.masks.map(nameOf)).toEqual(
       expect.arrayContaining(recorded.masks.map(nameOf).filter((path) => existsSync(path))),
     );
-    const [protection, wanted] = [protectionOf(seen), protectionOf(recorded).map(inThisHierarchy)];
+    const [protection, expected] = [
+      normalizeMounts(seen),
+      normalizeMounts(recorded).map(forHostCgroupVersion),
+    ];
     const isGuarded = (line: string): boolean => / (masked|locked)$/.test(line);
-    expect(protection.filter((line) => !isGuarded(line))).toEqual(wanted.filter((line) => !isGuarded(line)));
+    expect(protection.filter((line) => !isGuarded(line))).toEqual(
+      expected.filter((line) => !isGuarded(line)),
+    );
     expect(protection.filter(isGuarded)).toEqual(
       expect.arrayContaining(
-        [...wanted.filter(isGuarded), '/proc/interrupts masked'].filter((line) => existsSync(nameOf(line))),
+        [...expected.filter(isGuarded), '/proc/interrupts masked'].filter((line) => existsSync(nameOf(line))),
       ),
     );
     const refused = difference(seen.refusedCalls, recorded.refusedCalls);
     // ENOSYS means that the kernel lacks the syscall. The filter returns EPERM.
-    expect(refused.filter((number) => seen.refusedCalls[number] !== ENOSYS)).toEqual(REFUSED_SINCE);
+    expect(refused.filter((number) => seen.refusedCalls[number] !== ENOSYS)).toEqual(DENIED_SINCE);
     expect(difference(recorded.refusedCalls, seen.refusedCalls)).toEqual(ALLOWED_SINCE);
   });
 
   test("inherits the engine's rlimits, as in Docker", async () => {
-    const own = readFileSync('/proc/self/limits', 'utf8');
-    expect(await inside('cat /proc/1/limits')).toBe(own);
+    const engineLimits = readFileSync('/proc/self/limits', 'utf8');
+    expect(await inside('cat /proc/1/limits')).toBe(engineLimits);
   });
 
   test("shows the requested limits in the container's cgroup", async () => {

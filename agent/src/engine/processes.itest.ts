@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { EngineFixture, recordEvents } from './testing/engine-fixture.ts';
 
 const MEMORY = { memoryBytes: 32 * 1024 * 1024, memorySwapBytes: 32 * 1024 * 1024 };
-const HUNGRY = 'dd if=/dev/zero of=/dev/null bs=200M count=1';
+const EXCEED_MEMORY = 'dd if=/dev/zero of=/dev/null bs=200M count=1';
 
 let fixture: EngineFixture;
 
@@ -18,14 +18,14 @@ afterAll(async () => {
 });
 
 describe.each(['crun', 'runc'])('under %s', (runtime) => {
-  const box = { image: 'busybox', runtime, network: { mode: 'none' }, cmd: ['sleep', '1000'] } as const;
+  const sleeper = { image: 'busybox', runtime, network: { mode: 'none' }, cmd: ['sleep', '1000'] } as const;
   const count = async (id: string, seconds: number): Promise<number> =>
     (await fixture.inside(id, 'ps'))
       .split('\n')
       .filter((line) => line.endsWith(` sleep ${String(seconds)}`) && !line.includes('sh -c')).length;
 
   test('a timeout kills pipes, background jobs, orphans and new sessions, and nothing else', async () => {
-    const id = await fixture.start(box);
+    const id = await fixture.start(sleeper);
     const { execs } = fixture.engine;
     await execs.startDetached(await execs.create(id, { cmd: ['sleep', '600'] }));
     const script = '(sleep 500 &); sleep 500 & setsid sleep 500 & echo started; sleep 500 | cat; touch /next';
@@ -41,7 +41,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
   });
 
   test('a cancelled exec ends with all its processes', async () => {
-    const id = await fixture.start(box);
+    const id = await fixture.start(sleeper);
     const { execs } = fixture.engine;
     const execId = await execs.create(id, { cmd: ['sh', '-c', 'sleep 500 & sleep 500 | cat'] });
     const started = await execs.start(execId);
@@ -53,8 +53,8 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
   });
 
   test('each OOM kill of a child is reported at once, also by a new engine, and a later exit is not blamed', async () => {
-    const script = `for step in 1 2; do until test -e /$step; do sleep 0.05; done; ${HUNGRY}; done; until test -e /3; do sleep 0.05; done`;
-    const id = await fixture.start({ ...box, cmd: ['sh', '-c', script], resources: MEMORY });
+    const script = `for step in 1 2; do until test -e /$step; do sleep 0.05; done; ${EXCEED_MEMORY}; done; until test -e /3; do sleep 0.05; done`;
+    const id = await fixture.start({ ...sleeper, cmd: ['sh', '-c', script], resources: MEMORY });
     const state = async () => (await fixture.engine.containers.inspect(id)).state;
     for (const step of [1, 2]) {
       const { actions } = recordEvents(fixture.engine);

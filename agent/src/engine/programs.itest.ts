@@ -30,32 +30,32 @@ for word; do
 done
 exec /usr/bin/crun "$@"`;
 
-const ownPath = process.env['PATH'] ?? '';
+const originalPath = process.env['PATH'] ?? '';
 let programs: string;
 let fixture: EngineFixture | undefined;
 
 beforeEach(async () => {
   programs = await mkdtemp(join(tmpdir(), 'skep-programs-'));
-  process.env['PATH'] = `${programs}:${ownPath}`;
+  process.env['PATH'] = `${programs}:${originalPath}`;
 });
 
 afterEach(async () => {
   const left = await fixture?.destroy();
   fixture = undefined;
-  process.env['PATH'] = ownPath;
+  process.env['PATH'] = originalPath;
   await rm(programs, { recursive: true });
   expect(left ?? []).toEqual([]);
 });
 
 /** Puts a program on PATH that prints `version` for `--version` and otherwise runs `script`. */
-async function play(name: string, version: string, script: string): Promise<void> {
+async function fakeProgram(name: string, version: string, script: string): Promise<void> {
   const path = join(programs, name);
   await writeFile(path, `#!/bin/sh\nif [ "$1" = --version ]; then echo '${version}'; exit; fi\n${script}\n`);
   await chmod(path, 0o755);
 }
 
 test('passes the seccomp profile to a runtime without compiled filters, and keeps mounts read-only', async () => {
-  await play('crun', 'crun version 0.17\n+SYSTEMD +SELINUX +APPARMOR +CAP +SECCOMP', OLD_CRUN);
+  await fakeProgram('crun', 'crun version 0.17\n+SYSTEMD +SELINUX +APPARMOR +CAP +SECCOMP', OLD_CRUN);
   fixture = await EngineFixture.create();
   await fixture.loadBusybox();
   const source = join(fixture.root, 'source');
@@ -72,7 +72,7 @@ test('passes the seccomp profile to a runtime without compiled filters, and keep
 });
 
 test('fails a start if the seccomp filter was not applied, unless the container is unconfined', async () => {
-  await play('crun', 'crun version 1.8\n+SECCOMP', OLD_CRUN);
+  await fakeProgram('crun', 'crun version 1.8\n+SECCOMP', OLD_CRUN);
   fixture = await EngineFixture.create();
   await fixture.loadBusybox();
   await expect(fixture.start(sleeper)).rejects.toThrow(
@@ -89,7 +89,7 @@ test.each([
 ])(
   'mounts an image with the maximum number of layers for %s, regardless of mount(8) limits',
   async (_whose, options) => {
-    await play('mount', 'mount from util-linux 2.41', 'echo "mount: option is too long" >&2; exit 1');
+    await fakeProgram('mount', 'mount from util-linux 2.41', 'echo "mount: option is too long" >&2; exit 1');
     fixture = await EngineFixture.create(options);
     const busybox = {
       path: 'busybox',
@@ -110,7 +110,7 @@ test.each([
 
 test('keeps runtime warnings out of the container log and reports runtime errors', async () => {
   const warning = 'time="2026-01-01T00:00:00Z" level=warning msg="something is odd"';
-  await play(
+  await fakeProgram(
     'runc',
     'runc version 1.1.5\nlibseccomp: 2.5.4',
     `case "$*" in *--log*) ;; *) echo '${warning}' >&2;; esac\nexec /usr/sbin/runc "$@"`,
@@ -154,8 +154,8 @@ test.each([
 });
 
 test('warns once at startup about missing or outdated programs', async () => {
-  await play('conmon', 'conmon version 2.0.20', 'exit 1');
-  await play('nft', 'nftables v0.9.8 (E.D.S.)', 'exit 1');
+  await fakeProgram('conmon', 'conmon version 2.0.20', 'exit 1');
+  await fakeProgram('nft', 'nftables v0.9.8 (E.D.S.)', 'exit 1');
   await writeFile(join(programs, 'runc'), '#!/bin/sh\necho "libseccomp.so.2: cannot open" >&2; exit 127');
   await chmod(join(programs, 'runc'), 0o755);
   const lines: string[] = [];

@@ -29,7 +29,7 @@ async function killChild(): Promise<void> {
 }
 
 /** Waits for conmon's exit file, which appears even when no engine is running. */
-async function untilEnded(id: string): Promise<void> {
+async function waitForExitFile(id: string): Promise<void> {
   await until(() => existsSync(join(fixture.root, 'run/engine/exits', id)));
 }
 
@@ -92,13 +92,13 @@ describe.each([
     expect(await lines.next()).toBe('true');
     await killChild();
     release();
-    await untilEnded(id);
-    const knownMs = Date.now();
+    await waitForExitFile(id);
+    const observedMs = Date.now();
     const engine = await fixture.open();
     const { state } = await engine.containers.inspect(id);
     expect(state).toMatchObject({ status: 'exited', exitCode: 42, pid: 0 });
     // The time of the exit, not of the engine restart.
-    expect(state.finishedAtMs).toBeLessThanOrEqual(knownMs);
+    expect(state.finishedAtMs).toBeLessThanOrEqual(observedMs);
   });
 
   test('a container that ran and exited before its start was recorded is reported as exited', async () => {
@@ -109,7 +109,7 @@ describe.each([
     expect(await lines.next()).toBe('true');
     await killChild();
     release();
-    await untilEnded(id);
+    await waitForExitFile(id);
     // As if the engine had been killed before it wrote the record.
     rmSync(`${database}-wal`, { force: true });
     rmSync(`${database}-shm`, { force: true });
@@ -121,7 +121,7 @@ describe.each([
 
   test('applies restart policies when the engine restarts', async () => {
     const { containers } = fixture.engine;
-    const made = await Promise.all(
+    const created = await Promise.all(
       (['always', 'no', 'on-failure'] as const).map((name) =>
         containers.create({
           ...none,
@@ -131,16 +131,16 @@ describe.each([
       ),
     );
     await fixture.close();
-    const lines = startChild(made.map(({ id }) => ({ call: 'containers.start', args: [id] })));
+    const lines = startChild(created.map(({ id }) => ({ call: 'containers.start', args: [id] })));
     for (let step = 0; step < 3; step += 1) {
       expect(await lines.next()).toBe('true');
     }
     await killChild();
     release();
-    await Promise.all(made.map(({ id }) => untilEnded(id)));
+    await Promise.all(created.map(({ id }) => waitForExitFile(id)));
     const engine = await fixture.open();
     const count = async (index: number): Promise<number> =>
-      (await engine.containers.inspect(made[index]?.id ?? '')).restartCount;
+      (await engine.containers.inspect(created[index]?.id ?? '')).restartCount;
     await until(async () => (await count(0)) >= 1 && (await count(2)) >= 1);
     expect(await count(1)).toBe(0);
   });
@@ -165,7 +165,7 @@ describe.each([
     expect(await lines.next()).toBe('true');
     await killChild();
     release();
-    await untilEnded(done.id);
+    await waitForExitFile(done.id);
     const engine = await fixture.open();
     for (const { id } of [done, twice]) {
       const { state, restartCount } = await engine.containers.inspect(id);

@@ -8,7 +8,7 @@ import type { Logger } from 'pino';
 import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
 import { REGISTRY_NAMES_HEADER } from '@skep/oci';
 
-import type { HeldBlob, SharedImages } from '../engine/api/shared-images.ts';
+import type { LocalBlob, SharedImages } from '../engine/api/shared-images.ts';
 import type { NodeTls } from '../worker/identity-store.ts';
 import { readBlobRequest, readRange, type BlobRequest, type ByteRange } from './blob-request.ts';
 import { FairShare } from './fair-share.ts';
@@ -233,7 +233,7 @@ function secretsOf({ certificatePem: cert, keyPem: key, caPem: ca }: NodeTls): {
   return { cert, key, ca };
 }
 
-function headersOf(digest: string, { mediaType, registryNames = [] }: HeldBlob): Record<string, string> {
+function headersOf(digest: string, { mediaType, registryNames = [] }: LocalBlob): Record<string, string> {
   const names = registryNames.join(',');
   return {
     'content-type': mediaType ?? 'application/octet-stream',

@@ -97,7 +97,7 @@ export interface MountPoint {
 }
 
 /** The merged image and container settings as written, without defaults. */
-export interface ShownConfig {
+export interface DeclaredConfig {
   /** `80`, `80/tcp`, `8000-8010/udp`. */
   readonly exposedPorts: readonly string[];
   readonly volumes: readonly string[];
@@ -120,7 +120,7 @@ export interface ContainerDetails extends ContainerSummary {
     readonly hostname: string;
     readonly labels: Readonly<Record<string, string>>;
   };
-  readonly shown: ShownConfig;
+  readonly shown: DeclaredConfig;
   readonly restartCount: number;
   readonly runtime: string;
   /** Files on the host. */

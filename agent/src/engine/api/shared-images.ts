@@ -8,7 +8,7 @@ import type { ImageApi, PullOptions, PullResult } from './image-api.ts';
 export type ResolvedImage = Awaited<ReturnType<ImageApi['resolveDigest']>>;
 
 /** A manifest, config or layer in the local content store. */
-export interface HeldBlob {
+export interface LocalBlob {
   readonly path: string;
   readonly sizeBytes: number;
   /** Set only for a manifest. */
@@ -41,7 +41,7 @@ export interface SharedImages {
   /** Returns all local images. */
   list(): readonly NodeImage[];
   /** Returns a local blob, if present. A layer is available before the rest of its image has been downloaded. */
-  findBlob(digest: string): Promise<HeldBlob | undefined>;
+  findBlob(digest: string): Promise<LocalBlob | undefined>;
   /** Downloads an image from several nodes in parallel. Calls `failed` for each node whose transfer failed. */
   fetch(
     image: ImageAtNodes,

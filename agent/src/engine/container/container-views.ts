@@ -5,7 +5,7 @@ import type {
   ContainerState,
   ContainerSummary,
   MountPoint,
-  ShownConfig,
+  DeclaredConfig,
 } from '../api/container-api.ts';
 import type { ContainerEntry, ContainerRecord, ResolvedMount } from '../state/container-record.ts';
 import type { EnginePaths } from '../state/engine-paths.ts';
@@ -107,8 +107,8 @@ export function toDetails(
   };
 }
 
-/** As much of {@link ShownConfig} as the record of an older version still tells. */
-function rememberedConfig({ config, effective, mounts }: ContainerRecord): ShownConfig {
+/** As much of {@link DeclaredConfig} as the record of an older version still tells. */
+function rememberedConfig({ config, effective, mounts }: ContainerRecord): DeclaredConfig {
   const wanted = new Set((config.mounts ?? []).map(({ target }) => target));
   const anonymous = mounts.filter(
     ({ isAnonymous, destination }) => isAnonymous === true && !wanted.has(destination),

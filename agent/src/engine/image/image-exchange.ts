@@ -17,7 +17,7 @@ import type { NodeImage } from '@skep/wire';
 import type { ImageApi, PullOptions, PullResult } from '../api/image-api.ts';
 import type {
   ClusterImages,
-  HeldBlob,
+  LocalBlob,
   ImageAtNodes,
   ResolvedImage,
   SharedImages,
@@ -66,7 +66,7 @@ export class ImageExchange implements SharedImages {
     return { ids: ids.filter((id) => spare?.has(id) !== true), isConfirmed: spare !== undefined };
   }
 
-  async findBlob(digest: string): Promise<HeldBlob | undefined> {
+  async findBlob(digest: string): Promise<LocalBlob | undefined> {
     const { images } = this.#context;
     const sizeBytes = await images.content.size(digest);
     if (sizeBytes === undefined) {

@@ -1,6 +1,6 @@
 import type { IdMap } from '@skep/oci';
 
-import type { ContainerStateName, HealthState, MountPoint, ShownConfig } from '../api/container-api.ts';
+import type { ContainerStateName, HealthState, MountPoint, DeclaredConfig } from '../api/container-api.ts';
 import type { BindMountConfig, ContainerConfig } from '../api/container-config.ts';
 import type { NetworkRequest, PreparedNetwork } from '../api/network-provider.ts';
 
@@ -18,7 +18,7 @@ export interface EffectiveConfig {
   readonly exposedPorts: readonly string[];
   readonly healthcheck: EffectiveHealthcheck | undefined;
   /** Absent in records of containers that an earlier version made. */
-  readonly shown?: ShownConfig;
+  readonly shown?: DeclaredConfig;
 }
 
 /** A health check with all defaults filled in. */

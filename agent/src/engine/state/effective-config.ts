@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import { fail, ok, type Result } from '@skep/kernel';
 import type { ImageConfig } from '@skep/oci';
 
-import type { ShownConfig } from '../api/container-api.ts';
+import type { DeclaredConfig } from '../api/container-api.ts';
 import type { ContainerConfig, HealthcheckConfig } from '../api/container-config.ts';
 import type { EffectiveConfig, EffectiveHealthcheck } from './container-record.ts';
 import { expandPorts } from './port-checks.ts';
@@ -62,7 +62,7 @@ function showConfig(
   config: ContainerConfig,
   image: ImageConfig,
   exposedPorts: readonly string[],
-): ShownConfig {
+): DeclaredConfig {
   const stopSignal = orElse(config.stopSignal, image.stopSignal);
   const healthcheck = inheritHealthcheck(config.healthcheck, image.healthcheck);
   return {
