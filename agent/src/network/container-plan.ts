@@ -12,7 +12,7 @@ import {
 import { BRIDGE_OPTION, isEncryptedNetwork } from '@skep/model';
 import type { WireNetwork } from '@skep/wire';
 
-import { parseLink } from '../engine/api/link-text.ts';
+import { parseLink } from '../engine/api/link.ts';
 import type {
   AttachedInterface,
   HostsEntry,

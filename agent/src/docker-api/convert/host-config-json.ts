@@ -2,7 +2,7 @@ import { HOST_CONFIG_DEFAULTS, compact, type DockerHostConfigJson } from '@skep/
 
 import type { ContainerDetails } from '../../engine/api/container-api.ts';
 import type { MountConfig, NamespaceConfig, ResourceConfig } from '../../engine/api/container-config.ts';
-import { parseLink } from '../../engine/api/link-text.ts';
+import { parseLink } from '../../engine/api/link.ts';
 import { createRequestOf } from './create-request.ts';
 
 /** Merges the create request with Docker's defaults. Limits and the restart policy have their current values. */

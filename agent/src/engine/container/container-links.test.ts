@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { parseLink } from '../api/link-text.ts';
+import { parseLink } from '../api/link.ts';
 import { linkVariables } from './link-variables.ts';
 
 describe('links between containers', () => {

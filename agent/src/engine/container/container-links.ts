@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-import { parseLink, type Link } from '../api/link-text.ts';
+import { parseLink, type Link } from '../api/link.ts';
 import type { HostsEntry, NetworkAttachment } from '../api/network-provider.ts';
 import { isAlive, type ContainerRecord } from '../state/container-record.ts';
 import type { ContainerStore } from '../state/container-store.ts';

@@ -21,7 +21,7 @@ import type {
 } from '../api/container-api.ts';
 import type { ContainerConfig, ContainerUpdate, InjectedFile } from '../api/container-config.ts';
 import type { AttachedStreams } from '../api/engine-api.ts';
-import { parseLink } from '../api/link-text.ts';
+import { parseLink } from '../api/link.ts';
 import type {
   AttachedInterface,
   NetworkAttachment,

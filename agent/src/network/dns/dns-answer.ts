@@ -1,6 +1,6 @@
 import { formatIp } from '@skep/kernel';
 
-import type { Link } from '../../engine/api/link-text.ts';
+import type { Link } from '../../engine/api/link.ts';
 import type { LocalAttachment } from '../state/state.ts';
 import type { NameIndex, NetworkNames } from './dns-names.ts';
 

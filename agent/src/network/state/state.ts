@@ -1,7 +1,7 @@
 import { defined, type IpFamily } from '@skep/kernel';
 import type { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
 
-import type { Link } from '../../engine/api/link-text.ts';
+import type { Link } from '../../engine/api/link.ts';
 import { familyOf, type PoolSpec } from '../address/ipam-checks.ts';
 import type { AddressPool } from '../address/pools.ts';
 
