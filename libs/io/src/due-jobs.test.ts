@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { DueJobs } from './due-jobs.ts';
 
-/** An event loop by hand: `look` runs all callbacks that were there when it looked. */
+/** A manual event loop. `poll` runs the callbacks that were queued before the call. */
 function handLoop(): { jobs: DueJobs; clock: ManualClock; look: () => void } {
   const clock = new ManualClock();
   let callbacks: (() => void)[] = [];

@@ -8,7 +8,7 @@ export interface LoopPorts {
 }
 
 interface Job {
-  /** Undefined when it was cancelled. */
+  /** Undefined after cancellation. */
   run: (() => void) | undefined;
 }
 
@@ -27,7 +27,7 @@ export class DueJobs {
     this.#ports = ports;
   }
 
-  /** Returns the function that cancels it. */
+  /** Queues a job. Returns a function that cancels it. */
   add(run: () => void): () => void {
     const job: Job = { run };
     this.#jobs.push(job);

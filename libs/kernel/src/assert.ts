@@ -1,12 +1,12 @@
 /**
- * A broken invariant: a bug in Skep, never a condition of the outside world. It is not caught anywhere but at the
- * top of a process, which logs it and exits with {@link INVARIANT_EXIT_CODE} so that a supervisor starts it clean.
+ * A violated invariant: a bug in Skep, never an external condition. Only the top level of a process catches it. That
+ * handler logs it and exits with {@link INVARIANT_EXIT_CODE}, so that the supervisor restarts the process.
  */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }
 
-/** Exit code of a process that stopped because an invariant did not hold (sysexits: EX_SOFTWARE). */
+/** Exit code after an invariant violation (sysexits: EX_SOFTWARE). */
 export const INVARIANT_EXIT_CODE = 70;
 
 /** Throws an {@link InvariantError} when `condition` is false. For programmer errors only; bad input is a `SwarmError`. */
@@ -21,7 +21,7 @@ export function assertNever(value: never, what: string): never {
   throw new InvariantError(`unexpected ${what}: ${JSON.stringify(value)}`);
 }
 
-/** Returns `value` when it is there, throws an {@link InvariantError} when it is null or undefined. */
+/** Returns `value`, or throws an {@link InvariantError} if it is null or undefined. */
 export function present<T>(value: T | null | undefined, what: string): T {
   if (value === null || value === undefined) {
     throw new InvariantError(`${what} is missing`);

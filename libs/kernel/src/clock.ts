@@ -1,7 +1,7 @@
-/** Wall-clock time in whole milliseconds since the epoch. */
+/** Wall-clock time in integer milliseconds since the Unix epoch. */
 export type TimestampMs = number;
 
-/** Where a shell gets its time. Pure code takes a {@link TimestampMs} as an argument instead. */
+/** The time source of code that does I/O. Pure code takes a {@link TimestampMs} argument instead. */
 export interface Clock {
   /** Wall-clock time; may jump. */
   nowMs(): TimestampMs;
@@ -9,7 +9,7 @@ export interface Clock {
   monotonicMs(): number;
 }
 
-/** A clock that stands still until it is told to move; for tests. */
+/** A fake clock for tests. It moves only when `advance` is called. */
 export class ManualClock implements Clock {
   #nowMs: number;
 

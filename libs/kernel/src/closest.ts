@@ -1,4 +1,4 @@
-/** Steps (a letter more, less, other, or two swapped) from one word to another. */
+/** Returns the number of insertions, deletions, substitutions and transpositions between two words. */
 function distance(from: string, to: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: to.length + 1 }, (_, column) => column);
@@ -22,7 +22,7 @@ function distance(from: string, to: string): number {
   return last.at(-1) ?? 0;
 }
 
-/** The candidates that a mistyped word most likely stands for; none when nothing is near. */
+/** Returns the candidates nearest to a mistyped word, for "did you mean" suggestions. Empty if none is close. */
 export function closest(word: string, candidates: readonly string[]): string[] {
   const allowed = Math.max(1, Math.floor(word.replace(/^-+/, '').length / 3));
   const rated = candidates.map((candidate) => ({ candidate, steps: distance(word, candidate) }));

@@ -2,20 +2,20 @@ import { decode, encode } from 'cborg';
 
 import { SwarmError, errorMessage } from './errors.ts';
 
-/** Deepest nesting that {@link decodeCbor} accepts, as a guard against hostile frames. */
+/** Maximum nesting depth that {@link decodeCbor} accepts, as a guard against malicious frames. */
 const DEPTH_MAX = 64;
 
 /**
- * Encodes a JSON-like value (plus `Uint8Array`) as canonical CBOR (RFC 8949 section 4.2): equal values always give
- * equal bytes, so bytes can be compared and digested across nodes. `undefined` properties are left out.
+ * Encodes a JSON-like value (plus `Uint8Array`) as canonical CBOR (RFC 8949 section 4.2). Equal values have equal
+ * encodings, so nodes can compare and hash the bytes. `undefined` properties are omitted.
  */
 export function encodeCbor(value: unknown): Uint8Array {
   return encode(value, { ignoreUndefinedProperties: true });
 }
 
 /**
- * Decodes CBOR made by {@link encodeCbor}. The result is `unknown`: validate it before use.
- * @throws SwarmError `data_loss` when the bytes are not valid CBOR or nest deeper than 64 levels.
+ * Decodes the output of {@link encodeCbor}. The caller must validate the result.
+ * @throws SwarmError `data_loss` if the bytes are not valid CBOR or nest deeper than 64 levels.
  */
 export function decodeCbor(bytes: Uint8Array): unknown {
   let value: unknown;

@@ -1,6 +1,6 @@
 /**
- * Whether two JSON-like values (plus `Uint8Array`) are the same in content. A property that is `undefined` counts as
- * absent, because {@link encodeCbor} leaves it out.
+ * Compares two JSON-like values (plus `Uint8Array`) structurally. An `undefined` property counts as absent, because
+ * {@link encodeCbor} omits it.
  */
 export function isDeepEqual(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) {

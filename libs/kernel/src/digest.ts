@@ -1,6 +1,6 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 
-/** Lower-case hexadecimal form of bytes. */
+/** Encodes bytes as lowercase hexadecimal. */
 export function toHex(bytes: Uint8Array): string {
   let out = '';
   for (const byte of bytes) {
@@ -9,7 +9,10 @@ export function toHex(bytes: Uint8Array): string {
   return out;
 }
 
-/** SHA-256 (FIPS 180-4) of `bytes`, in hexadecimal. Synchronous and pure, for state digests and content names. */
+/**
+ * Returns the SHA-256 (FIPS 180-4) of `bytes` in hexadecimal. Synchronous and pure, for state digests and content
+ * addressing.
+ */
 export function sha256Hex(bytes: Uint8Array): string {
   return toHex(sha256(bytes));
 }

@@ -1,8 +1,7 @@
 import { defined } from './defined.ts';
 
 /**
- * Every way an operation can be refused, as one closed list. The same code is used in process, on the wire, in
- * problem+json bodies and in the CLI, so that a condition has one name wherever it is seen.
+ * The closed set of error codes. The same code is used in process, on the wire, in problem+json bodies and in the CLI.
  */
 export const ERROR_CODES = [
   'invalid_argument',
@@ -27,17 +26,17 @@ export const ERROR_CODES = [
 
 export type ErrorCode = (typeof ERROR_CODES)[number];
 
-/** How one {@link ErrorCode} shows on each face of the product. */
+/** Maps an {@link ErrorCode} to the REST API, the Docker API and the CLI. */
 export interface ErrorFace {
-  /** Status of the native REST API. */
+  /** HTTP status in the native REST API. */
   readonly httpStatus: number;
-  /** Status of the Docker Engine API, where Docker's own choice differs. */
+  /** HTTP status in the Docker Engine API, which sometimes differs. */
   readonly dockerStatus: number;
   /** Exit code of the `swarm` CLI. */
   readonly exitCode: number;
   /** Whether the same request may succeed later without any change. */
   readonly isRetryable: boolean;
-  /** Short English title for people; the message carries the particulars. */
+  /** Short English title. The error message has the details. */
   readonly title: string;
 }
 
@@ -57,7 +56,6 @@ const face = (...[httpStatus, dockerStatus, exitCode, isRetryable, title]: FaceR
   title,
 });
 
-/** The one table of {@link ErrorFace}s. */
 export const ERROR_FACES: Readonly<Record<ErrorCode, ErrorFace>> = {
   invalid_argument: face(400, 400, 2, false, 'Invalid input'),
   not_found: face(404, 404, 3, false, 'Not found'),
@@ -79,7 +77,7 @@ export const ERROR_FACES: Readonly<Record<ErrorCode, ErrorFace>> = {
   internal: face(500, 500, 1, false, 'Internal error'),
 };
 
-/** One field of the input that was refused. `path` is a JSON path such as `spec.ports[0].target`. */
+/** A validation error for one input field. `path` is a JSON path such as `spec.ports[0].target`. */
 export interface FieldError {
   readonly path: string;
   readonly code: string;
@@ -88,16 +86,16 @@ export interface FieldError {
 
 export interface SwarmErrorOptions {
   readonly cause?: unknown;
-  /** True when the caller may try the same again soon (agents then retry in the same state). */
+  /** Whether the caller may retry soon. An agent then retries without changing the task state. */
   readonly temporary?: boolean;
   readonly fields?: readonly FieldError[];
-  /** Machine-readable particulars, JSON values only. Never secrets. */
+  /** Machine-readable details. JSON values only, and never secrets. */
   readonly details?: Readonly<Record<string, unknown>>;
 }
 
 /**
- * An operating error: something in the world (input, disk, network, another node) refused. `message` names the
- * field or object, the reason and, where there is one, the remedy; it is shown to people as it is.
+ * An operational error, caused by input, disk, network or another node. `message` is shown to users verbatim. It names
+ * the field or object, the reason and, if possible, the remedy.
  */
 export class SwarmError extends Error {
   override readonly name = 'SwarmError';
@@ -115,17 +113,17 @@ export class SwarmError extends Error {
   }
 }
 
-/** True for a {@link SwarmError}, of `code` when one is given. */
+/** Whether `error` is a {@link SwarmError}, optionally with the given code. */
 export function isSwarmError(error: unknown, code?: ErrorCode): error is SwarmError {
   return error instanceof SwarmError && (code === undefined || error.code === code);
 }
 
-/** The message of anything that was thrown. */
+/** Returns the message of any thrown value. */
 export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** The JSON form of an error on the wire between Skep's own processes. */
+/** The serialized form of an error between Skep's processes. */
 export interface ErrorRecord {
   readonly code: ErrorCode;
   readonly message: string;
@@ -134,7 +132,7 @@ export interface ErrorRecord {
   readonly details?: Readonly<Record<string, unknown>>;
 }
 
-/** Turns anything thrown into an {@link ErrorRecord}; unknown errors become `internal`. */
+/** Converts any thrown value to an {@link ErrorRecord}. Unknown errors become `internal`. */
 export function toErrorRecord(error: unknown): ErrorRecord {
   if (!isSwarmError(error)) {
     return { code: 'internal', message: errorMessage(error), temporary: false };
@@ -148,7 +146,7 @@ export function toErrorRecord(error: unknown): ErrorRecord {
   };
 }
 
-/** The reverse of {@link toErrorRecord}. */
+/** The inverse of {@link toErrorRecord}. */
 export function fromErrorRecord(record: ErrorRecord): SwarmError {
   return new SwarmError(
     record.code,
@@ -161,7 +159,7 @@ export function fromErrorRecord(record: ErrorRecord): SwarmError {
   );
 }
 
-/** The answer of a pure decision: a value, or the reason why there is none. */
+/** The result of a pure function that can fail: a value or an error. */
 export type Result<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly error: SwarmError };
@@ -174,7 +172,7 @@ export function fail(code: ErrorCode, message: string, options?: SwarmErrorOptio
   return { ok: false, error: new SwarmError(code, message, options) };
 }
 
-/** The value of a result whose reader has nothing better to do with an error than to throw it. */
+/** Returns the value of a result, or throws its error. */
 export function unwrap<T>(result: Result<T>): T {
   if (!result.ok) {
     throw result.error;

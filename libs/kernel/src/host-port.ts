@@ -2,7 +2,7 @@ import { defined } from './defined.ts';
 
 import { fail, ok, type Result } from './errors.ts';
 
-/** Where a service is reached: an IP address or a name, and the port when one was given. */
+/** An IP address or host name, with an optional port. */
 export interface HostPort {
   /** Without brackets. */
   readonly host: string;
@@ -13,7 +13,9 @@ const BRACKETED = /^\[([0-9a-f:.]+(?:%[\w.-]+)?)\](?::(\d{1,5}))?$/i;
 const BARE_IPV6 = /^[0-9a-f]*:[0-9a-f.]*:[0-9a-f:.]*(?:%[\w.-]+)?$/i;
 const NAME_OR_IPV4 = /^([\w.-]+)(?::(\d{1,5}))?$/;
 
-/** Reads `host`, `host:port`, `fd00::1`, `[fd00::1]` and `[fd00::1]:port`; `tcp://` before it is left out, as in Docker. */
+/**
+ * Parses `host`, `host:port`, `fd00::1`, `[fd00::1]` and `[fd00::1]:port`. Ignores a `tcp://` prefix, as Docker does.
+ */
 export function parseHostPort(text: string): Result<HostPort> {
   const trimmed = text.trim().replace(/^tcp:\/\//, '');
   if (BARE_IPV6.test(trimmed)) {
@@ -27,7 +29,7 @@ export function parseHostPort(text: string): Result<HostPort> {
   return ok(defined({ host: match[1], port }));
 }
 
-/** Where to listen: as {@link parseHostPort}, but with a port; `:8377` means every address. */
+/** Like {@link parseHostPort}, but requires a port. `:8377` means all addresses. */
 export function parseListenAddress(text: string): Result<Required<HostPort>> {
   const parsed = parseHostPort(text.replace(/^:/, '0.0.0.0:'));
   if (!parsed.ok || parsed.value.port === undefined) {
@@ -37,19 +39,19 @@ export function parseListenAddress(text: string): Result<Required<HostPort>> {
   return ok({ host, port });
 }
 
-/** The host of an address that was checked before, without brackets. */
+/** Returns the host of a validated address, without brackets. */
 export function hostOf(address: string): string {
   const parsed = parseHostPort(address);
   return parsed.ok ? parsed.value.host : address;
 }
 
-/** An address that was checked before gets `port` unless it has one. */
+/** Adds `port` to a validated address that has none. */
 export function withPort(address: string, port: number): string {
   const parsed = parseHostPort(address);
   return parsed.ok ? formatHostPort(parsed.value.host, parsed.value.port ?? port) : address;
 }
 
-/** `10.0.0.1:2377`, `[fd00::1]:2377`. */
+/** Joins host and port: `10.0.0.1:2377`, `[fd00::1]:2377`. */
 export function formatHostPort(host: string, port: number): string {
   return `${host.includes(':') ? `[${host}]` : host}:${String(port)}`;
 }

@@ -2,13 +2,13 @@ import { SwarmError } from './errors.ts';
 
 export type IpFamily = 4 | 6;
 
-/** An address of either family as a number. */
+/** An IPv4 or IPv6 address as a number. */
 export interface IpAddress {
   readonly family: IpFamily;
   readonly value: bigint;
 }
 
-/** A network of either family: its first address as a number. */
+/** An IPv4 or IPv6 network (CIDR prefix). */
 export interface IpPrefix {
   readonly family: IpFamily;
   readonly first: bigint;
@@ -19,14 +19,14 @@ const BITS = { 4: 32, 6: 128 } as const;
 const GROUPS = 8;
 const EXAMPLE = { 4: ['10.20.0.5', '10.20.0.0/24'], 6: ['fd00::5', 'fd00:1::/64'] } as const;
 
-/** Parses an address of either family; undefined when it is none. Zones (`fe80::1%eth0`) are not taken. */
+/** Parses an IPv4 or IPv6 address. Returns undefined for invalid input, including zones (`fe80::1%eth0`). */
 export function parseIp(text: string): IpAddress | undefined {
   const family = text.includes(':') ? 6 : 4;
   const value = family === 4 ? parseIpv4(text) : parseIpv6(text);
   return value === undefined ? undefined : { family, value };
 }
 
-/** As {@link parseIp}; a wrong text, or one of another `family`, is an `invalid_argument` that names `field`. */
+/** Like {@link parseIp}, but throws `invalid_argument`, naming `field`, for invalid input or the wrong `family`. */
 export function requireIp(text: string, field = 'address', family?: IpFamily): IpAddress {
   const address = parseIp(text);
   if (address === undefined || (family !== undefined && address.family !== family)) {
@@ -47,7 +47,7 @@ function parseIpv4(text: string): bigint | undefined {
   let value = 0;
   for (const part of match.slice(1)) {
     const byte = Number(part);
-    // A zero in front makes it octal for some programs.
+    // Some programs read a leading zero as octal.
     if (byte > 255 || (part.length > 1 && part.startsWith('0'))) {
       return undefined;
     }
@@ -77,7 +77,7 @@ function parseIpv6(text: string): bigint | undefined {
   return [...before, ...zeros, ...after].reduce((value, group) => (value << 16n) | BigInt(`0x${group}`), 0n);
 }
 
-/** The text the kernel and Docker use: for IPv6 that of RFC 5952. */
+/** Formats an address as the kernel and Docker do. IPv6 follows RFC 5952. */
 export function formatIp({ family, value }: IpAddress): string {
   return family === 4 ? formatIpv4(Number(value)) : formatIpv6(value);
 }
@@ -97,7 +97,7 @@ function formatIpv6(value: bigint): string {
     : `${text(groups.slice(0, zeros.start))}::${text(groups.slice(zeros.start + zeros.length))}`;
 }
 
-/** The first of the longest runs of zeros. */
+/** Returns the first longest run of zero groups. */
 function longestZeros(groups: readonly number[]): { readonly start: number; readonly length: number } {
   let best = { start: 0, length: 0 };
   let length = 0;
@@ -110,7 +110,7 @@ function longestZeros(groups: readonly number[]): { readonly start: number; read
   return best;
 }
 
-/** Parses `fd00::/64` or `10.0.0.0/8`; bits behind the prefix are cleared. Undefined when it is no network. */
+/** Parses `fd00::/64` or `10.0.0.0/8` and clears the host bits. Returns undefined for invalid input. */
 export function parsePrefix(text: string): IpPrefix | undefined {
   const [addressText = '', lengthText = '', ...more] = text.split('/');
   const address = parseIp(addressText);
@@ -120,7 +120,7 @@ export function parsePrefix(text: string): IpPrefix | undefined {
     : prefixOf(address, prefixLength);
 }
 
-/** As {@link parsePrefix}; a wrong text, or one of another `family`, is an `invalid_argument` that names `field`. */
+/** Like {@link parsePrefix}, but throws `invalid_argument`, naming `field`, for invalid input or the wrong `family`. */
 export function requirePrefix(text: string, field = 'subnet', family?: IpFamily): IpPrefix {
   const prefix = parsePrefix(text);
   if (prefix === undefined || (family !== undefined && prefix.family !== family)) {
@@ -133,7 +133,7 @@ export function requirePrefix(text: string, field = 'subnet', family?: IpFamily)
   return prefix;
 }
 
-/** The network of this size that an address is in. */
+/** Returns the network of the given prefix length that contains the address. */
 export function prefixOf({ family, value }: IpAddress, prefixLength: number): IpPrefix {
   const hostBits = BigInt(BITS[family] - prefixLength);
   return { family, prefixLength, first: (value >> hostBits) << hostBits };
@@ -143,7 +143,7 @@ export function formatPrefix({ family, first, prefixLength }: IpPrefix): string 
   return `${formatIp({ family, value: first })}/${String(prefixLength)}`;
 }
 
-/** The last address of a network. */
+/** Returns the last address of a network. */
 export function lastOf({ family, first, prefixLength }: IpPrefix): bigint {
   return first + (1n << BigInt(BITS[family] - prefixLength)) - 1n;
 }

@@ -1,12 +1,12 @@
-/** Priorities of syslog(3), by the names and the numbers that levels have in the log. */
+/** Maps log level names and numbers to syslog(3) priorities. */
 const PRIORITIES: Readonly<Record<string, number>> = {
   ...{ trace: 7, debug: 7, info: 6, warn: 4, error: 3, fatal: 2 },
   ...{ 10: 7, 20: 7, 30: 6, 40: 4, 50: 3, 60: 2 },
 };
-/** What the journal has of its own for every line. */
+/** Fields that the journal records itself or that the line's prefix shows. */
 const KNOWN = new Set(['level', 'time', 'msg', 'pid', 'host', 'component']);
 
-/** Whether a file, that of standard error say, is the journal, as systemd tells by `$JOURNAL_STREAM`. */
+/** Whether a file, such as standard error, is the systemd journal. `stream` is the value of `$JOURNAL_STREAM`. */
 export function isJournal(
   stream: string | undefined,
   file: { readonly dev: number; readonly ino: number },
@@ -15,8 +15,8 @@ export function isJournal(
 }
 
 /**
- * A line of structured log for people, with its priority in front as the journal takes it: `<4>worker: message (a=1)`.
- * The stack of an error stays in the line's message: a line feed would make further lines of another priority.
+ * Formats a JSON log line for the journal, with a priority prefix: `<4>worker: message (a=1)`. A stack trace is joined
+ * into the line, because the journal would give further lines another priority.
  */
 export function journalLine(json: string): string {
   let entry: Record<string, unknown>;

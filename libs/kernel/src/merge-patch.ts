@@ -11,11 +11,11 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
       merged.set(key, mergePatch(merged.get(key), value));
     }
   }
-  // Made from entries, so that a key named like the prototype is a plain key and gets refused as unknown.
+  // Object.fromEntries makes `__proto__` an own property, which validation then rejects as an unknown key.
   return Object.fromEntries(merged);
 }
 
-/** Returns a merge patch that turns `current` into `wanted`: it sets every key that `wanted` lacks to `null`. */
+/** Returns a merge patch that turns `current` into `desired`. It sets every key that `desired` lacks to `null`. */
 export function replacingPatch(current: object, wanted: object): Record<string, unknown> {
   const before = new Map<string, unknown>(Object.entries(current));
   const patch = new Map<string, unknown>([...before.keys()].map((key) => [key, null]));

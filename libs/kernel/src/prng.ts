@@ -4,7 +4,8 @@ const MASK_64 = (1n << 64n) - 1n;
 
 /**
  * A seeded pseudo-random generator (splitmix64; Steele, Lea and Flood, "Fast splittable pseudorandom number
- * generators", OOPSLA 2014). Not for secrets. Decisions take one as an argument, so that a run can be repeated.
+ * generators", OOPSLA 2014). Not cryptographically secure. Pure functions take one as an argument, so that runs are
+ * reproducible.
  */
 export class Prng {
   #state: bigint;
@@ -13,7 +14,6 @@ export class Prng {
     this.#state = BigInt(seed) & MASK_64;
   }
 
-  /** The next 64 random bits. */
   nextBits64(): bigint {
     this.#state = (this.#state + 0x9e3779b97f4a7c15n) & MASK_64;
     let z = this.#state;
@@ -22,12 +22,12 @@ export class Prng {
     return z ^ (z >> 31n);
   }
 
-  /** A number in [0, 1) with 53 random bits. */
+  /** Returns a number in [0, 1) with 53 random bits. */
   nextFloat(): number {
     return Number(this.nextBits64() >> 11n) / 2 ** 53;
   }
 
-  /** An integer in [0, bound). `bound` must be a positive safe integer. */
+  /** Returns an integer in [0, bound). `bound` must be a positive safe integer. */
   nextInt(bound: number): number {
     assert(
       Number.isSafeInteger(bound) && bound > 0,
@@ -36,18 +36,18 @@ export class Prng {
     return Math.floor(this.nextFloat() * bound);
   }
 
-  /** True with the given probability in [0, 1]. */
+  /** Returns true with the given probability in [0, 1]. */
   chance(probability: number): boolean {
     return this.nextFloat() < probability;
   }
 
-  /** One element of a non-empty list. */
+  /** Returns a random element of a non-empty list. */
   pick<T>(items: readonly T[]): T {
     const item = items[this.nextInt(items.length)];
     return item as T;
   }
 
-  /** A new list in random order (Fisher and Yates); the given one stays as it is. */
+  /** Returns a shuffled copy (Fisher-Yates). */
   shuffle<T>(items: readonly T[]): T[] {
     const out = [...items];
     for (let i = out.length - 1; i > 0; i -= 1) {
@@ -58,8 +58,8 @@ export class Prng {
   }
 
   /**
-   * An independent generator named by `label`. A draw from the fork does not move this one, so that adding a draw in
-   * one place of a simulation leaves all others as they were.
+   * Returns an independent generator derived from `label`. Drawing from it does not advance this one, so a new draw in
+   * one part of a simulation does not change the others.
    */
   fork(label: string): Prng {
     let hash = 0xcbf29ce484222325n;

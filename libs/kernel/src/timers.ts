@@ -1,12 +1,10 @@
-/** Timers as a port: a shell passes those of its process, a simulation its own. */
+/** Injectable timers: real ones in production, virtual ones in simulations. */
 export interface Timers {
-  /**
-   * Calls `run` once after `delayMs` (0: as soon as what is under way now is over). Answers the function that cancels it.
-   */
+  /** Calls `run` once after `delayMs`; 0 means after the current work. Returns a function that cancels the timer. */
   after(delayMs: number, run: () => void): () => void;
 }
 
-/** Calls `run` each time `periodMs` has passed, until the answered function is called. */
+/** Calls `run` every `periodMs`. Returns a function that stops it. */
 export function every(timers: Timers, periodMs: number, run: () => void): () => void {
   let cancel = timers.after(periodMs, beat);
   let isOver = false;

@@ -17,7 +17,10 @@ const BYTE_UNITS: Readonly<Record<string, number>> = {
   tib: 1024 ** 4,
 };
 
-/** Parses sizes as Docker writes them (`64m`, `1.5gb`, `512`): binary multiples, result in whole bytes. */
+/**
+ * Parses a size in Docker's notation (`64m`, `1.5gb`, `512`). Units are binary, and the result is rounded down to
+ * bytes.
+ */
 export function parseBytes(text: string): Result<number> {
   const match = /^(\d+(?:\.\d+)?)\s*([a-z]*)$/i.exec(text.trim());
   const factor = match === null ? undefined : BYTE_UNITS[(match[2] ?? '').toLowerCase()];
@@ -30,7 +33,7 @@ export function parseBytes(text: string): Result<number> {
   return ok(Math.floor(Number(match[1]) * factor));
 }
 
-/** Formats bytes for people: `1.5 GiB`, `64 MiB`, `512 B`. */
+/** Formats a size for display: `1.5 GiB`, `64 MiB`, `512 B`. */
 export function formatBytes(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
   let value = bytes;
@@ -81,7 +84,7 @@ export function parseDurationMs(text: string): Result<number> {
   return ok(total);
 }
 
-/** Formats a duration for people in its two largest units: `1m 30s`, `10s`, `250ms`, `2d 4h`. */
+/** Formats a duration for display, in its two largest units: `1m 30s`, `10s`, `250ms`, `2d 4h`. */
 export function formatDurationMs(durationMs: number): string {
   if (durationMs < 1000) {
     return `${String(Math.round(durationMs))}ms`;

@@ -1,2 +1,2 @@
-/** Version of the product. Every package.json has the same; a release adds the commit. */
+/** The product version. It equals the version in every package.json; a release build appends the commit. */
 export const VERSION = '0.3.0';

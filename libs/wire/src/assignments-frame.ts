@@ -15,8 +15,8 @@ const MAP_OF = 0xa0;
 const ARRAY_OF = 0x80;
 
 /**
- * The frame of a step whose changes are encoded already, byte for byte as `encodeFrame` would make it: what many nodes are
- * told in the same words need not be encoded for each of them.
+ * Builds an assignments frame from pre-encoded changes. The bytes equal those of `encodeFrame`. A change that goes to
+ * many nodes is therefore encoded only once.
  */
 export function encodeAssignments(
   { mode, appliesTo, resultsIn }: Omit<Assignments, 't' | 'changes'>,
@@ -39,7 +39,7 @@ export function encodeAssignments(
   return joined([parts, changes, ends]);
 }
 
-/** How an array of so many items begins (RFC 8949, section 3). */
+/** Encodes the header of a CBOR array (RFC 8949, section 3). */
 function arrayHead(count: number): Uint8Array {
   if (count < 24) {
     return Uint8Array.of(ARRAY_OF + count);

@@ -4,12 +4,12 @@ import { ConfigSpec, Task } from '@skep/model';
 
 import { WireEndpoint, WireNetwork, WirePeer, WireService } from './network-state.ts';
 
-/** Content of a secret or config for a node whose tasks use it. Never logged. */
+/** The content of a secret or config, sent to a node whose tasks use it. Never logged. */
 export const WirePayload = z.strictObject({
   id: z.string(),
   name: z.string(),
   data: z.instanceof(Uint8Array),
-  /** Told from session level 5 on: the node fills it in for each task. */
+  /** If set, the node renders the template for each task. Sent from session level 5 on. */
   templating: ConfigSpec.shape.templating,
 });
 export type WirePayload = z.infer<typeof WirePayload>;
@@ -28,7 +28,7 @@ export const ASSIGNMENT_KINDS = [
 ] as const;
 export type AssignmentKind = (typeof ASSIGNMENT_KINDS)[number];
 
-/** One object that the node must know now (put) or no longer (remove). */
+/** Adds or updates (`put`) or removes one object in a node's assignment set. */
 export const AssignmentChange = z.union([
   put('task', Task),
   put('secret', WirePayload),
@@ -42,9 +42,9 @@ export const AssignmentChange = z.union([
 export type AssignmentChange = z.infer<typeof AssignmentChange>;
 
 /**
- * A step of what a node shall run and know. `complete` replaces everything; `incremental` applies only on top of the
- * step named by `appliesTo`, else the agent asks for a complete one. A task that is removed is stopped and its
- * container deleted; a task whose desiredState is shutdown is stopped and kept until it is removed.
+ * An update of a node's assignment set. `complete` replaces the set. `incremental` applies only on top of the version
+ * `appliesTo`; on a mismatch the agent requests a complete set. A removed task is stopped and its container deleted. A
+ * task whose desiredState is shutdown is stopped and retained until it is removed.
  */
 export const Assignments = z.strictObject({
   t: z.literal('assignments'),

@@ -3,12 +3,17 @@ import { z } from 'zod';
 import { ErrorRecordSchema } from './error-record.ts';
 import { WireNetwork } from './network-state.ts';
 
-/** Containers of one node on networks of the cluster at most: the node and all of them must go in one entry of the log. */
+/**
+ * Maximum standalone containers per node on cluster networks. The node and all its attachments must fit in one Raft
+ * entry.
+ */
 export const ATTACHED_CONTAINERS_MAX = 190;
 
 const Name = z.string().min(1).max(256);
 
-/** The forms may grow: what one side does not know it passes over. */
+/**
+ * A standalone container and its requested attachments. These schemas ignore unknown fields, for forward compatibility.
+ */
 export const WireContainer = z.object({
   containerId: z.string().max(128),
   name: Name,
@@ -16,9 +21,12 @@ export const WireContainer = z.object({
   networks: z
     .array(
       z.object({
-        /** Name or id. */
+        /** Name or ID. */
         network: Name,
-        /** Plain; absent: any, or the one that it has. */
+        /**
+         * The requested IP address, without prefix length. If absent, the container keeps its address or gets a free
+         * one.
+         */
         address: z.string().max(64).optional(),
         aliases: z.array(Name).max(100),
       }),
@@ -27,21 +35,21 @@ export const WireContainer = z.object({
 });
 export type WireContainer = z.infer<typeof WireContainer>;
 
-/** All of them: what is not named has no address any more. */
+/** The complete list for the node. The addresses of omitted containers are released. */
 export const AttachmentsRequest = z.object({
   t: z.literal('attachments'),
   containers: z.array(WireContainer).max(ATTACHED_CONTAINERS_MAX),
 });
 
-/** Which network a name or an id means, for a host that is not on it. Every manager answers. */
+/** Resolves a network name or ID for a node that is not on the network. Any manager can serve it. */
 export const FindNetworkRequest = z.object({ t: z.literal('network'), network: Name });
 
-/** What became of a container's wish for a network, which is named as in the question. */
+/** The result of one requested attachment. `network` echoes the request, and `given` is the allocation. */
 export const AttachmentPlace = z.object({
   containerId: z.string(),
   network: z.string(),
   given: z.object({ networkId: z.string(), networkName: z.string(), address: z.string() }).optional(),
-  /** Instead of `given`. */
+  /** Set instead of `given` if the allocation failed. */
   error: ErrorRecordSchema.optional(),
 });
 export type AttachmentPlace = z.infer<typeof AttachmentPlace>;

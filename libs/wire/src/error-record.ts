@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { ERROR_CODES, fromErrorRecord, toErrorRecord, type ErrorRecord, type SwarmError } from '@skep/kernel';
 
-/** Wire form of kernel's ErrorRecord. */
+/** The wire schema of {@link ErrorRecord}. */
 export const ErrorRecordSchema = z.strictObject({
   code: z.enum(ERROR_CODES),
   message: z.string(),
@@ -11,7 +11,7 @@ export const ErrorRecordSchema = z.strictObject({
   details: z.record(z.string(), z.unknown()).optional(),
 });
 
-/** Anything that was thrown, as a frame carries it. */
+/** Converts any thrown value to its wire form. */
 export function toWireError(error: unknown): z.infer<typeof ErrorRecordSchema> {
   const { fields, ...record } = toErrorRecord(error);
   return fields === undefined ? record : { ...record, fields: [...fields] };

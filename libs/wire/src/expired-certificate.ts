@@ -1,4 +1,4 @@
-/** What has to be known of a certificate; `X509Certificate` of Node.js is one. */
+/** The subset of Node's `X509Certificate` that the check needs. */
 interface Certificate<C, Key> {
   readonly validToDate: Date;
   readonly publicKey: Key;
@@ -7,8 +7,8 @@ interface Certificate<C, Key> {
 }
 
 /**
- * Whether the only fault of a certificate is that its time is over. TLS names one of several faults, so that "expired" may
- * also be said of a stranger's.
+ * Whether a certificate was issued by `ca` and is invalid only because it has expired. TLS reports just one of several
+ * verification errors, so "expired" can also hide an untrusted issuer.
  */
 export function isMerelyExpired<C extends Certificate<C, Key>, Key>(leaf: C, ca: C, nowMs: number): boolean {
   return (

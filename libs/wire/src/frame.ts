@@ -6,7 +6,7 @@ import { isLegacyFrameRejection } from './legacy-errors.ts';
 
 const FRAME_REJECTED = 'frame_rejected';
 
-/** Largest frame that either side accepts; larger payloads are cut into stream parts. */
+/** Maximum frame size for both sides. Larger payloads are split into stream parts. */
 export const FRAME_BYTES_MAX = 32 * 1024 * 1024;
 
 /** Encodes a message for one WebSocket frame (canonical CBOR). */
@@ -16,7 +16,7 @@ export function encodeFrame(message: unknown): Uint8Array {
 
 /**
  * Decodes and validates one frame.
- * @throws SwarmError `invalid_argument` naming the first field that does not fit, `too_large` over the limit.
+ * @throws SwarmError `invalid_argument` naming the first invalid field, or `too_large` above the size limit.
  */
 export function decodeFrame<S extends z.ZodType>(schema: S, bytes: Uint8Array): z.infer<S> {
   if (bytes.byteLength > FRAME_BYTES_MAX) {

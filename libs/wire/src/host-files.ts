@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
-/** Files by which `swarmd` and the manager of its host speak before there is a socket. */
+/** Files through which `swarmd` and the local manager communicate before a socket exists. */
 
-/** Below `<data root>/node`: written by `swarmd`, read by both. */
+/** Files in `<data root>/node`: written by `swarmd`, read by both. */
 export const NODE_FILE = {
   key: 'node.key',
   certificate: 'node.crt',
@@ -12,7 +12,7 @@ export const NODE_FILE = {
   state: 'state.json',
 } as const;
 
-/** Below `<data root>/raft`: written by the manager, read by both. */
+/** Files in `<data root>/raft`: written by the manager, read by both. */
 export const RAFT_FILE = { identity: 'identity.json', removed: 'removed.json' } as const;
 
 /** {@link NODE_FILE}`.bootstrap`: settings of a new cluster, written before the manager is started with `--bootstrap`. */
@@ -24,15 +24,15 @@ export const BootstrapSettings = z.strictObject({
   dataPathAddr: z.string().optional(),
   availability: z.enum(['active', 'pause', 'drain']).optional(),
   hostname: z.string().optional(),
-  /** Networks of this host, in CIDR form: no network of containers may cover them. */
+  /** The host's own networks in CIDR notation. Container subnets must not overlap them. */
   hostNetworks: z.array(z.string()).optional(),
 });
 export type BootstrapSettings = z.infer<typeof BootstrapSettings>;
 
 /**
- * {@link RAFT_FILE}`.identity`, mode 0600, the manager's: its answer. `swarmd` copies certificate and root to its own
- * folder once `isCommitted` is set. Until then it also holds the root key, so that a crash before the first Raft entry
- * loses nothing; the committed file does not.
+ * {@link RAFT_FILE}`.identity`, mode 0600: the manager's bootstrap result. `swarmd` copies the node and CA certificates
+ * to its own directory once `isCommitted` is set. Until then the file also holds the CA key, so that a crash before the
+ * first Raft entry loses nothing.
  */
 export const BootstrapIdentity = z.strictObject({
   nodeId: z.string(),
@@ -47,10 +47,10 @@ export const BootstrapIdentity = z.strictObject({
 });
 export type BootstrapIdentity = z.infer<typeof BootstrapIdentity>;
 
-/** {@link RAFT_FILE}`.removed`: another member has said that the cluster goes on without this one. */
+/** {@link RAFT_FILE}`.removed`: another member reported that this one was removed from the Raft group. */
 export const RemovalMark = z.strictObject({
   version: z.literal(1),
-  /** Nobody has led after this member, so its log may hold changes that no other one has. */
+  /** This member was the last leader, so its log may contain entries that no other member has. */
   isLastLeader: z.boolean(),
 });
 export type RemovalMark = z.infer<typeof RemovalMark>;

@@ -7,16 +7,19 @@ import { VOLUME_REQUESTS, VOLUME_RESPONSES } from './volumes.ts';
 const Path = z.string().max(4096);
 const Name = z.string().min(1).max(256);
 
-/** What a manager may ask an agent about its host, or have it do there. The answer is one JSON text. */
+/**
+ * A query or command from a manager about an agent's host. `ask` is the request type. The response is one JSON
+ * document.
+ */
 export const HostQuestion = z.discriminatedUnion('ask', [
   z.strictObject({ ask: z.literal('containers') }),
   z.strictObject({ ask: z.literal('images') }),
-  /** With `measure` all files are counted anew; without it the sizes of the last time are told. */
+  /** `measure` recomputes the volume sizes. Otherwise the response has the cached sizes. */
   z.strictObject({ ask: z.literal('volumes'), measure: z.boolean() }),
   z.strictObject({ ask: z.literal('files'), volume: Name, path: Path }),
-  /** How the last health checks of a container went. */
+  /** The latest health check results of a container. */
   z.strictObject({ ask: z.literal('probes'), container: Name }),
-  /** The four refuse the container of a task. */
+  /** The next four requests are rejected for the container of a task. */
   z.strictObject({ ask: z.literal('startContainer'), container: Name }),
   z.strictObject({ ask: z.literal('stopContainer'), container: Name, timeoutSeconds: z.int().optional() }),
   z.strictObject({ ask: z.literal('restartContainer'), container: Name, timeoutSeconds: z.int().optional() }),
@@ -24,19 +27,19 @@ export const HostQuestion = z.discriminatedUnion('ask', [
     ask: z.literal('removeContainer'),
     container: Name,
     force: z.boolean(),
-    /** Its volumes without a name go with it. */
+    /** Also removes its anonymous volumes. */
     withVolumes: z.boolean(),
   }),
-  /** Answers when the pull is over, or soon; then the same question goes on with it. */
+  /** Long poll: responds when the pull finishes or after a short time. Repeating the request follows the same pull. */
   z.strictObject({
     ask: z.literal('pullImage'),
     image: z.string().min(1).max(1024),
-    /** Tried one after the other, then without any. */
+    /** Registry credentials, tried in order. An anonymous pull comes last. */
     logins: z.array(RegistryCredentials).max(10),
-    /** The name that the image gets on the host when it is asked for by its digest. Only for agents with the gate `imageSharing`. */
+    /** The local tag for an image that is pulled by digest. Only for agents with the gate `imageSharing`. */
     tag: z.string().min(1).max(1024).optional(),
   }),
-  /** What a registry has for a name now. Nothing is downloaded. */
+  /** Resolves a reference to its current digest in the registry, without pulling. */
   z.strictObject({
     ask: z.literal('resolveImage'),
     image: z.string().min(1).max(1024),
@@ -61,7 +64,7 @@ export const HostQuestion = z.discriminatedUnion('ask', [
 ]);
 export type HostQuestion = z.infer<typeof HostQuestion>;
 
-/** Answers may get more fields: those that a manager does not know it passes over. A new value of one refuses the answer. */
+/** A container on a host. Response schemas ignore unknown fields, but an unknown enum value fails validation. */
 export const HostContainer = z.object({
   id: z.string(),
   name: z.string(),
@@ -72,9 +75,9 @@ export const HostContainer = z.object({
   state: z.enum(['created', 'running', 'paused', 'restarting', 'removing', 'exited', 'dead']),
   exitCode: z.int(),
   isOomKilled: z.boolean(),
-  /** Why the last start failed, else empty. */
+  /** The error of the last failed start, or empty. */
   error: z.string(),
-  /** 0: never. */
+  /** 0 if it never started. */
   startedAtMs: z.number(),
   finishedAtMs: z.number(),
   health: z.enum(['none', 'starting', 'healthy', 'unhealthy']),
@@ -97,13 +100,13 @@ export const HostContainer = z.object({
     }),
   ),
   taskId: z.string().optional(),
-  /** Of a container that runs. */
+  /** Set only while the container runs. */
   memoryBytes: z.number().optional(),
   cpuSecondsTotal: z.number().optional(),
 });
 export type HostContainer = z.infer<typeof HostContainer>;
 
-/** A container that has an image or a volume. */
+/** A container that uses an image or a volume. */
 export const HostUser = z.object({
   containerId: z.string(),
   name: z.string(),
@@ -114,14 +117,14 @@ export type HostUser = z.infer<typeof HostUser>;
 
 export const HostImage = z.object({
   id: z.string(),
-  /** Digest of its manifest, by which other nodes can have it. Agents without the gate `imageSharing` do not tell it. */
+  /** The manifest digest, by which peers fetch the image. Agents without the gate `imageSharing` do not report it. */
   manifest: z.string().optional(),
-  /** Whether a registry is known to have it; absent: it does if there is a digest. */
+  /** Whether the image is known to exist in a registry. If absent, true when the image has a digest. */
   isInRegistry: z.boolean().optional(),
   tags: z.array(z.string()),
   digests: z.array(z.string()),
   createdAtMs: z.number(),
-  /** Unpacked, lowest first: images share layers, so a removal frees those that no other has. */
+  /** Unpacked layers, base first. Images share layers, so a removal frees only the unshared ones. */
   layers: z.array(z.object({ digest: z.string(), sizeBytes: z.number() })),
   architecture: z.string(),
   os: z.string(),
@@ -136,7 +139,7 @@ export const HostVolume = z.object({
   createdAtMs: z.number(),
   labels: z.record(z.string(), z.string()),
   isAnonymous: z.boolean(),
-  /** Where its files are when they are not on the host itself, such as `nfs :/share`. */
+  /** The remote source of a volume that is not stored on the host, such as `nfs :/share`. */
   mountedFrom: z.string().optional(),
   /** Identifies the data across moves. Agents without the gate `volumeInventory` do not report it. */
   dataId: z.string().optional(),
@@ -146,7 +149,7 @@ export const HostVolume = z.object({
 });
 export type HostVolume = z.infer<typeof HostVolume>;
 
-/** Files of one folder that are told at most. */
+/** Maximum entries in one directory listing. */
 export const FILES_MAX = 10_000;
 
 export const VolumeFile = z.object({
@@ -166,17 +169,17 @@ const HostProbe = z.object({
   startedAtMs: z.number(),
   finishedAtMs: z.number(),
   exitCode: z.int(),
-  /** As much of it as the node keeps. */
+  /** Truncated to the length that the node retains. */
   output: z.string(),
 });
 
-/** Answer of each question. */
+/** The response schema for each request type. */
 export const HOST_ANSWERS = {
   containers: z.array(HostContainer),
   images: z.array(HostImage),
   volumes: z.array(HostVolume),
   files: z.object({ files: z.array(VolumeFile), isCut: z.boolean() }),
-  /** The oldest first; none without a health check. */
+  /** Oldest first. Empty if the container has no health check. */
   probes: z.array(HostProbe),
   startContainer: z.null(),
   stopContainer: z.null(),
@@ -184,9 +187,9 @@ export const HOST_ANSWERS = {
   removeContainer: z.null(),
   pullImage: z.object({
     isDone: z.boolean(),
-    /** What the pull is at, in the words of `docker pull`. */
+    /** The status text, as `docker pull` prints it. */
     status: z.string(),
-    /** Downloaded so far, and of how much; absent while it is not known. */
+    /** Download progress. Absent while unknown. */
     currentBytes: z.number().optional(),
     totalBytes: z.number().optional(),
   }),

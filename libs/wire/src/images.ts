@@ -1,34 +1,36 @@
 import { z } from 'zod';
 
-/** Where a node gives images to others, unless it is configured otherwise. */
+/** The default port on which a node serves images to its peers. */
 export const IMAGE_PORT_DEFAULT = 7946;
 
 const Digest = z.string().max(200);
 const Reference = z.string().min(1).max(1024);
 
-/** The forms may grow: what one side does not know it passes over. */
+/** An image on a node. These schemas ignore unknown fields, for forward compatibility. */
 export const NodeImage = z.object({
-  /** Digest of the configuration: Docker's image id. */
+  /** The config digest, which is Docker's image ID. */
   id: Digest,
-  /** Digest of the manifest that the node has. Other nodes fetch the image by it. */
+  /** The digest of the node's manifest. Peers fetch the image by it. */
   manifest: Digest,
-  /** In full, with tags: `docker.io/library/app:latest`. */
+  /** Fully qualified tags: `docker.io/library/app:latest`. */
   names: z.array(z.string().max(1024)).max(1000),
-  /** In full, as registries have them: `docker.io/library/app@sha256:…`. None: no registry is known to have it. */
+  /**
+   * Fully qualified repo digests: `docker.io/library/app@sha256:…`. Empty if no registry is known to have the image.
+   */
   digests: z.array(z.string().max(1024)).max(1000),
-  /** `linux/amd64`. */
+  /** For example `linux/amd64`. */
   platform: z.string().max(100),
-  /** Of what has to be fetched. */
+  /** The download size. */
   sizeBytes: z.int().nonnegative(),
   /** Build time from the image configuration. Agents up to 0.2.0 do not send it. */
   createdAtMs: z.int().optional(),
 });
 export type NodeImage = z.infer<typeof NodeImage>;
 
-/** All images of a node, told anew after each change. Only for managers with the gate `imageSharing`. */
+/** The complete image list of a node, sent after each change. Only for managers with the gate `imageSharing`. */
 export const ImageReport = z.object({
   t: z.literal('images'),
-  /** Where it gives them to others; absent: it does not. */
+  /** The port of the node's peer image server. Absent if it does not serve images. */
   port: z.int().min(1).max(65_535).optional(),
   images: z.array(NodeImage).max(10_000),
 });

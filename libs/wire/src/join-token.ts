@@ -1,12 +1,12 @@
 import { SwarmError, sha256Hex, type RandomBytes } from '@skep/kernel';
 
-/** Swarm's format: version, SHA-256 of the cluster's root certificate, secret; both in base 36, padded. */
+/** swarmkit's format: version, SHA-256 of the CA certificate, and secret. The last two are zero-padded base 36. */
 const TOKEN_PATTERN = /^SWMTKN-1-([0-9a-z]{50})-([0-9a-z]{25})$/;
 const DIGEST_LENGTH = 50;
 const SECRET_LENGTH = 25;
 const SECRET_BYTES = 16;
 
-/** The PEM form that digests are taken of: 64 columns, a newline at the end. */
+/** Encodes DER in the canonical PEM form that digests use: 64 columns and a trailing newline. */
 export function toPem(label: string, der: Uint8Array): string {
   const lines =
     Buffer.from(der)
@@ -15,12 +15,12 @@ export function toPem(label: string, der: Uint8Array): string {
   return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;
 }
 
-/** SHA-256 of a root certificate, in hex. */
+/** Returns the SHA-256 of a CA certificate, in hexadecimal. */
 export function caDigest(caPem: string): string {
   return sha256Hex(new TextEncoder().encode(caPem));
 }
 
-/** Makes a join token for the cluster whose root certificate is `caPem`. */
+/** Generates a join token for the cluster with the CA certificate `caPem`. */
 export function newJoinToken(caPem: string, randomBytes: RandomBytes): string {
   const base36 = (hex: string, length: number): string =>
     BigInt(`0x${hex}`).toString(36).padStart(length, '0');
@@ -29,8 +29,8 @@ export function newJoinToken(caPem: string, randomBytes: RandomBytes): string {
 }
 
 /**
- * The digest of the root certificate that a join token is for, as {@link caDigest} has it.
- * @throws SwarmError `invalid_argument` with Swarm's words when it has not the form of a token.
+ * Returns the CA digest of a join token, in the form of {@link caDigest}.
+ * @throws SwarmError `invalid_argument`, with swarmkit's message, if the token is malformed.
  */
 export function digestOfToken(token: string): string {
   const digest = TOKEN_PATTERN.exec(token.trim())?.[1];

@@ -2,7 +2,10 @@ import { z } from 'zod';
 
 import { ManagerAddress } from './session.ts';
 
-/** Sent on `/ca/join` (with a token) or `/ca/renew` (with a client certificate). One request, one answer, then close. */
+/**
+ * Sent on `/ca/join` (with a token) or `/ca/renew` (with a client certificate). The connection closes after the
+ * response.
+ */
 export const CertificateRequest = z.strictObject({
   t: z.literal('certificateRequest'),
   /** `SWMTKN-1-<ca digest>-<secret>`; absent on renewal. */

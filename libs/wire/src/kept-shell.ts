@@ -1,45 +1,48 @@
 import { z } from 'zod';
 
-/** Output that a kept terminal holds, and the most that may be on its way without having been shown. */
+/** The size of a resumable exec session's output buffer, and the limit on unacknowledged output. */
 export const SHELL_OUTPUT_BYTES = 256 * 1024;
 
-/** With an `exec` or a `containerExec`: its terminal waits a while for its person when the connection is lost. */
+/** Makes an `exec` or `containerExec` resumable: the session survives a lost connection for a grace period. */
 export const ShellWish = z.strictObject({
-  /** Whose it is; nobody else may come back to it. */
+  /** The only principal that may resume the session. */
   owner: z.string().min(1).max(256),
-  /** That person in the audit, such as `user:ada`. */
+  /** The owner's name in the audit log, such as `user:ada`. */
   ownerName: z.string().min(1).max(512),
-  /** Goes on with the one of this id; the command is not looked at. */
+  /** Resumes the session with this ID. The command is ignored. */
   resume: z
     .strictObject({
       id: z.string().min(1).max(128),
-      /** Bytes of its output that the person has; 0 for all that is still there. */
+      /** The output offset that the client has received. 0 replays the entire buffer. */
       seen: z.int().nonnegative(),
     })
     .optional(),
 });
 export type ShellWish = z.infer<typeof ShellWish>;
 
-/** What an agent says first of a kept terminal. Places are counted in bytes from its beginning. */
+/** The agent's first message in a resumable exec session. Offsets are bytes since the start of the session. */
 export const ShellPlace = z.strictObject({
   id: z.string(),
-  /** Where the output that follows begins. */
+  /** The offset of the output that follows. */
   from: z.int().nonnegative(),
-  /** Where it ended just now: what comes before this was printed earlier. */
+  /** The current end of the output. Output before this offset is a replay. */
   to: z.int().nonnegative(),
-  /** Bytes of input that it has got. */
+  /** The number of input bytes that the agent has received. */
   typed: z.int().nonnegative(),
 });
 export type ShellPlace = z.infer<typeof ShellPlace>;
 
-/** The end of a kept terminal, for the audit. Only for managers whose `welcome` names the gate `resumableExec`. */
+/** Reports the end of a resumable exec session, for the audit log. Only for managers with the gate `resumableExec`. */
 export const ShellEnded = z.strictObject({
   t: z.literal('shellEnded'),
-  /** Where it ran: one of the two, as the manager that opened it had it. */
+  /** The target, as the manager specified it: either `taskId` or `container`. */
   taskId: z.string().max(64).optional(),
   container: z.string().max(256).optional(),
   ownerName: z.string().max(512),
-  /** `exit`: its program ended. `closed`: the person ended it. `left`: nobody came back to it. `stopped`: `swarmd` ended. */
+  /**
+   * `exit`: the process exited. `closed`: the user closed it. `left`: it was not resumed in time. `stopped`: `swarmd`
+   * stopped.
+   */
   why: z.enum(['exit', 'closed', 'left', 'stopped']),
   exitCode: z.int().optional(),
 });

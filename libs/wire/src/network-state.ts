@@ -2,12 +2,12 @@ import { z } from 'zod';
 
 import { PortConfig } from '@skep/model';
 
-/** A cluster network as an agent needs to know it to build its share. */
+/** The part of a cluster network that an agent needs to set it up locally. */
 export const WireNetwork = z.strictObject({
   id: z.string(),
   name: z.string(),
   vni: z.int(),
-  /** CIDR of the network and the address kept for the hosts' side. */
+  /** Each subnet in CIDR notation, with the gateway address that is reserved for the hosts. */
   subnets: z.array(z.strictObject({ subnet: z.string(), gateway: z.string() })),
   isInternal: z.boolean(),
   isIngress: z.boolean(),
@@ -16,7 +16,7 @@ export const WireNetwork = z.strictObject({
 });
 export type WireNetwork = z.infer<typeof WireNetwork>;
 
-/** Another host of the cluster: where VXLAN packets for its tasks go. */
+/** Another node of the cluster, as the VXLAN tunnel endpoint for its tasks. */
 export const WirePeer = z.strictObject({
   nodeId: z.string(),
   hostname: z.string(),
@@ -26,37 +26,37 @@ export const WirePeer = z.strictObject({
 });
 export type WirePeer = z.infer<typeof WirePeer>;
 
-/** A service that is reachable on networks this node takes part in, or through the routing mesh. */
+/** A service that is reachable on one of this node's networks, or through the routing mesh. */
 export const WireService = z.strictObject({
   id: z.string(),
   name: z.string(),
   mode: z.enum(['vip', 'dnsrr']),
-  /** Plain addresses, one per network. */
+  /** One VIP per network, without prefix length. */
   virtualIps: z.array(z.strictObject({ networkId: z.string(), address: z.string() })),
   /** Ports published in ingress mode (publishedPort is always set). */
   ingressPorts: z.array(PortConfig),
-  /** Published ports whose connections go to all tasks alike, not first to those of the host they came to. */
+  /** Published ports that are balanced evenly over all tasks, instead of preferring tasks on the receiving node. */
   evenPorts: z.array(z.int()).optional(),
-  /** Extra names per network. */
+  /** DNS aliases per network. */
   aliases: z.array(z.strictObject({ networkId: z.string(), names: z.array(z.string()) })),
 });
 export type WireService = z.infer<typeof WireService>;
 
 /**
- * The address of a running task, or of a container that is none, on one network. Only endpoints that may receive new traffic
- * carry `isServing`.
+ * The address of a running task or standalone container on one network. Only endpoints with `isServing` receive new
+ * traffic.
  */
 export const WireEndpoint = z.strictObject({
   /** `<taskId>/<networkId>`. */
   id: z.string(),
   taskId: z.string(),
-  /** Or that of the container. */
+  /** For a standalone container, its name. */
   taskName: z.string(),
-  /** Empty for a container by itself, of which several may have one name. */
+  /** Empty for a standalone container. Several of those can have the same name. */
   serviceId: z.string(),
   nodeId: z.string(),
   networkId: z.string(),
-  /** Plain address. */
+  /** Without prefix length. */
   address: z.string(),
   isServing: z.boolean(),
   /** Aliases of a standalone container, or the host names of a task. Sent from session level 8 on. */

@@ -2,17 +2,17 @@ import { z } from 'zod';
 
 import { RegistryCredentials } from '@skep/model';
 
-/** The forms may grow: what one side does not know it passes over. */
+/** Requests registry credentials for a pull. These schemas ignore unknown fields, for forward compatibility. */
 export const PullLoginRequest = z.object({
   t: z.literal('pullLogin'),
-  /** The task that needs the image: one of the asking node. */
+  /** The task that needs the image. It must be assigned to the calling node. */
   taskId: z.string(),
   image: z.string().max(1024),
-  /** Logins that the registry has refused for this pull. */
+  /** The IDs of the credentials that the registry has rejected for this pull. */
   refused: z.array(z.string()).max(100),
 });
 
-/** Never logged, and kept for the pull alone. */
+/** Never logged, and held only for the duration of the pull. */
 export const PullLogin = z.object({ id: z.string(), credentials: RegistryCredentials });
 export type PullLogin = z.infer<typeof PullLogin>;
 

@@ -11,10 +11,10 @@ import { ShellEnded, ShellPlace, ShellWish } from './kept-shell.ts';
 import { UsageReport } from './usage.ts';
 import { VOLUME_STREAMS, VolumeReport } from './volumes.ts';
 
-/** Version of this protocol. A manager refuses agents whose major version it does not know. */
+/** The major version of the session protocol. A manager rejects agents with an unknown version. */
 export const SESSION_PROTOCOL_VERSION = 1;
 
-/** WebSocket close code by which an agent says that it is restarted, and back in a moment; earlier managers pass over it. */
+/** The WebSocket close code of an agent that is restarting and will reconnect shortly. Older managers ignore it. */
 export const CLOSE_RESTART = 1012;
 
 export const ManagerAddress = z.strictObject({
@@ -27,7 +27,7 @@ export type ManagerAddress = z.infer<typeof ManagerAddress>;
 
 const logSelection = {
   follow: z.boolean(),
-  /** Last lines to begin with; -1 for all. */
+  /** The number of recent lines to start with; -1 for all. */
   tail: z.int().min(-1),
   sinceMs: z.int().optional(),
   untilMs: z.int().optional(),
@@ -36,7 +36,7 @@ const logSelection = {
 };
 
 const execution = {
-  /** Empty: the first of bash, ash, sh that exists. */
+  /** If empty, runs the first of bash, ash and sh that exists. */
   command: z.array(z.string()),
   tty: z.boolean(),
   cols: z.int().positive().optional(),
@@ -44,25 +44,25 @@ const execution = {
   user: z.string().optional(),
   env: z.array(z.string()).optional(),
   workingDir: z.string().optional(),
-  /** Only for agents with the gate `resumableExec`. */
+  /** Makes the session resumable. Only for agents with the gate `resumableExec`. */
   shell: ShellWish.optional(),
 };
 
 /** Streams about a host rather than its tasks. Only for agents with the gate `hostStreams`. */
 export const HostStreamOpen = z.discriminatedUnion('kind', [
-  /** The answer comes as `data`. */
+  /** The response arrives as `data`. */
   z.strictObject({ kind: z.literal('host'), question: HostQuestion }),
-  /** As `logs` and `exec`, of any container. */
+  /** Like `logs` and `exec`, for any container. */
   z.strictObject({ kind: z.literal('containerLogs'), container: z.string(), ...logSelection }),
   z.strictObject({ kind: z.literal('containerExec'), container: z.string(), ...execution }),
-  /** A file of a volume, or a tar of whatever is at the path. */
+  /** Reads a file of a volume, or a tar archive of the path. */
   z.strictObject({
     kind: z.literal('readFile'),
     volume: z.string(),
     path: z.string().max(4096),
     asTar: z.boolean(),
   }),
-  /** Makes or replaces a file of a volume, once all of it has come. */
+  /** Creates or replaces a file of a volume, after all its data has arrived. */
   z.strictObject({ kind: z.literal('writeFile'), volume: z.string(), path: z.string().max(4096) }),
   ...VOLUME_STREAMS,
 ]);
@@ -76,22 +76,22 @@ export const StatsOpen = z.strictObject({
   everyMs: z.int().min(500),
 });
 
-/** Kinds of streams a manager may open on an agent through its session. */
+/** The streams that a manager can open on an agent's session. */
 export const StreamOpen = z.discriminatedUnion('kind', [
   LogsOpen,
   ExecOpen,
   StatsOpen,
-  /** For backups, as the next two are: names of the volumes whose files are on the host itself, as JSON. Session level 4. */
+  /** Lists the names of the local volumes, as JSON. This and the next two are for backups, from session level 4 on. */
   z.strictObject({ kind: z.literal('listVolumes') }),
-  /** What is in a volume, as a tar. */
+  /** Exports a volume as a tar archive. */
   z.strictObject({ kind: z.literal('saveVolume'), name: z.string() }),
-  /** Makes a volume out of a tar; one that is there must be empty. */
+  /** Creates a volume from a tar archive. An existing volume must be empty. */
   z.strictObject({ kind: z.literal('loadVolume'), name: z.string() }),
   ...HostStreamOpen.options,
 ]);
 export type StreamOpen = z.infer<typeof StreamOpen>;
 
-/** One log line as it travels: time in nanoseconds as a decimal string, so that it survives JSON. */
+/** One log line. The timestamp is a decimal string of nanoseconds, because a JSON number would lose precision. */
 export const LogLine = z.strictObject({
   tsNs: z.string(),
   stream: z.enum(['stdout', 'stderr']),
@@ -111,9 +111,9 @@ export const TaskStats = z.strictObject({
 export type TaskStats = z.infer<typeof TaskStats>;
 
 /**
- * A piece of a stream, in either direction. `logs` send `lines`; `stats` send `stats`; `exec` sends `data` with
- * `channel` (stdin from the manager, stdout or stderr from the agent), `resize`, and at the end `exitCode`; volumes go as
- * `data` on stdout or stdin.
+ * One frame of a stream, in either direction. `logs` sends `lines`, and `stats` sends `stats`. `exec` sends `data` with
+ * `channel` (stdin from the manager, stdout or stderr from the agent), `resize`, and finally `exitCode`. Volume streams
+ * send `data` on stdout or stdin.
  */
 export const StreamPart = z.strictObject({
   t: z.literal('stream'),
@@ -126,11 +126,11 @@ export const StreamPart = z.strictObject({
   end: z.boolean().optional(),
   resize: z.strictObject({ cols: z.int().positive(), rows: z.int().positive() }).optional(),
   exitCode: z.int().optional(),
-  /** The next three are of a command with `shell`. Its agent says this first. */
+  /** This and the next two fields are for resumable exec sessions. The agent sends this one first. */
   shell: ShellPlace.optional(),
-  /** So many more bytes of its output have been shown to the person. */
+  /** Acknowledges this many further bytes of output as delivered to the user. */
   shown: z.int().positive().optional(),
-  /** The person ends it. */
+  /** The user closes the session. */
   hangUp: z.boolean().optional(),
   error: z.strictObject({ code: z.string(), message: z.string() }).optional(),
   /** Flow control: bytes (or lines times 100) the receiver has consumed since its last credit. */
@@ -154,26 +154,26 @@ export const AgentMessage = z.discriminatedUnion('t', [
     t: z.literal('hello'),
     v: z.int(),
     description: NodeDescription,
-    /** Address other hosts reach this one by; absent: the address the session comes from. */
+    /** The address that other nodes use for this one. The default is the source address of the session. */
     advertiseAddr: z.string().optional(),
     dataPathAddr: z.string().optional(),
     availability: z.enum(['active', 'pause', 'drain']).optional(),
-    /** The last assignments this agent holds; the manager may resume from it. */
+    /** The version of the agent's current assignment set. The manager may resume from it. */
     holds: z.string().optional(),
   }),
   z.strictObject({ t: z.literal('heartbeat') }),
   LeaderRequest,
   z.strictObject({
     t: z.literal('status'),
-    /** Echoed in `statusAck`: the agent keeps a status until it is acknowledged as committed. */
+    /** Echoed in `statusAck`. The agent retains a status until it is acknowledged as committed. */
     batch: z.int().positive(),
     updates: z.array(z.strictObject({ taskId: z.string(), status: TaskStatus })).max(10_000),
   }),
   z.strictObject({ t: z.literal('description'), description: NodeDescription }),
   z.strictObject({ t: z.literal('resync') }),
-  /** The node leaves of its own will; its tasks are moved at once. */
+  /** The node is leaving the cluster. Its tasks are rescheduled immediately. */
   z.strictObject({ t: z.literal('leave') }),
-  /** Sent only when `measure` has asked for it: managers of the first version do not know it. */
+  /** Sent only after `measure` has requested it, because the oldest managers do not support it. */
   UsageReport,
   ImageReport,
   VolumeReport,
@@ -195,9 +195,8 @@ export const ManagerMessage = z.discriminatedUnion('t', [
     heartbeatMs: z.int().positive(),
     managers: z.array(ManagerAddress).max(64),
     dataPathPort: z.int(),
-    /** Name and id of the cluster. */
     cluster: z.strictObject({ id: z.string(), name: z.string() }),
-    /** What the manager understands, as its agents say it. Only for agents with the gate `resumableExec`. */
+    /** The manager's session level, on the same scale as the agents'. Only for agents with the gate `resumableExec`. */
     level: z.int().optional(),
   }),
   z.strictObject({
@@ -208,19 +207,19 @@ export const ManagerMessage = z.discriminatedUnion('t', [
   LeaderResponse,
   z.strictObject({ t: z.literal('heartbeatAck') }),
   z.strictObject({ t: z.literal('managers'), managers: z.array(ManagerAddress).max(64) }),
-  /** The wanted role of this node changed: renew the certificate, start or stop the manager process. */
+  /** The node's desired role changed. The agent renews its certificate and starts or stops the manager process. */
   z.strictObject({ t: z.literal('role'), role: NodeRole }),
   z.strictObject({ t: z.literal('statusAck'), batch: z.int().positive() }),
   Assignments,
   z.strictObject({ t: z.literal('open'), streamId: z.int().positive(), open: StreamOpen }),
   z.strictObject({ t: z.literal('close'), streamId: z.int().positive() }),
-  /** This node was removed from the cluster: stop the tasks, forget the identity. */
+  /** The node was removed from the cluster. The agent stops its tasks and deletes its identity. */
   z.strictObject({ t: z.literal('removed') }),
   /** Instead of `welcome`: this node has a live session from `addr`. Only for agents of session level 9 or later. */
   z.strictObject({ t: z.literal('cloned'), addr: z.string(), cloneAddr: z.string() }),
-  /** Wants a `usage` at this pace from now on. Only for agents of session level 2 or later. */
+  /** Sets the reporting interval for `usage`. Only for agents of session level 2 or later. */
   z.strictObject({ t: z.literal('measure'), everyMs: z.int().min(1_000) }),
-  /** An upgrade of the cluster is under way: see the call `reportUpgrade`. Only for agents of session level 3 or later. */
+  /** A cluster upgrade is in progress; see the call `reportUpgrade`. Only for agents of session level 3 or later. */
   z.strictObject({ t: z.literal('upgrade') }),
   StreamPart,
 ]);

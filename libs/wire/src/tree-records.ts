@@ -12,7 +12,7 @@ export interface TreeEntry {
   readonly uid: number;
   readonly gid: number;
   readonly mtimeNs: bigint;
-  /** Of a regular file; 0 otherwise. */
+  /** The size of a regular file; 0 otherwise. */
   readonly size: number;
   /** `st_rdev` of a device; 0 otherwise. */
   readonly device: number;

@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { PackageDigest, UpgradeOrder, UpgradeReport } from '@skep/model';
 
-/** Bytes of a package in one answer: the connection also carries what else the leader has to say. */
+/** Package bytes per response. It is small, because the connection also carries the leader's other responses. */
 export const PACKAGE_PART_BYTES = 256 * 1024;
 
 /** Reports a node's progress. The response is its next step. */

@@ -1,14 +1,14 @@
 import { z } from 'zod';
 
 /**
- * What a node tells of each of its tasks, in this order. Names are only ever added at the end: a reader takes those it
- * knows, and what an older writer does not tell is unknown. `...Total` grow since the container started.
+ * The metrics of a task, in wire order. The list is append-only: a reader ignores extra values, and treats those that
+ * an older writer omits as unknown. `...Total` are counters since the container started.
  */
 export const TASK_FIGURES = [
   'cpuSecondsTotal',
-  /** Time in which the container wanted to run and its limit of CPU did not let it. */
+  /** Time that the container was throttled by its CPU limit. */
   'throttledSecondsTotal',
-  /** Without the page cache that could go at once, as `docker stats` shows it. */
+  /** Excludes reclaimable page cache, as in `docker stats`. */
   'memoryBytes',
   'receivedBytesTotal',
   'sentBytesTotal',
@@ -18,9 +18,9 @@ export const TASK_FIGURES = [
   'oomKillsTotal',
 ] as const;
 
-/** What a node tells of itself, by the same rules. `...Total` grow since the host started. */
+/** The metrics of a node, with the same rules. `...Total` are counters since boot. */
 export const HOST_FIGURES = [
-  /** A steady clock of the node at the time of the measurement: rates are taken by it. */
+  /** The node's monotonic clock at the time of the sample, for computing rates. */
   'atSeconds',
   'cpuSecondsTotal',
   'cpus',
@@ -29,34 +29,34 @@ export const HOST_FIGURES = [
   'load15',
   'memoryBytes',
   'memoryFreeBytes',
-  /** Of the file system that holds images, containers and volumes. */
+  /** The file system that holds images, containers and volumes. */
   'diskBytes',
   'diskFreeBytes',
   'files',
   'filesFree',
-  /** Of the interfaces that lead out of the host. */
+  /** Traffic on the host's external interfaces. */
   'receivedBytesTotal',
   'sentBytesTotal',
 ] as const;
 
-/** Figures by name; one that is not there is not known. */
+/** Metric values by name. A missing value is unknown. */
 export type Figures<Name extends string> = Partial<Readonly<Record<Name, number>>>;
 export type TaskFigures = Figures<(typeof TASK_FIGURES)[number]>;
 export type HostFigures = Figures<(typeof HOST_FIGURES)[number]>;
 
-/** One measurement of a whole node. The figures are packed: hundreds of hosts send this again and again. */
+/** One sample of a node and its tasks. The values are packed, because hundreds of nodes send this periodically. */
 export const UsageReport = z.strictObject({
   t: z.literal('usage'),
   host: z.instanceof(Uint8Array),
   taskIds: z.array(z.string().max(64)).max(10_000),
-  /** As many figures for each task as for every other, in the order of `taskIds`. */
+  /** One fixed-width row per task, in the order of `taskIds`. */
   tasks: z.instanceof(Uint8Array),
 });
 export type UsageReport = z.infer<typeof UsageReport>;
 
 const FIGURE_BYTES = 8;
 
-/** Puts figures one after another as 64-bit floats, little-endian; what is not known is NaN. */
+/** Packs metrics as consecutive little-endian 64-bit floats. An unknown value is NaN. */
 export function packFigures<Name extends string>(
   names: readonly Name[],
   rows: readonly Figures<Name>[],
@@ -73,7 +73,7 @@ export function packFigures<Name extends string>(
   return bytes;
 }
 
-/** Reads row `index` of `count` rows that {@link packFigures} made, perhaps in a version with other names at the end. */
+/** Decodes row `index` of `count` rows from {@link packMetrics}. The writer may have had more or fewer names. */
 export function unpackFigures<Name extends string>(
   names: readonly Name[],
   bytes: Uint8Array,
@@ -85,7 +85,7 @@ export function unpackFigures<Name extends string>(
   let offset = index * width * FIGURE_BYTES;
   const end = offset + Math.min(width, names.length) * FIGURE_BYTES;
   for (const name of names) {
-    // Without any rows there is no width either.
+    // Negated, because the width is NaN if there are no rows.
     if (!(offset < end)) {
       break;
     }

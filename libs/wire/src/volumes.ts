@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { Labels, ObservedVolume } from '@skep/model';
 
-/** Most volumes in one report. A report of this length may be incomplete. */
+/** Maximum volumes in one report. A report of this length may be incomplete. */
 export const VOLUME_REPORT_MAX = 10_000;
 
 const Name = z.string().regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}$/);
@@ -21,7 +21,7 @@ export const VolumeReport = z.strictObject({
 });
 export type VolumeReport = z.infer<typeof VolumeReport>;
 
-/** Requests of the leader, as members of `HostQuestion`. Each can be repeated safely. */
+/** Requests of the leader, as members of `HostRequest`. All are idempotent. */
 export const VOLUME_REQUESTS = [
   /** Looks for a data directory. */
   z.strictObject({ ask: z.literal('findDirectory'), path: z.string().startsWith('/').max(4096) }),

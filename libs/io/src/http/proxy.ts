@@ -1,19 +1,19 @@
 import { containsIp, fail, ok, parseIp, parsePrefix, type IpAddress, type Result } from '@skep/kernel';
 
-/** Which HTTP proxies lead to registries. Empty texts mean none. */
+/** Outbound HTTP proxy settings. An empty string means no proxy. */
 export interface ProxySettings {
-  /** For registries and mirrors that are spoken to in plain HTTP. */
+  /** The proxy for `http:` URLs. */
   readonly http?: string;
-  /** For all others. */
+  /** The proxy for `https:` URLs. */
   readonly https?: string;
-  /** Hosts that are reached without a proxy: names, addresses, networks; separated by commas or spaces. */
+  /** `NO_PROXY`: names, addresses and CIDR ranges that bypass the proxy, separated by commas or spaces. */
   readonly none?: string;
 }
 
 const SCHEME = /^[a-z][a-z0-9+.-]*:\/\//i;
 const LOOPBACK = ['127.0.0.0/8', '::1'];
 
-/** What a request is for, as far as exceptions name it. */
+/** The destination of a request, for matching against `NO_PROXY`. */
 interface Target {
   /** Lower case, without brackets. */
   readonly host: string;
@@ -22,8 +22,7 @@ interface Target {
 }
 
 /**
- * The proxies of an environment, with the names that other programs read, in either case. What is `given` otherwise wins,
- * also where it is empty.
+ * Reads `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`, in upper or lower case. `overrides` take precedence, even if empty.
  */
 export function proxiesOf(
   environment: Readonly<Record<string, string | undefined>>,
@@ -39,7 +38,7 @@ export function proxiesOf(
   };
 }
 
-/** Reads a proxy's address: `http://user:password@proxy:3128`, `https://proxy`, or `proxy:3128`. */
+/** Parses a proxy address: `http://user:password@proxy:3128`, `https://proxy`, or `proxy:3128`. */
 export function parseProxy(text: string): Result<URL> {
   const trimmed = text.trim();
   const full = SCHEME.test(trimmed) ? trimmed : `http://${trimmed}`;
@@ -53,14 +52,17 @@ export function parseProxy(text: string): Result<URL> {
   return ok(url);
 }
 
-/** An address as it may be shown. */
+/** Removes the user name and password from an address, for display. */
 export function withoutCredentials(address: string): string {
   const scheme = SCHEME.exec(address)?.[0] ?? '';
   const rest = address.slice(scheme.length);
   return scheme + rest.slice(rest.lastIndexOf('@') + 1);
 }
 
-/** The text of the proxy that leads to `url`; undefined: straight on. This host itself never needs one. */
+/**
+ * Returns the proxy address for `url`, or undefined for a direct connection. Loopback addresses always bypass the
+ * proxy.
+ */
 export function proxyFor(url: URL, proxies: ProxySettings): string | undefined {
   const proxy = url.protocol === 'https:' ? proxies.https : proxies.http;
   return proxy === undefined || proxy.trim() === '' || isExcepted(url, proxies.none ?? '')
@@ -96,7 +98,7 @@ function isNamedBy(entry: string, { host, port, address }: Target): boolean {
   if (wanted !== undefined || address !== undefined) {
     return wanted !== undefined && wanted.family === address?.family && wanted.value === address.value;
   }
-  // `example.net` means itself and all below it; `.example.net` and `*.example.net` only what is below.
+  // `example.net` matches the domain and its subdomains; `.example.net` and `*.example.net` match only subdomains.
   const suffix = wholeName(name.replace(/^\*\./, '.'));
   return host.endsWith(suffix.startsWith('.') ? suffix : `.${suffix}`) || host === suffix;
 }
@@ -105,7 +107,7 @@ function unbracketed(host: string): string {
   return host.replace(/^\[(.+)\]$/, '$1');
 }
 
-/** A name without the dot that it may end with. */
+/** Lowercases a host name and removes its trailing dot. */
 function wholeName(name: string): string {
   return name.toLowerCase().replace(/(.)\.$/, '$1');
 }

@@ -2,7 +2,7 @@ import { FUNCTIONS, type TemplateFunctions } from './functions.ts';
 import { refuse, type Progress } from './lexer.ts';
 import type { Expression, Node } from './parser.ts';
 
-/** Fields that data has; null for one with anything below it, or nothing. */
+/** The field names of the template data. Null means that the nested fields are not checked. */
 export interface Fields {
   readonly [name: string]: Fields | null;
 }
@@ -11,11 +11,11 @@ interface Surroundings {
   readonly functions: TemplateFunctions;
   readonly progress: Progress;
   readonly root: Fields | null;
-  /** What a dot stands for. */
+  /** The fields of `.`. */
   readonly dot: Fields | null;
 }
 
-/** Refuses functions that nobody knows, and fields where they are known, whether or not the template comes that far. */
+/** Statically rejects unknown functions and unknown fields, including those in branches that never execute. */
 export function checkNodes(nodes: readonly Node[], around: Surroundings): void {
   for (const node of nodes) {
     if (!('value' in node)) {
@@ -31,7 +31,7 @@ export function checkNodes(nodes: readonly Node[], around: Surroundings): void {
   }
 }
 
-/** The fields of its value, where they are known. */
+/** Checks an expression and returns the fields of its value, or null if they are unknown. */
 function checkExpression(expression: Expression, around: Surroundings): Fields | null {
   switch (expression.kind) {
     case 'literal':

@@ -1,6 +1,6 @@
 import { refuse } from './lexer.ts';
 
-/** How Go prints a value. */
+/** Formats a value like Go's `%v`. */
 export function show(value: unknown): string {
   if (value === undefined || value === null) {
     return '<no value>';
@@ -15,7 +15,7 @@ export function show(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** What counts as nothing in `if`, `and`, `or`. */
+/** Go's truthiness for `if`, `and` and `or`: zero values and empty collections are false. */
 export function isTrue(value: unknown): boolean {
   if (value === null || typeof value !== 'object') {
     return Boolean(value);
@@ -69,7 +69,7 @@ function printf(format: unknown, ...args: readonly unknown[]): string {
   });
 }
 
-/** As Go does: a blank between two values of which none is a text. */
+/** Like Go's `fmt.Sprint`: adds a space between two operands if neither is a string. */
 const print = (...args: readonly unknown[]): string =>
   args
     .map((value, index) => {
@@ -80,7 +80,9 @@ const print = (...args: readonly unknown[]): string =>
 
 export type TemplateFunctions = Readonly<Record<string, (...args: readonly unknown[]) => unknown>>;
 
-/** The functions of Go's templates and those that Docker adds; `and` and `or` are where arguments are looked at. */
+/**
+ * The built-in functions of Go templates, plus Docker's. The evaluator implements `and` and `or`, which short-circuit.
+ */
 export const FUNCTIONS: TemplateFunctions = {
   eq: (first, ...others) => others.some((other) => compare(first, other) === 0),
   ge: (a, b) => compare(a, b) >= 0,

@@ -1,4 +1,4 @@
-/** A piece of a template: text, or what stands between `{{` and `}}`. */
+/** A segment of a template: literal text, or an action between `{{` and `}}`. */
 export type Piece =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'action'; readonly tokens: readonly Token[] };
@@ -7,7 +7,7 @@ export type Token =
   | { readonly kind: 'word' | 'field' | 'variable' | 'sign'; readonly text: string }
   | { readonly kind: 'literal'; readonly value: unknown };
 
-/** What is wrong with a template, for whoever knows its line and whose it is. */
+/** An error in a template. `compileTemplate` catches it and adds the template's name and the line. */
 export class TemplateProblem extends Error {
   override readonly name = 'TemplateProblem';
 }
@@ -16,14 +16,14 @@ export function refuse(message: string): never {
   throw new TemplateProblem(message);
 }
 
-/** Where a template is being read or filled in. Lines count from 1. */
+/** The current position of parsing or execution. Lines start at 1. */
 export interface Progress {
   line: number;
 }
 
 /**
- * Cuts a template into pieces; `{{-` and `-}}` take the blanks beside them, comments go. Each piece is read when it is
- * asked for, with its line in `progress`.
+ * Splits a template into segments. `{{-` and `-}}` trim the adjacent whitespace, and comments are dropped. It is lazy,
+ * so `progress` holds the line of the current segment.
  */
 export function* cut(template: string, progress: Progress): Generator<Piece> {
   let position = 0;
@@ -57,7 +57,7 @@ export function* cut(template: string, progress: Progress): Generator<Piece> {
   }
 }
 
-/** Where the `}}` is that ends an action: not one inside quotes. */
+/** Returns the index of the `}}` that closes an action, skipping quoted strings. */
 function endOf(text: string, from: number): number {
   const part = /"(?:[^"\\\n]|\\.)*"|`[^`]*`|'(?:[^'\\\n]|\\.)*'|\/\*[^]*?\*\/|\}\}|[^]/gy;
   part.lastIndex = from;

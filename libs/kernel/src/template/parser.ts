@@ -1,9 +1,8 @@
 import { cut, refuse, type Piece, type Progress, type Token } from './lexer.ts';
 
-/** A value in a template. */
 export type Expression =
   | { readonly kind: 'literal'; readonly value: unknown }
-  /** Fields of the data at hand, or of a variable. */
+  /** A field path, relative to `.` or to the variable `from`. */
   | { readonly kind: 'path'; readonly from: string | undefined; readonly names: readonly string[] }
   | { readonly kind: 'call'; readonly name: string; readonly args: readonly Expression[] }
   | { readonly kind: 'member'; readonly of: Expression; readonly names: readonly string[] };
@@ -16,21 +15,21 @@ export type Node =
       readonly kind: 'set';
       readonly line: number;
       readonly name: string;
-      /** `:=`: it is there until the block ends, and hides one of that name outside. */
+      /** `:=` declares a variable until the end of the block, shadowing any outer one. `=` assigns. */
       readonly isNew: boolean;
       readonly value: Expression;
     }
   | {
       readonly kind: 'if' | 'with' | 'range';
       readonly line: number;
-      /** Names of `{{range $key, $value := ...}}`, or the one of `{{with $x := ...}}`. */
+      /** The variables of `{{range $key, $value := ...}}` or `{{with $x := ...}}`. */
       readonly names: readonly string[];
       readonly value: Expression;
       readonly then: readonly Node[];
       readonly otherwise: readonly Node[];
     };
 
-/** @throws TemplateProblem about the line in `progress`. */
+/** @throws TemplateProblem for a syntax error; `progress` then holds its line. */
 export function parseTemplate(template: string, progress: Progress): Node[] {
   const reader = new Reader(cut(template, progress), progress);
   const nodes = reader.nodes();
@@ -42,7 +41,7 @@ const NOT_THERE = new Set(['define', 'template', 'block']);
 class Reader {
   readonly #pieces: Iterator<Piece>;
   readonly #progress: Progress;
-  /** The `end` or `else` that nodes stopped at. */
+  /** The `end` or `else` at which `nodes` stopped. */
   next: string | undefined;
   #rest: readonly Token[] = [];
   #loops = 0;
@@ -106,7 +105,7 @@ class Reader {
   }
 }
 
-/** `$x := value`, `$key, $value := value`, or a value alone. */
+/** Parses `$x := value`, `$key, $value := value`, or a bare value. */
 function head(tokens: readonly Token[]): { names: string[]; value: Expression } {
   const at = tokens.findIndex((token) => token.kind === 'sign' && token.text === ':=');
   const names = tokens
@@ -123,7 +122,7 @@ function statement(tokens: readonly Token[], line: number): Node {
     : { kind: 'print', line, value: pipeline(tokens) };
 }
 
-/** `value | function argument`: what is before the sign becomes the last argument of what is behind it. */
+/** Parses `value | function argument`. The left side becomes the last argument of the right side. */
 function pipeline(tokens: readonly Token[]): Expression {
   let value: Expression | undefined;
   for (const part of split(tokens)) {
@@ -139,7 +138,7 @@ function pipeline(tokens: readonly Token[]): Expression {
   return value ?? refuse('missing value');
 }
 
-/** The commands of a pipeline: cut at each `|` that is not in parentheses. */
+/** Splits a pipeline into commands at each `|` outside parentheses. */
 function split(tokens: readonly Token[]): Token[][] {
   const parts: Token[][] = [[]];
   let depth = 0;

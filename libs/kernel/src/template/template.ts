@@ -6,28 +6,28 @@ import { parseTemplate, type Expression, type Node } from './parser.ts';
 
 export type { TemplateFunctions } from './functions.ts';
 
-/** A Go template (text/template), ready to be filled in. */
+/** A compiled Go template (text/template). */
 export type Template = (data: unknown) => string;
 
 export interface TemplateOptions {
-  /** Whose template it is: begins each error. */
+  /** The name of the template, which prefixes each error message. */
   readonly what: string;
-  /** Besides those of Go and Docker. */
+  /** Functions in addition to those of Go and Docker. */
   readonly functions?: TemplateFunctions;
-  /** Fields of the data, where they are known: others are refused before it is filled in. */
+  /** The fields of the data. If set, other fields are rejected at compile time. */
   readonly fields?: Fields;
-  /** Stands for what is not there. Absent: Go's `<no value>`. */
+  /** Replaces missing values. The default is Go's `<no value>`. */
   readonly missing?: string;
 }
 
-/** Longest text that a template may make, and any value on the way there. */
+/** Maximum length of the output and of any intermediate string. */
 const LENGTH_MAX = 4 * 1024 * 1024;
 const STEPS_MAX = 1_000_000;
 
 /**
- * Reads a template. Names of fields match whatever their case, so that `.Spec.Name` finds `spec.name`.
- * @throws SwarmError `invalid_argument` with the line of what is no template; so does the one that it answers, for what is
- *   seen only when it is filled in.
+ * Compiles a template. Field names are case-insensitive, so `.Spec.Name` finds `spec.name`.
+ * @throws SwarmError `invalid_argument` with the line of a syntax error. The returned function throws the same for
+ * execution errors.
  */
 export function compileTemplate(text: string, options: TemplateOptions): Template {
   const { functions = {}, fields = null } = options;
@@ -58,11 +58,13 @@ export function compileTemplate(text: string, options: TemplateOptions): Templat
 interface Scope {
   readonly data: unknown;
   readonly variables: Variables;
-  /** Whether `data` is the whole object: there an unknown field is a mistake, further down it may be absent. */
+  /**
+   * Whether `data` is the root object. An unknown field is an error at the root, but may be absent in nested objects.
+   */
   readonly isTop: boolean;
 }
 
-/** Variables of a block, over those of the blocks around it. */
+/** The variables of a block, chained to those of the enclosing blocks. */
 class Variables {
   readonly #own = new Map<string, unknown>();
   readonly #outer: Variables | undefined;
@@ -92,7 +94,7 @@ class Variables {
   }
 }
 
-/** How a block ended. */
+/** The loop control statement that ended a block, if any. */
 type Ending = 'break' | 'continue' | undefined;
 
 class Filling {
@@ -199,7 +201,7 @@ class Filling {
     return undefined;
   }
 
-  /** Lists by number, mappings by key, and a number counts from 0. */
+  /** Returns the key-value pairs for `range`: of a list, of a map, or the integers from 0 to a number. */
   #itemsOf(value: unknown): readonly (readonly [unknown, unknown])[] {
     if (typeof value === 'number') {
       const count = value > STEPS_MAX ? refuse('too many evaluation steps') : Math.max(0, Math.floor(value));
@@ -237,7 +239,7 @@ class Filling {
 
   #call({ name, args }: Extract<Expression, { readonly kind: 'call' }>, scope: Scope): unknown {
     if (name === 'and' || name === 'or') {
-      // The first value that decides, or the last; what is behind it is not looked at.
+      // Short-circuit: returns the first deciding value, or the last one.
       let value: unknown;
       for (const arg of args) {
         value = this.#evaluate(arg, scope);

@@ -1,23 +1,22 @@
-/** One row of the table that benchmarks print: a measurement, and what another system took for the same work. */
+/** One row of a benchmark table: a measurement, and the result of another system for the same workload. */
 export interface BenchFigure {
   readonly work: string;
-  /** Of rates (`/s`) the more the better, of all others the less. */
+  /** Higher is better for rates (`/s`), lower for all other units. */
   readonly unit: 's' | 'ms' | 'us' | '%' | 'MB' | 'KB' | '/s' | 'Gbit/s';
   readonly value: number;
   /** Measured in the same run. */
   readonly peer?: { readonly name: string; readonly value: number };
-  /** What is aimed for: `8x` of the peer, or a figure. */
+  /** The target: a ratio to the peer such as `8x`, or an absolute value. */
   readonly goal?: string;
 }
 
-/** The middle value; of an even number the mean of the two in the middle. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   const middle = sorted.slice(Math.ceil(sorted.length / 2) - 1, Math.floor(sorted.length / 2) + 1);
   return middle.reduce((sum, value) => sum + value, 0) / middle.length;
 }
 
-/** How many times better than the peer; undefined where there is none. */
+/** Returns the improvement factor over the peer, or undefined without a peer. */
 export function timesBetter({ unit, value, peer }: BenchFigure): number | undefined {
   if (peer === undefined) {
     return undefined;
@@ -30,7 +29,7 @@ function inWords(value: number, unit: string): string {
   return `${value.toFixed(digits)}${unit.startsWith('/') ? '' : ' '}${unit}`;
 }
 
-/** The rows as a table in Markdown, which a terminal shows as well. */
+/** Formats the rows as an aligned Markdown table. */
 export function figureTable(figures: readonly BenchFigure[]): string {
   const head = ['Work', 'Skep', 'Peer', 'Times better', 'Goal'];
   const rows = figures.map((figure): readonly string[] => {

@@ -3,10 +3,7 @@ type Check = () => boolean | Promise<boolean>;
 const LOOK_MS = 5;
 const TIMEOUT_MS = 15_000;
 
-/**
- * For tests: waits until something is so, looking often. Fails with what was waited for: by its name, or by the question
- * as it stands in the test.
- */
+/** Polls until `check` returns true. The timeout error includes the description, or else the source of `check`. */
 export async function until(
   ...wanted:
     | readonly [check: Check, timeoutMs?: number]
