@@ -21,7 +21,7 @@ function handLoop(): { jobs: DueJobs; clock: ManualClock; look: () => void } {
   return { jobs, clock, look };
 }
 
-test('short jobs run together, long ones with a look at what has arrived after each; all in order', () => {
+test('runs jobs in order, batches short ones and yields after a long one', () => {
   const { jobs, clock, look } = handLoop();
   const done: string[] = [];
   for (const [name, ms] of [
@@ -45,7 +45,7 @@ test('short jobs run together, long ones with a look at what has arrived after e
   expect(done.join('')).toBe('abcdef');
 });
 
-test('a cancelled job does not run, and costs the others nothing', () => {
+test('skips a cancelled job without delaying the others', () => {
   const { jobs, look } = handLoop();
   const done: string[] = [];
   jobs.add(() => done.push('a'));

@@ -10,7 +10,7 @@ test('doubles the delay up to the limit, also after the power has overflowed', (
   ]);
 });
 
-test('takes another factor, and has no limit by default', () => {
+test('accepts a custom factor, and has no limit by default', () => {
   expect(backoffMs(10, { baseMs: 100, factor: 3 })).toBe(5_904_900);
 });
 

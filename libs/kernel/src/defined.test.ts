@@ -8,7 +8,7 @@ interface Sample {
   readonly parts?: readonly (string | undefined)[];
 }
 
-test('what is undefined is not there, and everything else stays, empty and false things too', () => {
+test('removes undefined properties and keeps other falsy values', () => {
   const sample = defined<Sample>({ name: '', size: undefined, parts: [undefined] });
   expect(Object.keys(sample)).toEqual(['name', 'parts']);
   expect(sample).toStrictEqual({ name: '', parts: [undefined] });

@@ -9,8 +9,8 @@ import {
   toErrorRecord,
 } from './errors.ts';
 
-describe('error faces', () => {
-  test.each(ERROR_CODES)('%s has a face that is an error on every side', (code) => {
+describe('error mappings', () => {
+  test.each(ERROR_CODES)('%s maps to error statuses, a non-zero exit code and a title', (code) => {
     const face = ERROR_FACES[code];
     expect(face.httpStatus).toBeGreaterThanOrEqual(400);
     expect(face.dockerStatus).toBeGreaterThanOrEqual(400);
@@ -20,7 +20,7 @@ describe('error faces', () => {
 });
 
 describe('error records', () => {
-  test('a SwarmError survives the wire', () => {
+  test('a SwarmError survives a round trip', () => {
     const error = new SwarmError('invalid_argument', 'replicas must be 0 or more', {
       fields: [{ path: 'mode.replicas', code: 'too_small', message: 'must be 0 or more' }],
       details: { given: -1 },
@@ -34,7 +34,7 @@ describe('error records', () => {
     });
   });
 
-  test('anything else becomes internal', () => {
+  test('any other error becomes internal', () => {
     expect(toErrorRecord(new TypeError('x is not a function'))).toEqual({
       code: 'internal',
       message: 'x is not a function',
@@ -42,7 +42,7 @@ describe('error records', () => {
     });
   });
 
-  test('isSwarmError tells codes apart', () => {
+  test('isSwarmError matches by code', () => {
     const error = new SwarmError('not_found', 'service x not found');
     expect(isSwarmError(error, 'not_found')).toBe(true);
     expect(isSwarmError(error, 'internal')).toBe(false);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { decodeFileName, encodeFileName } from './file-name.ts';
 
-test('any bytes survive in a path whose other names are text', () => {
+test('arbitrary bytes round-trip inside a UTF-8 path', () => {
   fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       const path = encodeFileName(`é💾/${decodeFileName(bytes)}`);

@@ -25,14 +25,14 @@ describe('addresses with and without a port', () => {
   });
 
   test.each(['', ':99', 'host:', 'host:port', 'host:70000', '[fd00::a', '[host]:1', 'http://host/', 'a b'])(
-    '"%s" is refused with the forms that are right',
+    'rejects "%s" and lists the valid forms',
     (text) => {
       const parsed = parseHostPort(text);
       expect(parsed.ok ? '' : parsed.error.message).toContain('use HOST, HOST:PORT or [IPV6]:PORT');
     },
   );
 
-  test('give their host, and get a port, whatever they have', () => {
+  test('hostOf returns the host, and withPort adds a default port', () => {
     const addresses = ['10.0.0.1', '10.0.0.1:99', 'm1', 'fd00::a', '[fd00::a]:99'];
     expect(addresses.map(hostOf)).toEqual(['10.0.0.1', '10.0.0.1', 'm1', 'fd00::a', 'fd00::a']);
     expect(addresses.map((address) => withPort(address, 7))).toEqual([
@@ -46,13 +46,13 @@ describe('addresses with and without a port', () => {
   });
 });
 
-describe('addresses to listen on', () => {
-  test('have a port, and may leave out the host', () => {
+describe('listen addresses', () => {
+  test('require a port and may omit the host', () => {
     expect(parseListenAddress(':8377')).toEqual({ ok: true, value: { host: '0.0.0.0', port: 8377 } });
     expect(parseListenAddress('[::1]:0')).toEqual({ ok: true, value: { host: '::1', port: 0 } });
   });
 
-  test.each(['10.0.0.1', '::1', ':', ':x', ':70000', ''])('"%s" is none', (text) => {
+  test.each(['10.0.0.1', '::1', ':', ':x', ':70000', ''])('reject "%s"', (text) => {
     const parsed = parseListenAddress(text);
     expect(parsed.ok ? '' : parsed.error.message).toContain('must be HOST:PORT, [IPV6]:PORT or :PORT');
   });

@@ -35,11 +35,11 @@ describe('addresses', () => {
     ['fe80::', 'fe80::'],
     ['::ffff:10.0.0.1', '::ffff:a00:1'],
     ['10.0.0.1', '10.0.0.1'],
-  ])('%s is written as %s', (text, expected) => {
+  ])('formats %s as %s', (text, expected) => {
     expect(formatIp(requireIp(text))).toBe(expected);
   });
 
-  test('what is formatted is parsed to the same', () => {
+  test('round-trip through formatIp and parseIp', () => {
     fc.assert(
       fc.property(anAddress, (address) => {
         expect(parseIp(formatIp(address))).toEqual(address);
@@ -47,7 +47,7 @@ describe('addresses', () => {
     );
   });
 
-  test('are those that the system takes for one, whatever is written', () => {
+  test('are accepted exactly when net.isIP accepts them', () => {
     const piece = fc.constantFrom(
       ':',
       '::',
@@ -76,7 +76,7 @@ describe('addresses', () => {
   });
 
   test.each(['', '1.2.3', '01.2.3.4', ' 1.2.3.4', '1.2.3.4\n', 'a.b.c.d', 'fe80::1%eth0', '::1 '])(
-    '%j is none',
+    'reject %j',
     (text) => {
       expect(parseIp(text)).toBeUndefined();
       expect(() => requireIp(text, 'gateway')).toThrow(
@@ -85,7 +85,7 @@ describe('addresses', () => {
     },
   );
 
-  test('of the other family are told apart', () => {
+  test('of the wrong family are rejected', () => {
     expect(() => requireIp('fd00::1', 'address', 4)).toThrow(
       /not a valid IPv4 address; example: 10\.20\.0\.5/,
     );
@@ -97,14 +97,14 @@ describe('addresses', () => {
 
 describe('networks', () => {
   test.each(['10.0.0.1', 'fd00::', 'fd00::/129', 'fd00::/x', '10.0.0.0/', '10.0.0.0/33', 'fd00::/64/64'])(
-    '%j is none',
+    'reject %j',
     (text) => {
       expect(parsePrefix(text)).toBeUndefined();
       expect(() => requirePrefix(text)).toThrow(/is not a valid IP network/);
     },
   );
 
-  test('begin where their prefix says, and tell what is in them', () => {
+  test('clear the host bits and contain only their own addresses', () => {
     expect(formatPrefix(requirePrefix('fd00::1:2:3:4/64'))).toBe('fd00::/64');
     expect(formatPrefix(requirePrefix('10.1.2.3/8'))).toBe('10.0.0.0/8');
     const inside = (network: string, text: string): boolean =>
@@ -115,7 +115,7 @@ describe('networks', () => {
     expect(inside('0.0.0.0/0', '255.255.255.255')).toBe(true);
   });
 
-  test('overlap when and only when one holds the first address of the other', () => {
+  test('overlap if and only if one contains the first address of the other', () => {
     const prefix = fc
       .tuple(anAddress, fc.integer({ min: 0, max: 32 }))
       .map(([address, length]) => requirePrefix(`${formatIp(address)}/${String(length)}`));

@@ -14,15 +14,15 @@ test.each([
     { level: 'fatal', msg: 'failed', err: { type: 'E', message: 'm', stack: 'E: m\n    at f' } },
     '<2>failed (err=E: m | at f)\n',
   ],
-])('%j is one line with its priority', (entry, line) => {
+])('formats %j as one line with a priority prefix', (entry, line) => {
   expect(journalLine(`${JSON.stringify(entry)}\n`)).toBe(line);
 });
 
-test('what is no structured line stays as it is', () => {
+test('passes a non-JSON line through', () => {
   expect(journalLine('plain\n')).toBe('plain\n');
 });
 
-test('the journal is told by its file', () => {
+test('isJournal compares device and inode', () => {
   expect(isJournal('8:1234', { dev: 8, ino: 1234 })).toBe(true);
   expect(isJournal('8:1234', { dev: 8, ino: 1235 })).toBe(false);
   expect(isJournal(undefined, { dev: 8, ino: 1234 })).toBe(false);

@@ -8,7 +8,7 @@ import { Prng } from './prng.ts';
 import { formatDurationMs, parseBytes, parseDurationMs } from './units.ts';
 
 describe('codec', () => {
-  test('what goes in comes out, and key order does not matter', () => {
+  test('round-trips, and the encoding does not depend on key order', () => {
     fc.assert(
       fc.property(
         fc.dictionary(
@@ -24,7 +24,7 @@ describe('codec', () => {
     );
   });
 
-  test('hostile bytes are refused with data_loss, never with another error', () => {
+  test('rejects arbitrary bytes only with data_loss', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         try {
@@ -36,7 +36,7 @@ describe('codec', () => {
     );
   });
 
-  test('nesting is limited', () => {
+  test('limits the nesting depth', () => {
     let deep: unknown = 1;
     for (let i = 0; i < 80; i += 1) {
       deep = [deep];
@@ -46,19 +46,19 @@ describe('codec', () => {
 });
 
 describe('prng', () => {
-  test('the same seed gives the same draws, and a fork does not move its parent', () => {
+  test('is deterministic per seed, and a fork does not advance its parent', () => {
     const plain = new Prng(7);
     const forked = new Prng(7);
     forked.fork('network').nextBits64();
     expect(forked.nextBits64()).toBe(plain.nextBits64());
   });
 
-  test('first values of splitmix64 for seed 1234567 are those of the reference implementation', () => {
+  test('matches the splitmix64 reference values for seed 1234567', () => {
     const prng = new Prng(1234567);
     expect([prng.nextBits64(), prng.nextBits64()]).toEqual([6457827717110365317n, 3203168211198807973n]);
   });
 
-  test('a shuffle keeps the elements', () => {
+  test('shuffle returns a permutation', () => {
     fc.assert(
       fc.property(fc.integer(), fc.array(fc.integer()), (seed, items) => {
         expect(new Prng(seed).shuffle(items).sort()).toEqual([...items].sort());
@@ -87,7 +87,7 @@ describe('units', () => {
     expect(parseBytes(text)).toEqual({ ok: true, value: bytes });
   });
 
-  test.each(['', 'm', '-1', '12q', '1 2'])('size "%s" is refused', (text) => {
+  test.each(['', 'm', '-1', '12q', '1 2'])('rejects the size "%s"', (text) => {
     expect(parseBytes(text).ok).toBe(false);
   });
 
@@ -100,11 +100,11 @@ describe('units', () => {
     expect(parseDurationMs(text)).toEqual({ ok: true, value: ms });
   });
 
-  test.each(['', '10', 's', '1m 30s', '5 parsecs'])('duration "%s" is refused', (text) => {
+  test.each(['', '10', 's', '1m 30s', '5 parsecs'])('rejects the duration "%s"', (text) => {
     expect(parseDurationMs(text).ok).toBe(false);
   });
 
-  test('a formatted duration parses back to itself up to the precision it shows', () => {
+  test('a formatted duration round-trips within its precision', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 59 }), fc.integer({ min: 0, max: 59 }), (minutes, seconds) => {
         const ms = (minutes * 60 + seconds) * 1000;

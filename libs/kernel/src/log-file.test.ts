@@ -19,7 +19,7 @@ function disk(room: number): { room: number; text: string; readonly log: ReturnT
   return file;
 }
 
-test('lines that do not fit are written in order once there is room', () => {
+test('writes buffered lines in order once the disk has space', () => {
   const file = disk(6);
   ['one\n', 'two\n', 'three\n'].forEach((line) => file.log.write(line));
   expect(file.text).toBe('one\ntw');

@@ -27,7 +27,7 @@ test.each([
   expect(mergePatch(target, patch)).toEqual(result);
 });
 
-test('a key that names the prototype is a plain key', () => {
+test('treats __proto__ as an ordinary key', () => {
   const patch = JSON.parse('{"__proto__": {"polluted": true}}') as unknown;
   const merged = mergePatch({}, patch) as { polluted?: boolean };
   expect(Object.keys(merged)).toEqual(['__proto__']);

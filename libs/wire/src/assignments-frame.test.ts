@@ -14,7 +14,7 @@ const PUT: AssignmentChange = {
 const REMOVAL: AssignmentChange = { op: 'remove', kind: 'task', id: 't' };
 
 test.each([0, 1, 23, 24, 255, 256, 65_536])(
-  'a step of %i changes that are encoded one by one is the same frame',
+  '%i pre-encoded changes produce the same frame as encodeFrame',
   (count) => {
     const changes = Array.from({ length: count }, (_, index) => (index === 0 ? PUT : REMOVAL));
     const [put, removal] = [encodeCbor(PUT), encodeCbor(REMOVAL)];

@@ -4,7 +4,7 @@ import { caDigest, digestOfToken, newJoinToken, toPem } from './join-token.ts';
 
 const bytes = (count: number): Uint8Array => new Uint8Array(count).fill(7);
 
-test('a token carries the digest of the root certificate that it is for', () => {
+test('a token contains the digest of its CA certificate', () => {
   const root = toPem('CERTIFICATE', new Uint8Array(100).fill(1));
   const token = newJoinToken(root, bytes);
   expect(token).toMatch(/^SWMTKN-1-[0-9a-z]{50}-[0-9a-z]{25}$/);
@@ -13,7 +13,7 @@ test('a token carries the digest of the root certificate that it is for', () => 
 });
 
 test.each(['', 'SWMTKN-1-x-y', 'SWMTKN-2-' + '0'.repeat(50) + '-' + '0'.repeat(25), 'nonsense'])(
-  '%j is no token',
+  'rejects %j as a token',
   (text) => {
     expect(() => digestOfToken(text)).toThrow('invalid join token');
   },

@@ -7,12 +7,12 @@ import { TASK_FIGURES, packFigures, unpackFigures } from './usage.ts';
 const rows = [{ first: 1.5, second: 2 ** 52 }, { second: 0 }, {}];
 const NAMES = ['first', 'second'] as const;
 
-test('figures arrive as they were sent, and unknown ones stay unknown', () => {
+test('metrics round-trip, and missing ones stay missing', () => {
   const bytes = packFigures(NAMES, rows);
   expect(rows.map((_, index) => unpackFigures(NAMES, bytes, { index, count: rows.length }))).toEqual(rows);
 });
 
-test('a reader of another version takes what it knows', () => {
+test('a reader with fewer or more metric names decodes the common ones', () => {
   const bytes = packFigures(NAMES, rows);
   expect(unpackFigures(['first'], bytes, { index: 0, count: 3 })).toEqual({ first: 1.5 });
   expect(unpackFigures(['first', 'second', 'third'], bytes, { index: 1, count: 3 })).toEqual({ second: 0 });
@@ -22,7 +22,7 @@ test.each([
   ['no bytes at all', new Uint8Array()],
   ['a number cut off', new Uint8Array(11)],
   ['numbers that nothing can measure', packFigures(NAMES, [{ first: -1, second: Number.POSITIVE_INFINITY }])],
-])('%s tell nothing', (_, bytes) => {
+])('decodes no value from %s', (_, bytes) => {
   expect(unpackFigures(NAMES, bytes).second).toBeUndefined();
 });
 

@@ -11,7 +11,7 @@ describe('proxiesOf', () => {
     [{ HTTPS_PROXY: '', https_proxy: 'lower' }, {}, { http: '', https: 'lower', none: '' }],
     [{ HTTPS_PROXY: 'b', NO_PROXY: 'c' }, { https: 'given' }, { http: '', https: 'given', none: 'c' }],
     [{ HTTPS_PROXY: 'b' }, { https: '' }, { http: '', https: '', none: '' }],
-  ])('%j with %j given', (environment, given, expected) => {
+  ])('%j with the overrides %j', (environment, given, expected) => {
     expect(proxiesOf(environment, given)).toEqual(expected);
   });
 });
@@ -31,7 +31,7 @@ describe('parseProxy', () => {
   });
 
   test.each(['', 'socks5://me:secret@proxy:1080', 'http://', 'http://proxy:port', 'ftp://proxy'])(
-    '%j is refused, and no password is told',
+    'rejects %j without revealing the password',
     (text) => {
       const parsed = parseProxy(text);
       expect(!parsed.ok && parsed.error.message).toContain('is not a valid HTTP proxy URL; use http://');
@@ -39,7 +39,7 @@ describe('parseProxy', () => {
     },
   );
 
-  test('an address is shown without its credentials', () => {
+  test('withoutCredentials removes the user and password', () => {
     expect(withoutCredentials('http://me:p@ss@proxy:3128')).toBe('http://proxy:3128');
     expect(withoutCredentials('me:secret@proxy')).toBe('proxy');
     expect(withoutCredentials('proxy:3128')).toBe('proxy:3128');
@@ -49,7 +49,7 @@ describe('parseProxy', () => {
 describe('proxyFor', () => {
   const proxies = { http: 'plain', https: 'tls' };
 
-  test('goes by the scheme, and one never stands in for the other', () => {
+  test('selects the proxy by scheme, without falling back to the other', () => {
     expect(proxyFor(new URL(REGISTRY), proxies)).toBe('tls');
     expect(proxyFor(new URL('http://registry.lan:5000/v2/'), proxies)).toBe('plain');
     expect(proxyFor(new URL(REGISTRY), { http: 'plain' })).toBeUndefined();
@@ -88,7 +88,7 @@ describe('proxyFor', () => {
     ['', 'http://localhost:5000', true],
     ['', 'http://127.1.2.3:5000', true],
     ['', 'http://[::1]:5000', true],
-  ])('without a proxy by %j: %s %s', (none, url, isDirect) => {
+  ])('NO_PROXY=%j, %s: bypassed is %s', (none, url, isDirect) => {
     expect(proxyFor(new URL(url), { ...proxies, none }) === undefined).toBe(isDirect);
   });
 });

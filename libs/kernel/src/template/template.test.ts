@@ -57,11 +57,11 @@ describe('templates', () => {
     ['{{break}}', /outside of \{\{range\}\}/],
     ['{{define "a"}}{{end}}', /\{\{define\}\} is not supported/],
     ['{{if 1}}'.repeat(50_000), /nesting is too deep/],
-  ])('%s is refused', (template, reason) => {
+  ])('rejects %s', (template, reason) => {
     expect(() => compileTemplate(template)).toThrow(reason);
   });
 
-  test('a mistyped field names those that are there', () => {
+  test('lists the available fields for an unknown field', () => {
     expect(() => compileTemplate('{{.Nmae}}')(SERVICE)).toThrow(
       /unknown field \.Nmae; available fields: \.id, \.spec/,
     );
@@ -72,11 +72,11 @@ describe('templates', () => {
     ['{{/* one\ntwo */}}\n{{if .ID}}\n\n', 'it, line 5: {{if}} on line 3 has no {{end}}'],
     ['\n{{end}}', 'it, line 2: unexpected {{end}}'],
     ['\n\n{{.ID', 'it, line 3: unclosed action "{{.ID": missing }}'],
-  ])('%j is refused at its line', (template, reason) => {
+  ])('reports the line of the error in %j', (template, reason) => {
     expect(() => compileTemplate(template)).toThrow(reason);
   });
 
-  test('known fields are asked for wherever they stand', () => {
+  test('checks declared fields at compile time, in every branch', () => {
     const fields = { Node: { ID: null, Labels: null } };
     const read = (template: string): unknown => compileTemplate(template, { fields });
     expect(
@@ -96,7 +96,7 @@ describe('templates', () => {
     ['{{range 2000000}}{{end}}', 'it: too many evaluation steps'],
     ['{{$x := "aaaa"}}{{range 99}}{{$x = print $x $x}}{{end}}', 'it: output is too long'],
     ['{{$x := printf "%1000s" ""}}{{range 5000}}{{$x}}{{end}}', 'it: output is too long'],
-  ])('%s comes to an end', (template, reason) => {
+  ])('aborts %s at a resource limit', (template, reason) => {
     expect(() => compileTemplate(template)({})).toThrow(reason);
   });
 });

@@ -8,18 +8,18 @@ const WRITES: BenchFigure = {
 };
 const START: BenchFigure = { work: 'one replica', unit: 's', value: 0.1, goal: '4x' };
 
-test('the median is in the middle, in whatever order the values come', () => {
+test('median does not depend on the input order', () => {
   expect([[3], [9, 1, 5], [4, 1, 9, 2]].map(median)).toEqual([3, 5, 3]);
   expect(median([])).toBeNaN();
 });
 
-test('more is better of rates, less of everything else', () => {
+test('higher is better for rates, lower for other units', () => {
   expect(timesBetter(WRITES)).toBe(1.2);
   expect(timesBetter({ ...START, peer: { name: 'dockerd', value: 0.5 } })).toBe(5);
   expect(timesBetter(START)).toBeUndefined();
 });
 
-test('a table has a cell for each part, also for one that is not there', () => {
+test('figureTable leaves empty cells for missing values', () => {
   expect(figureTable([WRITES, START])).toBe(
     [
       '| Work        | Skep   | Peer        | Times better | Goal |',
