@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 
-import { ERROR_FACES, isSwarmError, errorMessage } from '@skep/kernel';
+import { ERROR_MAPPINGS, isSwarmError, errorMessage } from '@skep/kernel';
 
 import { passThrough } from './command.ts';
 import { Lab } from './lab.ts';
@@ -194,5 +194,5 @@ try {
   await program.parseAsync();
 } catch (error) {
   console.error(`lab: ${errorMessage(error)}`);
-  process.exitCode = isSwarmError(error) ? ERROR_FACES[error.code].exitCode : 1;
+  process.exitCode = isSwarmError(error) ? ERROR_MAPPINGS[error.code].exitCode : 1;
 }

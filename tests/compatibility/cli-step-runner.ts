@@ -1,7 +1,7 @@
 import { expect, vi } from 'vitest';
 
 import type { ResponseOf } from '@skep/contract';
-import { ERROR_FACES } from '@skep/kernel';
+import { ERROR_MAPPINGS } from '@skep/kernel';
 
 import type { CliStep } from './cli-steps.ts';
 import { ROLES, type ClientLab } from './client-lab.ts';
@@ -63,7 +63,7 @@ export async function runCliStep(lab: ClientLab, cli: ReleasedCli, step: CliStep
     const denied = await cli.run(['--context', role, ...words], stdin);
     // `exec` reports a rejected WebSocket handshake as a lost connection.
     const isDenied =
-      denied.exitCode === ERROR_FACES.permission_denied.exitCode ||
+      denied.exitCode === ERROR_MAPPINGS.permission_denied.exitCode ||
       denied.output.includes('server response: 403');
     expect(isDenied, `${command} is denied to ${role}\n${denied.output}`).toBe(true);
   }

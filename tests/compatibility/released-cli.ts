@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-import { ERROR_CODES, ERROR_FACES } from '@skep/kernel';
+import { ERROR_CODES, ERROR_MAPPINGS } from '@skep/kernel';
 import { testSize } from '@skep/kernel/testing';
 import { run } from '@skep/lab';
 
@@ -53,7 +53,7 @@ export class ReleasedCli {
     if (USES_WORKER && input === undefined) {
       const { exitCode, errorCode, output } = await this.#runInWorker(words);
       const code = ERROR_CODES.find((known) => known === errorCode);
-      return { exitCode: code === undefined ? exitCode : ERROR_FACES[code].exitCode, output };
+      return { exitCode: code === undefined ? exitCode : ERROR_MAPPINGS[code].exitCode, output };
     }
     const options = { env: this.#environment(), input: input ?? '', timeoutMs: 120_000 };
     const { exitCode, stdout, stderr } = await run(this.#node(this.#build.cli, ...words), options);

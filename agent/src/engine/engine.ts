@@ -15,7 +15,7 @@ import {
   type IdMap,
   type RegistryConfig,
 } from '@skep/oci';
-import type { HostFigures } from '@skep/wire';
+import type { HostMetrics } from '@skep/wire';
 import { pino, type Logger } from 'pino';
 
 import { LocalVolumes, directoryBytes } from '../volume/local-volumes.ts';
@@ -268,7 +268,7 @@ export class Engine implements EngineApi {
     return this.#collector.run();
   }
 
-  hostUsage(): Promise<HostFigures> {
+  hostUsage(): Promise<HostMetrics> {
     return measureHost(this.#context.paths.dataRoot);
   }
 

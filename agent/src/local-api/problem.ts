@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 
 import { PROBLEM_MEDIA_TYPE, toProblem } from '@skep/contract';
-import { ERROR_FACES, SwarmError, errorMessage, type ErrorCode } from '@skep/kernel';
+import { ERROR_MAPPINGS, SwarmError, errorMessage, type ErrorCode } from '@skep/kernel';
 
 /** Ends a response with an RFC 9457 problem. */
 export function sendProblem(response: ServerResponse, code: ErrorCode, detail: string): void {
@@ -14,6 +14,6 @@ export function sendError(response: ServerResponse, error: unknown): void {
   const known =
     error instanceof SwarmError ? error : new SwarmError('internal', errorMessage(error), { cause: error });
   const problem = toProblem(known, { requestId: randomUUID(), instance: response.req.url ?? '' });
-  response.writeHead(ERROR_FACES[known.code].httpStatus, { 'content-type': PROBLEM_MEDIA_TYPE });
+  response.writeHead(ERROR_MAPPINGS[known.code].httpStatus, { 'content-type': PROBLEM_MEDIA_TYPE });
   response.end(JSON.stringify(problem));
 }

@@ -6,10 +6,10 @@ import { buffer } from 'node:stream/consumers';
 
 import { processTimers } from '@skep/io/timers';
 import {
-  HOST_ANSWERS,
+  HOST_RESPONSES,
   TreeRecordReader,
   encodeTreeRecord,
-  type HostAnswer,
+  type HostResponse,
   type VolumeReport,
 } from '@skep/wire';
 import { pino } from 'pino';
@@ -115,12 +115,12 @@ async function offer(
   volume: string,
   isFinal: boolean,
   toNodeId = 'target',
-): Promise<HostAnswer<'offerVolume'>> {
+): Promise<HostResponse<'offerVolume'>> {
   const request = { ask: 'offerVolume', ...idOf(volume), toNodeId, isFinal } as const;
-  return HOST_ANSWERS.offerVolume.parse(await source.volumes.handle(request));
+  return HOST_RESPONSES.offerVolume.parse(await source.volumes.handle(request));
 }
 
-async function pull(volume: string, change = {}): Promise<HostAnswer<'pullVolume'>> {
+async function pull(volume: string, change = {}): Promise<HostResponse<'pullVolume'>> {
   const from = { nodeId: source.nodeId, addr: source.addr, ...change };
   const request = {
     ask: 'pullVolume',
@@ -129,7 +129,7 @@ async function pull(volume: string, change = {}): Promise<HostAnswer<'pullVolume
     from,
   } as const;
   for (;;) {
-    const response = HOST_ANSWERS.pullVolume.parse(await target.volumes.handle(request));
+    const response = HOST_RESPONSES.pullVolume.parse(await target.volumes.handle(request));
     if (response.isDone) {
       return response;
     }

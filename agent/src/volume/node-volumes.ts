@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 
 import { SwarmError, errorMessage, type Timers } from '@skep/kernel';
-import type { HostAnswer, VolumeReport, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
+import type { HostResponse, VolumeReport, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import type { Engine } from '../engine/engine.ts';
@@ -99,7 +99,7 @@ export class NodeVolumes {
     }
   }
 
-  async handle(request: VolumeRequest): Promise<HostAnswer<VolumeRequest['ask']>> {
+  async handle(request: VolumeRequest): Promise<HostResponse<VolumeRequest['ask']>> {
     switch (request.ask) {
       case 'findDirectory':
         return this.#directories.find(request.path);

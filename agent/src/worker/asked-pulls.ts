@@ -1,6 +1,6 @@
 import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
-import type { HostAnswer } from '@skep/wire';
+import type { HostResponse } from '@skep/wire';
 
 import type { ImageApi, PullResult, RegistryCredentials, TransferProgress } from '../engine/api/image-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
@@ -13,7 +13,7 @@ const END_KEPT_MS = 60_000;
 /** Pulls under way, and ends that nobody has asked for yet. */
 const PULLS_MAX = 100;
 
-type Answer = HostAnswer<'pullImage'>;
+type Answer = HostResponse<'pullImage'>;
 
 interface Pull {
   readonly layers: Map<string, TransferProgress>;

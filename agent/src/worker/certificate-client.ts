@@ -7,7 +7,7 @@ import {
   RpcClient,
   caDigest,
   digestOfToken,
-  isMerelyExpired,
+  isOnlyExpired,
   toPem,
   type RpcRequest,
   type RpcResponse,
@@ -111,7 +111,7 @@ export async function renewCertificate(
 }
 
 function hasMerelyExpired(certificate: string | Buffer, caPem: string): boolean {
-  return isMerelyExpired(new X509Certificate(certificate), new X509Certificate(caPem), Date.now());
+  return isOnlyExpired(new X509Certificate(certificate), new X509Certificate(caPem), Date.now());
 }
 
 /** @throws SwarmError `unauthenticated` when there is more against the other end than the date of its certificate. */

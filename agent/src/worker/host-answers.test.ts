@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
-import { HOST_ANSWERS, type HostQuestion } from '@skep/wire';
+import { HOST_RESPONSES, type HostRequest } from '@skep/wire';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { PullOptions } from '../engine/api/image-api.ts';
@@ -84,8 +84,8 @@ function aHost() {
   };
   const answers = new HostAnswers({ containers, images, volumes } as unknown as EngineApi);
   /** As it reaches a manager. */
-  const ask = async (question: HostQuestion): Promise<unknown> =>
-    HOST_ANSWERS[question.ask].parse(JSON.parse(JSON.stringify(await answers.answer(question))));
+  const ask = async (question: HostRequest): Promise<unknown> =>
+    HOST_RESPONSES[question.ask].parse(JSON.parse(JSON.stringify(await answers.answer(question))));
   return { ask, done };
 }
 

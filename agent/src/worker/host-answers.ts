@@ -2,11 +2,11 @@ import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import {
   FILES_MAX,
-  type HostAnswer,
+  type HostResponse,
   type HostContainer,
   type HostImage,
-  type HostQuestion,
-  type HostUser,
+  type HostRequest,
+  type ContainerReference,
   type HostVolume,
   type VolumeFile,
 } from '@skep/wire';
@@ -64,7 +64,7 @@ export class HostAnswers {
   }
 
   /** @throws SwarmError as the engine does. */
-  async answer(question: HostQuestion): Promise<HostAnswer<HostQuestion['ask']>> {
+  async answer(question: HostRequest): Promise<HostResponse<HostRequest['ask']>> {
     const { containers, images, volumes } = this.#engine;
     switch (question.ask) {
       case 'containers':
@@ -160,14 +160,14 @@ export class HostAnswers {
     image,
     logins,
     tag,
-  }: Extract<HostQuestion, { readonly ask: 'pullImage' }>): Promise<HostAnswer<'pullImage'>> {
+  }: Extract<HostRequest, { readonly ask: 'pullImage' }>): Promise<HostResponse<'pullImage'>> {
     const { images } = this.#engine;
     const naming: Naming | undefined =
       tag === undefined ? undefined : { tag, bring: (fetch) => bringImage(images, { image, tag, fetch }) };
     return this.#pulls.follow(image, logins.map(defined), naming);
   }
 
-  async #probes(container: string): Promise<HostAnswer<'probes'>> {
+  async #probes(container: string): Promise<HostResponse<'probes'>> {
     const { state } = await this.#engine.containers.inspect(container);
     return (state.health?.log ?? []).map((probe) => ({ ...probe }));
   }
@@ -176,7 +176,7 @@ export class HostAnswers {
     image,
     logins,
     isLocalOnly,
-  }: Extract<HostQuestion, { readonly ask: 'imageVolumes' }>): Promise<HostAnswer<'imageVolumes'>> {
+  }: Extract<HostRequest, { readonly ask: 'imageVolumes' }>): Promise<HostResponse<'imageVolumes'>> {
     const { images } = this.#engine;
     const paths =
       isLocalOnly === true || (await images.has(image))
@@ -281,14 +281,14 @@ function toHostContainer(
   });
 }
 
-function toHostUser({ id, name, state, labels }: ContainerSummary): HostUser {
+function toHostUser({ id, name, state, labels }: ContainerSummary): ContainerReference {
   const isRunning = ['running', 'paused', 'restarting'].includes(state.status);
   return defined({ containerId: id, name, isRunning, taskId: labels[TASK_ID_LABEL] });
 }
 
 function toHostImage(
   image: ImageSummary,
-  { manifest, usedBy }: { readonly manifest: string | undefined; readonly usedBy: HostUser[] },
+  { manifest, usedBy }: { readonly manifest: string | undefined; readonly usedBy: ContainerReference[] },
 ): HostImage {
   return defined({
     id: image.id,
@@ -310,7 +310,7 @@ function toHostVolume(
   {
     users,
     measured,
-  }: { readonly users: ReadonlyMap<string, HostUser>; readonly measured?: Measured | undefined },
+  }: { readonly users: ReadonlyMap<string, ContainerReference>; readonly measured?: Measured | undefined },
 ): HostVolume {
   const { name, driver, createdAtMs, labels, options, isAnonymous } = volume;
   return defined({

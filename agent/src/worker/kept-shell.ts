@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 
 import { errorMessage } from '@skep/kernel';
-import { SHELL_OUTPUT_BYTES, type ShellEnded, type ShellWish, type StreamPart } from '@skep/wire';
+import { EXEC_BUFFER_BYTES, type ExecEnded, type ResumableExecOptions, type StreamPart } from '@skep/wire';
 
 import type { ExecApi, StartedExec } from '../engine/api/exec-api.ts';
 import { DATA_PART_BYTES, type OpenStream } from './open-stream.ts';
@@ -17,7 +17,7 @@ interface ShellParts {
   readonly execs: ExecApi;
   readonly log: Logger;
   readonly placement: ShellPlacement;
-  readonly wish: ShellWish;
+  readonly wish: ResumableExecOptions;
   readonly execId: string;
   readonly started: StartedExec;
 }
@@ -32,11 +32,11 @@ export class KeptShell implements ShellFacts {
   /** Settles when its program has ended. */
   readonly ended: Promise<number>;
   readonly #parts: ShellParts;
-  readonly #output = new ShellOutput(SHELL_OUTPUT_BYTES);
+  readonly #output = new ShellOutput(EXEC_BUFFER_BYTES);
   #typedBytes = 0;
   #viewer: OpenStream | undefined;
   #exitCode: number | undefined;
-  #why: ShellEnded['why'] = 'exit';
+  #why: ExecEnded['why'] = 'exit';
   #wakes: (() => void)[] = [];
 
   constructor(parts: ShellParts) {
@@ -48,12 +48,12 @@ export class KeptShell implements ShellFacts {
     this.ended = this.#run();
   }
 
-  get why(): ShellEnded['why'] {
+  get why(): ExecEnded['why'] {
     return this.#why;
   }
 
   /** Ends its program. The first reason given is the one that counts. */
-  end(why: Exclude<ShellEnded['why'], 'exit'>): void {
+  end(why: Exclude<ExecEnded['why'], 'exit'>): void {
     if (this.#why !== 'exit' || this.#exitCode !== undefined) {
       return;
     }

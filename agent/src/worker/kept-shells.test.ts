@@ -4,7 +4,7 @@ import { pino } from 'pino';
 import { expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
-import type { AgentMessage, ShellEnded, ShellWish } from '@skep/wire';
+import type { AgentMessage, ExecEnded, ResumableExecOptions } from '@skep/wire';
 
 import type { ExecApi } from '../engine/api/exec-api.ts';
 import { KeptShells } from './kept-shells.ts';
@@ -14,10 +14,10 @@ import { SHELLS_PER_PERSON_MAX, type ShellPlacement } from './shell-rules.ts';
 const ADA = { owner: 'u1', ownerName: 'user:ada' };
 
 /** A container with a terminal that the test prints to; time passes when the test says so. */
-function aNode(disk: { ends: readonly ShellEnded[] } = { ends: [] }) {
+function aNode(disk: { ends: readonly ExecEnded[] } = { ends: [] }) {
   const stdout = new PassThrough();
   const stdin = new PassThrough();
-  const reports: ShellEnded[] = [];
+  const reports: ExecEnded[] = [];
   const timers = new Map<() => void, number>();
   const state = { isConnected: true, hasContainer: true, started: 0 };
   let exit: (code: number) => void = () => undefined;
@@ -63,7 +63,7 @@ function aNode(disk: { ends: readonly ShellEnded[] } = { ends: [] }) {
     },
   });
   let nextId = 1;
-  const open = (wish: ShellWish, place: ShellPlacement = { taskId: 't1' }) => {
+  const open = (wish: ResumableExecOptions, place: ShellPlacement = { taskId: 't1' }) => {
     const sent: AgentMessage[] = [];
     const stream = new OpenStream(nextId, (message) => sent.push(message));
     nextId += 1;
@@ -233,7 +233,7 @@ test('shells that end with this process are told of while somebody can be told, 
 });
 
 test('the ends of shells that a killed process has left are told by the next one, once', async () => {
-  const disk: { ends: readonly ShellEnded[] } = { ends: [] };
+  const disk: { ends: readonly ExecEnded[] } = { ends: [] };
   const killed = aNode(disk);
   const first = killed.open(ADA);
   await expect.poll(first.place).toBeDefined();
@@ -252,7 +252,7 @@ test('the ends of shells that a killed process has left are told by the next one
 });
 
 test('what no manager could be told before the end is left for the next process', async () => {
-  const disk: { ends: readonly ShellEnded[] } = { ends: [] };
+  const disk: { ends: readonly ExecEnded[] } = { ends: [] };
   const node = aNode(disk);
   const first = node.open(ADA);
   await expect.poll(first.place).toBeDefined();

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 
 import { SwarmError, defined, errorMessage, type Timers } from '@skep/kernel';
-import type { ShellEnded, ShellWish, StreamOpen } from '@skep/wire';
+import type { ExecEnded, ResumableExecOptions, StreamOpen } from '@skep/wire';
 
 import type { ExecApi } from '../engine/api/exec-api.ts';
 import { startExec } from './exec-stream.ts';
@@ -15,7 +15,7 @@ const WAIT_MS = 120_000;
 
 interface Asked {
   readonly open: Extract<StreamOpen, { kind: 'exec' | 'containerExec' }>;
-  readonly wish: ShellWish;
+  readonly wish: ResumableExecOptions;
   /** Not called to go on with one: its container may have ended since. */
   containerId(): string;
 }
@@ -29,7 +29,7 @@ export interface KeptShellPorts {
   readonly timers: Timers;
   readonly memory: ShellMemory;
   /** False while no manager can be told, or one that would not understand it. */
-  report(ended: ShellEnded): boolean;
+  report(ended: ExecEnded): boolean;
 }
 
 /** The terminals of this node that outlive their connection. */
@@ -41,7 +41,7 @@ export class KeptShells {
   readonly #waits = new Map<string, () => void>();
   /** Those whose end is yet to come, or to be told. */
   readonly #running = new Set<KeptShell>();
-  #untold: ShellEnded[];
+  #untold: ExecEnded[];
   #leavings = 0;
 
   constructor(ports: KeptShellPorts) {
@@ -171,7 +171,7 @@ export class KeptShells {
     }
   }
 
-  #report(ended: ShellEnded): void {
+  #report(ended: ExecEnded): void {
     if (!this.#ports.report(ended) && this.#untold.length < SHELLS_MAX) {
       this.#untold.push(ended);
     }
@@ -190,7 +190,7 @@ export class KeptShells {
   }
 }
 
-function endOf({ placement, ownerName }: KeptShell, why: ShellEnded['why'], exitCode?: number): ShellEnded {
+function endOf({ placement, ownerName }: KeptShell, why: ExecEnded['why'], exitCode?: number): ExecEnded {
   return defined({ t: 'shellEnded', ...placement, ownerName, why, exitCode });
 }
 

@@ -1,11 +1,11 @@
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { imagePlaceOf } from '@skep/model';
-import type { PullLogin, RpcRequest } from '@skep/wire';
+import type { PullCredentials, RpcRequest } from '@skep/wire';
 
 import type { ImageApi, PullResult } from '../engine/api/image-api.ts';
 
 /** Returns the next credentials for a pull, or undefined if none are left. */
-export type AskPullLogin = (request: RpcRequest<'pullCredentials'>) => Promise<PullLogin | undefined>;
+export type AskPullLogin = (request: RpcRequest<'pullCredentials'>) => Promise<PullCredentials | undefined>;
 
 /** An image that a task of this node needs. */
 export interface NeededImage {
@@ -20,7 +20,7 @@ export interface LoggedInPullPorts {
 }
 
 /** What became of the question for a login. */
-type Asked = { readonly login: PullLogin | undefined } | { readonly failure: unknown };
+type Asked = { readonly login: PullCredentials | undefined } | { readonly failure: unknown };
 
 /**
  * Pulls with the logins that the managers have for the image, one after the other until the registry takes one. They are
@@ -37,7 +37,7 @@ export async function pullLoggedIn(
   const refused: string[] = [];
   let refusal: SwarmError | undefined;
   /** Undefined when the registry refuses. */
-  const pullAs = async (login?: PullLogin): Promise<PullResult | undefined> => {
+  const pullAs = async (login?: PullCredentials): Promise<PullResult | undefined> => {
     try {
       return await pull(reference, login === undefined ? {} : { credentials: defined(login.credentials) });
     } catch (error) {

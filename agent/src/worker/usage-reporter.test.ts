@@ -2,12 +2,12 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { globalTimers } from '@skep/kernel/testing';
-import { TASK_FIGURES, unpackFigures, type TaskFigures, type UsageReport } from '@skep/wire';
+import { TASK_METRICS, unpackMetrics, type TaskMetrics, type UsageReport } from '@skep/wire';
 
 import { UsageReporter } from './usage-reporter.ts';
 
 let sent: UsageReport[];
-let running: Map<string, TaskFigures>;
+let running: Map<string, TaskMetrics>;
 let hostUsage: () => Promise<Record<string, number>>;
 let reporter: UsageReporter;
 
@@ -63,7 +63,7 @@ test('tells of the containers that run, however many they are', async () => {
   const { taskIds, tasks } = sent[0]!;
   expect(taskIds).toHaveLength(25);
   expect(taskIds[24]).toBe('task-24');
-  expect(unpackFigures(TASK_FIGURES, tasks, { index: 24, count: 25 })).toEqual({ pids: 24 });
+  expect(unpackMetrics(TASK_METRICS, tasks, { index: 24, count: 25 })).toEqual({ pids: 24 });
 });
 
 test('a failure is not the end, and what was begun in one session is not sent in the next', async () => {

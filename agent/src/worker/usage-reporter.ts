@@ -3,11 +3,11 @@ import type { Logger } from 'pino';
 import { sleep } from '@skep/io/timers';
 import { errorMessage, type Timers } from '@skep/kernel';
 import {
-  HOST_FIGURES,
-  TASK_FIGURES,
-  packFigures,
-  type HostFigures,
-  type TaskFigures,
+  HOST_METRICS,
+  TASK_METRICS,
+  packMetrics,
+  type HostMetrics,
+  type TaskMetrics,
   type UsageReport,
 } from '@skep/wire';
 
@@ -21,8 +21,8 @@ const TASKS_MAX = 10_000;
 
 export interface UsagePorts {
   readonly engine: {
-    readonly containers: { usage(id: string): TaskFigures | undefined };
-    hostUsage(): Promise<HostFigures>;
+    readonly containers: { usage(id: string): TaskMetrics | undefined };
+    hostUsage(): Promise<HostMetrics>;
   };
   readonly log: Logger;
   /** The tasks of this node with their containers, as far as they have one. */
@@ -88,7 +88,7 @@ export class UsageReporter {
     const { engine } = this.#ports;
     const host = await engine.hostUsage();
     const taskIds: string[] = [];
-    const figures: TaskFigures[] = [];
+    const figures: TaskMetrics[] = [];
     for (const [index, { taskId, containerId }] of this.#ports.containers().slice(0, TASKS_MAX).entries()) {
       if (index > 0 && index % CHUNK_SIZE === 0) {
         await this.#yield();
@@ -102,9 +102,9 @@ export class UsageReporter {
     if (turn === this.#turn) {
       this.#ports.send({
         t: 'usage',
-        host: packFigures(HOST_FIGURES, [host]),
+        host: packMetrics(HOST_METRICS, [host]),
         taskIds,
-        tasks: packFigures(TASK_FIGURES, figures),
+        tasks: packMetrics(TASK_METRICS, figures),
       });
     }
   }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import type { ShellEnded } from '@skep/wire';
+import type { ExecEnded } from '@skep/wire';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { WorkerStore } from './worker-store.ts';
@@ -19,7 +19,7 @@ afterEach(() => {
 
 test('what is to be told of shells outlives the process, and goes with the swarm', () => {
   const path = join(folder, 'node', 'worker.db');
-  const ends: ShellEnded[] = [
+  const ends: ExecEnded[] = [
     { t: 'shellEnded', taskId: 't1', ownerName: 'user:ada', why: 'stopped' },
     { t: 'shellEnded', container: 'db', ownerName: 'user:bob', why: 'exit', exitCode: 3 },
   ];

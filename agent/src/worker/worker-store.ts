@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 
 import { decodeCbor, encodeCbor } from '@skep/kernel';
 import { TaskStatus, isTerminalState } from '@skep/model';
-import { AssignmentChange, ShellEnded } from '@skep/wire';
+import { AssignmentChange, ExecEnded } from '@skep/wire';
 
 import { StateDatabase, type StateDatabaseOptions, type StateWrite } from '../process/state-file.ts';
 import { emptyAssignmentState, type AssignmentState } from './assignment-state.ts';
@@ -92,14 +92,14 @@ export class WorkerStore {
   }
 
   /** What managers have yet to hear of terminals, as {@link saveShellEnds} wrote it last. */
-  loadShellEnds(): ShellEnded[] {
+  loadShellEnds(): ExecEnded[] {
     return this.#database.read('SELECT value FROM shellEnd').flatMap((row) => {
-      const ended = ShellEnded.safeParse(decodeCbor((row as { value: Uint8Array }).value));
+      const ended = ExecEnded.safeParse(decodeCbor((row as { value: Uint8Array }).value));
       return ended.success ? [ended.data] : [];
     });
   }
 
-  saveShellEnds(ends: readonly ShellEnded[]): void {
+  saveShellEnds(ends: readonly ExecEnded[]): void {
     const writes = ends.map((ended, index) => ({
       key: `shellEnd/${String(index)}`,
       sql: 'INSERT INTO shellEnd (value) VALUES (?)',

@@ -1,7 +1,7 @@
 import { CommanderError } from 'commander';
 import pc from 'picocolors';
 
-import { ERROR_FACES, errorMessage, isSwarmError } from '@skep/kernel';
+import { ERROR_MAPPINGS, errorMessage, isSwarmError } from '@skep/kernel';
 
 import { sanitize, sanitizeLine } from './sanitize.ts';
 import { note } from './output.ts';
@@ -25,6 +25,6 @@ export async function runCommandLine(argv: readonly string[]): Promise<number> {
       }
     }
     process.stderr.write(`${pc.red('error:')} ${sanitize(errorMessage(error))}\n`);
-    return isSwarmError(error) ? ERROR_FACES[error.code].exitCode : 1;
+    return isSwarmError(error) ? ERROR_MAPPINGS[error.code].exitCode : 1;
   }
 }

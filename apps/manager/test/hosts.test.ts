@@ -1,4 +1,4 @@
-import type { HostQuestion } from '@skep/wire';
+import type { HostRequest } from '@skep/wire';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { StreamRequest } from '@skep/controlplane';
@@ -12,9 +12,9 @@ let cluster: FakeCluster;
 let leader: TestEdge;
 let follower: TestEdge;
 /** What was asked of which node. */
-let asked: { readonly nodeId: string; readonly question: HostQuestion }[];
+let asked: { readonly nodeId: string; readonly question: HostRequest }[];
 /** What each node has to say; a node that is not here says nothing. */
-let hosts: Record<string, (question: HostQuestion) => unknown>;
+let hosts: Record<string, (question: HostRequest) => unknown>;
 
 const container = {
   image: 'busybox',
@@ -212,7 +212,7 @@ test('an image that no registry has is brought to others by its digest; of two u
   const layers = { layers: [], usedBy: [] };
   const built = { ...image, ...layers, id: 'sha256:aa', manifest: 'sha256:m1', tags: ['app:1'] };
   const other = { ...image, ...layers, id: 'sha256:bb', manifest: 'sha256:m2', tags: ['app:1'] };
-  const has = (images: object[]) => (question: HostQuestion) =>
+  const has = (images: object[]) => (question: HostRequest) =>
     question.ask === 'images' ? images : { isDone: true, status: 'Pulled' };
   addNode('three', { level: '7' });
   addNode('four', { level: '7' });
@@ -369,7 +369,7 @@ test('a plan says what nobody uses, and only what is still unused goes', async (
       if (question.ask === 'removeVolume') {
         throw new SwarmError('failed_precondition', 'volume is in use');
       }
-      const lists: Partial<Record<HostQuestion['ask'], unknown>> = { containers: [stopped], images, volumes };
+      const lists: Partial<Record<HostRequest['ask'], unknown>> = { containers: [stopped], images, volumes };
       return question.ask === 'removeImage' ? { untagged: [], deleted: [] } : (lists[question.ask] ?? null);
     },
   };

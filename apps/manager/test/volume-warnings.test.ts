@@ -1,4 +1,4 @@
-import type { HostQuestion } from '@skep/wire';
+import type { HostRequest } from '@skep/wire';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { Client } from '@skep/contract';
@@ -12,9 +12,9 @@ import { TestEdge } from './test-edge.ts';
 let cluster: FakeCluster;
 let edge: TestEdge;
 let api: Client;
-let asked: (HostQuestion & { readonly nodeId: string })[];
+let asked: (HostRequest & { readonly nodeId: string })[];
 /** Returns the response of a node, an error, or undefined for no response. */
-let respond: (question: HostQuestion, nodeId: string) => unknown;
+let respond: (question: HostRequest, nodeId: string) => unknown;
 
 function streamOf(request: StreamRequest): FakeStream {
   const stream = new FakeStream();

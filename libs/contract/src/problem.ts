@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { ERROR_CODES, ERROR_FACES, SwarmError, type ErrorCode } from '@skep/kernel';
+import { ERROR_CODES, ERROR_MAPPINGS, SwarmError, type ErrorCode } from '@skep/kernel';
 
 /** One refused field. Compose texts add the line and column (1-based) where it stands. */
 export const FieldProblem = z.strictObject({
@@ -43,7 +43,7 @@ export function toProblem(
   error: SwarmError,
   context: { readonly requestId: string; readonly instance?: string; readonly rev?: number },
 ): Problem {
-  const face = ERROR_FACES[error.code];
+  const face = ERROR_MAPPINGS[error.code];
   const { diagnostics, ...details } = error.details;
   const positions = z.array(FieldProblem).safeParse(diagnostics);
   const errors: readonly FieldProblem[] = positions.success ? positions.data : error.fields;

@@ -3,13 +3,13 @@ import { SESSION_LEVEL, type Task } from '@skep/model';
 import { afterEach, describe, expect, test } from 'vitest';
 
 import {
-  HOST_FIGURES,
+  HOST_METRICS,
   RPC_ENDPOINTS,
   ManagerMessage,
-  TASK_FIGURES,
+  TASK_METRICS,
   decodeFrame,
   encodeFrame,
-  packFigures,
+  packMetrics,
   type AgentMessage,
 } from '@skep/wire';
 
@@ -220,9 +220,9 @@ test('the leader requests usage reports only from agents that support them', asy
   await eventually('the older one is there', () => older.isConnected);
   newer.send({
     t: 'usage',
-    host: packFigures(HOST_FIGURES, [{ cpus: 4 }]),
+    host: packMetrics(HOST_METRICS, [{ cpus: 4 }]),
     taskIds: ['a'],
-    tasks: packFigures(TASK_FIGURES, [{ pids: 3 }]),
+    tasks: packMetrics(TASK_METRICS, [{ pids: 3 }]),
   });
   await eventually('the report is there', () => manager.usage().node(newer.node.nodeId) !== undefined);
   expect(manager.usage().task(newer.node.nodeId, 'a')?.figures).toEqual({ pids: 3 });

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 import type { SwarmError } from '@skep/kernel';
-import { ExecOpen, HostStreamOpen, LogLine, LogsOpen, ShellPlace, StatsOpen, TaskStats } from '@skep/wire';
+import { ExecOpen, HostStreamOpen, LogLine, LogsOpen, ExecOffsets, StatsOpen, TaskStats } from '@skep/wire';
 
 export const Bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array, 'must be bytes');
 
@@ -32,7 +32,7 @@ export const StreamItem = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('output'), channel: z.enum(['stdout', 'stderr']), data: Bytes }),
   z.strictObject({ type: z.literal('exit'), exitCode: z.int() }),
   /** The first item of a resumable exec session. If it ends without an exit code or error, another client has resumed it. */
-  z.strictObject({ type: z.literal('shell'), place: ShellPlace }),
+  z.strictObject({ type: z.literal('shell'), place: ExecOffsets }),
   /** A warning that does not end the stream, such as an unreachable task or node. */
   z.strictObject({
     type: z.literal('notice'),

@@ -1,4 +1,4 @@
-import { ERROR_FACES, errorMessage, isSwarmError } from '@skep/kernel';
+import { ERROR_MAPPINGS, errorMessage, isSwarmError } from '@skep/kernel';
 
 /** Body of every refused request. */
 export interface ErrorBody {
@@ -41,6 +41,6 @@ export function answerForError(error: unknown): ErrorAnswer {
   const status =
     typeof chosen === 'number' && chosen >= 400 && chosen < 600
       ? chosen
-      : ERROR_FACES[error.code].dockerStatus;
+      : ERROR_MAPPINGS[error.code].dockerStatus;
   return { status, body: { message: error.message } };
 }

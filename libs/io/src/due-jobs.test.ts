@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { DueJobs } from './due-jobs.ts';
 
 /** A manual event loop. `poll` runs the callbacks that were queued before the call. */
-function handLoop(): { jobs: DueJobs; clock: ManualClock; look: () => void } {
+function manualLoop(): { jobs: DueJobs; clock: ManualClock; look: () => void } {
   const clock = new ManualClock();
   let callbacks: (() => void)[] = [];
   const jobs = new DueJobs({
@@ -22,7 +22,7 @@ function handLoop(): { jobs: DueJobs; clock: ManualClock; look: () => void } {
 }
 
 test('runs jobs in order, batches short ones and yields after a long one', () => {
-  const { jobs, clock, look } = handLoop();
+  const { jobs, clock, look } = manualLoop();
   const done: string[] = [];
   for (const [name, ms] of [
     ['a', 1],
@@ -46,7 +46,7 @@ test('runs jobs in order, batches short ones and yields after a long one', () =>
 });
 
 test('skips a cancelled job without delaying the others', () => {
-  const { jobs, look } = handLoop();
+  const { jobs, look } = manualLoop();
   const done: string[] = [];
   jobs.add(() => done.push('a'));
   const cancel = jobs.add(() => done.push('b'));

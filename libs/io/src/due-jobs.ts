@@ -1,5 +1,5 @@
 /** The length of a time slice. After it, the event loop polls for I/O before the next job runs. */
-const STRETCH_MS = 5;
+const TIME_SLICE_MS = 5;
 
 export interface LoopPorts {
   /** Runs a callback after the event loop's next poll for I/O. Callbacks run in order. */
@@ -46,7 +46,7 @@ export class DueJobs {
       this.#ports.afterPoll(() => {
         this.#startMs = undefined;
       });
-    } else if (nowMs - this.#startMs >= STRETCH_MS) {
+    } else if (nowMs - this.#startMs >= TIME_SLICE_MS) {
       this.#ports.afterPoll(this.#next);
       return;
     }

@@ -1,5 +1,5 @@
 /** Returns the number of insertions, deletions, substitutions and transpositions between two words. */
-function distance(from: string, to: string): number {
+function editDistance(from: string, to: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: to.length + 1 }, (_, column) => column);
   for (let row = 1; row <= from.length; row += 1) {
@@ -24,10 +24,10 @@ function distance(from: string, to: string): number {
 
 /** Returns the candidates nearest to a mistyped word, for "did you mean" suggestions. Empty if none is close. */
 export function closest(word: string, candidates: readonly string[]): string[] {
-  const allowed = Math.max(1, Math.floor(word.replace(/^-+/, '').length / 3));
-  const rated = candidates.map((candidate) => ({ candidate, steps: distance(word, candidate) }));
-  const best = Math.min(...rated.map(({ steps }) => steps));
-  return best > allowed
+  const maxDistance = Math.max(1, Math.floor(word.replace(/^-+/, '').length / 3));
+  const scored = candidates.map((candidate) => ({ candidate, steps: editDistance(word, candidate) }));
+  const best = Math.min(...scored.map(({ steps }) => steps));
+  return best > maxDistance
     ? []
-    : [...new Set(rated.filter(({ steps }) => steps === best).map(({ candidate }) => candidate))];
+    : [...new Set(scored.filter(({ steps }) => steps === best).map(({ candidate }) => candidate))];
 }

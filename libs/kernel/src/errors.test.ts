@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import {
   ERROR_CODES,
-  ERROR_FACES,
+  ERROR_MAPPINGS,
   SwarmError,
   fromErrorRecord,
   isSwarmError,
@@ -11,11 +11,11 @@ import {
 
 describe('error mappings', () => {
   test.each(ERROR_CODES)('%s maps to error statuses, a non-zero exit code and a title', (code) => {
-    const face = ERROR_FACES[code];
-    expect(face.httpStatus).toBeGreaterThanOrEqual(400);
-    expect(face.dockerStatus).toBeGreaterThanOrEqual(400);
-    expect(face.exitCode).toBeGreaterThan(0);
-    expect(face.title).not.toBe('');
+    const mapping = ERROR_MAPPINGS[code];
+    expect(mapping.httpStatus).toBeGreaterThanOrEqual(400);
+    expect(mapping.dockerStatus).toBeGreaterThanOrEqual(400);
+    expect(mapping.exitCode).toBeGreaterThan(0);
+    expect(mapping.title).not.toBe('');
   });
 });
 
@@ -25,8 +25,8 @@ describe('error records', () => {
       fields: [{ path: 'mode.replicas', code: 'too_small', message: 'must be 0 or more' }],
       details: { given: -1 },
     });
-    const back = fromErrorRecord(toErrorRecord(error));
-    expect(back).toMatchObject({
+    const decoded = fromErrorRecord(toErrorRecord(error));
+    expect(decoded).toMatchObject({
       code: error.code,
       message: error.message,
       fields: error.fields,

@@ -27,7 +27,7 @@ export const ERROR_CODES = [
 export type ErrorCode = (typeof ERROR_CODES)[number];
 
 /** Maps an {@link ErrorCode} to the REST API, the Docker API and the CLI. */
-export interface ErrorFace {
+export interface ErrorMapping {
   /** HTTP status in the native REST API. */
   readonly httpStatus: number;
   /** HTTP status in the Docker Engine API, which sometimes differs. */
@@ -40,7 +40,7 @@ export interface ErrorFace {
   readonly title: string;
 }
 
-type FaceRow = readonly [
+type MappingRow = readonly [
   httpStatus: number,
   dockerStatus: number,
   exitCode: number,
@@ -48,7 +48,7 @@ type FaceRow = readonly [
   title: string,
 ];
 
-const face = (...[httpStatus, dockerStatus, exitCode, isRetryable, title]: FaceRow): ErrorFace => ({
+const row = (...[httpStatus, dockerStatus, exitCode, isRetryable, title]: MappingRow): ErrorMapping => ({
   httpStatus,
   dockerStatus,
   exitCode,
@@ -56,25 +56,25 @@ const face = (...[httpStatus, dockerStatus, exitCode, isRetryable, title]: FaceR
   title,
 });
 
-export const ERROR_FACES: Readonly<Record<ErrorCode, ErrorFace>> = {
-  invalid_argument: face(400, 400, 2, false, 'Invalid input'),
-  not_found: face(404, 404, 3, false, 'Not found'),
-  already_exists: face(409, 409, 4, false, 'Already exists'),
-  name_conflict: face(409, 409, 4, false, 'Name already in use'),
-  version_conflict: face(409, 500, 5, true, 'Version conflict'),
-  failed_precondition: face(412, 400, 6, false, 'Precondition failed'),
-  permission_denied: face(403, 403, 7, false, 'Permission denied'),
-  unauthenticated: face(401, 401, 7, false, 'Sign-in required'),
-  resource_exhausted: face(429, 503, 8, true, 'Limit reached'),
-  too_large: face(413, 413, 2, false, 'Too large'),
-  not_leader: face(503, 503, 9, true, 'Not the leader'),
-  not_manager: face(503, 503, 9, false, 'Not a manager'),
-  unavailable: face(503, 503, 9, true, 'Unavailable'),
-  deadline_exceeded: face(504, 504, 9, true, 'Timed out'),
-  cancelled: face(499, 499, 130, true, 'Cancelled'),
-  unimplemented: face(501, 501, 10, false, 'Not supported'),
-  data_loss: face(500, 500, 11, false, 'Data is corrupt'),
-  internal: face(500, 500, 1, false, 'Internal error'),
+export const ERROR_MAPPINGS: Readonly<Record<ErrorCode, ErrorMapping>> = {
+  invalid_argument: row(400, 400, 2, false, 'Invalid input'),
+  not_found: row(404, 404, 3, false, 'Not found'),
+  already_exists: row(409, 409, 4, false, 'Already exists'),
+  name_conflict: row(409, 409, 4, false, 'Name already in use'),
+  version_conflict: row(409, 500, 5, true, 'Version conflict'),
+  failed_precondition: row(412, 400, 6, false, 'Precondition failed'),
+  permission_denied: row(403, 403, 7, false, 'Permission denied'),
+  unauthenticated: row(401, 401, 7, false, 'Sign-in required'),
+  resource_exhausted: row(429, 503, 8, true, 'Limit reached'),
+  too_large: row(413, 413, 2, false, 'Too large'),
+  not_leader: row(503, 503, 9, true, 'Not the leader'),
+  not_manager: row(503, 503, 9, false, 'Not a manager'),
+  unavailable: row(503, 503, 9, true, 'Unavailable'),
+  deadline_exceeded: row(504, 504, 9, true, 'Timed out'),
+  cancelled: row(499, 499, 130, true, 'Cancelled'),
+  unimplemented: row(501, 501, 10, false, 'Not supported'),
+  data_loss: row(500, 500, 11, false, 'Data is corrupt'),
+  internal: row(500, 500, 1, false, 'Internal error'),
 };
 
 /** A validation error for one input field. `path` is a JSON path such as `spec.ports[0].target`. */
@@ -107,7 +107,7 @@ export class SwarmError extends Error {
   constructor(code: ErrorCode, message: string, options: SwarmErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;
-    this.temporary = options.temporary ?? ERROR_FACES[code].isRetryable;
+    this.temporary = options.temporary ?? ERROR_MAPPINGS[code].isRetryable;
     this.fields = options.fields ?? [];
     this.details = options.details ?? {};
   }

@@ -20,8 +20,8 @@ describe('addresses with and without a port', () => {
   ])('%s', (text, host, port) => {
     const parsed = parseHostPort(text);
     expect(parsed).toEqual({ ok: true, value: port === undefined ? { host } : { host, port } });
-    const written = formatHostPort(host, port ?? 2377);
-    expect(parseHostPort(written)).toEqual({ ok: true, value: { host, port: port ?? 2377 } });
+    const formatted = formatHostPort(host, port ?? 2377);
+    expect(parseHostPort(formatted)).toEqual({ ok: true, value: { host, port: port ?? 2377 } });
   });
 
   test.each(['', ':99', 'host:', 'host:port', 'host:70000', '[fd00::a', '[host]:1', 'http://host/', 'a b'])(

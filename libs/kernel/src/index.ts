@@ -10,7 +10,7 @@ export { isDeepEqual } from './deep-equal.ts';
 export { sha256Hex, toHex } from './digest.ts';
 export {
   ERROR_CODES,
-  ERROR_FACES,
+  ERROR_MAPPINGS,
   SwarmError,
   errorMessage,
   fail,
@@ -20,7 +20,7 @@ export {
   toErrorRecord,
   unwrap,
   type ErrorCode,
-  type ErrorFace,
+  type ErrorMapping,
   type ErrorRecord,
   type FieldError,
   type Result,

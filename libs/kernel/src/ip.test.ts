@@ -119,11 +119,13 @@ describe('networks', () => {
     const prefix = fc
       .tuple(anAddress, fc.integer({ min: 0, max: 32 }))
       .map(([address, length]) => requirePrefix(`${formatIp(address)}/${String(length)}`));
-    const holdsFirst = (a: ReturnType<typeof requirePrefix>, b: ReturnType<typeof requirePrefix>): boolean =>
-      containsIp(a, { family: b.family, value: b.first });
+    const containsFirst = (
+      a: ReturnType<typeof requirePrefix>,
+      b: ReturnType<typeof requirePrefix>,
+    ): boolean => containsIp(a, { family: b.family, value: b.first });
     fc.assert(
       fc.property(prefix, prefix, (a, b) => {
-        expect(overlapsPrefix(a, b)).toBe(holdsFirst(a, b) || holdsFirst(b, a));
+        expect(overlapsPrefix(a, b)).toBe(containsFirst(a, b) || containsFirst(b, a));
       }),
     );
   });

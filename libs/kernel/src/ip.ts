@@ -65,12 +65,12 @@ function parseIpv6(text: string): bigint | undefined {
   }
   const plain =
     dotted === null ? text : `${dotted[1] ?? ''}${(v4 >> 16n).toString(16)}:${(v4 & 0xffffn).toString(16)}`;
-  const [head = '', tail, ...more] = plain.split('::');
+  const [head = '', tail, ...extra] = plain.split('::');
   const before = head === '' ? [] : head.split(':');
   const after = tail === undefined || tail === '' ? [] : tail.split(':');
   const missing = GROUPS - before.length - after.length;
-  const isWhole = tail === undefined ? missing === 0 : missing > 0 && more.length === 0;
-  if (!isWhole || ![...before, ...after].every((group) => /^[0-9a-f]{1,4}$/i.test(group))) {
+  const hasAllGroups = tail === undefined ? missing === 0 : missing > 0 && extra.length === 0;
+  if (!hasAllGroups || ![...before, ...after].every((group) => /^[0-9a-f]{1,4}$/i.test(group))) {
     return undefined;
   }
   const zeros = Array<string>(missing).fill('0');
@@ -112,10 +112,10 @@ function longestZeros(groups: readonly number[]): { readonly start: number; read
 
 /** Parses `fd00::/64` or `10.0.0.0/8` and clears the host bits. Returns undefined for invalid input. */
 export function parsePrefix(text: string): IpPrefix | undefined {
-  const [addressText = '', lengthText = '', ...more] = text.split('/');
+  const [addressText = '', lengthText = '', ...extra] = text.split('/');
   const address = parseIp(addressText);
   const prefixLength = /^\d{1,3}$/.test(lengthText) ? Number(lengthText) : Number.POSITIVE_INFINITY;
-  return address === undefined || more.length > 0 || prefixLength > BITS[address.family]
+  return address === undefined || extra.length > 0 || prefixLength > BITS[address.family]
     ? undefined
     : prefixOf(address, prefixLength);
 }

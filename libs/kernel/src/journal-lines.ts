@@ -4,7 +4,7 @@ const PRIORITIES: Readonly<Record<string, number>> = {
   ...{ 10: 7, 20: 7, 30: 6, 40: 4, 50: 3, 60: 2 },
 };
 /** Fields that the journal records itself or that the line's prefix shows. */
-const KNOWN = new Set(['level', 'time', 'msg', 'pid', 'host', 'component']);
+const STANDARD_FIELDS = new Set(['level', 'time', 'msg', 'pid', 'host', 'component']);
 
 /** Whether a file, such as standard error, is the systemd journal. `stream` is the value of `$JOURNAL_STREAM`. */
 export function isJournal(
@@ -28,17 +28,17 @@ export function journalLine(json: string): string {
   const priority = PRIORITIES[String(entry['level'])] ?? 6;
   const component = typeof entry['component'] === 'string' ? `${entry['component']}: ` : '';
   const details = Object.entries(entry)
-    .filter(([name]) => !KNOWN.has(name))
-    .map(([name, value]) => `${name}=${shown(name, value)}`);
-  const more = details.length === 0 ? '' : ` (${details.join(' ')})`;
-  const text = `${component}${typeof entry['msg'] === 'string' ? entry['msg'] : ''}${more}`.replace(
+    .filter(([name]) => !STANDARD_FIELDS.has(name))
+    .map(([name, value]) => `${name}=${formatValue(name, value)}`);
+  const suffix = details.length === 0 ? '' : ` (${details.join(' ')})`;
+  const text = `${component}${typeof entry['msg'] === 'string' ? entry['msg'] : ''}${suffix}`.replace(
     /\s*\n\s*/g,
     ' | ',
   );
   return `<${String(priority)}>${text}\n`;
 }
 
-function shown(name: string, value: unknown): string {
+function formatValue(name: string, value: unknown): string {
   if (name === 'err' && typeof value === 'object' && value !== null) {
     const { message, stack } = value as { readonly message?: string; readonly stack?: string };
     return stack ?? message ?? JSON.stringify(value);

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 
 import { logFile } from './log-file.ts';
 
-function disk(room: number): { room: number; text: string; readonly log: ReturnType<typeof logFile> } {
+function disk(freeBytes: number): { room: number; text: string; readonly log: ReturnType<typeof logFile> } {
   const file = {
-    room,
+    room: freeBytes,
     text: '',
     log: logFile((bytes) => {
       if (file.room === 0) {

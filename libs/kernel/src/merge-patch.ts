@@ -16,10 +16,10 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
 }
 
 /** Returns a merge patch that turns `current` into `desired`. It sets every key that `desired` lacks to `null`. */
-export function replacingPatch(current: object, wanted: object): Record<string, unknown> {
+export function replacingPatch(current: object, desired: object): Record<string, unknown> {
   const before = new Map<string, unknown>(Object.entries(current));
   const patch = new Map<string, unknown>([...before.keys()].map((key) => [key, null]));
-  for (const [key, value] of Object.entries(wanted)) {
+  for (const [key, value] of Object.entries(desired)) {
     const old = before.get(key);
     patch.set(key, isRecord(old) && isRecord(value) ? replacingPatch(old, value) : (value ?? null));
   }

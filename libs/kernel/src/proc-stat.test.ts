@@ -18,7 +18,7 @@ test('a process has exited only when its last thread has', () => {
 });
 
 test('parses /proc/self/stat', () => {
-  const own = parseProcStat(readFileSync('/proc/self/stat', 'utf8'));
-  expect(own).toMatchObject({ parent: process.ppid, hasEnded: false });
-  expect(Number(own.startTicks)).toBeGreaterThan(0);
+  const stat = parseProcStat(readFileSync('/proc/self/stat', 'utf8'));
+  expect(stat).toMatchObject({ parent: process.ppid, hasEnded: false });
+  expect(Number(stat.startTicks)).toBeGreaterThan(0);
 });

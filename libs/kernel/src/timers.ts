@@ -6,16 +6,16 @@ export interface Timers {
 
 /** Calls `run` every `periodMs`. Returns a function that stops it. */
 export function every(timers: Timers, periodMs: number, run: () => void): () => void {
-  let cancel = timers.after(periodMs, beat);
-  let isOver = false;
-  function beat(): void {
-    cancel = timers.after(periodMs, beat);
-    if (!isOver) {
+  let cancel = timers.after(periodMs, tick);
+  let isStopped = false;
+  function tick(): void {
+    cancel = timers.after(periodMs, tick);
+    if (!isStopped) {
       run();
     }
   }
   return () => {
-    isOver = true;
+    isStopped = true;
     cancel();
   };
 }

@@ -23,8 +23,8 @@ test.each([0, 1, 23, 24, 255, 256, 65_536])(
       { mode: 'complete', resultsIn: 's.1' },
       { mode: 'incremental', appliesTo: 's.1', resultsIn: 's.2' },
     ] as const) {
-      const whole = encodeFrame({ t: 'assignments', ...head, changes });
-      expect(Buffer.compare(encodeAssignments(head, encoded), whole)).toBe(0);
+      const expected = encodeFrame({ t: 'assignments', ...head, changes });
+      expect(Buffer.compare(encodeAssignments(head, encoded), expected)).toBe(0);
     }
   },
 );

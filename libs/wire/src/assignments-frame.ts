@@ -29,31 +29,31 @@ export function encodeAssignments(
     KEYS.mode,
     encodeCbor(mode),
     KEYS.changes,
-    arrayHead(changes.length),
+    arrayHeader(changes.length),
   ];
-  const ends = [
+  const trailer = [
     ...(appliesTo === undefined ? [] : [KEYS.appliesTo, encodeCbor(appliesTo)]),
     KEYS.resultsIn,
     encodeCbor(resultsIn),
   ];
-  return joined([parts, changes, ends]);
+  return concat([parts, changes, trailer]);
 }
 
 /** Encodes the header of a CBOR array (RFC 8949, section 3). */
-function arrayHead(count: number): Uint8Array {
+function arrayHeader(count: number): Uint8Array {
   if (count < 24) {
     return Uint8Array.of(ARRAY_OF + count);
   }
   const size = count < 0x100 ? 1 : count < 0x1_0000 ? 2 : 4;
   const head = new Uint8Array(1 + size);
   head[0] = ARRAY_OF + 24 + Math.log2(size);
-  for (let place = 0; place < size; place += 1) {
-    head[size - place] = (count >>> (8 * place)) & 0xff;
+  for (let index = 0; index < size; index += 1) {
+    head[size - index] = (count >>> (8 * index)) & 0xff;
   }
   return head;
 }
 
-function joined(lists: readonly (readonly Uint8Array[])[]): Uint8Array {
+function concat(lists: readonly (readonly Uint8Array[])[]): Uint8Array {
   let length = 0;
   for (const list of lists) {
     for (const part of list) {

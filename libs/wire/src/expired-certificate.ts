@@ -10,7 +10,7 @@ interface Certificate<C, Key> {
  * Whether a certificate was issued by `ca` and is invalid only because it has expired. TLS reports just one of several
  * verification errors, so "expired" can also hide an untrusted issuer.
  */
-export function isMerelyExpired<C extends Certificate<C, Key>, Key>(leaf: C, ca: C, nowMs: number): boolean {
+export function isOnlyExpired<C extends Certificate<C, Key>, Key>(leaf: C, ca: C, nowMs: number): boolean {
   return (
     leaf.validToDate.getTime() < nowMs &&
     ca.validToDate.getTime() >= nowMs &&

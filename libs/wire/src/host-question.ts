@@ -11,7 +11,7 @@ const Name = z.string().min(1).max(256);
  * A query or command from a manager about an agent's host. `ask` is the request type. The response is one JSON
  * document.
  */
-export const HostQuestion = z.discriminatedUnion('ask', [
+export const HostRequest = z.discriminatedUnion('ask', [
   z.strictObject({ ask: z.literal('containers') }),
   z.strictObject({ ask: z.literal('images') }),
   /** `measure` recomputes the volume sizes. Otherwise the response has the cached sizes. */
@@ -62,7 +62,7 @@ export const HostQuestion = z.discriminatedUnion('ask', [
   }),
   ...VOLUME_REQUESTS,
 ]);
-export type HostQuestion = z.infer<typeof HostQuestion>;
+export type HostRequest = z.infer<typeof HostRequest>;
 
 /** A container on a host. Response schemas ignore unknown fields, but an unknown enum value fails validation. */
 export const HostContainer = z.object({
@@ -107,13 +107,13 @@ export const HostContainer = z.object({
 export type HostContainer = z.infer<typeof HostContainer>;
 
 /** A container that uses an image or a volume. */
-export const HostUser = z.object({
+export const ContainerReference = z.object({
   containerId: z.string(),
   name: z.string(),
   isRunning: z.boolean(),
   taskId: z.string().optional(),
 });
-export type HostUser = z.infer<typeof HostUser>;
+export type ContainerReference = z.infer<typeof ContainerReference>;
 
 export const HostImage = z.object({
   id: z.string(),
@@ -129,7 +129,7 @@ export const HostImage = z.object({
   architecture: z.string(),
   os: z.string(),
   labels: z.record(z.string(), z.string()),
-  usedBy: z.array(HostUser),
+  usedBy: z.array(ContainerReference),
 });
 export type HostImage = z.infer<typeof HostImage>;
 
@@ -145,7 +145,7 @@ export const HostVolume = z.object({
   dataId: z.string().optional(),
   sizeBytes: z.number().optional(),
   measuredAtMs: z.number().optional(),
-  usedBy: z.array(HostUser),
+  usedBy: z.array(ContainerReference),
 });
 export type HostVolume = z.infer<typeof HostVolume>;
 
@@ -174,7 +174,7 @@ const HostProbe = z.object({
 });
 
 /** The response schema for each request type. */
-export const HOST_ANSWERS = {
+export const HOST_RESPONSES = {
   containers: z.array(HostContainer),
   images: z.array(HostImage),
   volumes: z.array(HostVolume),
@@ -198,6 +198,6 @@ export const HOST_ANSWERS = {
   removeImage: z.object({ untagged: z.array(z.string()), deleted: z.array(z.string()) }),
   removeVolume: z.null(),
   ...VOLUME_RESPONSES,
-} as const satisfies Record<HostQuestion['ask'], z.ZodType>;
+} as const satisfies Record<HostRequest['ask'], z.ZodType>;
 
-export type HostAnswer<A extends HostQuestion['ask']> = z.infer<(typeof HOST_ANSWERS)[A]>;
+export type HostResponse<A extends HostRequest['ask']> = z.infer<(typeof HOST_RESPONSES)[A]>;

@@ -8,25 +8,25 @@ export {
 } from './assignments.ts';
 export { encodeAssignments } from './assignments-frame.ts';
 export { ErrorRecordSchema, fromWireError, toWireError } from './error-record.ts';
-export { isMerelyExpired } from './expired-certificate.ts';
+export { isOnlyExpired } from './expired-certificate.ts';
 export { FRAME_BYTES_MAX, decodeFrame, isFrameRejected, encodeFrame } from './frame.ts';
 export { BootstrapIdentity, BootstrapSettings, NODE_FILE, RAFT_FILE, RemovalMark } from './host-files.ts';
 export { caDigest, digestOfToken, newJoinToken, toPem } from './join-token.ts';
 export {
   FILES_MAX,
-  HOST_ANSWERS,
+  HOST_RESPONSES,
   HostContainer,
   HostImage,
-  HostQuestion,
-  HostUser,
+  HostRequest,
+  ContainerReference,
   HostVolume,
   VolumeFile,
-  type HostAnswer,
+  type HostResponse,
 } from './host-question.ts';
 export { IMAGE_PORT_DEFAULT, ImageReport, ImageSource, NodeImage } from './images.ts';
-export { SHELL_OUTPUT_BYTES, ShellEnded, ShellPlace, ShellWish } from './kept-shell.ts';
+export { EXEC_BUFFER_BYTES, ExecEnded, ExecOffsets, ResumableExecOptions } from './kept-shell.ts';
 export { WireEndpoint, WireNetwork, WirePeer, WireService } from './network-state.ts';
-export { PullLogin } from './pull-login.ts';
+export { PullCredentials } from './pull-login.ts';
 export { RpcClient, type RpcClientPorts, type RpcConnection, type RpcSocket } from './rpc/client.ts';
 export { CHANNEL_FRAME_BYTES_MAX, RPC_ENDPOINTS, type RpcEndpoint } from './rpc/endpoints.ts';
 export {
@@ -54,12 +54,12 @@ export {
   TaskStats,
 } from './session.ts';
 export {
-  HOST_FIGURES,
-  TASK_FIGURES,
-  packFigures,
-  unpackFigures,
-  type HostFigures,
-  type TaskFigures,
+  HOST_METRICS,
+  TASK_METRICS,
+  packMetrics,
+  unpackMetrics,
+  type HostMetrics,
+  type TaskMetrics,
   type UsageReport,
 } from './usage.ts';
 export { PACKAGE_PART_BYTES } from './upgrade.ts';

@@ -1,10 +1,10 @@
 import { z } from 'zod';
 
 /** The size of a resumable exec session's output buffer, and the limit on unacknowledged output. */
-export const SHELL_OUTPUT_BYTES = 256 * 1024;
+export const EXEC_BUFFER_BYTES = 256 * 1024;
 
 /** Makes an `exec` or `containerExec` resumable: the session survives a lost connection for a grace period. */
-export const ShellWish = z.strictObject({
+export const ResumableExecOptions = z.strictObject({
   /** The only principal that may resume the session. */
   owner: z.string().min(1).max(256),
   /** The owner's name in the audit log, such as `user:ada`. */
@@ -18,10 +18,10 @@ export const ShellWish = z.strictObject({
     })
     .optional(),
 });
-export type ShellWish = z.infer<typeof ShellWish>;
+export type ResumableExecOptions = z.infer<typeof ResumableExecOptions>;
 
 /** The agent's first message in a resumable exec session. Offsets are bytes since the start of the session. */
-export const ShellPlace = z.strictObject({
+export const ExecOffsets = z.strictObject({
   id: z.string(),
   /** The offset of the output that follows. */
   from: z.int().nonnegative(),
@@ -30,10 +30,10 @@ export const ShellPlace = z.strictObject({
   /** The number of input bytes that the agent has received. */
   typed: z.int().nonnegative(),
 });
-export type ShellPlace = z.infer<typeof ShellPlace>;
+export type ExecOffsets = z.infer<typeof ExecOffsets>;
 
 /** Reports the end of a resumable exec session, for the audit log. Only for managers with the gate `resumableExec`. */
-export const ShellEnded = z.strictObject({
+export const ExecEnded = z.strictObject({
   t: z.literal('shellEnded'),
   /** The target, as the manager specified it: either `taskId` or `container`. */
   taskId: z.string().max(64).optional(),
@@ -46,4 +46,4 @@ export const ShellEnded = z.strictObject({
   why: z.enum(['exit', 'closed', 'left', 'stopped']),
   exitCode: z.int().optional(),
 });
-export type ShellEnded = z.infer<typeof ShellEnded>;
+export type ExecEnded = z.infer<typeof ExecEnded>;

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { RegistryCredentials } from '@skep/model';
 
 /** Requests registry credentials for a pull. These schemas ignore unknown fields, for forward compatibility. */
-export const PullLoginRequest = z.object({
+export const PullCredentialsRequest = z.object({
   t: z.literal('pullLogin'),
   /** The task that needs the image. It must be assigned to the calling node. */
   taskId: z.string(),
@@ -13,8 +13,8 @@ export const PullLoginRequest = z.object({
 });
 
 /** Never logged, and held only for the duration of the pull. */
-export const PullLogin = z.object({ id: z.string(), credentials: RegistryCredentials });
-export type PullLogin = z.infer<typeof PullLogin>;
+export const PullCredentials = z.object({ id: z.string(), credentials: RegistryCredentials });
+export type PullCredentials = z.infer<typeof PullCredentials>;
 
 /** Has no `login` if no credentials are left to try. */
-export const PullLoginResponse = z.object({ t: z.literal('login'), login: PullLogin.optional() });
+export const PullCredentialsResponse = z.object({ t: z.literal('login'), login: PullCredentials.optional() });

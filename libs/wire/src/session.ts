@@ -5,9 +5,9 @@ import { NodeDescription, NodeRole, TaskStatus } from '@skep/model';
 import { Assignments } from './assignments.ts';
 import { ConditionReport } from './conditions.ts';
 import { DataPathReport } from './data-path.ts';
-import { HostQuestion } from './host-question.ts';
+import { HostRequest } from './host-question.ts';
 import { ImageReport } from './images.ts';
-import { ShellEnded, ShellPlace, ShellWish } from './kept-shell.ts';
+import { ExecEnded, ExecOffsets, ResumableExecOptions } from './kept-shell.ts';
 import { UsageReport } from './usage.ts';
 import { VOLUME_STREAMS, VolumeReport } from './volumes.ts';
 
@@ -25,7 +25,7 @@ export const ManagerAddress = z.strictObject({
 });
 export type ManagerAddress = z.infer<typeof ManagerAddress>;
 
-const logSelection = {
+const logOptions = {
   follow: z.boolean(),
   /** The number of recent lines to start with; -1 for all. */
   tail: z.int().min(-1),
@@ -35,7 +35,7 @@ const logSelection = {
   stderr: z.boolean(),
 };
 
-const execution = {
+const execOptions = {
   /** If empty, runs the first of bash, ash and sh that exists. */
   command: z.array(z.string()),
   tty: z.boolean(),
@@ -45,16 +45,16 @@ const execution = {
   env: z.array(z.string()).optional(),
   workingDir: z.string().optional(),
   /** Makes the session resumable. Only for agents with the gate `resumableExec`. */
-  shell: ShellWish.optional(),
+  shell: ResumableExecOptions.optional(),
 };
 
 /** Streams about a host rather than its tasks. Only for agents with the gate `hostStreams`. */
 export const HostStreamOpen = z.discriminatedUnion('kind', [
   /** The response arrives as `data`. */
-  z.strictObject({ kind: z.literal('host'), question: HostQuestion }),
+  z.strictObject({ kind: z.literal('host'), question: HostRequest }),
   /** Like `logs` and `exec`, for any container. */
-  z.strictObject({ kind: z.literal('containerLogs'), container: z.string(), ...logSelection }),
-  z.strictObject({ kind: z.literal('containerExec'), container: z.string(), ...execution }),
+  z.strictObject({ kind: z.literal('containerLogs'), container: z.string(), ...logOptions }),
+  z.strictObject({ kind: z.literal('containerExec'), container: z.string(), ...execOptions }),
   /** Reads a file of a volume, or a tar archive of the path. */
   z.strictObject({
     kind: z.literal('readFile'),
@@ -68,8 +68,8 @@ export const HostStreamOpen = z.discriminatedUnion('kind', [
 ]);
 export type HostStreamOpen = z.infer<typeof HostStreamOpen>;
 
-export const LogsOpen = z.strictObject({ kind: z.literal('logs'), taskId: z.string(), ...logSelection });
-export const ExecOpen = z.strictObject({ kind: z.literal('exec'), taskId: z.string(), ...execution });
+export const LogsOpen = z.strictObject({ kind: z.literal('logs'), taskId: z.string(), ...logOptions });
+export const ExecOpen = z.strictObject({ kind: z.literal('exec'), taskId: z.string(), ...execOptions });
 export const StatsOpen = z.strictObject({
   kind: z.literal('stats'),
   taskIds: z.array(z.string()).max(10_000),
@@ -127,7 +127,7 @@ export const StreamPart = z.strictObject({
   resize: z.strictObject({ cols: z.int().positive(), rows: z.int().positive() }).optional(),
   exitCode: z.int().optional(),
   /** This and the next two fields are for resumable exec sessions. The agent sends this one first. */
-  shell: ShellPlace.optional(),
+  shell: ExecOffsets.optional(),
   /** Acknowledges this many further bytes of output as delivered to the user. */
   shown: z.int().positive().optional(),
   /** The user closes the session. */
@@ -179,7 +179,7 @@ export const AgentMessage = z.discriminatedUnion('t', [
   VolumeReport,
   ConditionReport,
   DataPathReport,
-  ShellEnded,
+  ExecEnded,
   StreamPart,
 ]);
 export type AgentMessage = z.infer<typeof AgentMessage>;

@@ -4,7 +4,7 @@ import { z } from 'zod';
  * The metrics of a task, in wire order. The list is append-only: a reader ignores extra values, and treats those that
  * an older writer omits as unknown. `...Total` are counters since the container started.
  */
-export const TASK_FIGURES = [
+export const TASK_METRICS = [
   'cpuSecondsTotal',
   /** Time that the container was throttled by its CPU limit. */
   'throttledSecondsTotal',
@@ -19,7 +19,7 @@ export const TASK_FIGURES = [
 ] as const;
 
 /** The metrics of a node, with the same rules. `...Total` are counters since boot. */
-export const HOST_FIGURES = [
+export const HOST_METRICS = [
   /** The node's monotonic clock at the time of the sample, for computing rates. */
   'atSeconds',
   'cpuSecondsTotal',
@@ -40,9 +40,9 @@ export const HOST_FIGURES = [
 ] as const;
 
 /** Metric values by name. A missing value is unknown. */
-export type Figures<Name extends string> = Partial<Readonly<Record<Name, number>>>;
-export type TaskFigures = Figures<(typeof TASK_FIGURES)[number]>;
-export type HostFigures = Figures<(typeof HOST_FIGURES)[number]>;
+export type Metrics<Name extends string> = Partial<Readonly<Record<Name, number>>>;
+export type TaskMetrics = Metrics<(typeof TASK_METRICS)[number]>;
+export type HostMetrics = Metrics<(typeof HOST_METRICS)[number]>;
 
 /** One sample of a node and its tasks. The values are packed, because hundreds of nodes send this periodically. */
 export const UsageReport = z.strictObject({
@@ -54,36 +54,36 @@ export const UsageReport = z.strictObject({
 });
 export type UsageReport = z.infer<typeof UsageReport>;
 
-const FIGURE_BYTES = 8;
+const VALUE_BYTES = 8;
 
 /** Packs metrics as consecutive little-endian 64-bit floats. An unknown value is NaN. */
-export function packFigures<Name extends string>(
+export function packMetrics<Name extends string>(
   names: readonly Name[],
-  rows: readonly Figures<Name>[],
+  rows: readonly Metrics<Name>[],
 ): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(rows.length * names.length * FIGURE_BYTES);
+  const bytes = new Uint8Array(rows.length * names.length * VALUE_BYTES);
   const view = new DataView(bytes.buffer);
   let offset = 0;
   for (const row of rows) {
     for (const name of names) {
       view.setFloat64(offset, row[name] ?? Number.NaN, true);
-      offset += FIGURE_BYTES;
+      offset += VALUE_BYTES;
     }
   }
   return bytes;
 }
 
 /** Decodes row `index` of `count` rows from {@link packMetrics}. The writer may have had more or fewer names. */
-export function unpackFigures<Name extends string>(
+export function unpackMetrics<Name extends string>(
   names: readonly Name[],
   bytes: Uint8Array,
   { index, count }: { readonly index: number; readonly count: number } = { index: 0, count: 1 },
-): Figures<Name> {
-  const width = Math.floor(bytes.byteLength / FIGURE_BYTES / count);
+): Metrics<Name> {
+  const width = Math.floor(bytes.byteLength / VALUE_BYTES / count);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const figures: Partial<Record<Name, number>> = {};
-  let offset = index * width * FIGURE_BYTES;
-  const end = offset + Math.min(width, names.length) * FIGURE_BYTES;
+  const metrics: Partial<Record<Name, number>> = {};
+  let offset = index * width * VALUE_BYTES;
+  const end = offset + Math.min(width, names.length) * VALUE_BYTES;
   for (const name of names) {
     // Negated, because the width is NaN if there are no rows.
     if (!(offset < end)) {
@@ -91,9 +91,9 @@ export function unpackFigures<Name extends string>(
     }
     const value = view.getFloat64(offset, true);
     if (Number.isFinite(value) && value >= 0) {
-      figures[name] = value;
+      metrics[name] = value;
     }
-    offset += FIGURE_BYTES;
+    offset += VALUE_BYTES;
   }
-  return figures;
+  return metrics;
 }

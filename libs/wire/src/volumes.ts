@@ -7,7 +7,7 @@ export const VOLUME_REPORT_MAX = 10_000;
 
 const Name = z.string().regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}$/);
 const Id = z.string().regex(/^[a-zA-Z0-9-]{1,64}$/);
-const transferred = { transferId: Id, volume: Name };
+const transferFields = { transferId: Id, volume: Name };
 
 export const NodeVolume = ObservedVolume.extend({ name: Name });
 export type NodeVolume = z.infer<typeof NodeVolume>;
@@ -28,21 +28,21 @@ export const VOLUME_REQUESTS = [
   /** To the source: let one node read the volume. With `isFinal`, only while no container runs on it. */
   z.strictObject({
     ask: z.literal('offerVolume'),
-    ...transferred,
+    ...transferFields,
     toNodeId: z.string(),
     isFinal: z.boolean(),
   }),
   /** To the target: bring the staged copy up to date. Responds within a second; the same `passId` follows that pass. */
   z.strictObject({
     ask: z.literal('pullVolume'),
-    ...transferred,
+    ...transferFields,
     passId: Id,
     from: z.strictObject({ nodeId: z.string(), addr: z.string() }),
   }),
   /** To the target: turn the staged copy into the volume. */
   z.strictObject({
     ask: z.literal('commitVolume'),
-    ...transferred,
+    ...transferFields,
     replace: z.boolean(),
     labels: Labels,
     /** Absent for a restore, which starts a new history of the data. */
@@ -88,7 +88,7 @@ export const VOLUME_STREAMS = [
     freezeTimeoutMs: z.int().positive(),
   }),
   /** Input: tree records, or the tar archive of a backup by 0.2.0. `commitVolume` follows. */
-  z.strictObject({ kind: z.literal('stageVolume'), ...transferred, format: z.enum(['tree', 'tar']) }),
+  z.strictObject({ kind: z.literal('stageVolume'), ...transferFields, format: z.enum(['tree', 'tar']) }),
   /** The archive of `docker save`, as output and as input. */
   z.strictObject({ kind: z.literal('saveImage'), image: z.string().min(1).max(1024) }),
   z.strictObject({ kind: z.literal('loadImage') }),

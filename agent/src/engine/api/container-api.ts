@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 
-import type { TaskFigures } from '@skep/wire';
+import type { TaskMetrics } from '@skep/wire';
 
 import type {
   ContainerConfig,
@@ -311,7 +311,7 @@ export interface ContainerApi {
   top(ref: string, psOptions?: string): Promise<ProcessTable>;
   stats(ref: string): Promise<ContainerStats>;
   /** Returns the counters for usage monitoring, which are cheap to read. Undefined if the container is not running. */
-  usage(id: string): TaskFigures | undefined;
+  usage(id: string): TaskMetrics | undefined;
   diff(ref: string): Promise<readonly FilesystemChange[]>;
 
   statPath(ref: string, path: string): Promise<PathStat>;

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 
-import type { HostFigures } from '@skep/wire';
+import type { HostMetrics } from '@skep/wire';
 
 import type { VolumeApi } from '../../volume/volume-api.ts';
 import type { BuildApi } from './build-api.ts';
@@ -24,7 +24,7 @@ export interface EngineApi {
   info(): Promise<EngineInfo>;
   diskUsage(): Promise<DiskUsage>;
   /** Returns the resource usage of the entire host. */
-  hostUsage(): Promise<HostFigures>;
+  hostUsage(): Promise<HostMetrics>;
   /** Releases the engine's resources. Containers keep running. */
   close(): Promise<void>;
 }

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 
 import { SwarmError } from '@skep/kernel';
-import type { TaskFigures } from '@skep/wire';
+import type { TaskMetrics } from '@skep/wire';
 
 import { directoryBytes } from '../../volume/local-volumes.ts';
 import type {
@@ -290,7 +290,7 @@ export class ContainerManager implements ContainerApi {
     return readStats(this.#context.cgroups, cgroupsPathOf(this.#context, record), record.state.pid);
   }
 
-  usage(id: string): TaskFigures | undefined {
+  usage(id: string): TaskMetrics | undefined {
     const record = this.#context.containers.find(id)?.record;
     if (record === undefined || !isAlive(record.state.status)) {
       return undefined;

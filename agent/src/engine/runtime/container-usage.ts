@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { defined } from '@skep/kernel';
-import type { TaskFigures } from '@skep/wire';
+import type { TaskMetrics } from '@skep/wire';
 
 import { cgroupDirectory, type CgroupHost } from './cgroup-host.ts';
 import { sumTraffic } from './interface-traffic.ts';
@@ -22,7 +22,7 @@ export function readUsage(
   cgroupsPath: string,
   /** Whose network is looked at; undefined for a container in the network of the host. */
   pid: number | undefined,
-): TaskFigures {
+): TaskMetrics {
   const read: ReadCounter = (controller, name) => {
     const directory = cgroupDirectory(host, controller, cgroupsPath);
     return directory === undefined ? undefined : textOf(join(directory, name));
@@ -37,7 +37,7 @@ export function readOomKills(path: string): number | undefined {
   return counter(textOf(path), 'oom_kill');
 }
 
-export function usageOfVersion2(read: ReadCounter): TaskFigures {
+export function usageOfVersion2(read: ReadCounter): TaskMetrics {
   const cpu = read('cpu', 'cpu.stat');
   const io = read('io', 'io.stat');
   return defined({
@@ -54,7 +54,7 @@ export function usageOfVersion2(read: ReadCounter): TaskFigures {
   });
 }
 
-export function usageOfVersion1(read: ReadCounter): TaskFigures {
+export function usageOfVersion1(read: ReadCounter): TaskMetrics {
   const io = read('blkio', 'blkio.throttle.io_service_bytes_recursive');
   return defined({
     cpuSecondsTotal: scaled(number(read('cpuacct', 'cpuacct.usage')), NANOS_PER_SECOND),

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile, statfs } from 'node:fs/promises';
 
 import { defined } from '@skep/kernel';
-import type { HostFigures } from '@skep/wire';
+import type { HostMetrics } from '@skep/wire';
 
 import { sumTraffic } from './interface-traffic.ts';
 
@@ -22,7 +22,7 @@ export interface HostTexts {
 }
 
 /** Measures this host and the file system that holds `dataRoot`. */
-export async function measureHost(dataRoot: string): Promise<HostFigures> {
+export async function measureHost(dataRoot: string): Promise<HostMetrics> {
   const read = (name: string): Promise<string> => readFile(`/proc/${name}`, 'utf8').catch(() => '');
   const [stat, memory, load, interfaces, routes, disk] = await Promise.all([
     read('stat'),
@@ -41,7 +41,7 @@ export async function measureHost(dataRoot: string): Promise<HostFigures> {
 }
 
 /** @param isDevice Whether an interface is a device of its own, and not made of others as bridges and tunnels are. */
-export function hostFigures(texts: HostTexts, isDevice: (name: string) => boolean): HostFigures {
+export function hostFigures(texts: HostTexts, isDevice: (name: string) => boolean): HostMetrics {
   const [, user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0, steal] = (
     /^cpu +(.*)$/m.exec(texts.stat)?.[0].split(/ +/) ?? []
   ).map(Number);
@@ -64,7 +64,7 @@ function diskFigures(disk: {
   readonly bavail: number;
   readonly files: number;
   readonly ffree: number;
-}): HostFigures {
+}): HostMetrics {
   return {
     diskBytes: disk.blocks * disk.bsize,
     diskFreeBytes: disk.bavail * disk.bsize,
@@ -82,7 +82,7 @@ function memoryField(text: string, name: string): number | undefined {
  * Traffic of the devices, so that a packet of a container does not count again on each bridge and tunnel it passes. Hosts
  * that have none, being containers themselves, tell that of the interface of their default route.
  */
-function traffic({ interfaces, routes }: HostTexts, isDevice: (name: string) => boolean): HostFigures {
+function traffic({ interfaces, routes }: HostTexts, isDevice: (name: string) => boolean): HostMetrics {
   const ways = new Set([...routes.matchAll(/^(\S+)\s+0{8}\s/gm)].map(([, name]) => name));
   return sumTraffic(interfaces, isDevice) ?? sumTraffic(interfaces, (name) => ways.has(name)) ?? {};
 }

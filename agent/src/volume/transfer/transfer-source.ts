@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
-import type { HostAnswer, VolumeRequest } from '@skep/wire';
+import type { HostResponse, VolumeRequest } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import type { LocalVolumes } from '../local-volumes.ts';
@@ -44,7 +44,7 @@ export class TransferSource {
     this.#ports = ports;
   }
 
-  async offer(offer: Offer): Promise<HostAnswer<'offerVolume'>> {
+  async offer(offer: Offer): Promise<HostResponse<'offerVolume'>> {
     const port = await this.#ports.port();
     if (port === undefined) {
       throw new SwarmError(

@@ -7,7 +7,7 @@ import type { Readable } from 'node:stream';
 import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 import { writeFileAtomically } from '@skep/oci';
-import type { HostAnswer, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
+import type { HostResponse, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 
 import { sourceNode } from '../../images/node-identity.ts';
 import type { NodeTls } from '../../worker/identity-store.ts';
@@ -66,7 +66,7 @@ export class TransferTarget {
   }
 
   /** Starts a pass or follows it. A failure is reported once; the next request starts the pass again. */
-  async pull(request: PullRequest): Promise<HostAnswer<'pullVolume'>> {
+  async pull(request: PullRequest): Promise<HostResponse<'pullVolume'>> {
     const key = keyOf(request);
     const current = this.#passes.get(key);
     const pass = current?.request.passId === request.passId ? current : this.#begin(request, current);

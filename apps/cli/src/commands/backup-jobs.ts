@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 
 import type { BackupJobView, BodyOf, Client, ResponseOf } from '@skep/contract';
-import { ERROR_FACES, SwarmError, errorMessage, isSwarmError, type ErrorCode } from '@skep/kernel';
+import { ERROR_MAPPINGS, SwarmError, errorMessage, isSwarmError, type ErrorCode } from '@skep/kernel';
 
 import { print } from '../output.ts';
 import { ByteProgress } from '../wait/byte-progress.ts';
@@ -62,7 +62,7 @@ export async function runBackupJob(
   }
   const { state, error, backup } = await waitForJob(client, started, quiet === true);
   if (state === 'failed') {
-    const code = Object.hasOwn(ERROR_FACES, error?.code ?? '') ? (error?.code as ErrorCode) : 'internal';
+    const code = Object.hasOwn(ERROR_MAPPINGS, error?.code ?? '') ? (error?.code as ErrorCode) : 'internal';
     throw new SwarmError(code, error?.message ?? `the ${TITLES[body.type]} failed`);
   }
   return backup;

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 
 import { toProblem } from '@skep/contract';
-import { ERROR_CODES, ERROR_FACES, SwarmError } from '@skep/kernel';
+import { ERROR_CODES, ERROR_MAPPINGS, SwarmError } from '@skep/kernel';
 
 import { readPlain } from './connection.ts';
 
 test.each(ERROR_CODES)('a host that answers %s is taken at its word', (code) => {
   const problem = toProblem(new SwarmError(code, 'why'), { requestId: 'r' });
-  expect(() => readPlain(ERROR_FACES[code].httpStatus, JSON.stringify(problem))).toThrow(
+  expect(() => readPlain(ERROR_MAPPINGS[code].httpStatus, JSON.stringify(problem))).toThrow(
     expect.objectContaining({ code, message: 'why' }) as Error,
   );
 });

@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { onTestFinished, vi } from 'vitest';
 
 import { API_PREFIX } from '@skep/contract';
-import { ERROR_FACES, SwarmError } from '@skep/kernel';
+import { ERROR_MAPPINGS, SwarmError } from '@skep/kernel';
 
 import { runCommandLine } from '../command-line.ts';
 
@@ -37,7 +37,7 @@ export async function fakeManager(routes: Routes): Promise<FakeManager> {
     const result: unknown =
       typeof route === 'function' ? (route as Handler)(body === '' ? undefined : JSON.parse(body)) : route;
     if (result instanceof SwarmError) {
-      const status = ERROR_FACES[result.code].httpStatus;
+      const status = ERROR_MAPPINGS[result.code].httpStatus;
       const problem = {
         type: '',
         title: '',

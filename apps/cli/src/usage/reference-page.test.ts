@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { Command, Option } from 'commander';
 import { expect, test } from 'vitest';
 
-import { ERROR_FACES } from '@skep/kernel';
+import { ERROR_MAPPINGS } from '@skep/kernel';
 
 import { EXAMPLES } from '../examples.ts';
 import { createProgram } from '../program.ts';
@@ -214,6 +214,6 @@ test('every command has an example', () => {
 });
 
 test('every exit code is documented', () => {
-  const codes = Object.values(ERROR_FACES).map(({ exitCode }) => String(exitCode));
+  const codes = Object.values(ERROR_MAPPINGS).map(({ exitCode }) => String(exitCode));
   expect(new Set(EXIT_CODES.map(([code]) => code))).toEqual(new Set(['0', ...codes]));
 });

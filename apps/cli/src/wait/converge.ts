@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { LINEARIZABLE } from '@skep/contract';
-import { ERROR_FACES, SwarmError, isSwarmError, type ErrorCode } from '@skep/kernel';
+import { ERROR_MAPPINGS, SwarmError, isSwarmError, type ErrorCode } from '@skep/kernel';
 import type { Node } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
@@ -199,7 +199,7 @@ class Wait {
     if (isSwarmError(error) && error.code === 'not_found') {
       return { code: 'not_found', message: `service ${this.#asked.spec.name}: removed while waiting` };
     }
-    if (isSwarmError(error) && ERROR_FACES[error.code].isRetryable && nowMs - this.#heardMs < OUTAGE_MS) {
+    if (isSwarmError(error) && ERROR_MAPPINGS[error.code].isRetryable && nowMs - this.#heardMs < OUTAGE_MS) {
       return 'waiting';
     }
     throw error;

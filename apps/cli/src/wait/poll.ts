@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { ERROR_FACES, SwarmError, formatDurationMs, isSwarmError } from '@skep/kernel';
+import { ERROR_MAPPINGS, SwarmError, formatDurationMs, isSwarmError } from '@skep/kernel';
 
 const POLL_MS = 250;
 /** The operation continues without its client, so the wait outlasts a restart of the managers. */
@@ -64,7 +64,7 @@ function transient(error: unknown): SwarmError {
     // A connection that breaks in the middle of a response fails with an error of the HTTP client.
     return new SwarmError('unavailable', String(error), { cause: error });
   }
-  if (ERROR_FACES[error.code].isRetryable || error.code === 'internal') {
+  if (ERROR_MAPPINGS[error.code].isRetryable || error.code === 'internal') {
     return error;
   }
   throw error;

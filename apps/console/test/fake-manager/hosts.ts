@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { StreamInput, StreamRequest } from '@skep/controlplane';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
-import type { HostContainer, HostImage, HostQuestion, HostVolume } from '@skep/wire';
+import type { HostContainer, HostImage, HostRequest, HostVolume } from '@skep/wire';
 
 import { FakeStream } from '../../../manager/test/fake-cluster.ts';
 import { FileTree } from './file-tree.ts';
@@ -113,7 +113,7 @@ export class Hosts {
     stream.end();
   }
 
-  #answer(nodeId: string, question: HostQuestion): unknown {
+  #answer(nodeId: string, question: HostRequest): unknown {
     const host = this.#host(nodeId);
     switch (question.ask) {
       case 'containers':

@@ -6,7 +6,7 @@ import { errorMessage, isSwarmError } from '@skep/kernel';
 import { supports, type Node, type RegistryCredentials } from '@skep/model';
 import { credentialsFor } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
-import type { HostAnswer, HostQuestion } from '@skep/wire';
+import type { HostResponse, HostRequest } from '@skep/wire';
 
 import { coded, detailFields, partsOf, type AuditDetail } from '../audit/audit-detail.ts';
 import { AuditNotes, type AuditNote } from '../audit/audit-notes.ts';
@@ -27,7 +27,7 @@ export interface NodePlace {
   readonly node: string;
 }
 
-type AnswerOf<Q extends HostQuestion> = HostAnswer<Q['ask']>;
+type AnswerOf<Q extends HostRequest> = HostResponse<Q['ask']>;
 
 /** What the nodes answered that could. */
 export interface HostAnswers<A> {
@@ -59,7 +59,7 @@ export class HostsService {
   }
 
   /** Asks all nodes, or those named, at the same time. @throws SwarmError `not_found` for a name that fits none. */
-  async askAll<Q extends HostQuestion>(
+  async askAll<Q extends HostRequest>(
     refs: readonly string[] | undefined,
     question: Q,
     timeoutMs = LIST_MS,
@@ -90,7 +90,7 @@ export class HostsService {
   }
 
   /** Asks one node, or has it do something. @throws SwarmError as the node says it. */
-  ask<Q extends HostQuestion>(nodeId: string, question: Q, timeoutMs = HOST_WORK_MS): Promise<AnswerOf<Q>> {
+  ask<Q extends HostRequest>(nodeId: string, question: Q, timeoutMs = HOST_WORK_MS): Promise<AnswerOf<Q>> {
     return this.client.ask(nodeId, question, timeoutMs);
   }
 
@@ -119,7 +119,7 @@ export class HostsService {
     );
   }
 
-  #share<Q extends HostQuestion>(nodeId: string, question: Q, timeoutMs: number): Promise<AnswerOf<Q>> {
+  #share<Q extends HostRequest>(nodeId: string, question: Q, timeoutMs: number): Promise<AnswerOf<Q>> {
     const key = `${nodeId} ${JSON.stringify(question)}`;
     const asked = this.#asked.get(key) as Promise<AnswerOf<Q>> | undefined;
     if (asked !== undefined) {

@@ -2,10 +2,10 @@ import type { Readable } from 'node:stream';
 
 import { SwarmError } from '@skep/kernel';
 import {
-  HOST_ANSWERS,
+  HOST_RESPONSES,
   isFrameRejected,
-  type HostAnswer,
-  type HostQuestion,
+  type HostResponse,
+  type HostRequest,
   type HostStreamOpen,
 } from '@skep/wire';
 
@@ -28,11 +28,11 @@ export class HostClient {
   }
 
   /** @throws SwarmError `deadline_exceeded` when the node does not answer in time; it may have done it all the same. */
-  async ask<Q extends HostQuestion>(
+  async ask<Q extends HostRequest>(
     nodeId: string,
     question: Q,
     timeoutMs: number,
-  ): Promise<HostAnswer<Q['ask']>> {
+  ): Promise<HostResponse<Q['ask']>> {
     const late = new SwarmError(
       'deadline_exceeded',
       `no response within ${String(Math.round(timeoutMs / 1000))} seconds`,
@@ -136,16 +136,16 @@ function pipeOf(channel: StreamChannel): BytePipe {
   };
 }
 
-function toAnswer<Q extends HostQuestion>(question: Q, text: string): HostAnswer<Q['ask']> {
+function toAnswer<Q extends HostRequest>(question: Q, text: string): HostResponse<Q['ask']> {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
     value = undefined;
   }
-  const parsed = HOST_ANSWERS[question.ask].safeParse(value);
+  const parsed = HOST_RESPONSES[question.ask].safeParse(value);
   if (!parsed.success) {
     throw new SwarmError('data_loss', `invalid response from the node: ${parsed.error.message}`);
   }
-  return parsed.data as HostAnswer<Q['ask']>;
+  return parsed.data as HostResponse<Q['ask']>;
 }

@@ -1,5 +1,5 @@
 import type { Task } from '@skep/model';
-import type { ShellEnded } from '@skep/wire';
+import type { ExecEnded } from '@skep/wire';
 
 import type { AuditDraft } from '../control-plane-api.ts';
 
@@ -11,7 +11,7 @@ interface Teller {
 }
 
 /** The end of a shell as the audit tells it; undefined for a task that is not the node's: it has nothing to say of it. */
-export function shellEndAudit(ended: ShellEnded, { nodeId, node, task }: Teller): AuditDraft | undefined {
+export function shellEndAudit(ended: ExecEnded, { nodeId, node, task }: Teller): AuditDraft | undefined {
   const how = {
     exit: `exit code ${String(ended.exitCode ?? 0)}`,
     closed: 'closed',

@@ -1,11 +1,11 @@
 import { beforeEach, expect, test } from 'vitest';
 
 import {
-  HOST_FIGURES,
-  TASK_FIGURES,
-  packFigures,
-  type HostFigures,
-  type TaskFigures,
+  HOST_METRICS,
+  TASK_METRICS,
+  packMetrics,
+  type HostMetrics,
+  type TaskMetrics,
   type UsageReport,
 } from '@skep/wire';
 
@@ -19,12 +19,12 @@ beforeEach(() => {
   book = new UsageBook({ nowMs: () => nowMs, monotonicMs: () => nowMs });
 });
 
-function report(host: HostFigures, tasks: Readonly<Record<string, TaskFigures>> = {}): UsageReport {
+function report(host: HostMetrics, tasks: Readonly<Record<string, TaskMetrics>> = {}): UsageReport {
   return {
     t: 'usage',
-    host: packFigures(HOST_FIGURES, [host]),
+    host: packMetrics(HOST_METRICS, [host]),
     taskIds: Object.keys(tasks),
-    tasks: packFigures(TASK_FIGURES, Object.values(tasks)),
+    tasks: packMetrics(TASK_METRICS, Object.values(tasks)),
   };
 }
 
@@ -69,7 +69,7 @@ test('after three paces without a report nothing is known, nor of tasks that wer
 });
 
 test('the pace slows down with the tasks of the node and of the cluster', () => {
-  const many = (count: number): Readonly<Record<string, TaskFigures>> =>
+  const many = (count: number): Readonly<Record<string, TaskMetrics>> =>
     Object.fromEntries(Array.from({ length: count }, (_, index) => [String(index), {}]));
   expect(book.take('small', report({}, many(100)))).toBe(10_000);
   expect(book.take('large', report({}, many(1_000)))).toBe(20_000);

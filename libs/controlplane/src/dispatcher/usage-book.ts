@@ -1,10 +1,10 @@
 import type { Clock } from '@skep/kernel';
 import {
-  HOST_FIGURES,
-  TASK_FIGURES,
-  unpackFigures,
-  type HostFigures,
-  type TaskFigures,
+  HOST_METRICS,
+  TASK_METRICS,
+  unpackMetrics,
+  type HostMetrics,
+  type TaskMetrics,
   type UsageReport,
 } from '@skep/wire';
 
@@ -33,8 +33,8 @@ export interface Measured<F> {
 
 /** The latest use of nodes and tasks. What is missing is not known. */
 export interface UsageView {
-  node(nodeId: string): Measured<HostFigures> | undefined;
-  task(nodeId: string, taskId: string): Measured<TaskFigures> | undefined;
+  node(nodeId: string): Measured<HostMetrics> | undefined;
+  task(nodeId: string, taskId: string): Measured<TaskMetrics> | undefined;
 }
 
 interface Page {
@@ -42,7 +42,7 @@ interface Page {
   /** The same by the steady clock, for the age. */
   readonly cameMs: number;
   readonly everyMs: number;
-  readonly host: HostFigures;
+  readonly host: HostMetrics;
   readonly report: UsageReport;
   /** Made when it is first asked for. */
   rows: ReadonlyMap<string, number> | undefined;
@@ -76,7 +76,7 @@ export class UsageBook implements UsageView {
     const before = this.#pages.get(nodeId)?.last;
     this.#taskCount += report.taskIds.length - (before?.report.taskIds.length ?? 0);
     const everyMs = this.paceMs(report.taskIds.length);
-    const host = unpackFigures(HOST_FIGURES, report.host);
+    const host = unpackMetrics(HOST_METRICS, report.host);
     this.#pages.set(nodeId, {
       last: {
         atMs: this.#clock.nowMs(),
@@ -101,18 +101,18 @@ export class UsageBook implements UsageView {
     this.#taskCount = 0;
   }
 
-  node(nodeId: string): Measured<HostFigures> | undefined {
+  node(nodeId: string): Measured<HostMetrics> | undefined {
     return this.#measured(nodeId, ({ host }) => host);
   }
 
-  task(nodeId: string, taskId: string): Measured<TaskFigures> | undefined {
+  task(nodeId: string, taskId: string): Measured<TaskMetrics> | undefined {
     return this.#measured(nodeId, (page) => {
       const { taskIds, tasks } = page.report;
       page.rows ??= new Map(taskIds.map((id, index) => [id, index]));
       const index = page.rows.get(taskId);
       return index === undefined
         ? undefined
-        : unpackFigures(TASK_FIGURES, tasks, { index, count: taskIds.length });
+        : unpackMetrics(TASK_METRICS, tasks, { index, count: taskIds.length });
     });
   }
 

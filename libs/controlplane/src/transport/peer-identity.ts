@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 
 import { SwarmError } from '@skep/kernel';
-import { isMerelyExpired } from '@skep/wire';
+import { isOnlyExpired } from '@skep/wire';
 
 import type { ChannelPeer, PeerRole } from './channel.ts';
 
@@ -30,7 +30,7 @@ export function identityOf(certificate: PeerCertificate): ChannelPeer {
 
 /** Whether a certificate is one of this authority's, and good but for its date. */
 export function hasMerelyExpired(certificate: string | Buffer, caPem: string): boolean {
-  return isMerelyExpired(new X509Certificate(certificate), new X509Certificate(caPem), Date.now());
+  return isOnlyExpired(new X509Certificate(certificate), new X509Certificate(caPem), Date.now());
 }
 
 /**

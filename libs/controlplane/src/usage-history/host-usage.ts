@@ -1,11 +1,11 @@
 import type { NodeUsage } from '@skep/contract';
 import { defined } from '@skep/kernel';
-import type { HostFigures } from '@skep/wire';
+import type { HostMetrics } from '@skep/wire';
 
 import type { Measured } from '../dispatcher/usage-book.ts';
 
 /** Converts the latest report of a node to the metrics that the API and the history use. */
-export function hostUsage(measured: Measured<HostFigures>): NodeUsage['usage'] {
+export function hostUsage(measured: Measured<HostMetrics>): NodeUsage['usage'] {
   const { figures, perSecond } = measured;
   const { cpus, load1, load5, load15, memoryBytes, diskBytes, files } = figures;
   return defined({

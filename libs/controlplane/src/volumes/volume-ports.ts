@@ -1,5 +1,5 @@
 import type { Timers } from '@skep/kernel';
-import type { HostAnswer, VolumeRequest } from '@skep/wire';
+import type { HostResponse, VolumeRequest } from '@skep/wire';
 
 import type { LoopPorts } from '../control-plane-options.ts';
 import type { VolumeReports } from './volume-reports.ts';
@@ -9,5 +9,5 @@ export interface VolumePorts extends LoopPorts {
   readonly timers: Timers;
   readonly reports: Pick<VolumeReports, 'get' | 'nodeIds' | 'onReport'>;
   /** @throws SwarmError from the node; `unavailable` or `deadline_exceeded` when it does not respond. */
-  ask<R extends VolumeRequest>(nodeId: string, request: R): Promise<HostAnswer<R['ask']>>;
+  ask<R extends VolumeRequest>(nodeId: string, request: R): Promise<HostResponse<R['ask']>>;
 }

@@ -11,8 +11,8 @@ describe('proxiesOf', () => {
     [{ HTTPS_PROXY: '', https_proxy: 'lower' }, {}, { http: '', https: 'lower', none: '' }],
     [{ HTTPS_PROXY: 'b', NO_PROXY: 'c' }, { https: 'given' }, { http: '', https: 'given', none: 'c' }],
     [{ HTTPS_PROXY: 'b' }, { https: '' }, { http: '', https: '', none: '' }],
-  ])('%j with the overrides %j', (environment, given, expected) => {
-    expect(proxiesOf(environment, given)).toEqual(expected);
+  ])('%j with the overrides %j', (environment, overrides, expected) => {
+    expect(proxiesOf(environment, overrides)).toEqual(expected);
   });
 });
 

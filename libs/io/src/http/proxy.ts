@@ -26,15 +26,15 @@ interface Target {
  */
 export function proxiesOf(
   environment: Readonly<Record<string, string | undefined>>,
-  given: ProxySettings = {},
+  overrides: ProxySettings = {},
 ): Required<ProxySettings> {
   const read = (name: string): string =>
     [environment[name], environment[name.toLowerCase()]].find((text) => text !== undefined && text !== '') ??
     '';
   return {
-    http: given.http ?? read('HTTP_PROXY'),
-    https: given.https ?? read('HTTPS_PROXY'),
-    none: given.none ?? read('NO_PROXY'),
+    http: overrides.http ?? read('HTTP_PROXY'),
+    https: overrides.https ?? read('HTTPS_PROXY'),
+    none: overrides.none ?? read('NO_PROXY'),
   };
 }
 
@@ -65,41 +65,45 @@ export function withoutCredentials(address: string): string {
  */
 export function proxyFor(url: URL, proxies: ProxySettings): string | undefined {
   const proxy = url.protocol === 'https:' ? proxies.https : proxies.http;
-  return proxy === undefined || proxy.trim() === '' || isExcepted(url, proxies.none ?? '')
+  return proxy === undefined || proxy.trim() === '' || bypassesProxy(url, proxies.none ?? '')
     ? undefined
     : proxy;
 }
 
-function isExcepted(url: URL, exceptions: string): boolean {
-  const host = unbracketed(wholeName(url.hostname));
+function bypassesProxy(url: URL, noProxy: string): boolean {
+  const host = unbracketed(normalizeHostname(url.hostname));
   const defaultPort = url.protocol === 'https:' ? 443 : 80;
   const target = { host, port: url.port === '' ? defaultPort : Number(url.port), address: parseIp(host) };
-  const entries = exceptions
+  const entries = noProxy
     .toLowerCase()
     .split(/[\s,]+/)
     .filter((entry) => entry !== '');
-  return host === 'localhost' || [...LOOPBACK, ...entries].some((entry) => isNamedBy(entry, target));
+  return host === 'localhost' || [...LOOPBACK, ...entries].some((entry) => matchesEntry(entry, target));
 }
 
-function isNamedBy(entry: string, { host, port, address }: Target): boolean {
+function matchesEntry(entry: string, { host, port, address }: Target): boolean {
   const network = parsePrefix(entry);
   if (network !== undefined) {
     return address !== undefined && containsIp(network, address);
   }
-  const [, beforePort, wantedPort] = /^(\[.+\]|[^:]+):(\d+)$/.exec(entry) ?? [];
-  if (wantedPort !== undefined && Number(wantedPort) !== port) {
+  const [, beforePort, entryPort] = /^(\[.+\]|[^:]+):(\d+)$/.exec(entry) ?? [];
+  if (entryPort !== undefined && Number(entryPort) !== port) {
     return false;
   }
   const name = unbracketed(beforePort ?? entry);
   if (name === '*') {
     return true;
   }
-  const wanted = parseIp(name);
-  if (wanted !== undefined || address !== undefined) {
-    return wanted !== undefined && wanted.family === address?.family && wanted.value === address.value;
+  const entryAddress = parseIp(name);
+  if (entryAddress !== undefined || address !== undefined) {
+    return (
+      entryAddress !== undefined &&
+      entryAddress.family === address?.family &&
+      entryAddress.value === address.value
+    );
   }
   // `example.net` matches the domain and its subdomains; `.example.net` and `*.example.net` match only subdomains.
-  const suffix = wholeName(name.replace(/^\*\./, '.'));
+  const suffix = normalizeHostname(name.replace(/^\*\./, '.'));
   return host.endsWith(suffix.startsWith('.') ? suffix : `.${suffix}`) || host === suffix;
 }
 
@@ -108,6 +112,6 @@ function unbracketed(host: string): string {
 }
 
 /** Lowercases a host name and removes its trailing dot. */
-function wholeName(name: string): string {
+function normalizeHostname(name: string): string {
   return name.toLowerCase().replace(/(.)\.$/, '$1');
 }

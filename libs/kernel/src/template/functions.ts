@@ -1,16 +1,16 @@
-import { refuse } from './lexer.ts';
+import { throwTemplateProblem } from './lexer.ts';
 
 /** Formats a value like Go's `%v`. */
-export function show(value: unknown): string {
+export function formatValue(value: unknown): string {
   if (value === undefined || value === null) {
     return '<no value>';
   }
   if (Array.isArray(value)) {
-    return `[${value.map(show).join(' ')}]`;
+    return `[${value.map(formatValue).join(' ')}]`;
   }
   if (typeof value === 'object') {
     const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
-    return `map[${entries.map(([key, item]) => `${key}:${show(item)}`).join(' ')}]`;
+    return `map[${entries.map(([key, item]) => `${key}:${formatValue(item)}`).join(' ')}]`;
   }
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
@@ -38,31 +38,38 @@ function elementOf(value: unknown, key: unknown): unknown {
   if (Array.isArray(value)) {
     return value[Number(key)];
   }
-  const isThere = value !== null && typeof value === 'object' && Object.hasOwn(value, String(key));
-  return isThere ? (value as Record<string, unknown>)[String(key)] : undefined;
+  const hasKey = value !== null && typeof value === 'object' && Object.hasOwn(value, String(key));
+  return hasKey ? (value as Record<string, unknown>)[String(key)] : undefined;
 }
 
 const compare = (a: unknown, b: unknown): number =>
-  typeof a === 'number' && typeof b === 'number' ? a - b : show(a) < show(b) ? -1 : show(a) > show(b) ? 1 : 0;
+  typeof a === 'number' && typeof b === 'number'
+    ? a - b
+    : formatValue(a) < formatValue(b)
+      ? -1
+      : formatValue(a) > formatValue(b)
+        ? 1
+        : 0;
 
 const FORMATS: Readonly<Record<string, (value: unknown, precision: string | undefined) => string>> = {
-  d: show,
+  d: formatValue,
   f: (value, precision = '6') => Number(value).toFixed(Math.min(Number(precision), 20)),
-  q: (value) => JSON.stringify(show(value)),
-  s: show,
-  t: show,
-  v: show,
+  q: (value) => JSON.stringify(formatValue(value)),
+  s: formatValue,
+  t: formatValue,
+  v: formatValue,
   x: (value) => Number(value).toString(16),
 };
 
 function printf(format: unknown, ...args: readonly unknown[]): string {
   let next = 0;
-  return show(format).replace(/%([-0]*)(\d*)(?:\.(\d+))?([a-zA-Z%])/g, (...match: string[]) => {
+  return formatValue(format).replace(/%([-0]*)(\d*)(?:\.(\d+))?([a-zA-Z%])/g, (...match: string[]) => {
     const [all = '', flags = '', width = '', precision, verb = ''] = match;
     if (verb === '%') {
       return '%';
     }
-    const text = FORMATS[verb]?.(args[next], precision) ?? refuse(`printf does not support ${all}`);
+    const text =
+      FORMATS[verb]?.(args[next], precision) ?? throwTemplateProblem(`printf does not support ${all}`);
     next += 1;
     const size = Math.min(Number(width), 1000);
     return flags.includes('-') ? text.padEnd(size) : text.padStart(size, flags.includes('0') ? '0' : ' ');
@@ -73,8 +80,8 @@ function printf(format: unknown, ...args: readonly unknown[]): string {
 const print = (...args: readonly unknown[]): string =>
   args
     .map((value, index) => {
-      const isApart = index > 0 && typeof value !== 'string' && typeof args[index - 1] !== 'string';
-      return `${isApart ? ' ' : ''}${show(value)}`;
+      const needsSpace = index > 0 && typeof value !== 'string' && typeof args[index - 1] !== 'string';
+      return `${needsSpace ? ' ' : ''}${formatValue(value)}`;
     })
     .join('');
 
@@ -90,32 +97,34 @@ export const FUNCTIONS: TemplateFunctions = {
   index: (value, ...keys) => keys.reduce(elementOf, value),
   join: (list, separator) =>
     items(list)
-      .map(show)
-      .join(show(separator ?? '')),
+      .map(formatValue)
+      .join(formatValue(separator ?? '')),
   json: (value) => JSON.stringify(value ?? null),
   le: (a, b) => compare(a, b) <= 0,
   len: lengthOf,
-  lower: (text) => show(text).toLowerCase(),
+  lower: (text) => formatValue(text).toLowerCase(),
   lt: (a, b) => compare(a, b) < 0,
   ne: (a, b) => compare(a, b) !== 0,
   not: (value) => !isTrue(value),
   pad: (text, before, after) =>
     text === ''
       ? ''
-      : ' '.repeat(Math.min(Number(before), 1000)) + show(text) + ' '.repeat(Math.min(Number(after), 1000)),
+      : ' '.repeat(Math.min(Number(before), 1000)) +
+        formatValue(text) +
+        ' '.repeat(Math.min(Number(after), 1000)),
   print,
   printf,
-  println: (...args) => `${args.map(show).join(' ')}\n`,
+  println: (...args) => `${args.map(formatValue).join(' ')}\n`,
   slice: (value, from = 0, to) =>
     typeof value === 'string' || Array.isArray(value)
       ? value.slice(Number(from), to === undefined ? undefined : Number(to))
       : undefined,
-  split: (text, separator) => show(text).split(show(separator)),
-  title: (text) => show(text).replace(/(^|\s)\p{Ll}/gu, (first) => first.toUpperCase()),
-  truncate: (text, length) => Array.from(show(text)).slice(0, Number(length)).join(''),
+  split: (text, separator) => formatValue(text).split(formatValue(separator)),
+  title: (text) => formatValue(text).replace(/(^|\s)\p{Ll}/gu, (first) => first.toUpperCase()),
+  truncate: (text, length) => Array.from(formatValue(text)).slice(0, Number(length)).join(''),
   urlquery: (...args) =>
     encodeURIComponent(print(...args))
-      .replace(/[!'()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`)
+      .replace(/[!'()*]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`)
       .replaceAll('%20', '+'),
-  upper: (text) => show(text).toUpperCase(),
+  upper: (text) => formatValue(text).toUpperCase(),
 };

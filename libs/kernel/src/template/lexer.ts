@@ -1,5 +1,5 @@
 /** A segment of a template: literal text, or an action between `{{` and `}}`. */
-export type Piece =
+export type Segment =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'action'; readonly tokens: readonly Token[] };
 
@@ -12,12 +12,12 @@ export class TemplateProblem extends Error {
   override readonly name = 'TemplateProblem';
 }
 
-export function refuse(message: string): never {
+export function throwTemplateProblem(message: string): never {
   throw new TemplateProblem(message);
 }
 
 /** The current position of parsing or execution. Lines start at 1. */
-export interface Progress {
+export interface Position {
   line: number;
 }
 
@@ -25,40 +25,40 @@ export interface Progress {
  * Splits a template into segments. `{{-` and `-}}` trim the adjacent whitespace, and comments are dropped. It is lazy,
  * so `progress` holds the line of the current segment.
  */
-export function* cut(template: string, progress: Progress): Generator<Piece> {
+export function* lex(template: string, progress: Position): Generator<Segment> {
   let position = 0;
   let isTrimmed = false;
   const advance = (to: number): string => {
-    const passed = template.slice(position, to);
+    const consumed = template.slice(position, to);
     position = to;
-    progress.line += passed.split('\n').length - 1;
-    return passed;
+    progress.line += consumed.split('\n').length - 1;
+    return consumed;
   };
   for (;;) {
     const start = template.indexOf('{{', position);
     const isTrimmedAfter = start !== -1 && /^\{\{-\s/.test(template.slice(start, start + 4));
     const text = advance(start === -1 ? template.length : start);
     const left = isTrimmed ? text.trimStart() : text;
-    const whole = isTrimmedAfter ? left.trimEnd() : left;
-    if (whole !== '') {
-      yield { kind: 'text', text: whole };
+    const trimmed = isTrimmedAfter ? left.trimEnd() : left;
+    if (trimmed !== '') {
+      yield { kind: 'text', text: trimmed };
     }
     if (start === -1) {
       return;
     }
-    const end = endOf(template, start + 2);
+    const end = findActionEnd(template, start + 2);
     const inner = template.slice(start + 2, end);
     isTrimmed = /\s-$/.test(inner.slice(-2));
     const action = inner.slice(isTrimmedAfter ? 1 : 0, isTrimmed ? -1 : undefined).trim();
     if (!(action.startsWith('/*') && action.endsWith('*/'))) {
-      yield { kind: 'action', tokens: tokensOf(action) };
+      yield { kind: 'action', tokens: tokenize(action) };
     }
     advance(end + 2);
   }
 }
 
 /** Returns the index of the `}}` that closes an action, skipping quoted strings. */
-function endOf(text: string, from: number): number {
+function findActionEnd(text: string, from: number): number {
   const part = /"(?:[^"\\\n]|\\.)*"|`[^`]*`|'(?:[^'\\\n]|\\.)*'|\/\*[^]*?\*\/|\}\}|[^]/gy;
   part.lastIndex = from;
   for (let match = part.exec(text); match !== null; match = part.exec(text)) {
@@ -66,25 +66,25 @@ function endOf(text: string, from: number): number {
       return match.index;
     }
   }
-  return refuse(`unclosed action "${text.slice(from - 2, from + 20)}": missing }}`);
+  return throwTemplateProblem(`unclosed action "${text.slice(from - 2, from + 20)}": missing }}`);
 }
 
 const TOKEN =
   /\s*(?:("(?:[^"\\\n]|\\.)*"|`[^`]*`)|([+-]?\d+(?:\.\d+)?)|(\$\w*)|((?:\.[\p{L}_][\p{L}\d_]*)+|\.)|([a-zA-Z]\w*)|(:=|[|(),=]))/uy;
 
-function tokensOf(text: string): Token[] {
+function tokenize(text: string): Token[] {
   const tokens: Token[] = [];
   let position = 0;
   while (position < text.length) {
     TOKEN.lastIndex = position;
     const match = TOKEN.exec(text);
     if (match === null) {
-      return refuse(`invalid syntax at "${text.slice(position, position + 40).trim()}"`);
+      return throwTemplateProblem(`invalid syntax at "${text.slice(position, position + 40).trim()}"`);
     }
     position = TOKEN.lastIndex;
     tokens.push(tokenOf(match));
   }
-  return tokens.length === 0 ? refuse('empty action {{}}') : tokens;
+  return tokens.length === 0 ? throwTemplateProblem('empty action {{}}') : tokens;
 }
 
 function tokenOf([, quoted, number, variable, field, word, sign = '']: RegExpExecArray): Token {
@@ -110,6 +110,6 @@ function unquote(text: string): string {
   try {
     return JSON.parse(text.replaceAll('\t', '\\t')) as string;
   } catch {
-    return refuse(`invalid string ${text.slice(0, 40)}`);
+    return throwTemplateProblem(`invalid string ${text.slice(0, 40)}`);
   }
 }

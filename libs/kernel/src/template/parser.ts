@@ -1,4 +1,4 @@
-import { cut, refuse, type Piece, type Progress, type Token } from './lexer.ts';
+import { lex, throwTemplateProblem, type Segment, type Position, type Token } from './lexer.ts';
 
 export type Expression =
   | { readonly kind: 'literal'; readonly value: unknown }
@@ -30,36 +30,36 @@ export type Node =
     };
 
 /** @throws TemplateProblem for a syntax error; `progress` then holds its line. */
-export function parseTemplate(template: string, progress: Progress): Node[] {
-  const reader = new Reader(cut(template, progress), progress);
-  const nodes = reader.nodes();
-  return reader.next === undefined ? nodes : refuse(`unexpected {{${reader.next}}}`);
+export function parseTemplate(template: string, progress: Position): Node[] {
+  const parser = new Parser(lex(template, progress), progress);
+  const nodes = parser.nodes();
+  return parser.next === undefined ? nodes : throwTemplateProblem(`unexpected {{${parser.next}}}`);
 }
 
-const NOT_THERE = new Set(['define', 'template', 'block']);
+const UNSUPPORTED_ACTIONS = new Set(['define', 'template', 'block']);
 
-class Reader {
-  readonly #pieces: Iterator<Piece>;
-  readonly #progress: Progress;
+class Parser {
+  readonly #segments: Iterator<Segment>;
+  readonly #progress: Position;
   /** The `end` or `else` at which `nodes` stopped. */
   next: string | undefined;
   #rest: readonly Token[] = [];
-  #loops = 0;
+  #loopDepth = 0;
 
-  constructor(pieces: Iterator<Piece>, progress: Progress) {
-    this.#pieces = pieces;
+  constructor(segments: Iterator<Segment>, progress: Position) {
+    this.#segments = segments;
     this.#progress = progress;
   }
 
   nodes(): Node[] {
     const nodes: Node[] = [];
     this.next = undefined;
-    for (let piece = this.#pieces.next(); piece.done !== true; piece = this.#pieces.next()) {
-      if (piece.value.kind === 'text') {
-        nodes.push(piece.value);
+    for (let segment = this.#segments.next(); segment.done !== true; segment = this.#segments.next()) {
+      if (segment.value.kind === 'text') {
+        nodes.push(segment.value);
         continue;
       }
-      const { tokens } = piece.value;
+      const { tokens } = segment.value;
       const [first] = tokens;
       const word = first?.kind === 'word' ? first.text : '';
       if (word === 'end' || word === 'else') {
@@ -78,17 +78,21 @@ class Reader {
       return this.#block(word, tokens.slice(1));
     }
     if (word === 'break' || word === 'continue') {
-      return this.#loops > 0 ? { kind: word, line } : refuse(`{{${word}}} outside of {{range}}`);
+      return this.#loopDepth > 0
+        ? { kind: word, line }
+        : throwTemplateProblem(`{{${word}}} outside of {{range}}`);
     }
-    return NOT_THERE.has(word) ? refuse(`{{${word}}} is not supported`) : statement(tokens, line);
+    return UNSUPPORTED_ACTIONS.has(word)
+      ? throwTemplateProblem(`{{${word}}} is not supported`)
+      : parseStatement(tokens, line);
   }
 
   #block(kind: 'if' | 'with' | 'range', tokens: readonly Token[]): Node {
     const { line } = this.#progress;
-    const { names, value } = head(tokens);
-    this.#loops += kind === 'range' ? 1 : 0;
+    const { names, value } = parseBlockHead(tokens);
+    this.#loopDepth += kind === 'range' ? 1 : 0;
     const then = this.nodes();
-    this.#loops -= kind === 'range' ? 1 : 0;
+    this.#loopDepth -= kind === 'range' ? 1 : 0;
     let otherwise: Node[] = [];
     if (this.next === 'else') {
       const [word] = this.#rest;
@@ -98,7 +102,9 @@ class Reader {
       otherwise = this.nodes();
     }
     if (this.next !== 'end') {
-      refuse(`{{${kind}}}${line === this.#progress.line ? '' : ` on line ${String(line)}`} has no {{end}}`);
+      throwTemplateProblem(
+        `{{${kind}}}${line === this.#progress.line ? '' : ` on line ${String(line)}`} has no {{end}}`,
+      );
     }
     this.next = undefined;
     return { kind, line, names, value, then, otherwise };
@@ -106,40 +112,40 @@ class Reader {
 }
 
 /** Parses `$x := value`, `$key, $value := value`, or a bare value. */
-function head(tokens: readonly Token[]): { names: string[]; value: Expression } {
+function parseBlockHead(tokens: readonly Token[]): { names: string[]; value: Expression } {
   const at = tokens.findIndex((token) => token.kind === 'sign' && token.text === ':=');
   const names = tokens
     .slice(0, Math.max(0, at))
     .flatMap((token) => (token.kind === 'variable' ? token.text : []));
-  return { names, value: pipeline(tokens.slice(at + 1)) };
+  return { names, value: parsePipeline(tokens.slice(at + 1)) };
 }
 
-function statement(tokens: readonly Token[], line: number): Node {
+function parseStatement(tokens: readonly Token[], line: number): Node {
   const [first, second] = tokens;
   const sign = first?.kind === 'variable' && second?.kind === 'sign' ? second.text : '';
   return first?.kind === 'variable' && (sign === ':=' || sign === '=')
-    ? { kind: 'set', line, name: first.text, isNew: sign === ':=', value: pipeline(tokens.slice(2)) }
-    : { kind: 'print', line, value: pipeline(tokens) };
+    ? { kind: 'set', line, name: first.text, isNew: sign === ':=', value: parsePipeline(tokens.slice(2)) }
+    : { kind: 'print', line, value: parsePipeline(tokens) };
 }
 
 /** Parses `value | function argument`. The left side becomes the last argument of the right side. */
-function pipeline(tokens: readonly Token[]): Expression {
+function parsePipeline(tokens: readonly Token[]): Expression {
   let value: Expression | undefined;
-  for (const part of split(tokens)) {
-    const command = commandOf(part);
+  for (const part of splitCommands(tokens)) {
+    const command = parseCommand(part);
     if (value === undefined) {
       value = command;
     } else if (command.kind === 'call') {
       value = { ...command, args: [...command.args, value] };
     } else {
-      refuse('only a function can follow |');
+      throwTemplateProblem('only a function can follow |');
     }
   }
-  return value ?? refuse('missing value');
+  return value ?? throwTemplateProblem('missing value');
 }
 
 /** Splits a pipeline into commands at each `|` outside parentheses. */
-function split(tokens: readonly Token[]): Token[][] {
+function splitCommands(tokens: readonly Token[]): Token[][] {
   const parts: Token[][] = [[]];
   let depth = 0;
   for (const token of tokens) {
@@ -154,26 +160,29 @@ function split(tokens: readonly Token[]): Token[][] {
   return parts;
 }
 
-function commandOf(tokens: readonly Token[]): Expression {
+function parseCommand(tokens: readonly Token[]): Expression {
   const [first] = tokens;
   const isCall = first?.kind === 'word';
-  const values = operands(isCall ? tokens.slice(1) : tokens);
+  const values = parseOperands(isCall ? tokens.slice(1) : tokens);
   if (isCall) {
     return { kind: 'call', name: first.text, args: values };
   }
   const [value] = values;
-  return value !== undefined && values.length === 1 ? value : refuse('a value cannot take arguments');
+  return value !== undefined && values.length === 1
+    ? value
+    : throwTemplateProblem('a value cannot take arguments');
 }
 
-function operands(tokens: readonly Token[]): Expression[] {
+function parseOperands(tokens: readonly Token[]): Expression[] {
   const values: Expression[] = [];
   for (let at = 0; at < tokens.length; at += 1) {
     const token = tokens[at] as Token;
     const before = values.at(-1);
     const previous = tokens[at - 1];
     if (token.kind === 'sign') {
-      const end = token.text === '(' ? closing(tokens, at) : refuse(`unexpected ${token.text}`);
-      values.push(pipeline(tokens.slice(at + 1, end)));
+      const end =
+        token.text === '(' ? findClosingParen(tokens, at) : throwTemplateProblem(`unexpected ${token.text}`);
+      values.push(parsePipeline(tokens.slice(at + 1, end)));
       at = end;
     } else if (token.kind === 'literal') {
       values.push(token);
@@ -196,7 +205,7 @@ function operands(tokens: readonly Token[]): Expression[] {
   return values;
 }
 
-function closing(tokens: readonly Token[], from: number): number {
+function findClosingParen(tokens: readonly Token[], from: number): number {
   let depth = 0;
   for (let at = from; at < tokens.length; at += 1) {
     const token = tokens[at];
@@ -206,5 +215,5 @@ function closing(tokens: readonly Token[], from: number): number {
       return at;
     }
   }
-  return refuse('missing )');
+  return throwTemplateProblem('missing )');
 }

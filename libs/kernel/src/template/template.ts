@@ -1,7 +1,7 @@
 import { SwarmError } from '../errors.ts';
 import { checkNodes, type Fields } from './check.ts';
-import { FUNCTIONS, isTrue, show, type TemplateFunctions } from './functions.ts';
-import { refuse, TemplateProblem, type Progress } from './lexer.ts';
+import { FUNCTIONS, isTrue, formatValue, type TemplateFunctions } from './functions.ts';
+import { throwTemplateProblem, TemplateProblem, type Position } from './lexer.ts';
 import { parseTemplate, type Expression, type Node } from './parser.ts';
 
 export type { TemplateFunctions } from './functions.ts';
@@ -31,7 +31,7 @@ const STEPS_MAX = 1_000_000;
  */
 export function compileTemplate(text: string, options: TemplateOptions): Template {
   const { functions = {}, fields = null } = options;
-  const told = <T>(work: (progress: Progress) => T): T => {
+  const withErrorContext = <T>(work: (progress: Position) => T): T => {
     const progress = { line: 1 };
     try {
       return work(progress);
@@ -43,16 +43,16 @@ export function compileTemplate(text: string, options: TemplateOptions): Templat
       if (problem === false) {
         throw error;
       }
-      const place = text.includes('\n') ? `, line ${String(progress.line)}` : '';
-      throw new SwarmError('invalid_argument', `${options.what}${place}: ${problem}`, { cause: error });
+      const location = text.includes('\n') ? `, line ${String(progress.line)}` : '';
+      throw new SwarmError('invalid_argument', `${options.what}${location}: ${problem}`, { cause: error });
     }
   };
-  const nodes = told((progress) => {
-    const read = parseTemplate(text, progress);
-    checkNodes(read, { functions, progress, root: fields, dot: fields });
-    return read;
+  const nodes = withErrorContext((progress) => {
+    const parsed = parseTemplate(text, progress);
+    checkNodes(parsed, { functions, progress, root: fields, dot: fields });
+    return parsed;
   });
-  return (data) => told((progress) => new Filling(options, progress).fill(nodes, data));
+  return (data) => withErrorContext((progress) => new Execution(options, progress).fill(nodes, data));
 }
 
 interface Scope {
@@ -66,7 +66,7 @@ interface Scope {
 
 /** The variables of a block, chained to those of the enclosing blocks. */
 class Variables {
-  readonly #own = new Map<string, unknown>();
+  readonly #values = new Map<string, unknown>();
   readonly #outer: Variables | undefined;
 
   constructor(outer?: Variables) {
@@ -74,37 +74,39 @@ class Variables {
   }
 
   declare(name: string, value: unknown): this {
-    this.#own.set(name, value);
+    this.#values.set(name, value);
     return this;
   }
 
   assign(name: string, value: unknown): void {
-    this.#homeOf(name).#own.set(name, value);
+    this.#scopeOf(name).#values.set(name, value);
   }
 
   get(name: string): unknown {
-    return this.#homeOf(name).#own.get(name);
+    return this.#scopeOf(name).#values.get(name);
   }
 
-  #homeOf(name: string): Variables {
-    if (this.#own.has(name)) {
+  #scopeOf(name: string): Variables {
+    if (this.#values.has(name)) {
       return this;
     }
-    return this.#outer === undefined ? refuse(`undefined variable ${name}`) : this.#outer.#homeOf(name);
+    return this.#outer === undefined
+      ? throwTemplateProblem(`undefined variable ${name}`)
+      : this.#outer.#scopeOf(name);
   }
 }
 
 /** The loop control statement that ended a block, if any. */
-type Ending = 'break' | 'continue' | undefined;
+type LoopControl = 'break' | 'continue' | undefined;
 
-class Filling {
+class Execution {
   readonly #options: TemplateOptions;
-  readonly #progress: Progress;
+  readonly #progress: Position;
   readonly #parts: string[] = [];
   #length = 0;
   #steps = 0;
 
-  constructor(options: TemplateOptions, progress: Progress) {
+  constructor(options: TemplateOptions, progress: Position) {
     this.#options = options;
     this.#progress = progress;
   }
@@ -115,36 +117,38 @@ class Filling {
   }
 
   #write(text: string): void {
-    this.#length += this.#measured(text).length;
+    this.#length += this.#checkLength(text).length;
     this.#parts.push(text);
     if (this.#length > LENGTH_MAX) {
-      refuse('output is too long');
+      throwTemplateProblem('output is too long');
     }
   }
 
-  #measured<T>(value: T): T {
-    return typeof value === 'string' && value.length > LENGTH_MAX ? refuse('output is too long') : value;
+  #checkLength<T>(value: T): T {
+    return typeof value === 'string' && value.length > LENGTH_MAX
+      ? throwTemplateProblem('output is too long')
+      : value;
   }
 
   #step(): void {
     this.#steps += 1;
     if (this.#steps > STEPS_MAX) {
-      refuse('too many evaluation steps');
+      throwTemplateProblem('too many evaluation steps');
     }
   }
 
-  #run(nodes: readonly Node[], around: Scope): Ending {
-    const scope = { ...around, variables: new Variables(around.variables) };
+  #run(nodes: readonly Node[], outer: Scope): LoopControl {
+    const scope = { ...outer, variables: new Variables(outer.variables) };
     for (const node of nodes) {
-      const ending = this.#runNode(node, scope);
-      if (ending !== undefined) {
-        return ending;
+      const control = this.#runNode(node, scope);
+      if (control !== undefined) {
+        return control;
       }
     }
     return undefined;
   }
 
-  #runNode(node: Node, scope: Scope): Ending {
+  #runNode(node: Node, scope: Scope): LoopControl {
     this.#step();
     if (node.kind === 'text') {
       this.#write(node.text);
@@ -157,7 +161,7 @@ class Filling {
     const value = this.#evaluate(node.value, scope);
     switch (node.kind) {
       case 'print':
-        this.#write(show(value));
+        this.#write(formatValue(value));
         return undefined;
       case 'set':
         if (node.isNew) {
@@ -179,7 +183,7 @@ class Filling {
     }
   }
 
-  #range(node: Extract<Node, { readonly names: unknown }>, value: unknown, scope: Scope): Ending {
+  #range(node: Extract<Node, { readonly names: unknown }>, value: unknown, scope: Scope): LoopControl {
     const items = this.#itemsOf(value);
     if (items.length === 0) {
       return this.#run(node.otherwise, scope);
@@ -204,7 +208,10 @@ class Filling {
   /** Returns the key-value pairs for `range`: of a list, of a map, or the integers from 0 to a number. */
   #itemsOf(value: unknown): readonly (readonly [unknown, unknown])[] {
     if (typeof value === 'number') {
-      const count = value > STEPS_MAX ? refuse('too many evaluation steps') : Math.max(0, Math.floor(value));
+      const count =
+        value > STEPS_MAX
+          ? throwTemplateProblem('too many evaluation steps')
+          : Math.max(0, Math.floor(value));
       return Array.from({ length: count }, (_, index) => [index, index]);
     }
     if (value === null || typeof value !== 'object') {
@@ -219,7 +226,7 @@ class Filling {
       case 'literal':
         return expression.value;
       case 'call':
-        return this.#measured(this.#call(expression, scope)) ?? this.#options.missing;
+        return this.#checkLength(this.#call(expression, scope)) ?? this.#options.missing;
       case 'member':
         return (
           expression.names.reduce(fieldOf, this.#evaluate(expression.of, scope)) ?? this.#options.missing
@@ -230,7 +237,9 @@ class Filling {
         }
         const [first] = expression.names;
         if (scope.isTop && first !== undefined && keyOf(scope.data, first) === undefined) {
-          refuse(`unknown field .${first}; available fields: ${fieldsOf(scope.data).join(', ')}`);
+          throwTemplateProblem(
+            `unknown field .${first}; available fields: ${fieldsOf(scope.data).join(', ')}`,
+          );
         }
         return expression.names.reduce(fieldOf, scope.data) ?? this.#options.missing;
       }
@@ -249,8 +258,8 @@ class Filling {
       }
       return value;
     }
-    const known = this.#options.functions?.[name] ?? FUNCTIONS[name];
-    return known?.(...args.map((arg) => this.#evaluate(arg, scope)));
+    const callee = this.#options.functions?.[name] ?? FUNCTIONS[name];
+    return callee?.(...args.map((arg) => this.#evaluate(arg, scope)));
   }
 }
 

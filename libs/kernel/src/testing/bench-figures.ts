@@ -24,7 +24,7 @@ export function timesBetter({ unit, value, peer }: BenchFigure): number | undefi
   return unit.endsWith('/s') ? value / peer.value : peer.value / value;
 }
 
-function inWords(value: number, unit: string): string {
+function formatValue(value: number, unit: string): string {
   const digits = value >= 100 ? 0 : value >= 10 ? 1 : 2;
   return `${value.toFixed(digits)}${unit.startsWith('/') ? '' : ' '}${unit}`;
 }
@@ -37,8 +37,8 @@ export function figureTable(figures: readonly BenchFigure[]): string {
     const times = timesBetter(figure);
     return [
       work,
-      inWords(value, unit),
-      peer === undefined ? '' : `${peer.name}: ${inWords(peer.value, unit)}`,
+      formatValue(value, unit),
+      peer === undefined ? '' : `${peer.name}: ${formatValue(peer.value, unit)}`,
       times === undefined ? '' : `${times.toFixed(times < 10 ? 2 : 1)}x`,
       goal ?? '',
     ];

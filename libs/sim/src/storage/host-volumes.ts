@@ -1,5 +1,5 @@
 import { SwarmError, type Prng } from '@skep/kernel';
-import type { HostAnswer, VolumeReport, VolumeRequest } from '@skep/wire';
+import type { HostResponse, VolumeReport, VolumeRequest } from '@skep/wire';
 
 import type { Copy } from '../checkers/anytime-data-is-kept.ts';
 import type { StoragePlant } from '../plants.ts';
@@ -110,7 +110,7 @@ export class HostVolumes {
     this.#ports.onChanged();
   }
 
-  handle(request: VolumeRequest): HostAnswer<VolumeRequest['ask']> {
+  handle(request: VolumeRequest): HostResponse<VolumeRequest['ask']> {
     switch (request.ask) {
       case 'findDirectory':
         return null;
@@ -147,7 +147,7 @@ export class HostVolumes {
     return volume;
   }
 
-  #offer(request: RequestOf<'offerVolume'>): HostAnswer<'offerVolume'> {
+  #offer(request: RequestOf<'offerVolume'>): HostResponse<'offerVolume'> {
     const { volume, isFinal } = request;
     const dataId = this.volumes.get(volume)?.dataId;
     if (dataId === undefined) {
@@ -160,7 +160,7 @@ export class HostVolumes {
     return { port: 1, labels: {}, dataId };
   }
 
-  #pull(request: RequestOf<'pullVolume'>): HostAnswer<'pullVolume'> {
+  #pull(request: RequestOf<'pullVolume'>): HostResponse<'pullVolume'> {
     const { host, random, passMsMax, plant, reach } = this.#ports;
     const { passes } = this.#volatile;
     const key = keyOf(request);

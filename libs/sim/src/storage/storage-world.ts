@@ -12,7 +12,7 @@ import {
 } from '@skep/model';
 import { overlappingTransfer } from '@skep/orchestrator';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
-import { type HostAnswer, type VolumeRequest, type RpcSocket } from '@skep/wire';
+import { type HostResponse, type VolumeRequest, type RpcSocket } from '@skep/wire';
 
 import { AnytimeDataIsKept, type Writer } from '../checkers/anytime-data-is-kept.ts';
 import type { StoragePlant } from '../plants.ts';
@@ -257,13 +257,13 @@ export class StorageWorld implements WorldExtension {
     manager: ManagerParts,
     nodeId: string,
     request: R,
-  ): Promise<HostAnswer<R['ask']>> {
+  ): Promise<HostResponse<R['ask']>> {
     return this.#sessions.call(manager, {
       nodeId,
       workMs: request.ask === 'pullVolume' ? PULL_WAIT_MS : 0,
       effect: () => {
         this.#world.trace.note(this.#world.queue.nowMs, nodeId, request.ask);
-        return this.#disk(nodeId).handle(request) as HostAnswer<R['ask']>;
+        return this.#disk(nodeId).handle(request) as HostResponse<R['ask']>;
       },
     });
   }

@@ -21,7 +21,7 @@ import {
   MemberJoinRequest,
   MemberResponse,
 } from '../join.ts';
-import { PullLoginRequest, PullLoginResponse } from '../pull-login.ts';
+import { PullCredentialsRequest, PullCredentialsResponse } from '../pull-login.ts';
 import { LeaderRequest, LeaderResponse } from '../session.ts';
 import {
   PackageReadRequest,
@@ -119,8 +119,8 @@ export const RPC_TABLE = {
   renewCertificate: call({ ...CERTIFICATE, endpoint: RPC_ENDPOINTS.renewal }),
   pullCredentials: call({
     endpoint: RPC_ENDPOINTS.credentials,
-    request: PullLoginRequest,
-    response: PullLoginResponse,
+    request: PullCredentialsRequest,
+    response: PullCredentialsResponse,
     // The leader may have to run a credential helper.
     timeoutMs: 25_000,
     ifTooOld: { response: { t: 'login' } },

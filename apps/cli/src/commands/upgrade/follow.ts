@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { LINEARIZABLE, type Client, type UpgradeView } from '@skep/contract';
-import { ERROR_FACES, SwarmError, isSwarmError } from '@skep/kernel';
+import { ERROR_MAPPINGS, SwarmError, isSwarmError } from '@skep/kernel';
 
 import type { ProgressLine } from '../../wait/progress-line.ts';
 import { beginningOf, endOf, newlyDone, progressOf, whyStopped } from './describe.ts';
@@ -80,7 +80,7 @@ async function look(client: Client, isPatient: boolean): Promise<UpgradeView | '
     if (isSwarmError(error) && (error.code === 'not_found' || error.code === 'unimplemented')) {
       return 'gone';
     }
-    if (isSwarmError(error) && ERROR_FACES[error.code].isRetryable && isPatient) {
+    if (isSwarmError(error) && ERROR_MAPPINGS[error.code].isRetryable && isPatient) {
       return undefined;
     }
     throw error;

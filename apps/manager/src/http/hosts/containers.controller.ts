@@ -3,7 +3,7 @@ import { Controller, Inject } from '@nestjs/common';
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { StreamItem } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
-import type { HostQuestion } from '@skep/wire';
+import type { HostRequest } from '@skep/wire';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { isAny, toPage } from '../../request/list.ts';
@@ -108,7 +108,7 @@ export class ContainersController {
   async #change(
     caller: Caller,
     node: string,
-    question: Extract<HostQuestion, { readonly container: string }>,
+    question: Extract<HostRequest, { readonly container: string }>,
   ): Promise<Done> {
     const place = this.hosts.place(node);
     await this.hosts.ask(place.nodeId, question);

@@ -2,7 +2,7 @@ import type { ContainerView, HostUserView, ImageView, VolumeView } from '@skep/c
 import { defined } from '@skep/kernel';
 import { imagesOf } from '@skep/model';
 import type { ReadTx } from '@skep/store';
-import type { HostContainer, HostImage, HostUser, HostVolume } from '@skep/wire';
+import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@skep/wire';
 
 import { askedNames, namesOf } from './image-names.ts';
 import { ambiguousTags } from './known-images.ts';
@@ -36,7 +36,7 @@ export function kindOf({ task, compose }: ContainerView): 'task' | 'compose' | '
   return task !== undefined ? 'task' : compose !== undefined ? 'compose' : 'plain';
 }
 
-function toUserView(tx: ReadTx, user: HostUser): HostUserView {
+function toUserView(tx: ReadTx, user: ContainerReference): HostUserView {
   const task = user.taskId === undefined ? undefined : tx.get('task', user.taskId);
   return defined({ ...user, serviceId: task?.serviceId, serviceName: task?.serviceName });
 }

@@ -1,5 +1,5 @@
 import type { PruneItem } from '@skep/contract';
-import type { HostContainer, HostImage, HostUser, HostVolume } from '@skep/wire';
+import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@skep/wire';
 
 import { askedNames, namesOf } from './image-names.ts';
 import type { NodePlace } from '../../nodes/hosts.service.ts';
@@ -34,7 +34,7 @@ export interface PruneWish {
 export function planPruneOf(at: NodePlace, content: HostContent, wish: PruneWish): PruneItem[] {
   const stopped = wish.kinds.includes('container') ? content.containers.filter(isLeftOver) : [];
   const going = new Set(stopped.map(({ id }) => id));
-  const isFree = (usedBy: readonly HostUser[]): boolean =>
+  const isFree = (usedBy: readonly ContainerReference[]): boolean =>
     usedBy.every(({ containerId }) => going.has(containerId));
   const wanted = new Set(wish.wantedImages.flatMap(askedNames));
   const images = content.images.filter(

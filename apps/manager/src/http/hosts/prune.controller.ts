@@ -2,7 +2,7 @@ import { Controller, Inject } from '@nestjs/common';
 
 import type { Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contract';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
-import type { HostAnswer, HostQuestion } from '@skep/wire';
+import type { HostResponse, HostRequest } from '@skep/wire';
 
 import { coded } from '../../audit/audit-detail.ts';
 import { assertAccess, deployerRightsIn } from '../../access/standing.ts';
@@ -166,7 +166,7 @@ export class PruneController {
     }
   }
 
-  #ask<Q extends HostQuestion>({ nodeId, endMs }: Work, question: Q): Promise<HostAnswer<Q['ask']>> {
+  #ask<Q extends HostRequest>({ nodeId, endMs }: Work, question: Q): Promise<HostResponse<Q['ask']>> {
     return this.hosts.ask(nodeId, question, Math.max(1, endMs - performance.now()));
   }
 }

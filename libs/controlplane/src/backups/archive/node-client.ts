@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { HOST_ANSWERS, type HostAnswer, type HostQuestion, type HostStreamOpen } from '@skep/wire';
+import { HOST_RESPONSES, type HostResponse, type HostRequest, type HostStreamOpen } from '@skep/wire';
 
 import type { NodeVolumes } from '../../recovery/node-volumes.ts';
 import { readPipe, writePipe, type BytePipe } from '../../transport/byte-pipe.ts';
@@ -16,7 +16,7 @@ export class NodeClient {
     this.#signal = signal;
   }
 
-  async request<Q extends HostQuestion>(nodeId: string, question: Q): Promise<HostAnswer<Q['ask']>> {
+  async request<Q extends HostRequest>(nodeId: string, question: Q): Promise<HostResponse<Q['ask']>> {
     const output = readPipe(this.#open(nodeId, { kind: 'host', question }));
     const timer = setTimeout(() => {
       const seconds = String(REQUEST_TIMEOUT_MS / 1000);
@@ -26,7 +26,7 @@ export class NodeClient {
     }, REQUEST_TIMEOUT_MS);
     try {
       const response: unknown = JSON.parse(Buffer.concat((await output.toArray()) as Buffer[]).toString());
-      return HOST_ANSWERS[question.ask].parse(response) as HostAnswer<Q['ask']>;
+      return HOST_RESPONSES[question.ask].parse(response) as HostResponse<Q['ask']>;
     } finally {
       clearTimeout(timer);
     }

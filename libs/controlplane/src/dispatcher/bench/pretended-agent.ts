@@ -1,10 +1,10 @@
 import { decodeCbor, encodeCbor } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL, SESSION_LEVEL, type Task, type TaskState, type TaskStatus } from '@skep/model';
 import {
-  HOST_FIGURES,
+  HOST_METRICS,
   SESSION_PROTOCOL_VERSION,
-  TASK_FIGURES,
-  packFigures,
+  TASK_METRICS,
+  packMetrics,
   type AgentMessage,
   type ManagerMessage,
 } from '@skep/wire';
@@ -227,10 +227,10 @@ export class PretendedAgent {
     const figures = { cpuSecondsTotal: seconds, memoryBytes: 1e8, pids: 5 };
     this.#say({
       t: 'usage',
-      host: packFigures(HOST_FIGURES, [{ atSeconds: seconds, cpuSecondsTotal: seconds, cpus: 16 }]),
+      host: packMetrics(HOST_METRICS, [{ atSeconds: seconds, cpuSecondsTotal: seconds, cpus: 16 }]),
       taskIds,
-      tasks: packFigures(
-        TASK_FIGURES,
+      tasks: packMetrics(
+        TASK_METRICS,
         taskIds.map(() => figures),
       ),
     });
