@@ -22,11 +22,11 @@ export {
   HostVolume,
   VolumeFile,
   type HostResponse,
-} from './host-question.ts';
+} from './host-request.ts';
 export { IMAGE_PORT_DEFAULT, ImageReport, ImageSource, NodeImage } from './images.ts';
-export { EXEC_BUFFER_BYTES, ExecEnded, ExecOffsets, ResumableExecOptions } from './kept-shell.ts';
+export { EXEC_BUFFER_BYTES, ExecEnded, ExecOffsets, ResumableExecOptions } from './resumable-exec.ts';
 export { WireEndpoint, WireNetwork, WirePeer, WireService } from './network-state.ts';
-export { PullCredentials } from './pull-login.ts';
+export { PullCredentials } from './pull-credentials.ts';
 export { RpcClient, type RpcClientPorts, type RpcConnection, type RpcSocket } from './rpc/client.ts';
 export { CHANNEL_FRAME_BYTES_MAX, RPC_ENDPOINTS, type RpcEndpoint } from './rpc/endpoints.ts';
 export {

@@ -5,9 +5,9 @@ import { NodeDescription, NodeRole, TaskStatus } from '@skep/model';
 import { Assignments } from './assignments.ts';
 import { ConditionReport } from './conditions.ts';
 import { DataPathReport } from './data-path.ts';
-import { HostRequest } from './host-question.ts';
+import { HostRequest } from './host-request.ts';
 import { ImageReport } from './images.ts';
-import { ExecEnded, ExecOffsets, ResumableExecOptions } from './kept-shell.ts';
+import { ExecEnded, ExecOffsets, ResumableExecOptions } from './resumable-exec.ts';
 import { UsageReport } from './usage.ts';
 import { VOLUME_STREAMS, VolumeReport } from './volumes.ts';
 

@@ -21,7 +21,7 @@ import {
   MemberJoinRequest,
   MemberResponse,
 } from '../join.ts';
-import { PullCredentialsRequest, PullCredentialsResponse } from '../pull-login.ts';
+import { PullCredentialsRequest, PullCredentialsResponse } from '../pull-credentials.ts';
 import { LeaderRequest, LeaderResponse } from '../session.ts';
 import {
   PackageReadRequest,
