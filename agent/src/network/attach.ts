@@ -17,11 +17,11 @@ import type { LocalAttachment, MacvlanSettings } from './state/state.ts';
 const LINK_LOCAL = { prefixLength: 16, broadcast: requireIp('169.254.255.255') };
 const DEFAULT_ROUTE = { 4: requirePrefix('0.0.0.0/0'), 6: requirePrefix('::/0') };
 
-/** An interface to make in a container's namespace. */
+/** An interface to create in a container's network namespace. */
 export interface InterfacePlan {
   readonly naming: Naming;
   readonly attachment: LocalAttachment;
-  /** The bridge that the host's end is a port of; routed when absent. */
+  /** The bridge that the host end of the veth pair joins. Absent for a routed interface. */
   readonly bridgeName: string | undefined;
   readonly isIsolated?: boolean;
   /** Set for a macvlan interface, which has no host end. */
@@ -29,20 +29,20 @@ export interface InterfacePlan {
   /** Absent on an IPv6-only network. */
   readonly gateway?: string;
   readonly mtu: number;
-  /** Whether the container's default route goes this way. */
+  /** Whether this interface carries the container's default route. */
   readonly isDefaultRoute: boolean;
-  /** For an attachment with an IPv6 address. */
+  /** Set if the attachment has an IPv6 address. */
   readonly ipv6?: { readonly gateway: string; readonly isDefaultRoute: boolean };
-  /** Device group of the host's end. */
+  /** Device group of the host end. */
   readonly group: number;
 }
 
-/** Name of the host's end of an attachment's veth. */
+/** Returns the name of the host end of an attachment's veth pair. */
 export function hostEndOf(naming: Naming, link: 'bridged' | 'routed', endpointId: string): string {
   return link === 'bridged' ? bridgedVethName(naming, endpointId) : routedVethName(naming, endpointId);
 }
 
-/** Both ends on the host of every attachment. */
+/** Returns both possible host end names, bridged and routed, of every attachment. */
 export function hostEndsOf(
   naming: Naming,
   attachments: readonly Pick<LocalAttachment, 'endpointId'>[],
@@ -52,14 +52,14 @@ export function hostEndsOf(
   );
 }
 
-/** As {@link hostEndOf}, for an interface that is to be made. */
+/** Like {@link hostVethName}, for a planned interface. */
 export function hostEndOfPlan({ naming, bridgeName, attachment }: InterfacePlan): string {
   return hostEndOf(naming, bridgeName === undefined ? 'routed' : 'bridged', attachment.endpointId);
 }
 
 /**
- * What the host's namespace is asked for: the pair, with its host end as the plan of the host wants it, so that nothing
- * is left to do for the follower. `bridgeIndex` is absent when there is no such bridge (yet).
+ * Returns the netlink requests for the host namespace. They create the veth pair with its host end as the host's plan
+ * specifies it, so the reconciler has nothing left to do. `bridgeIndex` is absent if the bridge does not exist.
  */
 export function hostRequests(
   plan: InterfacePlan,
@@ -85,9 +85,9 @@ export function hostRequests(
 }
 
 /**
- * What the container's namespace is asked for, once its end is there. On routed networks all others of
- * the subnet are reached through the host, whose end of the veth has a known hardware address: nothing is ever asked
- * by ARP, and the neighbour tables (whose size the kernel bounds for all namespaces together) stay empty.
+ * Returns the netlink requests for the container's namespace. On a routed network the whole subnet is reached through
+ * the host end, whose MAC address is fixed. This avoids ARP and keeps the neighbour table empty, whose size limit all
+ * namespaces share.
  */
 export function containerRequests(plan: InterfacePlan, deviceIndex: number): NetlinkRequest[] {
   const { attachment, isDefaultRoute, bridgeName } = plan;
@@ -141,8 +141,8 @@ function ipv6Requests({ attachment, ipv6 }: InterfacePlan, deviceIndex: number):
 }
 
 /**
- * Parameters of a container's interface that is to have IPv6, below /proc/sys/net of its namespace; others have none.
- * Nothing is heard from routers, and its own addresses need not be asked for: no container waits for them.
+ * Returns the sysctls, relative to /proc/sys/net, that enable IPv6 on a container interface. Router advertisements are
+ * ignored, and duplicate address detection is off so that it does not delay the start.
  */
 export function ipv6Sysctls(interfaceName: string): readonly (readonly [path: string, value: string])[] {
   const at = `ipv6/conf/${interfaceName}`;
@@ -172,7 +172,7 @@ export function interfaceSysctls({
   ];
 }
 
-/** Line that makes the container's default route of either family, or moves it. */
+/** Returns the `ip -batch` command that sets or replaces the default route of either family. */
 export function defaultRouteLine(gateway: string, device: string): string {
   return `route replace default via ${gateway} dev ${device}`;
 }
@@ -187,8 +187,8 @@ export interface GatewayCandidate {
 }
 
 /**
- * Chooses the network of the default route: ingress when the container is on it (replies of mesh connections must
- * leave the way they came), else the greatest priority, else a bridge, else the first. Internal networks never are.
+ * Chooses the network of the default route: ingress if the container is on it (routing mesh replies must return by the
+ * same path), else the highest priority, else a bridge, else the first. Internal networks are never chosen.
  */
 export function chooseGateway(candidates: readonly GatewayCandidate[]): string | undefined {
   const rank = (candidate: GatewayCandidate): readonly [number, number, number] => [

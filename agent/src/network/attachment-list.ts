@@ -3,18 +3,18 @@ import type { AttachmentPlace, WireContainer } from '@skep/wire';
 import type { LiveNetwork, NetworkAttachment } from '../engine/api/network-provider.ts';
 import { TASK_ID_LABEL } from './container-plan.ts';
 
-/** An address on a cluster network that the managers gave to a container of this host. */
+/** An overlay network address that the managers allocated to a standalone container on this host. */
 export interface HeldPlace {
   readonly containerId: string;
   readonly networkId: string;
   readonly networkName: string;
-  /** What the container's configuration calls the network. */
+  /** The name or ID by which the container's configuration refers to the network. */
   readonly reference: string;
-  /** Plain. */
+  /** Without prefix length. */
   readonly address: string;
 }
 
-/** A container of this host, and the networks it is to be on. */
+/** A container on this host, with its configured networks. */
 export interface SeenContainer {
   readonly id: string;
   readonly name: string;
@@ -23,13 +23,13 @@ export interface SeenContainer {
   readonly attachments: readonly NetworkAttachment[];
 }
 
-/** What a container wants anew. */
+/** The networks that a container is about to join. */
 export interface Wish {
   readonly containerId: string;
   readonly attachments: readonly NetworkAttachment[];
 }
 
-/** The place of a container on the network that one of its attachments names. */
+/** Returns a container's lease on the network that an attachment names. */
 export function placeOf(
   held: readonly HeldPlace[],
   containerId: string,
@@ -42,7 +42,7 @@ export function placeOf(
   );
 }
 
-/** What the managers are to know: the containers with a place or a wish, and nothing of those that are gone. */
+/** Builds the report for the managers: the existing containers that have a lease or a pending request. */
 export function listToTell(
   containers: readonly SeenContainer[],
   held: readonly HeldPlace[],
@@ -78,7 +78,7 @@ function aliasesOf({ aliases = [] }: NetworkAttachment, hostname: string): strin
   return [...new Set([...aliases, hostname])].filter((name) => name !== '');
 }
 
-/** The places after an answer. They go on under the names that the containers' configurations have for their networks. */
+/** Returns the leases in a response. Each keeps the network reference from the container's configuration. */
 export function placesAfter(answer: readonly AttachmentPlace[], held: readonly HeldPlace[]): HeldPlace[] {
   return answer.flatMap(({ containerId, network, given }): HeldPlace[] => {
     if (given === undefined) {
@@ -91,7 +91,7 @@ export function placesAfter(answer: readonly AttachmentPlace[], held: readonly H
   });
 }
 
-/** Places of running containers that were not remembered: what they use must not be given to others. */
+/** Returns the leases of running containers that were not persisted. Their addresses must not be allocated again. */
 export function missingPlaces(
   live: readonly Pick<LiveNetwork, 'request' | 'prepared'>[],
   held: readonly HeldPlace[],

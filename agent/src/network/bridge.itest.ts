@@ -15,7 +15,7 @@ const id = (name: string): string => ids.get(name) ?? '';
 const inside = (name: string, command: string): Promise<string> => host.inside(id(name), command);
 const ask = (address: string, port: number): string =>
   `timeout 8 busybox nc ${address} ${String(port)} </dev/null`;
-/** A machine under load may take seconds for an answer; that none comes is only waited for a second. */
+/** A reply may take seconds under load. Callers that expect none wait only one second. */
 const ping = (address: string, waitSeconds = 5): string =>
   `busybox ping -c 1 -W ${String(waitSeconds)} ${address} >/dev/null 2>&1 && echo reached || echo lost`;
 
@@ -82,7 +82,7 @@ describe('bridge networks', () => {
 });
 
 describe('a container that serves DNS itself', () => {
-  /** Binds port 53 of all addresses, as servers do, and says so. */
+  /** Binds port 53 on all addresses, as DNS servers do, and prints the outcome. */
   const serveDns = (protocol: 'udp' | 'tcp'): string => {
     const bound = `() => { console.log('bound'); process.exit(); }`;
     const script =
@@ -98,7 +98,7 @@ describe('a container that serves DNS itself', () => {
     expect(await inside('b', serveDns('udp'))).toBe('bound');
     expect(await inside('b', serveDns('tcp'))).toBe('bound');
     expect(await names()).toBe('172.18.0.2');
-    // The answer to a name that is too long for a datagram comes by TCP.
+    // Responses that are too long for a datagram use TCP.
     expect(await inside('b', 'busybox nc -w 1 127.0.0.11 53 </dev/null && echo open')).toBe('open');
   });
 
@@ -106,7 +106,7 @@ describe('a container that serves DNS itself', () => {
     await host.crash();
     await inside('b', 'nft delete table ip skep_dns');
     expect(await names()).not.toContain('172.18.0.2');
-    // A program of the container has taken the port at which we would listen.
+    // A process in the container occupies the port that the embedded DNS server would use.
     host.serve(id('b'), process.execPath, [ECHO, '65053', 'b']);
     await inside('b', `for i in $(seq 100); do ${ask('127.0.0.1', 65_053)} && break; sleep 0.05; done`);
     await host.start();
@@ -188,7 +188,7 @@ describe('changes of a running container', () => {
     expect(await inside('plain', 'busybox nslookup -type=a a 127.0.0.11')).toContain('172.18.0.2');
     const left = await host.call('disconnect', { containerId: id('plain'), network: 'bridge' });
     expect(left.interfaces.map((item) => item.networkName)).toEqual(['app']);
-    // The default route moved to the network that is left.
+    // The default route moved to the remaining network.
     expect(await inside('plain', ping('10.88.0.200'))).toBe('reached');
     await host.call('connect', { containerId: id('plain'), network: 'bridge' });
     await host.call('disconnect', { containerId: id('plain'), network: 'app' });
@@ -231,7 +231,7 @@ describe('changes of a running container', () => {
       expect(host.mounts()).toEqual(mountsBefore);
       await host.remove(started);
     }
-    // One is due each minute.
+    // The periodic pass runs once a minute.
     expect((await passes()) - before).toBeLessThanOrEqual(1);
   });
 });

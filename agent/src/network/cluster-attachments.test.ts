@@ -20,7 +20,7 @@ afterEach(() => {
   rmSync(stateDir, { recursive: true, force: true });
 });
 
-/** A host with containers, the managers that it asks, and what its provider was told to make. */
+/** Fake host, managers and network provider around a ClusterAttachments. */
 class World {
   readonly containers = new Map<string, readonly NetworkAttachment[]>();
   readonly told: (readonly WireContainer[])[] = [];
@@ -33,7 +33,7 @@ class World {
   readonly #onEvent: ((event: never) => void)[] = [];
   attachments = this.open();
 
-  /** As at a start of swarmd. */
+  /** Simulates a start of swarmd. */
   open(): ClusterAttachments {
     const make = (
       containerId: string,
@@ -106,7 +106,7 @@ class World {
     });
   }
 
-  /** Lets all that waits for its time come, and answers the last list that the managers were told. */
+  /** Fires all pending timers and returns the container IDs of the last report. */
   async lastTold(): Promise<readonly string[] | undefined> {
     for (let round = 0; round < 20; round += 1) {
       this.timers.splice(0).forEach((run) => {
@@ -166,7 +166,7 @@ test('what a running container joins is its own before the engine has noted it',
   const world = new World();
   await world.start('7', 'bridge');
   await world.attachments.connect('7', { network: 'front' });
-  // Another reason to tell comes in between.
+  // Another report is triggered in between.
   world.attachments.tellAnew();
   world.timers.pop()?.();
   await expect.poll(() => world.told.length).toBe(2);

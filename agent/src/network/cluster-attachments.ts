@@ -33,14 +33,14 @@ import {
   type Wish,
 } from './attachment-list.ts';
 
-/** A container that restarts is no news for the managers. */
+/** Debounce, so that a container restart causes no report. */
 const TELL_DELAY_MS = 1_000;
-/** Others look for the name of one that starts; where one was removed, its network may go next. */
+/** For urgent changes: peers must resolve a new container's name, and a removal may precede that of the network. */
 const TELL_AT_ONCE_MS = 50;
 const RETRY_MS = 15_000;
-/** Not every change of a stopped container is heard of. */
+/** Not every change to a stopped container emits an event. */
 const LOOK_AGAIN_MS = 30_000;
-/** The managers tell of a network right after they have given an address on it. */
+/** The managers send a network right after they allocate an address on it. */
 const NETWORK_WAIT_MS = 15_000;
 const NETWORK_LOOK_MS = 20;
 
@@ -61,7 +61,7 @@ type Containers = Pick<ContainerApi, 'list' | 'inspect'>;
 type Events = Pick<EventApi, 'subscribe'>;
 
 export interface ClusterAttachmentsOptions {
-  /** Makes the networks, once the addresses are known. */
+  /** Sets up the networks once the addresses are allocated. */
   readonly provider: NetworkProvider;
   readonly networks: Pick<NetworkApi, 'listNetworks'>;
   readonly stateDir: string;
@@ -70,26 +70,26 @@ export interface ClusterAttachmentsOptions {
 }
 
 /**
- * Gets addresses of the managers for containers that join cluster networks by themselves. They keep them until they leave
- * the network or are removed, so that they start again while no manager is there. Each time the managers are told of all
- * such containers of this host: what is not among them is free.
+ * Network provider that leases overlay addresses from the managers for standalone containers. A container keeps its
+ * lease until it is disconnected or removed, so it can restart without a manager. Each report lists all such containers
+ * on this host, and the managers free the addresses that it omits.
  */
 export class ClusterAttachments implements NetworkProvider {
   readonly #options: ClusterAttachmentsOptions;
   readonly #file: StateFile<z.infer<typeof PlacesFile>>;
   #held: readonly HeldPlace[] = [];
-  /** Whether the managers may have something of this host. */
+  /** Whether the managers may hold leases for this host. */
   #isUsed = false;
   #told: string | undefined;
   #cluster: { readonly client: RpcClient; readonly nodeId: () => string } | undefined;
   #containers: Containers | undefined;
-  /** What running containers are about to join: the engine notes it when it is done. */
+  /** Connects in progress. The engine records an attachment only after it has succeeded. */
   readonly #joining = new Set<Wish>();
-  /** Containers that run, or will in a moment, by their ids. */
+  /** IDs of the containers that are running or starting. */
   readonly #up = new Set<string>();
   /** Serializes the reports to the managers, because each one replaces the previous list. */
   readonly #mutex = new Mutex();
-  /** Timers by their delay: one that is far away must not hold up a near one. */
+  /** Report timers by delay, so that a long delay does not postpone a short one. */
   readonly #due = new Map<number, () => void>();
   #isClosed = false;
 
@@ -101,13 +101,13 @@ export class ClusterAttachments implements NetworkProvider {
       this.#held = file?.places ?? [];
       this.#isUsed = file !== undefined;
     } catch (err) {
-      // The managers have them all: what still runs is asked for anew with its next start.
+      // The managers hold every lease, and a container requests its own again at its next start.
       this.#isUsed = true;
       options.log.warn({ err }, 'failed to read the saved overlay network attachments');
     }
   }
 
-  /** The engine is open: its containers are those that the managers are told of. */
+  /** Starts to follow the engine's containers. Call once the engine is open. */
   serve({ containers, events }: { readonly containers: Containers; readonly events: Events }): void {
     this.#containers = containers;
     events.subscribe(({ kind, action }) => {
@@ -117,7 +117,7 @@ export class ClusterAttachments implements NetworkProvider {
     });
   }
 
-  /** The node is, or may be, in another swarm than before. */
+  /** Sets the client for the managers. The cluster may differ from the previous one. */
   joined(client: RpcClient, nodeId: () => string): void {
     this.#cluster = { client, nodeId };
     this.tellAnew();
@@ -132,13 +132,13 @@ export class ClusterAttachments implements NetworkProvider {
     }
   }
 
-  /** Whoever leads now may know less than the last one, as after a restore. */
+  /** Forces a report. A new leader may lack the last one, for example after a restore. */
   tellAnew(): void {
     this.#told = undefined;
     this.tellSoon();
   }
 
-  /** Containers came, went, or have another name. */
+  /** Schedules a report after containers were added, removed or renamed. */
   tellSoon(delayMs = TELL_DELAY_MS): void {
     if (!this.#isUsed || this.#isClosed || this.#due.has(delayMs)) {
       return;
@@ -164,7 +164,9 @@ export class ClusterAttachments implements NetworkProvider {
     this.#due.set(delayMs, cancel);
   }
 
-  /** A network of the cluster that this host is not on, and that containers can join; undefined also without managers. */
+  /**
+   * Looks up an attachable network that this host is not on. Returns undefined if there is none or no manager responds.
+   */
   async find(reference: string): Promise<NetworkDetails | undefined> {
     try {
       const client = this.#isMember() ? this.#cluster?.client : undefined;
@@ -247,7 +249,7 @@ export class ClusterAttachments implements NetworkProvider {
     this.tellSoon(isRunning ? TELL_AT_ONCE_MS : TELL_DELAY_MS);
   }
 
-  /** The attachments with the addresses that they have on cluster networks. */
+  /** Returns the attachments with their leased addresses, and requests the missing leases. */
   async #settle(wish: Wish): Promise<readonly NetworkAttachment[]> {
     const { containerId } = wish;
     const attachments = wish.attachments.filter((one) => this.#isOfCluster(one.network));
@@ -267,7 +269,7 @@ export class ClusterAttachments implements NetworkProvider {
     });
   }
 
-  /** Networks that this host does not know may be the cluster's: managers tell a node only of those that it is on. */
+  /** An unknown network may be an overlay network, because a node receives only the networks that it is on. */
   #isOfCluster(reference: string): boolean {
     if (reference === 'default') {
       return false;
@@ -283,13 +285,13 @@ export class ClusterAttachments implements NetworkProvider {
     return this.#options.networks.listNetworks().some(({ id }) => id === networkId);
   }
 
-  /** @throws SwarmError that says why the container cannot have one of its places. */
+  /** @throws SwarmError with the reason if an address cannot be allocated. */
   async #ask(wish: Wish): Promise<void> {
     const { containerId, attachments } = wish;
     const names = attachments.map(({ network }) => network).join(', ');
     const seen = await this.#seen(containerId);
     if (!seen.some(({ id }) => id === containerId)) {
-      // What builds an image is no container that anybody could be told of.
+      // A build container is not in the engine's list, so it cannot be reported.
       throw new SwarmError(
         'unimplemented',
         `network ${names}: builds cannot use overlay networks; build with --network host or default`,
@@ -339,7 +341,7 @@ export class ClusterAttachments implements NetworkProvider {
 
   async #exchange(list: readonly WireContainer[]): Promise<readonly AttachmentPlace[]> {
     if (!this.#isUsed) {
-      // First of all: after a crash in between, the managers are told that nothing came of it.
+      // Persist first, so that after a crash the next report releases what this request allocates.
       this.#isUsed = true;
       this.#remember();
     }
@@ -364,7 +366,7 @@ export class ClusterAttachments implements NetworkProvider {
     this.#file.write({ v: 1, places: [...this.#held] }, { isDurable: true });
   }
 
-  /** The containers that have a place, and one that wants its first. */
+  /** Inspects the containers that have a lease, and the one that requests its first. */
   async #seen(wishing?: string): Promise<SeenContainer[]> {
     const containers = this.#containers;
     if (containers === undefined) {
@@ -397,7 +399,7 @@ export class ClusterAttachments implements NetworkProvider {
   }
 }
 
-/** In Docker's words where it has some. */
+/** Converts an allocation failure, using Docker's message where there is one. */
 function refusal(network: string, place: AttachmentPlace | undefined): SwarmError {
   const record = place?.error;
   if (record === undefined) {

@@ -12,7 +12,7 @@ const script = (name: string): string => fileURLToPath(new URL(`./testing/${name
 const node = (name: string, ...args: readonly (string | number)[]): string =>
   [process.execPath, script(name), ...args].join(' ');
 
-/** Longer than the conntrack timeouts of these hosts, and than an entry of the fast path is valid. */
+/** Longer than the conntrack timeouts of these hosts and the lifetime of a fast path entry. */
 const PAUSE_MS = 2500;
 const TASKS = [
   { name: 'web1', serviceId: 'web1', host: 1, number: 11 },
@@ -28,7 +28,7 @@ const SERVICES = [1, 2].map((number): WireService => ({
   aliases: [],
 }));
 
-/** The virtual addresses. */
+/** The VIPs. */
 const WEB1 = '10.0.1.2/80';
 const WEB2 = '10.0.1.3/80';
 

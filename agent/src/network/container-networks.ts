@@ -60,24 +60,24 @@ export interface ContainerNetworksOptions {
   readonly ports: HostPorts;
   readonly hostResolvers: () => ResolverConfig;
   readonly logger: Logger;
-  /** Called once, when the running containers are known; the kernel follows from then on. */
+  /** Called once, after the running containers are adopted. Reconciliation starts then. */
   readonly onAdopted: () => Promise<void>;
 }
 
-/** A container this host made a network for. */
+/** The network configuration of one container. */
 interface ContainerRecord {
   readonly request: NetworkRequest;
   readonly gateways: GatewayNetworks;
   readonly isEmbeddedDns: boolean;
 }
 
-/** The engine's {@link NetworkProvider}: namespaces, interfaces, published ports and name service of containers. */
+/** The engine's {@link NetworkProvider}. Manages the namespaces, interfaces, published ports and DNS of containers. */
 export class ContainerNetworks implements NetworkProvider {
   readonly #options: ContainerNetworksOptions;
   readonly #maker: InterfaceMaker;
   readonly #published: ContainerPorts;
   readonly #records = new Map<string, ContainerRecord>();
-  /** Interfaces that are being made: their addresses are taken already. */
+  /** Attachments being created. Their addresses are already reserved. */
   readonly #pending = new Map<string, LocalAttachment[]>();
 
   constructor(options: ContainerNetworksOptions) {
@@ -145,7 +145,7 @@ export class ContainerNetworks implements NetworkProvider {
     host.removeContainer(containerId);
     netns.remove(containerId);
     if (container !== undefined) {
-      // The kernel ends the links together with the namespace, many at a time and in the background.
+      // The kernel deletes the links with the namespace, in batches and in the background.
       follower.forgetDevices(new Set(hostEndsOf(this.#options.naming, container.attachments)));
       this.#followSoon(container);
     }
@@ -268,14 +268,16 @@ export class ContainerNetworks implements NetworkProvider {
     }
   }
 
-  /** Names can be read and outlive a network that is made anew; the id serves where a name means another network. */
+  /**
+   * Prefers the name, which is readable and survives recreating the network. Returns the ID if the name is ambiguous.
+   */
   referenceOf(reference: string): string | undefined {
     const networks = this.#networks();
     try {
       const { id, name } = findNetwork(networks, reference);
       return findNetwork(networks, name).id === id ? name : id;
     } catch (error) {
-      // Whoever joins it is told what is wrong with the reference.
+      // The invalid reference is reported when a container joins it.
       if (isSwarmError(error)) {
         return undefined;
       }
@@ -295,7 +297,7 @@ export class ContainerNetworks implements NetworkProvider {
     }
   }
 
-  /** Resolvers a container's other queries go to; none when it has no way out. */
+  /** Returns the upstream resolvers of a container. Without a default route, only those on its own networks remain. */
   serversOf(containerId: string): readonly string[] {
     const record = this.#records.get(containerId);
     const own = record?.request.dns.nameservers ?? [];
@@ -326,7 +328,7 @@ export class ContainerNetworks implements NetworkProvider {
     );
   }
 
-  /** A container's places on networks, in the order in which names are looked up. */
+  /** Returns a container's attachments in DNS lookup order. */
   placesOf(containerId: string): readonly LocalAttachment[] {
     return this.#options.host.containers.get(containerId)?.attachments ?? [];
   }
@@ -361,7 +363,7 @@ export class ContainerNetworks implements NetworkProvider {
     const isEmbeddedDns = prepared.resolvConf.includes(`nameserver ${EMBEDDED_DNS_ADDRESS}\n`);
     this.#records.set(containerId, { request, gateways, isEmbeddedDns });
     host.putContainer(localContainer(request, { attachments, publications, isRunning: true }));
-    // Last: without its names it still is a container of this host.
+    // Last, so that the container stays adopted if DNS setup fails.
     if (isEmbeddedDns) {
       await this.#serveDns(containerId, netns.enter(containerId, openDns));
     }
@@ -374,7 +376,7 @@ export class ContainerNetworks implements NetworkProvider {
     }
   }
 
-  /** Takes a container with new interfaces into the state and lets the kernel follow, if there is more to be done. */
+  /** Adds a container with new interfaces to the state, and reconciles if the kernel needs further changes. */
   async #enter(container: LocalContainer, made: readonly VethLink[]): Promise<void> {
     const { host, follower } = this.#options;
     follower.note(made);
@@ -386,7 +388,7 @@ export class ContainerNetworks implements NetworkProvider {
 
   #planAll(request: NetworkRequest, networks: readonly JoinableNetwork[]): LocalAttachment[] {
     const planned: LocalAttachment[] = [];
-    // Plans of one container see each other, and those of others see them, from the first line on.
+    // Registered first, so that each planned address is reserved at once.
     this.#pending.set(request.containerId, planned);
     for (const wanted of request.attachments) {
       const network = this.#findNetwork(networks, wanted.network);
@@ -455,7 +457,7 @@ export class ContainerNetworks implements NetworkProvider {
     return joinableNetworks(host.usableLocalNetworks(), host.cluster?.networks ?? []);
   }
 
-  /** @throws SwarmError `failed_precondition` for one that this host must not take part in. */
+  /** @throws SwarmError `failed_precondition` for a network whose subnet conflicts with this host. */
   #findNetwork(networks: readonly JoinableNetwork[], reference: string): JoinableNetwork {
     const network = findNetwork(networks, reference);
     const refusal = this.#options.host.refusedNetworks().get(network.id);
@@ -468,7 +470,7 @@ export class ContainerNetworks implements NetworkProvider {
   #followSoon(changed: LocalContainer): void {
     const { host, follower } = this.#options;
     if (!isSelfContained(changed, host.localNetworks)) {
-      // A failed pass is logged, counted and tried again by the follower itself.
+      // The reconciler logs, counts and retries a failed pass.
       follower.follow().catch(() => undefined);
     }
   }

@@ -38,10 +38,10 @@ export type JoinableNetwork =
 
 const LINK_LOCAL = requirePrefix('169.254.0.0/16');
 
-/** Label by which the worker names the task of a container (Docker's). */
+/** Docker's label for the task that a container belongs to. */
 export const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 
-/** Everything a container can join: local networks and those of the cluster. */
+/** Returns the local and overlay networks in one list. */
 export function joinableNetworks(
   local: Iterable<LocalNetwork>,
   cluster: readonly WireNetwork[],
@@ -53,8 +53,8 @@ export function joinableNetworks(
 }
 
 /**
- * Finds the network an attachment names; `default` is Docker's other word for `bridge`.
- * A cluster network that is not known yet is a temporary condition: the managers may be about to tell of it.
+ * Finds the network that an attachment names. `default` is Docker's alias for `bridge`. An unknown network is a
+ * temporary error, because the managers may be about to send it.
  */
 export function findNetwork(networks: readonly JoinableNetwork[], reference: string): JoinableNetwork {
   try {
@@ -107,11 +107,11 @@ export interface AttachmentInput {
   readonly interfaceName: string;
   readonly wanted: NetworkAttachment;
   readonly network: JoinableNetwork;
-  /** Plain addresses of both families in use on this network. */
+  /** Addresses of both families in use on this network, without prefix length. */
   readonly taken: ReadonlySet<string>;
 }
 
-/** Plans one interface: its address, hardware address and endpoint. */
+/** Plans one interface: its IP addresses, MAC address and endpoint. */
 export function planAttachment(input: AttachmentInput): LocalAttachment {
   const { network, wanted, containerId } = input;
   if (network.kind === 'local' && network.network.configOnly !== undefined) {
@@ -171,7 +171,7 @@ function linkLocalOf(
   return linkLocalAddresses.length === 0 ? {} : { linkLocalAddresses };
 }
 
-/** The links of an attachment as the DNS looks them up. */
+/** Parses the `--link` entries of an attachment for DNS lookups. */
 export function linksOf({ links }: Pick<NetworkAttachment, 'links'>): Pick<LocalAttachment, 'links'> {
   return links === undefined || links.length === 0 ? {} : { links: links.map(parseLink) };
 }
@@ -232,7 +232,7 @@ function requirePool(network: JoinableNetwork, address: string, family: IpFamily
   return pool;
 }
 
-/** Returns the interface name that `wanted` asks for, else the lowest `ethN` that is free and that none of `all` asks for. */
+/** Returns the requested interface name, else the lowest `ethN` that is free and that none of `all` requests. */
 export function freeInterfaceName(
   attachments: readonly LocalAttachment[],
   wanted?: NetworkAttachment,
@@ -285,7 +285,7 @@ export function gatewayNetworkOf(
   );
 }
 
-/** What `-p` and `-P` ask for, in one list: `-P` adds the exposed ports that are not published anyway. */
+/** Returns the ports that `-p` and `-P` request. `-P` adds the exposed ports that are not already published. */
 export function wantedPublications(request: NetworkRequest): PortPublication[] {
   if (!request.publishAllPorts) {
     return [...request.publications];
@@ -309,8 +309,10 @@ export function defaultHostAddress(network: LocalNetwork | undefined): string {
 }
 
 /**
- * The addresses of the host that a publication is for: its own, else `defaultAddress`, else all of the container's families.
- * @throws SwarmError `invalid_argument` for SCTP on an IPv6 address when the container has none: there is no SCTP relay.
+ * Returns the host addresses of a publication: its explicit address, else `defaultAddress`, else the wildcard of each
+ * of the container's families.
+ * @throws SwarmError `invalid_argument` for SCTP on an IPv6 address when the container has none: there is no SCTP
+ * relay.
  */
 export function hostAddressesOf(
   publication: PortPublication,
@@ -332,7 +334,7 @@ export function hostAddressesOf(
   return [wanted === undefined ? hostAddress : formatIp(wanted)];
 }
 
-/** What the engine is told of a container's network. */
+/** Builds the description of a container's network for the engine. */
 export function preparedNetwork(input: {
   readonly container: LocalContainer;
   readonly networks: readonly JoinableNetwork[];

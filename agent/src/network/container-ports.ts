@@ -5,7 +5,7 @@ import type { HostNetwork } from './host-network.ts';
 import type { HostPorts, PortRequest } from './host-ports.ts';
 import type { LocalAttachment, LocalContainer, LocalPublication } from './state/state.ts';
 
-/** What decides where the ports of a container are published. */
+/** The inputs that determine where a container's ports are published. */
 interface Connectivity {
   readonly request: NetworkRequest;
   readonly attachments: readonly LocalAttachment[];

@@ -5,7 +5,7 @@ import type { GatewayNetworks } from './container-state.ts';
 import type { ClusterNetworkState, LocalAttachment } from './state/state.ts';
 import { areReachableByContainers } from './dns/resolv-conf.ts';
 
-/** Whether a resolver is on a cluster network that a container has joined: the host itself is on none. */
+/** Whether a resolver is on an overlay network of the container. The host itself is on none. */
 export function isOnOverlay(
   server: string,
   attachments: readonly LocalAttachment[],
@@ -38,13 +38,16 @@ export function isBehindMacvlan(
   return route !== undefined && isMacvlan(route);
 }
 
-/** Resolvers that a container names itself, and those of its host. */
+/** The resolvers in a container's configuration, and those of the host. */
 export interface NamedResolvers {
   readonly own?: readonly string[] | undefined;
   readonly host: readonly string[];
 }
 
-/** Whether this host answers a container's queries: for names on its networks, or as it cannot reach the resolvers. */
+/**
+ * Whether a container needs the embedded DNS server: it is on a user-defined network or cannot reach the host's
+ * resolvers.
+ */
 export function wantsEmbeddedDns(
   attachments: readonly LocalAttachment[],
   networks: readonly JoinableNetwork[],

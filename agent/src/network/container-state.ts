@@ -25,7 +25,7 @@ export interface GatewayNetworks {
   readonly forPorts?: GatewayNetworks;
 }
 
-/** A container as this host's networks see it. */
+/** Builds the host's record of a container. */
 export function localContainer(
   request: NetworkRequest,
   parts: Pick<LocalContainer, 'attachments' | 'publications' | 'isRunning'>,
@@ -42,8 +42,8 @@ export function localContainer(
 }
 
 /**
- * Whether nothing but its interfaces tells in the kernel that a container is there: it is on bridges of this host alone and
- * publishes nothing. The plan of all networks, which grows with the number of containers, need not be made for it.
+ * Whether a container's interfaces are its only kernel state: it is on local bridges only and publishes no ports. Such
+ * a container needs no reconcile pass, whose cost grows with the number of containers.
  */
 export function isSelfContained(
   { attachments, publications }: Pick<LocalContainer, 'attachments' | 'publications'>,
@@ -52,7 +52,7 @@ export function isSelfContained(
   return publications.length === 0 && attachments.every(({ networkId }) => bridges.has(networkId));
 }
 
-/** Plain addresses of both families that are in use on a network, or are about to be. */
+/** Returns the addresses of both families that are in use or reserved on a network, without prefix length. */
 export function takenAddresses(
   networkId: string,
   containers: Iterable<Pick<LocalContainer, 'attachments'>>,
@@ -80,7 +80,7 @@ export function takenAddresses(
   return taken;
 }
 
-/** How an interface of a container is to be made. */
+/** Returns the plan for creating a container's interface. */
 export function interfacePlan(
   attachment: LocalAttachment,
   on: {
@@ -111,7 +111,7 @@ export function interfacePlan(
   });
 }
 
-/** The interfaces of a container that was prepared before this process started. */
+/** Returns the attachments of a container that an earlier process prepared. */
 export function adoptedAttachments(
   { containerId, attachments }: Pick<NetworkRequest, 'containerId' | 'attachments'>,
   { interfaces }: PreparedNetwork,
@@ -145,7 +145,7 @@ function splitAddress(text: string | undefined): { address: string; prefixLength
     : { address, prefixLength: Number(prefixLength) };
 }
 
-/** The address that a publication on `hostAddress` leads to: of the same family if the container has one. */
+/** Returns the container address for a publication on `hostAddress`, of the same family if there is one. */
 export function publicationTarget(
   attachments: readonly LocalAttachment[],
   gateways: GatewayNetworks,
@@ -166,7 +166,7 @@ export function repointed(container: LocalContainer, gateways: GatewayNetworks):
   return { ...container, publications };
 }
 
-/** Which networks carry the default routes of a container with these interfaces. */
+/** Returns the networks that carry a container's default routes. */
 export function gatewaysOf(
   attachments: readonly LocalAttachment[],
   networks: readonly JoinableNetwork[],

@@ -5,9 +5,8 @@ import type { ObservedHost } from './host-network.ts';
 import type { ClusterNetworkState } from './state/state.ts';
 
 /**
- * Cluster networks that this host must not take part in, by id, each with a sentence: their subnet covers an address
- * that the host itself needs, and routes to their containers would cut it off from the managers, the other hosts, its way
- * out or its resolvers.
+ * Returns an error message, by network ID, for each overlay network whose subnet contains an address that the host
+ * needs. Routes to its containers would cut the host off from the managers, its peers, its gateway or its resolvers.
  */
 export function hostClashes(cluster: ClusterNetworkState, host: ObservedHost): ReadonlyMap<string, string> {
   const needed = [

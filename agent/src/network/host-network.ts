@@ -20,12 +20,12 @@ export interface ObservedHost {
   readonly hasNumberedMaps: boolean;
   /** Absent where the host has no IPv6. */
   readonly ipv6?: Ipv6Facts;
-  /** Of its default routes. */
+  /** Gateways of the host's default routes. */
   readonly gateways?: readonly string[];
   readonly resolvers?: readonly string[];
 }
 
-/** What this host wants of its networks: local networks, containers and the cluster's word. Pure state, no I/O. */
+/** The desired network state of this host: local networks, containers and the cluster state. Does no I/O. */
 export class HostNetwork {
   readonly localNetworks = new Map<string, LocalNetwork>();
   readonly containers = new Map<string, LocalContainer>();
@@ -96,7 +96,7 @@ export class HostNetwork {
     this.#names = undefined;
   }
 
-  /** The local networks as this host can have them now: without IPv6 where it has none. */
+  /** Returns the local networks, without their IPv6 settings if the host has no IPv6. */
   usableLocalNetworks(): LocalNetwork[] {
     return [...this.localNetworks.values()].map((network) => {
       const { ipv6, ...rest } = network;
@@ -104,7 +104,7 @@ export class HostNetwork {
     });
   }
 
-  /** Names of all networks, made again after each change when the first query asks. */
+  /** Returns the DNS name index, which is rebuilt lazily after each change. */
   names(): NameIndex {
     this.#names ??= buildNameIndex(
       defined({
@@ -116,7 +116,9 @@ export class HostNetwork {
     return this.#names;
   }
 
-  /** Networks of the cluster that would cut this host off, by id, with the reason: they are not built here. */
+  /**
+   * Returns the reason, by ID, for each overlay network that is skipped because its subnet conflicts with this host.
+   */
   refusedNetworks(): ReadonlyMap<string, string> {
     return this.#cluster === undefined ? new Map() : hostClashes(this.#cluster, this.observed);
   }
@@ -158,8 +160,8 @@ export class HostNetwork {
 }
 
 /**
- * Gives each node an index for the mesh's marks. A node keeps the one it has, and an index is used again only when
- * all others are in use, since connections of a former node may still carry it. Pure.
+ * Assigns each node an index for the routing mesh's packet marks. A node keeps its index. A freed index is reused as
+ * late as possible, because connections of its former node may still carry it.
  */
 export function assignNodeIndexes(
   known: ReadonlyMap<string, number>,

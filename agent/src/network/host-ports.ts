@@ -10,9 +10,9 @@ import type { RelayTarget } from './port-relay.ts';
 export interface PortRequest {
   readonly owner: string;
   readonly protocol: TransportProtocol;
-  /** `0.0.0.0`, `::`: every address of the host of that family. The port is the same on all of these addresses. */
+  /** `0.0.0.0` and `::` are the wildcards of their family. The same port is reserved on all addresses. */
   readonly hostAddresses: readonly string[];
-  /** First and last port that may be taken; 0: any free one. */
+  /** Range of acceptable ports. 0 means any free port. */
   readonly first: number;
   readonly last: number;
   /** Whether IPv4 host addresses get a relay too. IPv6 addresses always get one. */
@@ -29,21 +29,21 @@ interface Held {
 
 const EVERY_ADDRESS: readonly string[] = ['0.0.0.0', '::'];
 
-/** Ports that are given when the user leaves the choice, as in Docker: the kernel's ephemeral range. */
+/** The kernel's ephemeral range, used as in Docker when no host port is specified. */
 const CHOSEN_FIRST = 32_768;
 const CHOSEN_LAST = 60_999;
 
 /**
- * Ports of the host that are published. Each is held by a bound socket that never listens: packets that are not
- * translated are refused by the kernel, no other process can take the port, and one that already has it is noticed.
+ * Allocator of published host ports. Each port is reserved by a bound socket that never listens. The kernel refuses
+ * untranslated packets, no other process can bind the port, and a port already in use is detected.
  */
 export class HostPorts {
   readonly #held = new Map<string, Held[]>();
   #next = CHOSEN_FIRST;
 
   /**
-   * Takes one port for `owner`.
-   * @throws SwarmError `already_exists` when all wanted ports are taken, `invalid_argument` for a foreign address.
+   * Reserves one port for `owner`.
+   * @throws SwarmError `already_exists` if all requested ports are in use, `invalid_argument` for a non-local address.
    */
   take(request: PortRequest): number {
     for (const address of request.hostAddresses.filter((one) => parseIp(one) === undefined)) {
@@ -74,7 +74,7 @@ export class HostPorts {
     );
   }
 
-  /** Gives back everything `owner` holds. Idempotent. */
+  /** Releases all ports of `owner`. Idempotent. */
   release(owner: string): void {
     for (const [key, list] of this.#held) {
       const kept = list.filter((held) => held.owner !== owner);
@@ -92,8 +92,8 @@ export class HostPorts {
   }
 
   /**
-   * Makes `owner` hold exactly these ports on every address (`tcp/8080`).
-   * Answers those that a process of this host or another owner has.
+   * Sets the ports (`tcp/8080`) that `owner` reserves on all addresses. Returns those that another process or owner
+   * holds.
    */
   holdExactly(owner: string, wanted: ReadonlySet<string>): Set<string> {
     for (const [key, list] of this.#held) {
@@ -139,7 +139,7 @@ export class HostPorts {
     );
   }
 
-  /** All addresses or none. */
+  /** Reserves the port on all addresses or on none. */
   #tryTake(request: PortRequest, port: number): boolean {
     const key = `${request.protocol}/${String(port)}`;
     const list = this.#held.get(key) ?? [];
@@ -170,7 +170,7 @@ export class HostPorts {
   }
 }
 
-/** Whether two addresses cannot have the same port: they are the same, or one is all of the other's family. */
+/** Whether two addresses cannot share a port: they are equal, or one is the wildcard of their family. */
 function clashes(a: string, b: string): boolean {
   return (
     parseIp(a)?.family === parseIp(b)?.family &&
@@ -178,7 +178,7 @@ function clashes(a: string, b: string): boolean {
   );
 }
 
-/** Takes a port on one address and answers how to give it back, or undefined when another process has it. */
+/** Binds a port on one address. Returns the function that releases it, or undefined if the port is in use. */
 function hold(request: PortRequest, hostAddress: string, port: number): (() => void) | undefined {
   const { protocol, relayTo } = request;
   const isRelayed =
@@ -210,9 +210,9 @@ interface Binding {
   readonly port: number;
 }
 
-/** A bound socket, or undefined when another process has the port. */
+/** Returns a bound socket, or undefined if the port is in use. */
 function bindPort(binding: Binding): number | undefined {
-  // A connection of a former owner that is still closing (TIME_WAIT) is no reason to refuse.
+  // A previous owner's connection in TIME_WAIT must not block the port.
   return (
     tryOpen({ ...binding, mode: 'hold' }) ??
     (binding.protocol === 'udp' ? undefined : tryOpen({ ...binding, mode: 'hold-shared' }))

@@ -14,10 +14,10 @@ import type { NetlinkRequest } from './kernel/netlink.ts';
 import type { NetnsDirectory } from './kernel/netns.ts';
 import { ensureParent } from './macvlan/parent-links.ts';
 
-/** Makes the interfaces of containers: both ends in one go, without a child process. */
+/** Creates and deletes container interfaces over netlink, without a child process. */
 export class InterfaceMaker {
   readonly #netns: NetnsDirectory;
-  /** Speaks for the host's namespace. */
+  /** Netlink socket in the host namespace. */
   readonly #host = new KernelSocket('routes');
 
   constructor(netns: NetnsDirectory) {
@@ -25,8 +25,9 @@ export class InterfaceMaker {
   }
 
   /**
-   * Makes interfaces in the namespace `containerId` and answers their host ends as the kernel now has them.
-   * @throws SwarmError `unavailable` with the kernel's reason; what was made goes with the namespace.
+   * Creates interfaces in the namespace `containerId` and returns their host ends.
+   * @throws SwarmError `unavailable` with the kernel's error. Interfaces already created are deleted with the
+   * namespace.
    */
   async make(containerId: string, name: string, plans: readonly InterfacePlan[]): Promise<VethLink[]> {
     const namespaceFd = openSync(this.#netns.pathOf(containerId), 'r');
@@ -83,8 +84,8 @@ export class InterfaceMaker {
   }
 
   /**
-   * A container that starts again at once finds its interface of before: the kernel takes that away only when it has
-   * ended the former namespace, in its own time.
+   * After a quick restart the container's previous veth pair may still exist, because the kernel destroys the old
+   * namespace asynchronously.
    */
   async #makePair(plan: InterfacePlan, requests: readonly NetlinkRequest[]): Promise<void> {
     try {
@@ -107,7 +108,7 @@ async function removeIfPresent(socket: KernelSocket, name: string): Promise<void
   });
 }
 
-/** Whether the kernel refused a request for this reason. */
+/** Whether the kernel rejected a request with this errno. */
 function isRefusal(error: unknown, errno: number | undefined): boolean {
   return isSwarmError(error, 'unavailable') && error.details['errno'] === errno;
 }

@@ -36,7 +36,7 @@ describe('the plan of a host with IPv6 networks', () => {
       plan.nft6 === undefined ? '' : renderNftTable('ip6 skep', plan.nft6),
     ];
     await expect(text.join('\n')).toMatchFileSnapshot('./testdata/plan-ipv6.txt');
-    // Nothing of IPv6 gets into the commands and the table of IPv4.
+    // The IPv4 commands and table contain no IPv6.
     expect([...rendered.ip.lines, renderNftTable('ip skep', plan.nft)].join('\n')).not.toMatch(
       /fd00|fe80|::/,
     );

@@ -21,9 +21,9 @@ import type { Naming } from './state/naming.ts';
 export interface KernelFollowerOptions {
   readonly naming: Naming;
   readonly logger: Logger;
-  /** Makes the plan of the moment; called once per pass. */
+  /** Computes the current desired state. */
   readonly plan: () => NetworkPlan;
-  /** Told what each look at the kernel saw, before the plan is made. */
+  /** Called with each observation of the kernel, before the plan is computed. */
   readonly onLook: (observation: Observation) => void;
   /** Called after each successful pass, including retries. `isNewTable`: the pass replaced the nft tables. */
   readonly onFollowed: (plan: NetworkPlan, isNewTable: boolean) => void;
@@ -40,27 +40,27 @@ export interface FollowerStats {
 
 type Change = (state: KernelState) => KernelState;
 
-/** After a refusal the kernel is looked at afresh and tried again, later and later. */
+/** Backoff after a failed pass. Each retry observes the kernel again. */
 const RETRY_MS = [250, 1000, 4000, 15_000] as const;
-/** The kernel is looked at now and then even when all went well: others have root too. */
+/** Interval of the periodic resync, which repairs changes by other programs. */
 const LOOK_EVERY_MS = 60_000;
-/** How often the kernel is asked for news, and how long it is left alone after a look that these led to. */
+/** How often netlink notifications are polled, and the minimum interval between the resyncs that they trigger. */
 const LISTEN_EVERY_MS = 250;
 const DISTURBED_EVERY_MS = 500;
-/** The same where news were lost: a host may change thousands of routes a second, and none of them ours. */
+/** The minimum interval after lost notifications. A host may change thousands of unrelated routes a second. */
 const UNSURE_EVERY_MS = 10_000;
 
 /**
- * Makes the kernel follow the plan. Passes run one at a time; all that asked while one ran share the next, so a burst
- * of containers costs a handful of child processes.
+ * Reconciles the kernel with the plan. Passes run one at a time, and requests that arrive during a pass share the next
+ * one, so a burst of containers costs only a few child processes.
  */
 export class KernelFollower {
   readonly stats: FollowerStats = { passes: 0, lastPassMs: 0, failures: 0, problems: [] };
   readonly #options: KernelFollowerOptions;
-  /** What the kernel holds as far as known. */
+  /** Cache of the kernel's state. */
   #found: KernelState | undefined;
   #mustLook = true;
-  /** What was told while the kernel was being looked at: its answer may be older. */
+  /** Changes recorded during an observation, whose result may predate them. */
   #toldMeanwhile: Change[] | undefined;
   readonly #nft: NftTables;
   readonly #firewalls: Firewalls;
@@ -68,9 +68,9 @@ export class KernelFollower {
   #timer: NodeJS.Timeout | undefined;
   #watch: KernelWatch | undefined;
   #listenTimer: NodeJS.Timeout | undefined;
-  /** Whether others have changed what we made, and it has not been looked at yet. */
+  /** Whether another program has changed our objects since the last resync. */
   #isDisturbed = false;
-  /** Whether they may have, as far as the news tell. */
+  /** Whether notifications were lost since the last resync. */
   #isUnsure = false;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
   readonly #passes = new SharedPass(() => this.#pass(), 'the network manager is shut down');
@@ -81,22 +81,22 @@ export class KernelFollower {
     this.#firewalls = new Firewalls(options.naming, options.logger);
   }
 
-  /** Resolves when a pass that began after this call has brought the kernel to the plan; rejects when it could not. */
+  /** Resolves when a pass that started after this call has applied the plan. Rejects if that pass fails. */
   follow(): Promise<void> {
     return this.#passes.run();
   }
 
-  /** Tells of objects that came into being outside a pass. */
+  /** Records objects that were created outside a pass. */
   note(objects: readonly KernelObject[]): void {
     this.#change((state) => withObjects(state, objects));
   }
 
-  /** Tells that devices go by themselves, with the namespace of their other end. */
+  /** Forgets devices that the kernel deletes with the namespace of their peer. */
   forgetDevices(names: ReadonlySet<string>): void {
     this.#change((state) => withoutDevices(state, names));
   }
 
-  /** Waits for the pass that runs and ends. */
+  /** Stops reconciling and waits for the running pass. */
   async close(): Promise<void> {
     clearTimeout(this.#timer);
     clearInterval(this.#listenTimer);
@@ -105,7 +105,7 @@ export class KernelFollower {
     await this.#passes.close();
   }
 
-  /** Removes everything of ours from the kernel, in one last pass. Call after {@link close}. */
+  /** Removes all our objects from the kernel. Call after {@link close}. */
   async removeAll(): Promise<void> {
     const { naming } = this.#options;
     const { kernel, chains } = await observeKernel(naming, new Map());
@@ -128,7 +128,7 @@ export class KernelFollower {
       if (this.#mustLook || this.#found === undefined) {
         this.#mustLook = false;
         this.#found = await this.#look(plan);
-        // Containers may have come and gone while the kernel was asked.
+        // Containers may have changed during the observation.
         plan = this.#options.plan();
       }
       const found = this.#found;
@@ -149,7 +149,7 @@ export class KernelFollower {
         ...ops.lostVeths.map((name) => `container interface ${name} is missing; restart the container`),
         ...this.#firewalls.problems,
       ];
-      // What was about a device that has left in the meantime is no failure.
+      // Ignore failures on devices that were deleted in the meantime.
       const real = failures.filter(
         (failure) => failure.device === undefined || hasDevice(known, failure.device),
       );
@@ -208,7 +208,7 @@ export class KernelFollower {
     this.#timer.unref();
   }
 
-  /** What others remove is to come back at once, not with the next regular look. */
+  /** Subscribes to netlink notifications, so that deleted objects are restored before the next periodic resync. */
   #beginToListen(): void {
     if (this.#listenTimer !== undefined) {
       return;
@@ -227,7 +227,7 @@ export class KernelFollower {
   }
 
   #listen(): void {
-    // While a pass runs, the news are of its own doing: they wait until its result is known.
+    // A running pass causes notifications itself. They are evaluated once its result is known.
     if (this.#watch === undefined || this.#passes.isRunning || this.#passes.isClosed) {
       return;
     }
@@ -263,7 +263,7 @@ export class KernelFollower {
       this.#mustLook = true;
       await this.follow();
     } catch {
-      // The pass has logged it and set the next retry.
+      // The pass has logged the error and scheduled a retry.
     }
   }
 }

@@ -6,7 +6,7 @@ import type { HostNetwork } from './host-network.ts';
 import type { AttachedContainer, NetworkDetails, ServiceView } from './network-api.ts';
 import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedIds } from './state/state.ts';
 
-/** All networks of the host as Docker lists them, by name. */
+/** Returns all networks of the host as Docker lists them, sorted by name. */
 export function listViews(host: HostNetwork, predefined: PredefinedIds): NetworkDetails[] {
   const views = [
     ...[...host.localNetworks.values()].map((network) => localView(host, network)),
@@ -21,7 +21,7 @@ export function listViews(host: HostNetwork, predefined: PredefinedIds): Network
   return views.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
 }
 
-/** A cluster network that this host has no part in. */
+/** Returns the view of an overlay network, without containers and peers. */
 export function clusterView(network: WireNetwork): NetworkDetails {
   return {
     id: network.id,
@@ -45,8 +45,8 @@ export function clusterView(network: WireNetwork): NetworkDetails {
 }
 
 /**
- * Finds one by name, id, or unambiguous prefix of an id (at least one digit).
- * @throws SwarmError `not_found`, or `invalid_argument` when a prefix fits several.
+ * Finds a network by ID, name or unambiguous ID prefix.
+ * @throws SwarmError `not_found`, or `invalid_argument` if a prefix is ambiguous.
  */
 export function findByReference<T extends { readonly id: string; readonly name: string }>(
   items: readonly T[],

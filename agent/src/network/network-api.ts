@@ -5,33 +5,35 @@ import type { PoolSpec } from './address/ipam-checks.ts';
 import type { ClusterNetworkState } from './state/state.ts';
 
 /**
- * The networks of one host as its callers see them: the worker (cluster state), the engine (`provider`) and the
- * Docker face (`docker network`).
+ * The networks of one host, as used by the worker (cluster state), the engine (`provider`) and the Docker API (`docker
+ * network`).
  *
- * Errors are `SwarmError`s: `not_found` names the network, `name_conflict` a taken name, `failed_precondition` a
- * network in use. `network` arguments take a name, an id, or an unambiguous prefix of an id.
+ * Errors are `SwarmError`s: `not_found` for an unknown network, `name_conflict` for a name in use,
+ * `failed_precondition` for a network in use. `network` arguments take a name, an ID or an unambiguous ID prefix.
  */
 export interface NetworkApi {
-  /** The engine's seam. */
+  /** The interface for the engine. */
   readonly provider: NetworkProvider;
 
   /**
-   * Replaces what this host knows of the cluster. Resolves when the kernel and the DNS answers follow it: an endpoint
-   * that is no longer serving gets no new connection from here on. Rejects when the kernel refused a part; the rest
-   * is applied all the same and the manager tries again by itself.
+   * Replaces the cluster state. Resolves once the kernel and DNS reflect it, so an endpoint that has stopped serving
+   * gets no new connections. Rejects if the kernel rejected a part. The rest is still applied, and the failed part is
+   * retried.
    */
   setClusterState(state: ClusterNetworkState): Promise<void>;
 
-  /** Forgets the cluster (the node left): overlay networks, mesh and cluster names go; local networks stay. */
+  /**
+   * Removes overlay networks, the routing mesh and cluster DNS names after the node has left. Local networks remain.
+   */
   clearClusterState(): Promise<void>;
 
   createLocalNetwork(spec: LocalNetworkSpec): Promise<NetworkDetails>;
-  /** Refused while containers are attached, and for `bridge`, `host` and `none`. */
+  /** Fails while containers are attached, and for `bridge`, `host` and `none`. */
   removeLocalNetwork(network: string): Promise<void>;
-  /** Removes local networks without containers; answers their names. Predefined ones stay. */
+  /** Removes unused local networks, except the predefined ones, and returns their names. */
   pruneLocalNetworks(filter?: (network: NetworkDetails) => boolean): Promise<string[]>;
   inspectNetwork(network: string): NetworkDetails;
-  /** Local networks and the cluster networks this host knows, by name. */
+  /** Returns the local networks and this host's overlay networks, sorted by name. */
   listNetworks(): NetworkDetails[];
   /** Services on a cluster network that this host takes part in. Absent in a simulation. */
   listServices?(networkId: string): ServiceView[];
@@ -44,12 +46,12 @@ export interface NetworkApi {
    */
   watchPortConflicts?(listener: (ports: ReadonlySet<string>) => void): void;
 
-  /** IPv4 networks that this host is on or has routes to, containers' own left out, in CIDR form. */
+  /** Returns the IPv4 CIDRs that this host is on or has routes to, excluding container networks. */
   hostNetworks(): readonly string[];
 
-  /** Stops serving DNS and lets go of everything; containers keep their networks. */
+  /** Stops the DNS server and releases all resources. Containers keep their networks. */
   close(): Promise<void>;
-  /** Removes everything this host's networks made in the kernel, then closes. For `leave`, `lab down` and Ctrl-C. */
+  /** Removes all our objects from the kernel, then closes. Used by `leave`, `lab down` and Ctrl-C. */
   removeAll(): Promise<void>;
 }
 
@@ -61,7 +63,7 @@ export interface LocalNetworkSpec {
   readonly isInternal?: boolean;
   readonly isAttachable?: boolean;
   readonly labels?: Readonly<Record<string, string>>;
-  /** Docker's driver options. `bridgeOptionProblem` refuses unsupported ones. */
+  /** Docker's driver options. `bridgeOptionProblem` rejects unsupported ones. */
   readonly options?: Readonly<Record<string, string>>;
   /** Whether containers get an IPv6 address too. */
   readonly isIpv6?: boolean;
@@ -71,9 +73,11 @@ export interface LocalNetworkSpec {
   readonly configFrom?: string;
   /** Stored and returned. They have no effect, as with Docker's default IPAM driver. */
   readonly ipamOptions?: Readonly<Record<string, string>>;
-  /** A bridge has at most one pool of each family; what is absent is chosen from Docker's default pools or the host's own block. */
+  /**
+   * A bridge has at most one pool per family. Omitted pools come from Docker's default pools or the host's ULA block.
+   */
   readonly ipam?: readonly PoolSpec[];
-  /** 64 hexadecimal digits; made when absent. */
+  /** 64 hexadecimal digits. Generated if absent. */
   readonly id?: string;
 }
 
@@ -132,12 +136,12 @@ export interface NetworkStats {
   readonly peers: number;
   readonly services: number;
   readonly endpoints: number;
-  /** Passes that made the kernel follow the wanted state, and how long the last one took. */
+  /** Number of reconcile passes, and the duration of the last one. */
   readonly reconciles: number;
   readonly lastReconcileMs: number;
-  /** Operations the kernel refused since the start. */
+  /** Number of failed reconcile passes since the start. */
   readonly failures: number;
-  /** What stands in the way right now, one sentence each; empty when all is as wanted. */
+  /** Current problems, one message each. Empty if the desired state is applied. */
   readonly problems: readonly string[];
   readonly dns: { readonly queries: number; readonly forwarded: number; readonly failures: number };
 }

@@ -48,26 +48,26 @@ import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedId
 import { writeDelayMs } from './state/write-delay.ts';
 
 export interface NetworkManagerOptions {
-  /** Keeps what must outlive this process: `<data-root>/network`. */
+  /** Directory for persistent state: `<data-root>/network`. */
   readonly stateDir: string;
-  /** Keeps what must not outlive the boot: namespace files go to `<run-dir>/netns`. */
+  /** Directory that is cleared at boot. Namespace files are in `<run-dir>/netns`. */
   readonly runDir: string;
   readonly logger: Logger;
   readonly naming?: Naming;
-  /** Wanted subnet of Docker's default network; chosen when absent. Used when the network is first made. */
+  /** Subnet of Docker's default network, chosen automatically if absent. Used only when the network is created. */
   readonly defaultSubnet?: string;
-  /** `/etc/resolv.conf` unless given. */
+  /** Defaults to `/etc/resolv.conf`. */
   readonly hostResolvConf?: string;
-  /** Of the running kernel unless given: some of what it could do is only used from a certain one on. */
+  /** Defaults to the running kernel's. Some features require a minimum release. */
   readonly kernelRelease?: string;
   /** Output of `nft --version`. Tests set it to get the rules for an older nft. */
   readonly nftVersion?: string;
 }
 
-/** Owner name under which mesh ports are held. */
+/** Owner of the reservations for routing mesh ports. */
 const MESH_OWNER = 'routing mesh';
 
-/** All networks of one host. Open it, hand `provider` to the engine, then tell it of the cluster. */
+/** Manages all networks of one host. Open it, pass `provider` to the engine, then set the cluster state. */
 export class NetworkManager implements NetworkApi {
   readonly provider: NetworkProvider;
   readonly #options: NetworkManagerOptions;
@@ -144,9 +144,8 @@ export class NetworkManager implements NetworkApi {
   }
 
   /**
-   * Reads the state of the last run and looks at the host. Nothing in the kernel changes until the engine has told
-   * which containers run (`provider.adopt`).
-   * @throws SwarmError `data_loss` when the list of local networks is damaged, `unavailable` without iproute2.
+   * Loads the saved state and observes the host. The kernel is not changed until the engine calls `provider.adopt`.
+   * @throws SwarmError `data_loss` if the list of local networks is corrupt, `unavailable` without iproute2.
    */
   static async open(options: NetworkManagerOptions): Promise<NetworkManager> {
     const manager = new NetworkManager(options);
@@ -371,7 +370,7 @@ export class NetworkManager implements NetworkApi {
     }
   }
 
-  /** What the managers said is only a cache: a damaged one is left and they are asked again. */
+  /** The saved cluster state is only a cache. If it is corrupt, it is ignored and the managers send it again. */
   #loadCluster(): void {
     try {
       const file = this.#clusterFile.read();
@@ -394,7 +393,7 @@ export class NetworkManager implements NetworkApi {
     await this.#follower.follow();
   }
 
-  /** Those that run and are on none of the addresses that the table in the kernel, if there is one, tells apart. */
+  /** Returns the running containers that predate the `told_apart` set: none of their addresses is in it. */
   async #findEarlierContainers(): Promise<ReadonlySet<string>> {
     const sets = await observeNftJson(nftTableOf(4, this.#naming.nftTable), 'sets');
     const toldApart = plainElements(sets, 'told_apart');
@@ -434,7 +433,7 @@ export class NetworkManager implements NetworkApi {
     });
   }
 
-  /** Only a host whose networks have IPv6 will forward it, and has to know who listens to routers. */
+  /** The host forwards IPv6, and must know which devices accept router advertisements, only if a network uses IPv6. */
   #observeIpv6(): void {
     const isWanted = [...this.#host.localNetworks.values()].some(({ ipv6 }) => ipv6 !== undefined);
     const { ipv6: _before, ...observed } = this.#host.observed;
@@ -460,7 +459,7 @@ export class NetworkManager implements NetworkApi {
     this.#localStore.write({ predefined: this.#predefined, networks }, mustSucceed);
   }
 
-  /** A burst of states is written once, and a large one less often; the managers tell a lost one again. */
+  /** Debounces writes, longer for a large state. The managers send a lost state again. */
   #persistClusterSoon(state: ClusterNetworkState): void {
     this.#persistTimer ??= setTimeout(() => {
       try {

@@ -28,7 +28,7 @@ export interface NewNetworkInput {
   readonly hostSeed: string;
 }
 
-/** Docker takes whatever can be written; `container:` begins the mode of a container that joins another's network. */
+/** Docker accepts any printable name. `container:` is reserved for the mode that shares another container's network. */
 const NAME_PATTERN = /^(?!container:)(?=.*\S)[^\p{Cc}]{1,255}$/u;
 /** Driver options that are equivalent to `--ipv4` and `--ipv6`. */
 const FAMILY_OPTION = { 4: 'com.docker.network.enable_ipv4', 6: 'com.docker.network.enable_ipv6' } as const;

@@ -9,24 +9,24 @@ import type { NetworkPlan } from './plan.ts';
 
 const FAMILIES: readonly IpFamily[] = [4, 6];
 
-/** Our tables in the kernel: one for IPv4, and one for IPv6 while a network has it. Both change in one transaction. */
+/** Our nftables tables: one for IPv4, and one for IPv6 while a network uses it. Both change in one transaction. */
 export class NftTables {
   readonly #name: string;
-  /** What each table was last made to be, and how nft lists it once it has been looked at. */
+  /** The model last applied to each table, and its listing once observed. */
   #known = new Map<IpFamily, { readonly model: NftModel; listing?: string }>();
-  /** Tables that are there, as far as has been seen. */
+  /** Families whose table existed at the last observation. */
   #present: ReadonlySet<IpFamily> = new Set();
 
   constructor(name: string) {
     this.#name = name;
   }
 
-  /** Tells which of our tables a look at the kernel saw. */
+  /** Records which of our tables exist in the kernel. */
   seen(present: ReadonlySet<IpFamily>): void {
     this.#present = present;
   }
 
-  /** Whether one of our tables was removed and not made again, by the order of the news. */
+  /** Whether the notifications show that one of our tables was deleted and not recreated. */
   isRemoved(notices: readonly TableNotice[]): boolean {
     return [...this.#known.keys()].some((family) => {
       const name = nftTableOf(family, this.#name);
@@ -39,12 +39,12 @@ export class NftTables {
     return this.#known.size === 0;
   }
 
-  /** Takes the tables for unknown: the next time they are made anew. */
+  /** Invalidates the cache, so that the next transaction replaces the tables. */
   forget(): void {
     this.#known = new Map();
   }
 
-  /** The first transaction replaces whole tables; later ones change what differs. */
+  /** Applies a plan. The first transaction replaces the tables, and later ones apply only the difference. */
   async follow({ nft, nft6 }: Pick<NetworkPlan, 'nft' | 'nft6'>): Promise<void> {
     const wanted = new Map<IpFamily, NftModel>([
       [4, nft],
@@ -64,7 +64,7 @@ export class NftTables {
     }
   }
 
-  /** Looks whether somebody else has changed what was made; takes it for unknown then. */
+  /** Returns false, and invalidates the cache, if another program has changed a table. */
   async check(): Promise<boolean> {
     let isAsMade = true;
     for (const [family, known] of [...this.#known]) {

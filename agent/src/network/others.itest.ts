@@ -1,4 +1,4 @@
-/** What other programs of a host do to its networks: they remove what they did not make, and close what they do not know. */
+/** Coexistence with other programs on the host, which delete foreign routes and block unknown traffic. */
 import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -45,7 +45,7 @@ async function run(at: TestHost, input: Parameters<TestHost['run']>[0]): Promise
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Asks until the answer is the wanted one, and answers how long that took. */
+/** Polls until the output is the expected one, and returns the elapsed time. */
 async function until(wanted: string, ask: () => Promise<string>): Promise<number> {
   const started = performance.now();
   for (;;) {
@@ -141,7 +141,7 @@ describe('a program that manages the host’s links', () => {
   });
 
   test('is not heard when there is nothing of ours in what it does', async () => {
-    // What the test before has changed is looked at once more.
+    // Wait for the resync that the previous test triggered.
     await pause(1000);
     const { reconciles } = await host.call('stats', null);
     await host.shell(
@@ -151,14 +151,14 @@ describe('a program that manages the host’s links', () => {
     const { id } = await host.run({ name: 'short', attachments: [{ network: 'bridge' }] });
     await host.remove(id);
     await pause(1500);
-    // Making, starting and removing the container.
+    // One pass each to create, start and remove the container.
     expect((await host.call('stats', null)).reconciles - reconciles).toBeLessThanOrEqual(3);
   });
 });
 
-/** Firewalls that drop what is forwarded unless a rule of theirs lets it pass. */
+/** Firewalls that drop forwarded packets unless one of their rules accepts them. */
 const FIREWALLS = {
-  /** As ufw and Docker make theirs, with the iptables command. */
+  /** Like ufw and Docker, which use the iptables command. */
   policy: `
     add table ip filter
     add chain ip filter FORWARD { type filter hook forward priority filter; policy drop; }
@@ -169,7 +169,7 @@ const FIREWALLS = {
     add rule ip filter before ct state established,related counter accept
     add rule ip filter before ip saddr 10.88.0.201 counter drop
     add rule ip filter logging limit rate 3/minute counter log prefix "blocked "`,
-  /** As firewalld makes its own: open by policy, and a last rule that refuses all. */
+  /** Like firewalld: an accept policy and a final reject rule. */
   'last rule': `
     add table inet wall
     add chain inet wall forwarding { type filter hook forward priority filter + 10; policy accept; }
@@ -186,7 +186,7 @@ const problems = async (): Promise<string> => (await host.call('stats', null)).p
 
 describe.each(Object.entries(FIREWALLS))('a firewall that closes by its %s', (_, rules) => {
   const table = /add table (.*)/.exec(rules)?.[1] ?? '';
-  /** The published port, as the client's address `source` finds it. */
+  /** Connects to the published port from the client address `source`. */
   const published = (source: string): Promise<string> =>
     hosts.client(`ip route replace 10.88.0.1 dev eth0 src ${source}; ${ask('10.88.0.1', 8080)}`);
 
@@ -203,14 +203,14 @@ describe.each(Object.entries(FIREWALLS))('a firewall that closes by its %s', (_,
       'ip address replace 10.88.0.201/24 dev eth0; ' +
         'ip route replace 172.17.0.0/16 via 10.88.0.1; ip route replace 10.77.0.0/16 via 10.88.0.1',
     );
-    // Another network of the host, whose packets are none of our business.
+    // An unrelated network of the host.
     await host.shell(
       'ip link add lan type veth peer name lan1; ip address add 10.77.0.1/24 dev lan; ip link set lan up; ip link set lan1 up; ' +
         'ip neighbour replace 10.77.0.2 lladdr 02:00:00:00:00:02 dev lan',
     );
     expect(await load(rules)).toBe('');
     await expectAllWays();
-    // What the administrator denies stays denied, and so does what our own rules do not allow.
+    // Traffic stays blocked if the administrator denies it or our own rules do not allow it.
     expect(await published('10.88.0.201')).toBe('');
     expect(await hosts.client(ask('172.17.0.2', 80))).not.toContain('web');
     const sent = (): Promise<string> => host.shell('cat /sys/class/net/lan/statistics/tx_packets');
@@ -263,7 +263,7 @@ describe('a firewall that needs its administrator', () => {
   });
 
   test('is told of when nobody else may change it', async () => {
-    // Its table belongs to the program that made it, as long as that runs: it waits for more to read.
+    // The table is locked while its owner runs, so nft is kept waiting for input.
     const commands =
       'add table inet own { flags owner; }\\nadd chain inet own forwarding { type filter hook forward priority 10; policy drop; }\\n';
     host.serveOnHost('sh', [

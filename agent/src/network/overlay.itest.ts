@@ -98,7 +98,7 @@ function inside(name: string, command: string): Promise<string> {
   return place === undefined ? Promise.reject(new Error(name)) : place.host.inside(place.id, command);
 }
 
-/** A machine under load may take seconds for an answer; that none comes is only waited for a second. */
+/** A reply may take seconds under load. Callers that expect none wait only one second. */
 const ping = (address: string, waitSeconds = 5): string =>
   `busybox ping -c 1 -W ${String(waitSeconds)} ${address} >/dev/null 2>&1 && echo reached || echo lost`;
 const ask = (address: string, port = 80): string =>
@@ -143,7 +143,7 @@ const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 beforeAll(async () => {
   hosts = await TestHosts.make(3);
-  // One whose devices have no places for programs but the filters of tc.
+  // Host 1 reports a kernel without tcx, so it attaches its programs as tc filters.
   await Promise.all(hosts.all.map((host) => host.start(host === hosts.host(1) ? '6.1.0' : undefined)));
   await push();
   await start('web1', 1, { ingress: '10.0.0.11', front: '10.0.1.11' });
@@ -157,7 +157,7 @@ beforeAll(async () => {
     place?.host.serve(place.id, process.execPath, [ECHO, '80', name]);
   }
   await push();
-  // The servers listen once they answer on their own loopback.
+  // Wait until the servers respond on their loopback.
   await Promise.all(
     ['web1', 'web2'].map((name) =>
       inside(
@@ -330,7 +330,7 @@ describe('flows that are open', () => {
     await serving('web2', true);
     await serving('web1', false);
     await pause(500);
-    // Its host is gone: nobody is there who could say goodbye.
+    // The host is down, so it cannot close the connection.
     await hosts.host(1).shell('ip link set eth0 down');
     await change((endpoint) => (endpoint.taskId === 'web1' ? undefined : endpoint));
     expect(await flow.ended).toBe('web1 ECONNRESET');
@@ -352,7 +352,7 @@ describe('flows that are open', () => {
     },
   );
 
-  /** Packets of `tool` to the servers of lines that the host's rules have seen. */
+  /** Counts the packets from `tool` to the line servers that passed through netfilter. */
   const seen = async (host = 2): Promise<number> =>
     Number(
       await hosts.host(host).shell("nft list table ip watch | sed -n 's/.*packets \\([0-9]*\\).*/\\1/p'"),
@@ -370,7 +370,7 @@ describe('flows that are open', () => {
   afterAll(() => Promise.all([1, 2].map((host) => hosts.host(host).shell('nft delete table ip watch'))));
 
   test('take a shortcut past the rules, on which no packet is lost or uncounted', async () => {
-    // The programs of the manager that ended leave their places to those of the next one.
+    // The restarted network manager replaces the eBPF programs of the previous one.
     await hosts.host(2).untilWritten({ endpoints });
     await hosts.host(2).crash();
     await hosts.host(2).start();
@@ -434,7 +434,7 @@ describe('separate networks', () => {
       expect(await inside(name, 'timeout 2 busybox nc 10.0.0.11 80 </dev/null || echo nothing')).toBe(
         'nothing',
       );
-      // What is published is there for all.
+      // Published ports stay reachable from every network.
       expect(await inside(name, ask('10.88.0.2', 8080))).toMatch(/^web[12] 10\./);
     }
     for (const name of ['lone', 'near']) {
@@ -481,7 +481,7 @@ describe('separate networks', () => {
 });
 
 describe('restart and removal', () => {
-  /** Everything of ours in the kernel, as lines without an order. */
+  /** Lists our kernel objects as sorted lines. */
   const listing = async (host: TestHost): Promise<string> => {
     const lines = await host.shell(
       'nft -s list ruleset; ip -o link | sed "s/^[0-9]*: //;s/@.*mtu/ mtu/"; ip -o -4 address | sed "s/^[0-9]*: //"; ' +

@@ -107,7 +107,7 @@ describe('the plan of a host in a cluster', () => {
   });
 });
 
-/** Where connections to the service's address go: each number that its rule may draw has a task. */
+/** Returns the backends of the service's VIP, and checks that every value of `numgen` maps to one. */
 function targets(input: PlanInput): string[] {
   const { sets, chains } = planNetworks(input).nft;
   const found = [...(sets.get('service_targets')?.elements ?? [])];

@@ -27,18 +27,18 @@ import { hasBridge, type LocalNetwork } from './state/state.ts';
 /** Bytes VXLAN over IPv4 adds: outer IPv4 20, UDP 8, VXLAN 8, inner Ethernet 14 (RFC 7348). */
 export const VXLAN_OVERHEAD_BYTES = 50;
 
-/** What the kernel shall hold, and what could not be planned. */
+/** The desired kernel state, and the parts of the input that could not be planned. */
 export interface NetworkPlan {
   readonly kernel: KernelState;
   readonly nft: NftModel;
-  /** Of the table for IPv6; absent when no network has IPv6. */
+  /** The IPv6 table. Absent if no network has IPv6. */
   readonly nft6?: NftModel;
   readonly udpPorts: UdpPorts;
-  /** One sentence each: parts of the input that were left out, and why. */
+  /** One message for each omitted part of the input. */
   readonly problems: readonly string[];
 }
 
-/** Plans the whole wanted state of this host's networks. Pure: the same input gives the same plan. */
+/** Computes the desired kernel state of this host's networks. Pure and deterministic. */
 export function planNetworks(given: PlanInput): NetworkPlan {
   const problems: string[] = [];
   const input = withUsableIpv6(withHostSideOnly(given), problems);
@@ -81,7 +81,7 @@ function withHostSideOnly(input: PlanInput): PlanInput {
   };
 }
 
-/** A host that has lost its IPv6 keeps what it has of its networks. */
+/** Reduces the networks to IPv4 if the host has lost IPv6. */
 function withUsableIpv6(input: PlanInput, problems: string[]): PlanInput {
   if (input.host.ipv6 !== undefined || input.localNetworks.every(({ ipv6 }) => ipv6 === undefined)) {
     return input;
@@ -97,7 +97,7 @@ function withUsableIpv6(input: PlanInput, problems: string[]): PlanInput {
   };
 }
 
-/** Forwarding, without losing the routes that a router tells this host of. */
+/** Enables IPv6 forwarding without losing the routes learned from router advertisements. */
 function ipv6Objects({ host }: PlanInput): KernelObject[] {
   return [
     ...(host.ipv6?.advertisedDevices ?? []).map((device): KernelObject => ({
@@ -152,10 +152,10 @@ function bridgeIpv6Objects({ bridgeName: device, ipv6 }: LocalNetwork): KernelOb
     return [];
   }
   return [
-    // The host may be set up to give new devices no IPv6.
+    // The host may disable IPv6 on new devices by default.
     { kind: 'sysctl', path: `ipv6/conf/${device}/disable_ipv6`, value: '0', device },
     { kind: 'address', device, address: `${ipv6.gateway}/${ipv6.subnet.split('/')[1] ?? '64'}` },
-    // Without it the kernel cannot ask for the neighbours that packets of others are forwarded to (RFC 4861, 7.2.2).
+    // Neighbour solicitations for forwarded packets need a link-local source address (RFC 4861, 7.2.2).
     { kind: 'address', device, address: BRIDGE_LINK_LOCAL },
   ];
 }
@@ -186,10 +186,10 @@ function vethObjects(input: PlanInput): KernelObject[] {
     }
     const name = routedVethName(input.naming, attachment.endpointId);
     const overlay = overlays.get(attachment.networkId);
-    // A network the managers no longer name keeps its links, cut off, until its containers are gone.
+    // A network that the managers no longer send keeps its links, isolated, until its containers are removed.
     const group = overlay === undefined ? input.naming.groupBase : overlayGroup(input.naming, overlay.vni);
     objects.push({ kind: 'link', type: 'veth', name, group, isUp: true });
-    // What is published is there on 127.0.0.1 too.
+    // Published ports are also reachable at 127.0.0.1.
     if (overlay?.isIngress === true || published.has(attachment.address ?? '')) {
       objects.push(routeLocalnet(name));
     }
@@ -233,7 +233,7 @@ function overlayObjects(input: PlanInput, overlay: ActiveOverlay): KernelObject[
     {
       kind: 'sysctl',
       path: `ipv4/conf/${device}/rp_filter`,
-      // Mesh packets carry the client's address, which is reached by another device: never strict here.
+      // Never strict: mesh packets carry the client's address, which is routed through another device.
       value: host.allRpFilter === 0 ? '0' : '2',
       device,
     },
@@ -264,7 +264,9 @@ function overlayObjects(input: PlanInput, overlay: ActiveOverlay): KernelObject[
   ];
 }
 
-/** Connections of the mesh may look alike and differ by their entry host alone: these are told apart on the long way. */
+/**
+ * Ingress has no fast path: mesh connections may differ only by entry host, which only the slow path can distinguish.
+ */
 function shortcutObjects({ host, naming }: PlanInput, overlay: ActiveOverlay): KernelObject[] {
   if (!host.hasShortcuts || overlay.network.isIngress) {
     return [];
@@ -277,8 +279,8 @@ function shortcutObjects({ host, naming }: PlanInput, overlay: ActiveOverlay): K
 }
 
 /**
- * Rules and tables that route: one table for the containers' addresses, and for each other host one by which replies
- * of mesh connections go back to the host they came in by. Unmarked packets jump over the per-host rules.
+ * Returns the policy routing rules and tables: one table for container addresses, and one per peer that returns mesh
+ * replies to their entry host. Unmarked packets skip the per-peer rules.
  */
 function policyObjects(
   input: PlanInput,
@@ -332,7 +334,7 @@ function policyObjects(
   return objects;
 }
 
-/** Priority of the rule that looks up the containers' addresses; behind those of all nodes. */
+/** Priority of the rule that looks up container addresses. It follows the rules of all peers. */
 export function containerRulePriority(naming: Naming): number {
   return naming.routeTable + NODE_INDEX_MAX + 1;
 }

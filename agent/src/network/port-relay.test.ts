@@ -16,7 +16,7 @@ afterEach(() => {
   server?.close();
 });
 
-/** A server that answers with what it was told, once it was told all of it. */
+/** Starts a server that echoes its input in upper case after EOF. */
 async function upperCaser(): Promise<number> {
   const made = createServer({ allowHalfOpen: true }, (socket) => {
     void text(socket).then((said) => socket.end(said.toUpperCase()));
@@ -26,7 +26,7 @@ async function upperCaser(): Promise<number> {
   return (made.address() as AddressInfo).port;
 }
 
-/** Any free port of the loopback. */
+/** Listens on a free loopback port. */
 function listen(): { readonly fd: number; readonly port: number } {
   for (let port = 41_000; ; port += 1) {
     try {
@@ -35,7 +35,7 @@ function listen(): { readonly fd: number; readonly port: number } {
         port,
       };
     } catch {
-      // Taken; the next one.
+      // In use. Try the next port.
     }
   }
 }

@@ -2,7 +2,7 @@ import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dg
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 
-/** Where a published port leads. */
+/** The container address and port behind a published port. */
 export interface RelayTarget {
   readonly address: string;
   readonly port: number;

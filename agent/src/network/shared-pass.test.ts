@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { SharedPass } from './shared-pass.ts';
 
-/** A job whose passes end when told, and which counts how many ran at once. */
+/** A job whose passes finish on demand. Records the maximum concurrency. */
 class Job {
   readonly pending: PromiseWithResolvers<void>[] = [];
   started = 0;

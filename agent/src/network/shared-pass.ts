@@ -1,8 +1,8 @@
 import { SwarmError } from '@skep/kernel';
 
 /**
- * Runs a job one pass at a time. All who ask while a pass runs share the next one, so that each asker gets a pass that
- * began after it asked, and a burst of askers costs two passes.
+ * Runs a job one pass at a time. Calls during a pass share the next one, so each caller gets a pass that started after
+ * its call, and a burst of calls costs two passes.
  */
 export class SharedPass {
   readonly #job: () => Promise<void>;
@@ -11,7 +11,7 @@ export class SharedPass {
   #next: PromiseWithResolvers<void> | undefined;
   #isClosed = false;
 
-  /** @param closedReason what those hear who ask after {@link close} */
+  /** @param closedReason the error message for calls after {@link close} */
   constructor(job: () => Promise<void>, closedReason: string) {
     this.#job = job;
     this.#closedReason = closedReason;
@@ -25,7 +25,7 @@ export class SharedPass {
     return this.#running !== undefined;
   }
 
-  /** Settles as the pass that began after this call does. @throws SwarmError `cancelled` after {@link close}. */
+  /** Settles with the first pass that starts after this call. @throws SwarmError `cancelled` after {@link close}. */
   run(): Promise<void> {
     if (this.#isClosed) {
       return Promise.reject(this.#closedError());
@@ -37,7 +37,7 @@ export class SharedPass {
     return this.#next.promise;
   }
 
-  /** Waits for the pass that runs; the one that was to follow is cancelled. */
+  /** Waits for the running pass and cancels the queued one. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#running?.catch(() => undefined);
@@ -53,8 +53,8 @@ export class SharedPass {
   }
 
   /**
-   * In the same turn in which the pass before ended: whoever asks in between, such as a caller that has just been
-   * answered, must find a pass running, or two would run at once.
+   * Must run in the same tick in which the previous pass ended. Otherwise a caller that has just been resolved could
+   * find no pass running and start a concurrent one.
    */
   #startNext(): void {
     const next = this.#next;

@@ -9,20 +9,19 @@ import {
   type IpPrefix,
 } from '@skep/kernel';
 
-/** One address pool of a network as a user gives it. */
+/** An address pool as the user specifies it. */
 export interface PoolSpec {
   readonly subnet?: string;
   readonly gateway?: string;
   readonly range?: string;
-  /** Name to address: what other machines of the subnet have. */
+  /** Addresses reserved for other machines on the subnet, by name. */
   readonly auxiliary?: Readonly<Record<string, string>>;
 }
 
 const FAMILY_NAME: Readonly<Record<IpFamily, string>> = { 4: 'IPv4', 6: 'IPv6' };
 
 /**
- * Refuses pools that do not fit together, all faults at once and in Docker's words. Pools without a subnet are left to
- * whoever chooses one.
+ * Validates pools and reports all errors at once, with Docker's messages. Pools without a subnet are skipped.
  * @throws SwarmError `invalid_argument`.
  */
 export function checkPools(pools: readonly PoolSpec[]): void {
@@ -33,7 +32,7 @@ export function checkPools(pools: readonly PoolSpec[]): void {
   }
 }
 
-/** Family of a pool's subnet; undefined when it has none, or one that is no network. */
+/** Returns the family of a pool's subnet, or undefined if the subnet is absent or invalid. */
 export function familyOf({ subnet }: PoolSpec): IpFamily | undefined {
   return subnet === undefined ? undefined : parsePrefix(subnet)?.family;
 }
@@ -57,7 +56,7 @@ function faultsOf(pool: PoolSpec, text: string): string[] {
   ];
 }
 
-/** A network is written by its first address. */
+/** Reports a CIDR that has host bits set. */
 function unmasked(what: string, text: string, prefix: IpPrefix): string[] {
   return parseIp(text.split('/')[0] ?? '')?.value === prefix.first
     ? []
