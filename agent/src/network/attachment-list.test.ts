@@ -25,7 +25,7 @@ const container = (id: string, ...networks: string[]): SeenContainer => ({
   attachments: networks.map((network) => ({ network, aliases: ['alias'] })),
 });
 
-test('the managers hear of containers with a place, while their configuration names its network', () => {
+test('reports containers with a lease while their configuration names its network', () => {
   const held = [place('a'), place('gone'), place('left'), place('c', { reference: 'net1-prefix' })];
   const seen = [
     container('a', 'bridge', 'front'),
@@ -50,7 +50,7 @@ test('the managers hear of containers with a place, while their configuration na
   ]);
 });
 
-test('a wish is told with the address that it names, or the one that the container has', () => {
+test('reports a request with its explicit address, or else the leased one', () => {
   const seen = [container('a', 'front', 'back')];
   const told = (ipv4Address?: string) =>
     listToTell(seen, [place('a')], {
@@ -67,7 +67,7 @@ test('a wish is told with the address that it names, or the one that the contain
   expect(told('10.0.1.9')).toEqual([true, ['front', '10.0.1.9'], ['new', undefined]]);
 });
 
-test('places go on under the name that the container has for the network', () => {
+test('keeps the network reference that the container uses', () => {
   const given = { networkId: 'net1', networkName: 'front', address: '10.0.1.5/24' };
   const error = { code: 'not_found', message: 'gone', temporary: false } as const;
   const held = [place('a', { reference: 'net1-prefix' })];
@@ -83,7 +83,7 @@ test('places go on under the name that the container has for the network', () =>
   ).toEqual([place('a', { reference: 'net1-prefix' }), place('b', { reference: 'fro' })]);
 });
 
-test('what running containers use is known again when it was forgotten', () => {
+test('recovers missing leases from running containers', () => {
   const live = (containerId: string, labels: Readonly<Record<string, string>> = {}) => {
     const interfaces = [
       { driver: 'overlay', networkId: 'net1', networkName: 'front', ipv4Address: '10.0.1.5/24' },

@@ -56,7 +56,7 @@ afterAll(async () => {
 });
 
 describe('bridge networks', () => {
-  test('containers of one network reach each other and the world, not other networks', async () => {
+  test('containers reach their own network and the outside, but not other networks', async () => {
     const web = host.containers.get(id('web'))?.prepared.interfaces[0]?.ipv4Address?.split('/')[0] ?? '';
     const b = host.containers.get(id('b'))?.prepared.interfaces[0]?.ipv4Address?.split('/')[0] ?? '';
     expect(web).toBe('172.17.0.3');
@@ -70,7 +70,7 @@ describe('bridge networks', () => {
     expect(await hosts.client(`ip route add 172.17.0.0/16 via 10.88.0.1; ${ping(web, 1)}`)).toBe('lost');
   });
 
-  test('names and aliases are answered on user-defined networks only', async () => {
+  test('names and aliases resolve on user-defined networks only', async () => {
     const resolve = (from: string, name: string): Promise<string> =>
       inside(from, `busybox nslookup -type=a ${name} 127.0.0.11 | sed -n 's/^Address: //p'`);
     expect(await resolve('b', 'a')).toMatch(/^172\.18\.0\.2$/);
@@ -81,7 +81,7 @@ describe('bridge networks', () => {
   });
 });
 
-describe('a container that serves DNS itself', () => {
+describe('a container that runs a DNS server', () => {
   /** Binds port 53 on all addresses, as DNS servers do, and prints the outcome. */
   const serveDns = (protocol: 'udp' | 'tcp'): string => {
     const bound = `() => { console.log('bound'); process.exit(); }`;
@@ -94,7 +94,7 @@ describe('a container that serves DNS itself', () => {
   const names = (): Promise<string> =>
     inside('b', `busybox nslookup -type=a a 127.0.0.11 | sed -n 's/^Address: //p'`);
 
-  test('has port 53, and names are answered all the same', async () => {
+  test('can bind port 53 while the embedded DNS keeps working', async () => {
     expect(await inside('b', serveDns('udp'))).toBe('bound');
     expect(await inside('b', serveDns('tcp'))).toBe('bound');
     expect(await names()).toBe('172.18.0.2');
@@ -102,7 +102,7 @@ describe('a container that serves DNS itself', () => {
     expect(await inside('b', 'busybox nc -w 1 127.0.0.11 53 </dev/null && echo open')).toBe('open');
   });
 
-  test('has it from the next start of the daemon, if an earlier version made it', async () => {
+  test('can bind port 53 after a daemon restart if an earlier version created it', async () => {
     await host.crash();
     await inside('b', 'nft delete table ip skep_dns');
     expect(await names()).not.toContain('172.18.0.2');
@@ -117,12 +117,12 @@ describe('a container that serves DNS itself', () => {
 });
 
 describe('published ports', () => {
-  test('are reached from outside with the address of the client', async () => {
+  test('are reachable from outside and preserve the client address', async () => {
     expect(await hosts.client(ask('10.88.0.1', 8080))).toBe('web 10.88.0.200');
     expect(await hosts.client(ask('10.88.0.1', 8081))).toMatch(/refused/);
   });
 
-  test('are reached from the host by its own address and by 127.0.0.1', async () => {
+  test('are reachable from the host at its address and at 127.0.0.1', async () => {
     expect(await host.shell(ask('10.88.0.1', 8080))).toMatch(/^web /);
     expect(await host.shell(ask('127.0.0.1', 8080))).toMatch(/^web /);
     expect(await host.shell(ask('127.0.0.1', 8081))).toMatch(/^web /);
@@ -131,7 +131,7 @@ describe('published ports', () => {
     expect(await host.shell(ask('127.0.0.1', chosen))).toMatch(/^web /);
   });
 
-  test('are reached from containers, also by the one that serves them', async () => {
+  test('are reachable from containers, including the publishing one', async () => {
     expect(await inside('plain', ask('10.88.0.1', 8080))).toMatch(/^web /);
     expect(await inside('plain', ask('172.17.0.1', 8080))).toMatch(/^web /);
     expect(await inside('web', ask('10.88.0.1', 8080))).toMatch(/^web /);
@@ -159,7 +159,7 @@ describe('published ports', () => {
     await host.remove(containerId);
   });
 
-  test('a taken port is refused and nothing stays of the container', async () => {
+  test("reject a port in use and release the container's resources", async () => {
     const attempt = host.run({
       name: 'second',
       attachments: [{ network: 'bridge' }],
@@ -180,8 +180,8 @@ describe('published ports', () => {
   });
 });
 
-describe('changes of a running container', () => {
-  test('connect and disconnect', async () => {
+describe('changes to a running container', () => {
+  test('connects and disconnects networks', async () => {
     const after = await host.call('connect', { containerId: id('plain'), network: 'app' });
     expect(after.interfaces.map((item) => item.interfaceName)).toEqual(['eth0', 'eth1']);
     expect(await inside('plain', ping('172.18.0.2'))).toBe('reached');
@@ -196,7 +196,7 @@ describe('changes of a running container', () => {
     expect(await inside('plain', ping('10.88.0.200'))).toBe('reached');
   });
 
-  test('a manager that comes back holds the ports and the addresses', async () => {
+  test('a restarted network manager keeps the ports and addresses', async () => {
     await host.crash();
     await host.start();
     expect(await hosts.client(ask('10.88.0.1', 8080))).toBe('web 10.88.0.200');
@@ -209,7 +209,7 @@ describe('changes of a running container', () => {
     expect(await inside('b', 'busybox nslookup -type=a a 127.0.0.11')).toContain('172.18.0.2');
   });
 
-  test('many containers at once get different addresses', async () => {
+  test('concurrently started containers get distinct addresses', async () => {
     const made = await Promise.all(
       Array.from({ length: 12 }, (_, index) =>
         host.run({ name: `many${String(index)}`, attachments: [{ network: 'app' }] }),
@@ -221,7 +221,7 @@ describe('changes of a running container', () => {
     expect((await host.call('stats', null)).problems).toEqual([]);
   });
 
-  test('the host has neither plan nor mount for one that publishes nothing', async () => {
+  test('a container without published ports causes no reconcile pass and no mount', async () => {
     const passes = async (): Promise<number> => (await host.call('stats', null)).reconciles;
     const before = await passes();
     const mountsBefore = host.mounts();
@@ -236,7 +236,7 @@ describe('changes of a running container', () => {
   });
 });
 
-test('a manager that ends leaves port 53 of containers to an earlier version, should one follow', async () => {
+test('shutdown removes the DNS redirect, so that a downgrade can use port 53', async () => {
   expect(await inside('b', 'nft list tables')).toContain('skep_dns');
   await host.call('close', null);
   expect(await inside('b', 'nft list tables')).not.toContain('skep_dns');

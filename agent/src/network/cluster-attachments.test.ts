@@ -141,7 +141,7 @@ class World {
   }
 }
 
-test('the managers give the address, once; local networks are not their business', async () => {
+test('requests an address once, and never for local networks', async () => {
   const world = new World();
   await world.start('7', 'front', 'bridge');
   await world.start('7', 'front', 'bridge');
@@ -150,7 +150,7 @@ test('the managers give the address, once; local networks are not their business
   expect(world.told).toHaveLength(1);
 });
 
-test('without managers what is attached starts again, also after a restart, and nothing new joins', async () => {
+test('without managers, restarts attached containers even after a daemon restart and rejects new ones', async () => {
   const world = new World();
   await world.start('7', 'front');
   world.areManagersThere = false;
@@ -162,7 +162,7 @@ test('without managers what is attached starts again, also after a restart, and 
   );
 });
 
-test('what a running container joins is its own before the engine has noted it', async () => {
+test('keeps the lease of a new connection before the engine has recorded it', async () => {
   const world = new World();
   await world.start('7', 'bridge');
   await world.attachments.connect('7', { network: 'front' });
@@ -178,7 +178,7 @@ test('what a running container joins is its own before the engine has noted it',
   expect(await world.lastTold()).toEqual([]);
 });
 
-test('a container has its names from its start to its end, whenever the managers are told', async () => {
+test('reports a container as running from its start until it stops', async () => {
   const world = new World();
   await world.start('7', 'front');
   world.attachments.tellAnew();
@@ -188,13 +188,13 @@ test('a container has its names from its start to its end, whenever the managers
   expect(world.told.map(([container]) => container?.isRunning)).toEqual([true, true, false]);
 });
 
-test('a refusal is said in the words of Docker', async () => {
+test("returns Docker's error message for a network that is not attachable", async () => {
   await expect(new World().start('7', 'closed')).rejects.toThrow(
     'Could not attach to network closed: rpc error: code = PermissionDenied desc = network closed not manually attachable',
   );
 });
 
-test('the managers are told of a container that is gone, however long they are away', async () => {
+test('retries the report of a removed container until the managers are back', async () => {
   const world = new World();
   await world.start('7', 'front');
   await world.start('8', 'front');
@@ -205,7 +205,7 @@ test('the managers are told of a container that is gone, however long they are a
   expect(await world.lastTold()).toEqual(['8']);
 });
 
-test('after a start they are told what there is, in case the last run ended in between', async () => {
+test('reports the current containers after a restart', async () => {
   const world = new World();
   expect(await world.lastTold()).toBeUndefined();
   await world.start('7', 'front');

@@ -38,7 +38,7 @@ const REQUEST: NetworkRequest = {
 };
 
 describe('attachments', () => {
-  test('take the next address and the address the managers gave', () => {
+  test('use the next free address, or the one that the managers allocated', () => {
     const plan = (network: string, ipv4Address?: string): unknown =>
       planAttachment({
         containerId: 'c',
@@ -62,7 +62,7 @@ describe('attachments', () => {
     expect(() => plan('nowhere')).toThrow(/network nowhere not found/);
   });
 
-  test('have the lowest free interface name', () => {
+  test('get the lowest free interface name', () => {
     expect(freeInterfaceName([])).toBe('eth0');
     expect(freeInterfaceName([sampleAttachment('c', 'a', '10.0.0.2', 'eth1')])).toBe('eth0');
     expect(
@@ -91,7 +91,7 @@ describe('the default route', () => {
     ['ingress before all', [candidate('a', { priority: 9 }), candidate('i', { isIngress: true })], 'i'],
     ['never an internal network', [candidate('a', { isInternal: true, priority: 9 }), candidate('b')], 'b'],
     ['nowhere', [candidate('a', { isInternal: true })], undefined],
-  ])('goes by %s', (_name, candidates, expected) => {
+  ])('chooses %s', (_name, candidates, expected) => {
     expect(chooseGateway(candidates)).toBe(expected);
   });
 
@@ -107,7 +107,7 @@ describe('the default route', () => {
   });
 });
 
-test('-P adds the exposed ports that are not published anyway', () => {
+test('-P adds the exposed ports that are not already published', () => {
   expect(wantedPublications(REQUEST)).toEqual([
     { containerPort: 80, protocol: 'tcp', hostPort: 8080 },
     { containerPort: 81, protocol: 'tcp' },
@@ -116,7 +116,7 @@ test('-P adds the exposed ports that are not published anyway', () => {
   expect(wantedPublications({ ...REQUEST, publishAllPorts: false })).toHaveLength(1);
 });
 
-test('a network with several subnets answers the one of the address', () => {
+test('returns the gateway of the subnet that contains the address', () => {
   const subnets = [
     { subnet: '10.1.0.0/24', gateway: '10.1.0.1' },
     { subnet: '10.2.0.0/24', gateway: '10.2.0.1' },
@@ -131,10 +131,10 @@ test('a network with several subnets answers the one of the address', () => {
   expect(gatewayFor(network, '10.1.0.9')).toBe('10.1.0.1');
 });
 
-describe('indexes of nodes in the mesh', () => {
+describe('routing mesh node indexes', () => {
   const ids = fc.uniqueArray(fc.constantFrom(...'abcdefghij'.split('')));
 
-  test('are kept, unique and in bounds', () => {
+  test('are stable, unique and in range', () => {
     fc.assert(
       fc.property(fc.array(ids, { maxLength: 6 }), (steps) => {
         let known: ReadonlyMap<string, number> = new Map();
@@ -152,13 +152,13 @@ describe('indexes of nodes in the mesh', () => {
     );
   });
 
-  test('of a node that left are not given to the next one', () => {
+  test('are not reused right after a node leaves', () => {
     const first = assignNodeIndexes(new Map(), ['a', 'b']);
     const second = assignNodeIndexes(first, ['a', 'c']);
     expect(second.get('c')).not.toBe(first.get('b'));
   });
 
-  test('end with the room in the mark', () => {
+  test('are limited by the size of the packet mark', () => {
     const many = Array.from({ length: NODE_INDEX_MAX + 5 }, (_, index) => `n${String(index)}`);
     expect(assignNodeIndexes(new Map(), many).size).toBe(NODE_INDEX_MAX);
   });
@@ -178,7 +178,7 @@ describe('local networks', () => {
       hostSeed: 'host',
     });
 
-  test('get what is not said', () => {
+  test('get defaults for omitted fields', () => {
     expect(make({ name: 'app' })).toEqual({
       id: 'f'.repeat(64),
       name: 'app',
@@ -205,7 +205,7 @@ describe('local networks', () => {
     [{ name: 'a', options: { 'com.docker.network.bridge.enable_icc': 'no' } }, /is not true or false/],
     [{ name: 'a', options: { 'com.docker.network.bridge.name': 'a b' } }, /is not a valid interface name/],
     [{ name: 'a', options: { 'com.docker.network.driver.mtu': '1' } }, /mtu 1 is not a number from/],
-  ])('%j is refused', (spec, message) => {
+  ])('reject %j', (spec, message) => {
     expect(() => make(spec)).toThrow(message);
   });
 
@@ -221,7 +221,7 @@ describe('local networks', () => {
   });
 });
 
-test('refusals of iproute2 are told by their line; what is gone already is no refusal', () => {
+test('reports iproute2 failures by line and ignores objects that are already deleted', () => {
   const batch = {
     lines: ['route replace 10.0.0.1/32 dev x', 'link del dev y', 'address del 10.0.0.1/32 dev x'],
     ops: [

@@ -28,7 +28,7 @@ test('each family has its own default route', () => {
   expect(gatewaysOf([four], networks, request)).toEqual({ ipv4: FOUR.id, ipv6: undefined });
 });
 
-test('publications lead to the address of their family', () => {
+test('publications target the container address of the same family', () => {
   expect(publicationTarget([six, four], gateways, '0.0.0.0')).toBe('172.17.0.9');
   expect(publicationTarget([six, four], gateways, '::1')).toBe('fd00:6::2');
   expect(publicationTarget([four], { ipv4: FOUR.id, ipv6: undefined }, '::')).toBe('172.17.0.9');
@@ -41,7 +41,7 @@ test('publications fall back to the IPv4 address when the IPv6 address is remove
   );
 });
 
-test('leaving a network hands on the default routes it carried', () => {
+test('disconnecting a network moves its default routes', () => {
   const left = { attachments: [four], networks, gateways: gatewaysOf([four], networks, request) };
   expect(defaultRouteLines({ ...left, before: { ipv4: IPV6_BRIDGE.id, ipv6: IPV6_BRIDGE.id } })).toEqual([
     [4, ['route replace default via 172.17.0.1 dev eth1']],
@@ -54,7 +54,7 @@ test('leaving a network hands on the default routes it carried', () => {
   expect(defaultRouteLines({ ...other, before: other.gateways })).toEqual([]);
 });
 
-test('others on the host are concerned by what is published, and by containers on networks of the cluster', () => {
+test('a container is self-contained only without published ports and overlay networks', () => {
   const bridges = new Map([[FOUR.id, FOUR]]);
   expect(isSelfContained({ attachments: [four], publications: [] }, bridges)).toBe(true);
   expect(isSelfContained({ attachments: [], publications: [] }, bridges)).toBe(true);
@@ -63,7 +63,7 @@ test('others on the host are concerned by what is published, and by containers o
   expect(isSelfContained({ attachments: [four], publications }, bridges)).toBe(false);
 });
 
-test('addresses are taken on their own network, by those too that are just being made', () => {
+test('counts addresses as taken per network, including pending attachments', () => {
   const others = [sampleAttachment('c7', FOUR.id, '172.17.0.8', 'eth0')];
   expect(takenAddresses(FOUR.id, [{ attachments: [six, four] }], [others])).toEqual(
     new Set(['172.17.0.9', '172.17.0.8']),
@@ -73,7 +73,7 @@ test('addresses are taken on their own network, by those too that are just being
   );
 });
 
-test('a container that was there before is taken over with both families', () => {
+test('adopts an existing container with both address families', () => {
   const entry = {
     networkId: IPV6_BRIDGE.id,
     networkName: 'six',

@@ -25,7 +25,7 @@ const cluster = {
   ],
 };
 
-test('a network that covers what the host needs is refused, with the reason', () => {
+test('reports a network whose subnet contains an address that the host needs', () => {
   const sentences = [...hostClashes(cluster, HOST).values()];
   expect(sentences.map((sentence) => /contains (.*);/.exec(sentence)?.[1])).toEqual([
     'the host 10.88.0.1',
@@ -38,7 +38,7 @@ test('a network that covers what the host needs is refused, with the reason', ()
   );
 });
 
-test('nothing of it is planned', () => {
+test('leaves conflicting networks out of the plan', () => {
   const host = new HostNetwork({ naming: DEFAULT_NAMING });
   host.observed = HOST;
   host.setCluster(cluster);

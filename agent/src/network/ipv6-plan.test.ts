@@ -20,7 +20,7 @@ if (NETWORK === undefined) {
 }
 
 describe('the plan of a host with IPv6 networks', () => {
-  test('is the golden text, for iproute2 and nft', async () => {
+  test('matches the golden file for iproute2 and nft', async () => {
     const plan = planNetworks(IPV6_INPUT);
     expect(plan.problems).toEqual([]);
     const rendered = renderOps(
@@ -42,7 +42,7 @@ describe('the plan of a host with IPv6 networks', () => {
     );
   });
 
-  test('costs a host without them nothing: no table, no parameter, no address', () => {
+  test('has no IPv6 table, sysctl or address if no network uses IPv6', () => {
     const plan = planNetworks({
       ...SAMPLE_INPUT,
       host: { ...SAMPLE_INPUT.host, ipv6: { advertisedDevices: ['eth0'] } },
@@ -51,7 +51,7 @@ describe('the plan of a host with IPv6 networks', () => {
     expect([...plan.kernel.keys()].filter((key) => key.includes('ipv6') || key.includes('::'))).toEqual([]);
   });
 
-  test('leaves IPv6 out, and says so, where the host has lost it', () => {
+  test('omits IPv6 and reports a problem if the host has lost it', () => {
     const { ipv6: _, ...host } = IPV6_INPUT.host;
     const plan = planNetworks({ ...IPV6_INPUT, host });
     expect(plan.nft6).toBeUndefined();
@@ -77,7 +77,7 @@ describe('a container on a network with IPv6', () => {
       taken: new Set(taken),
     });
 
-  test('gets an address of each family, or the one it asks for', () => {
+  test('gets an address of each family, or the requested one', () => {
     expect(plan(['fd00:6::2'])).toMatchObject({
       address: '10.6.0.2',
       ipv6: { address: 'fd00:6::3', prefixLength: 64 },
@@ -97,7 +97,7 @@ describe('a container on a network with IPv6', () => {
     ).toThrow(/network bridge has no IPv6 subnet for the address fd00::5/);
   });
 
-  test('is told of them', () => {
+  test('reports both addresses to the engine', () => {
     const prepared = preparedNetwork({
       container: ipv6SampleContainer,
       networks: [NETWORK],
@@ -113,7 +113,7 @@ describe('a container on a network with IPv6', () => {
     expect(prepared.hostsEntries.map(({ address }) => address)).toEqual(['10.6.0.2', 'fd00:6::2']);
   });
 
-  test('has its interface set up by messages, byte for byte', () => {
+  test('has its interface configured by the expected netlink bytes', () => {
     const [attachment] = ipv6SampleContainer.attachments;
     if (attachment === undefined) {
       throw new Error('there is no attachment');
@@ -181,7 +181,7 @@ describe('a new network', () => {
       hostSeed: 'host',
     });
 
-  test('has IPv6 when it is asked for', () => {
+  test('has IPv6 only on request', () => {
     expect(make({}).ipv6).toBeUndefined();
     expect(make({ isIpv6: true }).ipv6?.subnet).toMatch(/^fd.*::\/64$/);
     const both = make({ isIpv6: true, ipam: [{ subnet: 'fd00:6::/64' }, { subnet: '10.6.0.0/24' }] });
@@ -197,7 +197,7 @@ describe('a new network', () => {
       undefined,
       /at most one IPv6 subnet/,
     ],
-  ])('%j is refused', (spec, obstacle, message) => {
+  ])('rejects %j', (spec, obstacle, message) => {
     expect(() => make(spec, obstacle)).toThrow(message);
   });
 });

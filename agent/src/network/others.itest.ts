@@ -106,7 +106,7 @@ describe('a program that manages the host’s links', () => {
   const rules = (): Promise<string> => host.shell('ip -d rule show | sort');
   const routes = (): Promise<string> => host.shell('ip route show table all | grep "table 53" | sort');
 
-  test('takes our rules and routes for the kernel’s own', async () => {
+  test('sees our rules and routes as protocol kernel', async () => {
     expect(await inside(host, 'near', ping('10.0.1.12'))).toBe('reached');
     const ours = (await rules()).split('\n').filter((line) => /^(53|93)/.test(line));
     expect(ours).toHaveLength(3);
@@ -116,7 +116,7 @@ describe('a program that manages the host’s links', () => {
     expect(inTables.filter((line) => !line.includes('proto kernel'))).toEqual([]);
   });
 
-  test('removes them, and they are back within a second', async () => {
+  test('deletes them, and they are restored promptly', async () => {
     const [rulesBefore, routesBefore] = [await rules(), await routes()];
     await host.shell('ip rule del priority 5300; ip rule del priority 9396; ip rule del priority 5301');
     expect(await until(rulesBefore, rules)).toBeLessThan(2000);
@@ -127,7 +127,7 @@ describe('a program that manages the host’s links', () => {
     expect(await inside(host, 'near', ping('10.0.1.12'))).toBe('reached');
   });
 
-  test('finds those of an earlier version changed to the same form', async () => {
+  test('sees those of an earlier version converted to protocol kernel', async () => {
     const [rulesBefore, routesBefore] = [await rules(), await routes()];
     await host.crash();
     await host.shell(
@@ -140,7 +140,7 @@ describe('a program that manages the host’s links', () => {
     expect(await routes()).toBe(routesBefore);
   });
 
-  test('is not heard when there is nothing of ours in what it does', async () => {
+  test('triggers no reconcile pass with unrelated changes', async () => {
     // Wait for the resync that the previous test triggered.
     await pause(1000);
     const { reconciles } = await host.call('stats', null);
@@ -184,7 +184,7 @@ const load = (rules: string, before = ''): Promise<string> =>
   host.shell(`nft -f - <<'END'\n${before}\n${rules}\nEND`);
 const problems = async (): Promise<string> => (await host.call('stats', null)).problems.join('\n');
 
-describe.each(Object.entries(FIREWALLS))('a firewall that closes by its %s', (_, rules) => {
+describe.each(Object.entries(FIREWALLS))('a firewall that blocks by its %s', (_, rules) => {
   const table = /add table (.*)/.exec(rules)?.[1] ?? '';
   /** Connects to the published port from the client address `source`. */
   const published = (source: string): Promise<string> =>
@@ -198,7 +198,7 @@ describe.each(Object.entries(FIREWALLS))('a firewall that closes by its %s', (_,
     expect(await inside(other, 'far', ping('10.0.1.11'))).toBe('reached');
   }
 
-  test('lets containers pass, and nobody else', async () => {
+  test('accepts container traffic and nothing else', async () => {
     await hosts.client(
       'ip address replace 10.88.0.201/24 dev eth0; ' +
         'ip route replace 172.17.0.0/16 via 10.88.0.1; ip route replace 10.77.0.0/16 via 10.88.0.1',
@@ -220,7 +220,7 @@ describe.each(Object.entries(FIREWALLS))('a firewall that closes by its %s', (_,
     expect(await problems()).toBe('');
   });
 
-  test('does so after it was loaded anew', async () => {
+  test('accepts container traffic after a reload', async () => {
     expect(await load(rules, `delete table ${table}`)).toBe('');
     await expectAllWays();
     expect(await load(rules, 'flush ruleset')).toBe('');
@@ -232,7 +232,7 @@ describe.each(Object.entries(FIREWALLS))('a firewall that closes by its %s', (_,
     expect(await published('10.88.0.201')).toBe('');
   });
 
-  test('is left alone when it closes nothing any more', async () => {
+  test('loses our rules once it blocks nothing', async () => {
     const listing = (): Promise<string> => host.shell(`nft list table ${table}`);
     expect(await listing()).toContain('skep-forward');
     const [, base = ''] = /add chain (.*) \{/.exec(rules) ?? [];
@@ -244,7 +244,7 @@ describe.each(Object.entries(FIREWALLS))('a firewall that closes by its %s', (_,
   });
 });
 
-describe('a firewall that needs its administrator', () => {
+describe('a firewall that needs manual configuration', () => {
   const closedInput = `
     add table inet wall
     add chain inet wall incoming { type filter hook input priority filter; policy drop; }
@@ -252,7 +252,7 @@ describe('a firewall that needs its administrator', () => {
     add rule inet wall incoming ct state established,related accept
     add rule inet wall incoming tcp dport 22 accept`;
 
-  test('is told of while it keeps the other hosts’ packets out', async () => {
+  test('is reported while it blocks traffic from other hosts', async () => {
     await load(closedInput);
     const wanted = 'drops overlay network traffic';
     await until('true', async () => String((await problems()).includes(wanted)));
@@ -262,7 +262,7 @@ describe('a firewall that needs its administrator', () => {
     await host.shell('nft delete table inet wall');
   });
 
-  test('is told of when nobody else may change it', async () => {
+  test('is reported when its table is locked by its owner', async () => {
     // The table is locked while its owner runs, so nft is kept waiting for input.
     const commands =
       'add table inet own { flags owner; }\\nadd chain inet own forwarding { type filter hook forward priority 10; policy drop; }\\n';
@@ -275,7 +275,7 @@ describe('a firewall that needs its administrator', () => {
   });
 });
 
-test('what was added to the tables of others goes with the networks', async () => {
+test('removeAll deletes our rules from foreign tables', async () => {
   const rules = FIREWALLS.policy;
   await other.shell(`nft -f - <<'END'\n${rules}\nEND`);
   const listing = (): Promise<string> => other.shell('nft -s list table ip filter');

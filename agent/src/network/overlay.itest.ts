@@ -188,11 +188,11 @@ describe('overlay networks', () => {
     expect(await inside('tool', 'busybox ping -s 1422 -c 1 -W 5 10.0.1.11')).toMatch(/1430 bytes from/);
   });
 
-  test('an address nobody has is refused at once', async () => {
+  test('an unassigned address is unreachable at once', async () => {
     expect(await inside('tool', 'busybox nc 10.0.1.77 80')).toMatch(/No route to host|unreachable/i);
   });
 
-  test('a container cannot speak with an address that is not its own', async () => {
+  test('a container cannot spoof its source address', async () => {
     await inside('tool', 'ip address add 10.0.1.200/32 dev eth0');
     const outcome = await inside(
       'tool',
@@ -202,20 +202,20 @@ describe('overlay networks', () => {
     await inside('tool', 'ip address del 10.0.1.200/32 dev eth0');
   });
 
-  test('an internal network works inside and has no way out', async () => {
+  test('an internal network has no external connectivity', async () => {
     expect(await inside('shut1', ping('10.0.3.13'))).toBe('reached');
     expect(await inside('shut1', ping('10.88.0.200', 1))).toBe('lost');
     expect(await inside('shut1', ask('10.88.0.1', 8080))).not.toMatch(/web/);
   });
 
-  test('others have a way out, under the address of their host', async () => {
+  test('other networks reach the outside through masquerading', async () => {
     expect(await inside('tool', ping('10.88.0.200'))).toBe('reached');
     expect(await inside('web1', ping('10.88.0.200'))).toBe('reached');
   });
 });
 
-describe('service addresses', () => {
-  test('spread over the tasks, also from a task of the service to itself', async () => {
+describe('service VIPs', () => {
+  test('balance over all tasks, including hairpin connections', async () => {
     const answers = new Set<string>();
     for (let round = 0; round < 24; round += 1) {
       answers.add(await inside('tool', ask('10.0.1.2')));
@@ -228,7 +228,7 @@ describe('service addresses', () => {
     expect([...own].sort()).toEqual(['web1', 'web2']);
   });
 
-  test('are answered by name, with tasks.<service>, alias and task name', async () => {
+  test('resolve by service name, tasks.<service>, alias and task name', async () => {
     const resolve = (name: string): Promise<string> =>
       inside(
         'tool',
@@ -241,7 +241,7 @@ describe('service addresses', () => {
     expect(await resolve('other')).toBe('');
   });
 
-  test('answer the queries of containers that have one as their resolver', async () => {
+  test("can serve as a container's resolver", async () => {
     for (const name of ['web1', 'web2']) {
       const place = ids.get(name);
       place?.host.serve(place.id, process.execPath, [RESPONDER, '192.0.2.53']);
@@ -267,7 +267,7 @@ describe('service addresses', () => {
 
 describe('routing mesh', () => {
   test.each([1, 2, 3])(
-    'the client outside is seen with its own address when it asks host %i',
+    'preserves the address of an external client that connects to host %i',
     async (number) => {
       for (let round = 0; round < 8; round += 1) {
         expect(await hosts.client(ask(`10.88.0.${String(number)}`, 8080))).toMatch(
@@ -277,7 +277,7 @@ describe('routing mesh', () => {
     },
   );
 
-  test('a host with a task answers by it', async () => {
+  test('prefers a task on the entry host', async () => {
     for (let round = 0; round < 8; round += 1) {
       expect(await hosts.client(ask('10.88.0.1', 8080))).toBe('web1 10.88.0.200');
     }
@@ -298,7 +298,7 @@ describe('routing mesh', () => {
   });
 });
 
-describe('flows that are open', () => {
+describe('established flows', () => {
   const LINES = fileURLToPath(new URL('./testing/line-server.mjs', import.meta.url));
   const talk = (protocol: string) => openFlow((command) => inside('tool', command), protocol, '10.0.1.2');
 
@@ -311,7 +311,7 @@ describe('flows that are open', () => {
     }
   });
 
-  test('over UDP go on with another task as soon as theirs serves no more', async () => {
+  test('over UDP fail over as soon as their task stops serving', async () => {
     await serving('web2', false);
     const flow = talk('udp');
     await flow.reaches('web1');
@@ -322,7 +322,7 @@ describe('flows that are open', () => {
     await serving('web1', true);
   });
 
-  test('over TCP stay with their task for as long as it is there, and are reset when it is gone', async () => {
+  test('over TCP stay with their task while it exists, and are reset when it is gone', async () => {
     const before = endpoints;
     await serving('web2', false);
     const flow = talk('tcp');
@@ -340,7 +340,7 @@ describe('flows that are open', () => {
   });
 
   test.each(['tcp', 'udp'])(
-    'over %s are told apart when a client has them to one task from one port, by several hosts',
+    'over %s stay distinct when one client port reaches one task through several hosts',
     async (protocol) => {
       await serving('web2', false);
       const addresses = hosts.all.map(({ address }) => address);
@@ -369,7 +369,7 @@ describe('flows that are open', () => {
   };
   afterAll(() => Promise.all([1, 2].map((host) => hosts.host(host).shell('nft delete table ip watch'))));
 
-  test('take a shortcut past the rules, on which no packet is lost or uncounted', async () => {
+  test('use the eBPF fast path without losing packets or counter updates', async () => {
     // The restarted network manager replaces the eBPF programs of the previous one.
     await hosts.host(2).untilWritten({ endpoints });
     await hosts.host(2).crash();
@@ -393,7 +393,7 @@ describe('flows that are open', () => {
     await expect.poll(() => hosts.host(2).shell(open), { timeout: 5000 }).toBe('0');
   });
 
-  test('end soon after a firewall of the host has closed their way', async () => {
+  test('stop soon after a host firewall blocks them', async () => {
     await watch('accept');
     const flow = openFlow((command) => inside('tool', command), 'udp', '10.0.1.11');
     await flow.reaches('web1');
@@ -403,7 +403,7 @@ describe('flows that are open', () => {
     expect(await flow.stop()).toBe('web1 time');
   });
 
-  test('have no shortcut for a neighbour that takes their address', async () => {
+  test('do not open the fast path to a neighbour that spoofs their address', async () => {
     const flow = openFlow((command) => inside('web2', command), 'udp', '10.0.1.11', 41_001);
     await flow.reaches('web1');
     // The flow takes the fast path after its first packets.
@@ -422,8 +422,8 @@ describe('flows that are open', () => {
   });
 });
 
-describe('separate networks', () => {
-  test('are separate, also for services that both publish a port', async () => {
+describe('network isolation', () => {
+  test('holds between services that both publish a port', async () => {
     const before = endpoints;
     await start('lone', 3, { ingress: '10.0.0.13', back: '10.0.2.13' });
     await start('near', 1, { ingress: '10.0.0.14', back: '10.0.2.14' });
@@ -463,7 +463,7 @@ describe('separate networks', () => {
     }
   });
 
-  test('a port that a task publishes on its host alone is there on 127.0.0.1 too', async () => {
+  test('a host-mode port is also reachable at 127.0.0.1', async () => {
     const host = hosts.host(3);
     const { id } = await host.run({
       name: 'direct',
@@ -491,7 +491,7 @@ describe('restart and removal', () => {
     return lines.split('\n').sort().join('\n');
   };
 
-  test('a manager that comes back changes nothing and serves names before it hears of the cluster', async () => {
+  test('a restarted network manager changes nothing and serves DNS from its saved state', async () => {
     const host = hosts.host(2);
     const before = await listing(host);
     await host.untilWritten({ endpoints });
@@ -506,7 +506,7 @@ describe('restart and removal', () => {
     expect(await listing(host)).toBe(before);
   });
 
-  test('what others change is put right', async () => {
+  test('repairs changes made by other programs', async () => {
     const host = hosts.host(1);
     const before = await listing(host);
     await host.untilWritten({ endpoints });
@@ -518,7 +518,7 @@ describe('restart and removal', () => {
     expect(await inside('web1', ping('10.0.1.12'))).toBe('reached');
   });
 
-  test('connections go on when a manager takes over tasks of a version that did not tell entry hosts apart', async () => {
+  test('keeps connections when adopting tasks of a version without conntrack zones per entry host', async () => {
     const host = hosts.host(1);
     const isToldApart = (): Promise<string> =>
       host.shell('nft list set ip skep told_apart | grep -c 10.0.0.11 || true');
@@ -538,7 +538,7 @@ describe('restart and removal', () => {
     await serving('web2', true);
   });
 
-  test('removing everything leaves nothing behind', async () => {
+  test('removeAll leaves no kernel objects', async () => {
     const host = hosts.host(3);
     await host.call('removeAll', null);
     const left = await host.shell(

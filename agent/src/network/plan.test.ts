@@ -23,7 +23,7 @@ const chain = (input: PlanInput, name: string): readonly string[] | undefined =>
   planNetworks(input).nft.chains.get(name)?.rules;
 
 describe('the plan of a host in a cluster', () => {
-  test('is, as commands of iproute2, the golden text', async () => {
+  test('matches the golden file for iproute2', async () => {
     const plan = planNetworks(SAMPLE_INPUT);
     expect(plan.problems).toEqual([]);
     const found = new Map(
@@ -41,7 +41,7 @@ describe('the plan of a host in a cluster', () => {
     await expect(`${text.join('\n')}\n`).toMatchFileSnapshot('./testdata/plan-ip.txt');
   });
 
-  test('is, as an nft transaction, the golden text', async () => {
+  test('matches the golden file for nft', async () => {
     await expect(renderNftTable('ip skep', planNetworks(SAMPLE_INPUT).nft)).toMatchFileSnapshot(
       './testdata/plan-nft.txt',
     );
@@ -90,7 +90,7 @@ describe('the plan of a host in a cluster', () => {
     expect(devices).toEqual(['link skx1000']);
   });
 
-  test('keeps the links of a network the managers no longer name, cut off from all others', () => {
+  test('keeps but isolates the links of a network that the managers no longer send', () => {
     const plan = planNetworks(cluster({ networks: [], endpoints: [], services: [] }));
     const links = [...plan.kernel.values()].filter(
       (object) => object.kind === 'link' && object.type === 'veth',
@@ -99,7 +99,7 @@ describe('the plan of a host in a cluster', () => {
     expect(plan.nft.sets.get('same_network')?.elements.size).toBe(1);
   });
 
-  test('without a cluster holds local networks only', () => {
+  test('contains only local networks without a cluster', () => {
     const { cluster: _cluster, ...alone } = SAMPLE_INPUT;
     const plan = planNetworks(alone);
     expect([...plan.kernel.keys()].some((key) => key.startsWith('rule') || key.includes('skx'))).toBe(false);
@@ -122,12 +122,12 @@ function targets(input: PlanInput): string[] {
   return found.map(([, target]) => target);
 }
 
-describe('endpoints in service', () => {
-  test('of a virtual address are all that serve', () => {
+describe('serving endpoints', () => {
+  test('are all backends of the VIP', () => {
     expect(targets(SAMPLE_INPUT)).toEqual(['10.0.1.11', '10.0.1.12', '10.0.1.13']);
   });
 
-  test('leave with isServing, and without one connections are refused', () => {
+  test('are removed when they stop serving, and a VIP without any refuses connections', () => {
     const only = SAMPLE_CLUSTER.endpoints.map((endpoint) => ({
       ...endpoint,
       isServing: endpoint.taskId === 't2',
@@ -157,7 +157,7 @@ describe('endpoints in service', () => {
     expect(targets(cluster({ peers, endpoints: away }))).toEqual(['10.0.1.12']);
   });
 
-  test('of the mesh are those of this host, or all when the port is to be spread evenly', () => {
+  test('of the routing mesh are the local ones, or all for an evenly balanced port', () => {
     expect(chain(SAMPLE_INPUT, 'mesh_tcp_8080')).toEqual(['meta l4proto tcp dnat to 10.0.0.11 : 80']);
     const services = SAMPLE_CLUSTER.services.map((service) => ({ ...service, evenPorts: [8080] }));
     expect(chain(cluster({ services }), 'mesh_tcp_8080')).toEqual([
@@ -165,34 +165,34 @@ describe('endpoints in service', () => {
     ]);
   });
 
-  test('with dnsrr have no virtual address', () => {
+  test('have no VIP in dnsrr mode', () => {
     const services = SAMPLE_CLUSTER.services.map((service) => ({ ...service, mode: 'dnsrr' as const }));
     expect(targets(cluster({ services }))).toEqual([]);
   });
 });
 
-describe('what cannot be planned', () => {
-  test('a mesh port that a process of the host holds is left to it and named', () => {
+describe('invalid input', () => {
+  test('skips and reports a mesh port that a host process holds', () => {
     const host = { ...SAMPLE_INPUT.host, heldPorts: new Set(['tcp/8080']) };
     const plan = planNetworks({ ...SAMPLE_INPUT, host });
     expect(plan.nft.chains.has('mesh_tcp_8080')).toBe(false);
     expect(plan.problems).toEqual([expect.stringContaining('port 8080/tcp of service web is in use')]);
   });
 
-  test('a subnet that is no IPv4 is named', () => {
+  test('reports a subnet that is not IPv4', () => {
     const networks = [sampleNetwork('six', 5000, 'fd00::/64', { isIngress: true })];
     const plan = planNetworks(cluster({ networks }));
     expect(plan.problems).toEqual([expect.stringContaining('network six: subnet fd00::/64')]);
   });
 
-  test('a node without a mesh index is named', () => {
+  test('reports a node without a mesh index', () => {
     const host = { ...SAMPLE_INPUT.host, nodeIndexes: new Map([['n2', 1]]) };
     expect(planNetworks({ ...SAMPLE_INPUT, host }).problems).toEqual([
       expect.stringContaining(`the limit is ${String(NODE_INDEX_MAX)} nodes`),
     ]);
   });
 
-  test('an endpoint outside its network is left out, whatever it says', () => {
+  test('omits an endpoint whose address is invalid or outside its network', () => {
     const endpoints = [
       sampleEndpoint('t9', 'n2', 'front', '10.88.0.3'),
       sampleEndpoint('t8', 'n2', 'front', 'x; drop'),
@@ -202,7 +202,7 @@ describe('what cannot be planned', () => {
     expect(planNetworks(cluster({ endpoints })).kernel.has('route 5300 10.88.0.3/32')).toBe(false);
   });
 
-  test('ids with other signs cannot leave their place in the rules', () => {
+  test('special characters in IDs cannot inject nft rules', () => {
     const id = 'a{};flush ruleset\n';
     const services = SAMPLE_CLUSTER.services.map((service) => ({ ...service, id }));
     const endpoints = SAMPLE_CLUSTER.endpoints.map((endpoint) => ({ ...endpoint, serviceId: id }));
@@ -220,7 +220,7 @@ test.each([
   expect(overlayMtu(sampleNetwork('n', 1, '10.0.0.0/24', { driverOpts }), 1500)).toBe(expected);
 });
 
-test('a container on no network plans nothing', () => {
+test('a container without networks gets no veth pair', () => {
   const plan = planNetworks({ ...SAMPLE_INPUT, containers: [sampleContainer('c9', [])] });
   expect([...plan.kernel.keys()].filter((key) => key.startsWith('link skv'))).toEqual([]);
 });

@@ -46,7 +46,7 @@ function ask(port: number, words: string): Promise<string> {
   return text(socket);
 }
 
-test('carries both directions, also after the asker has said all', async () => {
+test('relays both directions, also after the client half-closes', async () => {
   const port = await upperCaser();
   const { fd, port: published } = listen();
   relay = new TcpRelay(fd, () => ({ address: '127.0.0.1', port }));
@@ -54,7 +54,7 @@ test('carries both directions, also after the asker has said all', async () => {
   expect(await ask(published, words)).toBe(words.toUpperCase());
 });
 
-test('a target that is gone ends the connection', async () => {
+test('closes the connection if there is no target', async () => {
   const { fd, port } = listen();
   relay = new TcpRelay(fd, () => undefined);
   await expect(ask(port, 'hello').catch(() => '')).resolves.toBe('');

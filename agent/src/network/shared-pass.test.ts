@@ -27,8 +27,8 @@ class Job {
   }
 }
 
-describe('shared pass', () => {
-  test('those who ask while a pass runs share the next', async () => {
+describe('coalescing runner', () => {
+  test('calls during a pass share the next one', async () => {
     const job = new Job();
     const first = job.pass.run();
     const others = [job.pass.run(), job.pass.run(), job.pass.run()];
@@ -41,7 +41,7 @@ describe('shared pass', () => {
     expect(job).toMatchObject({ started: 2, mostAtOnce: 1 });
   });
 
-  test('one who asks again in the turn in which its pass ended does not run beside the next', async () => {
+  test('a call in the tick in which a pass ends does not overlap the next pass', async () => {
     const job = new Job();
     const again = job.pass.run().then(() => job.pass.run());
     const waiting = job.pass.run();
@@ -55,7 +55,7 @@ describe('shared pass', () => {
     expect(job).toMatchObject({ started: 3, mostAtOnce: 1 });
   });
 
-  test('a pass that fails fails for its askers alone', async () => {
+  test('a failed pass rejects only its own callers', async () => {
     const job = new Job();
     const first = job.pass.run();
     const second = job.pass.run();
@@ -66,7 +66,7 @@ describe('shared pass', () => {
     expect(job.started).toBe(2);
   });
 
-  test('closing waits for the pass that runs, and cancels the next', async () => {
+  test('close waits for the running pass and cancels the next', async () => {
     const job = new Job();
     const first = job.pass.run();
     const second = job.pass.run();

@@ -12,7 +12,7 @@ const faults = (...pools: PoolSpec[]): string => {
   }
 };
 
-test('pools that fit are taken, as are those without a subnet', () => {
+test('accepts valid pools and pools without a subnet', () => {
   expect(
     faults(
       { subnet: '10.0.0.0/16', gateway: '10.0.0.1', range: '10.0.5.0/24', auxiliary: { a: '10.0.0.9' } },
@@ -50,11 +50,11 @@ test.each([
     { subnet: '10.0.0.0/24', auxiliary: { nas: '10.9.0.1' } },
     "invalid auxiliary address nas: parent subnet 10.0.0.0/24 doesn't contain this address",
   ],
-])('%j is refused in the words of Docker', (pool, message) => {
+])("rejects %j with Docker's message", (pool, message) => {
   expect(faults(pool)).toBe(message);
 });
 
-test('all faults are told at once', () => {
+test('reports all errors at once', () => {
   expect(faults({ subnet: 'x' }, { subnet: '10.0.0.0/24', gateway: 'y' }).split('\n')).toEqual([
     '* invalid subnet x: invalid CIDR block notation',
     '* invalid gateway y: invalid address',

@@ -5,8 +5,8 @@ import { DEFAULT_POOLS, chooseAddress, choosePool, type AddressPool } from './po
 const request = { networkName: 'a', family: 4, taken: [], hostSeed: 'host one' } as const;
 const request6 = { ...request, family: 6 } as const;
 
-describe('pools that nobody names', () => {
-  test("of IPv4 are Docker's, in order, around what is taken", () => {
+describe('automatic pools', () => {
+  test("for IPv4 are Docker's default pools in order, skipping those in use", () => {
     expect(choosePool(request)).toEqual({ subnet: '172.17.0.0/16', gateway: '172.17.0.1' });
     const around = (...taken: string[]): string => choosePool({ ...request, taken }).subnet;
     expect(around('172.17.0.0/16', '172.18.5.0/24', 'fd00::/8')).toBe('172.19.0.0/16');
@@ -14,7 +14,7 @@ describe('pools that nobody names', () => {
     expect(() => around(...DEFAULT_POOLS)).toThrow(/all default address pools are in use/);
   });
 
-  test("of IPv6 come from a block of unique local addresses that is the host's own", () => {
+  test("for IPv6 come from the host's block of unique local addresses", () => {
     const first = choosePool(request6);
     expect(first.subnet).toMatch(/^fd[0-9a-f]{2}:[0-9a-f]{1,4}:[0-9a-f]{1,4}::\/64$/);
     expect(first.gateway).toBe(first.subnet.replace('::/64', '::1'));
@@ -28,14 +28,14 @@ describe('pools that nobody names', () => {
 describe.each([
   { family: 4, base: '10.9.0', narrow: '/31', longest: '/30', other: 'fd00:7::/64', free: '254' },
   { family: 6, base: 'fd00:7:', narrow: '/127', longest: '/126', other: '10.0.0.0/24', free: 'fe' },
-] as const)('pools that a user names, IPv$family', ({ family, base, narrow, longest, other, free }) => {
+] as const)('user-specified pools, IPv$family', ({ family, base, narrow, longest, other, free }) => {
   const at = (last: string): string => `${base}${family === 4 ? '.' : ':'}${last}`;
   const size = family === 4 ? '/24' : '/120';
   const first = family === 4 ? at('0') : at('');
   const choose = (wanted: Partial<AddressPool>, taken: readonly string[] = []): AddressPool =>
     choosePool({ ...request, family, wanted, taken });
 
-  test('are kept, in their usual form', () => {
+  test('are normalized', () => {
     const wanted = {
       subnet: `${first}${size}`,
       gateway: at(free),
@@ -45,7 +45,7 @@ describe.each([
     expect(choose({ ...wanted, gateway: wanted.gateway.toUpperCase() })).toEqual(wanted);
   });
 
-  test('get the lowest address that is no other machine for their gateway', () => {
+  test('use the lowest non-auxiliary address as their gateway', () => {
     expect(choose({ subnet: `${first}${size}` }).gateway).toBe(at('1'));
     expect(choose({ subnet: `${first}${size}`, auxiliary: { nas: at('1') } }).gateway).toBe(at('2'));
   });
@@ -56,11 +56,11 @@ describe.each([
     [{ subnet: `${first}${size}`, gateway: at('5'), auxiliary: { a: at('5') } }, 'and an auxiliary address'],
     [{ subnet: other }, `is not a valid IPv${String(family)} network`],
     [{ subnet: 'x' }, `subnet: "x" is not a valid IPv${String(family)} network`],
-  ])('%j is refused', (wanted, message) => {
+  ])('reject %j', (wanted, message) => {
     expect(() => choose(wanted)).toThrow(message);
   });
 
-  test('are refused when they overlap what is there, but for a default route', () => {
+  test('must not overlap an existing subnet, except a default route', () => {
     const subnet = `${first}${size}`;
     expect(() => choose({ subnet }, [subnet])).toThrow(`Pool overlaps with other one on this address space`);
     expect(choose({ subnet }, [family === 4 ? '0.0.0.0/0' : '::/0']).subnet).toBe(subnet);
@@ -70,7 +70,7 @@ describe.each([
 describe.each([
   { pool: { subnet: '10.0.0.0/29', gateway: '10.0.0.1' }, family: 4, free: 5, range: '10.0.0.4/30' },
   { pool: { subnet: 'fd00:7::/125', gateway: 'fd00:7::1' }, family: 6, free: 6, range: 'fd00:7::4/126' },
-])('addresses of containers, IPv$family', ({ pool, family, free, range }) => {
+])('container addresses, IPv$family', ({ pool, family, free, range }) => {
   const at = (last: number): string => pool.gateway.replace(/1$/, String(last));
   const wish = { networkName: 'n', pool, taken: new Set<string>() };
 
@@ -83,12 +83,12 @@ describe.each([
     expect(() => chooseAddress({ ...wish, taken })).toThrow(`no free address left in ${pool.subnet}`);
   });
 
-  test('come from the range, around what other machines have', () => {
+  test('come from the range and skip auxiliary addresses', () => {
     expect(chooseAddress({ ...wish, pool: { ...pool, range } })).toBe(at(4));
     expect(chooseAddress({ ...wish, pool: { ...pool, range, auxiliary: { nas: at(4) } } })).toBe(at(5));
   });
 
-  test('are those that are wanted, unless they are taken or elsewhere', () => {
+  test('are the requested ones, unless in use or outside the subnet', () => {
     const taken = new Set([at(3)]);
     const wanted = (address: string): string => chooseAddress({ ...wish, taken, wanted: address });
     expect(wanted(at(5).toUpperCase())).toBe(at(5));
