@@ -38,23 +38,23 @@ export interface InterfacePlan {
 }
 
 /** Returns the name of the host end of an attachment's veth pair. */
-export function hostEndOf(naming: Naming, link: 'bridged' | 'routed', endpointId: string): string {
+export function hostVethName(naming: Naming, link: 'bridged' | 'routed', endpointId: string): string {
   return link === 'bridged' ? bridgedVethName(naming, endpointId) : routedVethName(naming, endpointId);
 }
 
 /** Returns both possible host end names, bridged and routed, of every attachment. */
-export function hostEndsOf(
+export function hostVethNames(
   naming: Naming,
   attachments: readonly Pick<LocalAttachment, 'endpointId'>[],
 ): string[] {
   return attachments.flatMap(({ endpointId }) =>
-    (['bridged', 'routed'] as const).map((link) => hostEndOf(naming, link, endpointId)),
+    (['bridged', 'routed'] as const).map((link) => hostVethName(naming, link, endpointId)),
   );
 }
 
 /** Like {@link hostVethName}, for a planned interface. */
-export function hostEndOfPlan({ naming, bridgeName, attachment }: InterfacePlan): string {
-  return hostEndOf(naming, bridgeName === undefined ? 'routed' : 'bridged', attachment.endpointId);
+export function plannedVethName({ naming, bridgeName, attachment }: InterfacePlan): string {
+  return hostVethName(naming, bridgeName === undefined ? 'routed' : 'bridged', attachment.endpointId);
 }
 
 /**
@@ -67,7 +67,7 @@ export function hostRequests(
   bridgeIndex: number | undefined,
 ): NetlinkRequest[] {
   const { attachment, mtu, group, bridgeName } = plan;
-  const name = hostEndOfPlan(plan);
+  const name = plannedVethName(plan);
   const near = {
     name,
     mtu,
@@ -92,22 +92,22 @@ export function hostRequests(
 export function containerRequests(plan: InterfacePlan, deviceIndex: number): NetlinkRequest[] {
   const { attachment, isDefaultRoute, bridgeName } = plan;
   const { interfaceName, prefixLength = 32 } = attachment;
-  const further = (attachment.linkLocalAddresses ?? []).map((one) =>
+  const linkLocal = (attachment.linkLocalAddresses ?? []).map((one) =>
     addAddress({ deviceIndex, address: requireIp(one, 'address', 4), ...LINK_LOCAL }),
   );
   if (attachment.address === undefined || plan.gateway === undefined) {
-    return [bringLinkUp(interfaceName), ...further, ...ipv6Requests(plan, deviceIndex)];
+    return [bringLinkUp(interfaceName), ...linkLocal, ...ipv6Requests(plan, deviceIndex)];
   }
   const address = requireIp(attachment.address, 'address', 4);
   const gateway = requireIp(plan.gateway, 'gateway', 4);
   const subnet = prefixOf(address, prefixLength);
-  const own = { deviceIndex, address, prefixLength };
+  const addressSpec = { deviceIndex, address, prefixLength };
   const up = bringLinkUp(interfaceName);
   const addressing =
     bridgeName !== undefined || plan.macvlan !== undefined
-      ? [addAddress({ ...own, broadcast: { family: 4, value: lastOf(subnet) } }), up]
+      ? [addAddress({ ...addressSpec, broadcast: { family: 4, value: lastOf(subnet) } }), up]
       : [
-          addAddress(own),
+          addAddress(addressSpec),
           up,
           addNeighbour({ deviceIndex, address: gateway, macAddress: VETH_HOST_MAC }),
           addRoute({ deviceIndex, destination: prefixOf(gateway, 32), source: address }),
@@ -115,7 +115,7 @@ export function containerRequests(plan: InterfacePlan, deviceIndex: number): Net
         ];
   return [
     ...addressing,
-    ...further,
+    ...linkLocal,
     ...(isDefaultRoute ? [addRoute({ deviceIndex, destination: DEFAULT_ROUTE[4], gateway })] : []),
     ...ipv6Requests(plan, deviceIndex),
   ];

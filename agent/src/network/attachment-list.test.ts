@@ -2,14 +2,14 @@ import { expect, test } from 'vitest';
 
 import type { LiveNetwork } from '../engine/api/network-provider.ts';
 import {
-  listToTell,
-  missingPlaces,
-  placesAfter,
-  type HeldPlace,
-  type SeenContainer,
+  buildReport,
+  missingLeases,
+  leasesFromResponse,
+  type AddressLease,
+  type AttachedContainerInfo,
 } from './attachment-list.ts';
 
-const place = (containerId: string, changes: Partial<HeldPlace> = {}): HeldPlace => ({
+const lease = (containerId: string, changes: Partial<AddressLease> = {}): AddressLease => ({
   containerId,
   networkId: 'net1',
   networkName: 'front',
@@ -17,7 +17,7 @@ const place = (containerId: string, changes: Partial<HeldPlace> = {}): HeldPlace
   address: '10.0.1.5',
   ...changes,
 });
-const container = (id: string, ...networks: string[]): SeenContainer => ({
+const container = (id: string, ...networks: string[]): AttachedContainerInfo => ({
   id,
   name: `name-${id}`,
   hostname: `host-${id}`,
@@ -26,15 +26,15 @@ const container = (id: string, ...networks: string[]): SeenContainer => ({
 });
 
 test('reports containers with a lease while their configuration names its network', () => {
-  const held = [place('a'), place('gone'), place('left'), place('c', { reference: 'net1-prefix' })];
-  const seen = [
+  const leases = [lease('a'), lease('gone'), lease('left'), lease('c', { reference: 'net1-prefix' })];
+  const containers = [
     container('a', 'bridge', 'front'),
     container('b', 'bridge'),
     container('left', 'bridge'),
     container('c', 'net1-prefix'),
   ];
   const network = { network: 'net1', address: '10.0.1.5' };
-  expect(listToTell(seen, held)).toEqual([
+  expect(buildReport(containers, leases)).toEqual([
     {
       containerId: 'a',
       name: 'name-a',
@@ -51,9 +51,9 @@ test('reports containers with a lease while their configuration names its networ
 });
 
 test('reports a request with its explicit address, or else the leased one', () => {
-  const seen = [container('a', 'front', 'back')];
-  const told = (ipv4Address?: string) =>
-    listToTell(seen, [place('a')], {
+  const containers = [container('a', 'front', 'back')];
+  const reported = (ipv4Address?: string) =>
+    buildReport(containers, [lease('a')], {
       containerId: 'a',
       attachments: [
         { network: 'front', ...(ipv4Address === undefined ? {} : { ipv4Address }) },
@@ -63,24 +63,24 @@ test('reports a request with its explicit address, or else the leased one', () =
       isRunning,
       ...networks.map((one) => [one.network, one.address]),
     ]);
-  expect(told()).toEqual([true, ['front', '10.0.1.5'], ['new', undefined]]);
-  expect(told('10.0.1.9')).toEqual([true, ['front', '10.0.1.9'], ['new', undefined]]);
+  expect(reported()).toEqual([true, ['front', '10.0.1.5'], ['new', undefined]]);
+  expect(reported('10.0.1.9')).toEqual([true, ['front', '10.0.1.9'], ['new', undefined]]);
 });
 
 test('keeps the network reference that the container uses', () => {
   const given = { networkId: 'net1', networkName: 'front', address: '10.0.1.5/24' };
   const error = { code: 'not_found', message: 'gone', temporary: false } as const;
-  const held = [place('a', { reference: 'net1-prefix' })];
+  const leases = [lease('a', { reference: 'net1-prefix' })];
   expect(
-    placesAfter(
+    leasesFromResponse(
       [
         { containerId: 'a', network: 'net1', given },
         { containerId: 'b', network: 'fro', given },
         { containerId: 'c', network: 'old', error },
       ],
-      held,
+      leases,
     ),
-  ).toEqual([place('a', { reference: 'net1-prefix' }), place('b', { reference: 'fro' })]);
+  ).toEqual([lease('a', { reference: 'net1-prefix' }), lease('b', { reference: 'fro' })]);
 });
 
 test('recovers missing leases from running containers', () => {
@@ -92,5 +92,5 @@ test('recovers missing leases from running containers', () => {
     return { request: { containerId, labels }, prepared: { interfaces } } as unknown as LiveNetwork;
   };
   const task = live('t', { 'com.docker.swarm.task.id': 't1' });
-  expect(missingPlaces([live('a'), live('b'), task], [place('a')])).toEqual([place('b')]);
+  expect(missingLeases([live('a'), live('b'), task], [lease('a')])).toEqual([lease('b')]);
 });

@@ -4,7 +4,7 @@ import type { LiveNetwork, NetworkAttachment } from '../engine/api/network-provi
 import { TASK_ID_LABEL } from './container-plan.ts';
 
 /** An overlay network address that the managers allocated to a standalone container on this host. */
-export interface HeldPlace {
+export interface AddressLease {
   readonly containerId: string;
   readonly networkId: string;
   readonly networkName: string;
@@ -15,7 +15,7 @@ export interface HeldPlace {
 }
 
 /** A container on this host, with its configured networks. */
-export interface SeenContainer {
+export interface AttachedContainerInfo {
   readonly id: string;
   readonly name: string;
   readonly hostname: string;
@@ -24,53 +24,53 @@ export interface SeenContainer {
 }
 
 /** The networks that a container is about to join. */
-export interface Wish {
+export interface AttachRequest {
   readonly containerId: string;
   readonly attachments: readonly NetworkAttachment[];
 }
 
 /** Returns a container's lease on the network that an attachment names. */
-export function placeOf(
-  held: readonly HeldPlace[],
+export function findLease(
+  leases: readonly AddressLease[],
   containerId: string,
   { network }: Pick<NetworkAttachment, 'network'>,
-): HeldPlace | undefined {
-  return held.find(
-    (place) =>
-      place.containerId === containerId &&
-      [place.networkId, place.networkName, place.reference].includes(network),
+): AddressLease | undefined {
+  return leases.find(
+    (lease) =>
+      lease.containerId === containerId &&
+      [lease.networkId, lease.networkName, lease.reference].includes(network),
   );
 }
 
 /** Builds the report for the managers: the existing containers that have a lease or a pending request. */
-export function listToTell(
-  containers: readonly SeenContainer[],
-  held: readonly HeldPlace[],
-  wish?: Wish,
+export function buildReport(
+  containers: readonly AttachedContainerInfo[],
+  leases: readonly AddressLease[],
+  request?: AttachRequest,
 ): WireContainer[] {
   return containers.flatMap((container): WireContainer[] => {
     const { id, name, hostname, isRunning } = container;
-    const isWishing = id === wish?.containerId;
-    const wanted = isWishing ? wish.attachments : [];
+    const isRequester = id === request?.containerId;
+    const requested = isRequester ? request.attachments : [];
     const others = container.attachments.filter(
-      ({ network }) => !wanted.some((attachment) => attachment.network === network),
+      ({ network }) => !requested.some((attachment) => attachment.network === network),
     );
     const networks = [
       ...others.flatMap((attachment) => {
-        const place = placeOf(held, id, attachment);
-        return place === undefined
+        const lease = findLease(leases, id, attachment);
+        return lease === undefined
           ? []
-          : [{ network: place.networkId, address: place.address, aliases: aliasesOf(attachment, hostname) }];
+          : [{ network: lease.networkId, address: lease.address, aliases: aliasesOf(attachment, hostname) }];
       }),
-      ...wanted.map((attachment) => {
-        const address = attachment.ipv4Address ?? placeOf(held, id, attachment)?.address;
+      ...requested.map((attachment) => {
+        const address = attachment.ipv4Address ?? findLease(leases, id, attachment)?.address;
         const aliases = aliasesOf(attachment, hostname);
         return { network: attachment.network, ...(address === undefined ? {} : { address }), aliases };
       }),
     ];
     return networks.length === 0
       ? []
-      : [{ containerId: id, name, isRunning: isRunning || isWishing, networks }];
+      : [{ containerId: id, name, isRunning: isRunning || isRequester, networks }];
   });
 }
 
@@ -79,30 +79,33 @@ function aliasesOf({ aliases = [] }: NetworkAttachment, hostname: string): strin
 }
 
 /** Returns the leases in a response. Each keeps the network reference from the container's configuration. */
-export function placesAfter(answer: readonly AttachmentPlace[], held: readonly HeldPlace[]): HeldPlace[] {
-  return answer.flatMap(({ containerId, network, given }): HeldPlace[] => {
+export function leasesFromResponse(
+  response: readonly AttachmentPlace[],
+  leases: readonly AddressLease[],
+): AddressLease[] {
+  return response.flatMap(({ containerId, network, given }): AddressLease[] => {
     if (given === undefined) {
       return [];
     }
     const { networkId, networkName, address } = given;
-    const before = held.find((place) => place.containerId === containerId && place.networkId === networkId);
+    const before = leases.find((lease) => lease.containerId === containerId && lease.networkId === networkId);
     const reference = network === networkId ? (before?.reference ?? network) : network;
     return [{ containerId, networkId, networkName, reference, address: address.split('/')[0] ?? address }];
   });
 }
 
 /** Returns the leases of running containers that were not persisted. Their addresses must not be allocated again. */
-export function missingPlaces(
+export function missingLeases(
   live: readonly Pick<LiveNetwork, 'request' | 'prepared'>[],
-  held: readonly HeldPlace[],
-): HeldPlace[] {
+  leases: readonly AddressLease[],
+): AddressLease[] {
   return live
     .filter(({ request }) => request.labels[TASK_ID_LABEL] === undefined)
     .flatMap(({ request: { containerId }, prepared: { interfaces } }) =>
-      interfaces.flatMap(({ driver, networkId, networkName, ipv4Address = '' }): HeldPlace[] => {
-        const isHeld = placeOf(held, containerId, { network: networkId }) !== undefined;
+      interfaces.flatMap(({ driver, networkId, networkName, ipv4Address = '' }): AddressLease[] => {
+        const isLeased = findLease(leases, containerId, { network: networkId }) !== undefined;
         const [address = ''] = ipv4Address.split('/');
-        return driver !== 'overlay' || isHeld || address === ''
+        return driver !== 'overlay' || isLeased || address === ''
           ? []
           : [{ containerId, networkId, networkName, reference: networkName, address }];
       }),

@@ -13,7 +13,7 @@ const ids = new Map<string, string>();
 
 const id = (name: string): string => ids.get(name) ?? '';
 const inside = (name: string, command: string): Promise<string> => host.inside(id(name), command);
-const ask = (address: string, port: number): string =>
+const netcat = (address: string, port: number): string =>
   `timeout 8 busybox nc ${address} ${String(port)} </dev/null`;
 /** A reply may take seconds under load. Callers that expect none wait only one second. */
 const ping = (address: string, waitSeconds = 5): string =>
@@ -108,35 +108,35 @@ describe('a container that runs a DNS server', () => {
     expect(await names()).not.toContain('172.18.0.2');
     // A process in the container occupies the port that the embedded DNS server would use.
     host.serve(id('b'), process.execPath, [ECHO, '65053', 'b']);
-    await inside('b', `for i in $(seq 100); do ${ask('127.0.0.1', 65_053)} && break; sleep 0.05; done`);
+    await inside('b', `for i in $(seq 100); do ${netcat('127.0.0.1', 65_053)} && break; sleep 0.05; done`);
     await host.start();
     expect(await names()).toBe('172.18.0.2');
     expect(await inside('b', serveDns('udp'))).toBe('bound');
-    expect(await inside('b', ask('127.0.0.1', 65_053))).toBe('b 127.0.0.1');
+    expect(await inside('b', netcat('127.0.0.1', 65_053))).toBe('b 127.0.0.1');
   });
 });
 
 describe('published ports', () => {
   test('are reachable from outside and preserve the client address', async () => {
-    expect(await hosts.client(ask('10.88.0.1', 8080))).toBe('web 10.88.0.200');
-    expect(await hosts.client(ask('10.88.0.1', 8081))).toMatch(/refused/);
+    expect(await hosts.client(netcat('10.88.0.1', 8080))).toBe('web 10.88.0.200');
+    expect(await hosts.client(netcat('10.88.0.1', 8081))).toMatch(/refused/);
   });
 
   test('are reachable from the host at its address and at 127.0.0.1', async () => {
-    expect(await host.shell(ask('10.88.0.1', 8080))).toMatch(/^web /);
-    expect(await host.shell(ask('127.0.0.1', 8080))).toMatch(/^web /);
-    expect(await host.shell(ask('127.0.0.1', 8081))).toMatch(/^web /);
+    expect(await host.shell(netcat('10.88.0.1', 8080))).toMatch(/^web /);
+    expect(await host.shell(netcat('127.0.0.1', 8080))).toMatch(/^web /);
+    expect(await host.shell(netcat('127.0.0.1', 8081))).toMatch(/^web /);
     const chosen = host.containers.get(id('web'))?.prepared.ports[2]?.hostPort ?? 0;
     expect(chosen).toBeGreaterThanOrEqual(32_768);
-    expect(await host.shell(ask('127.0.0.1', chosen))).toMatch(/^web /);
+    expect(await host.shell(netcat('127.0.0.1', chosen))).toMatch(/^web /);
   });
 
   test('are reachable from containers, including the publishing one', async () => {
-    expect(await inside('plain', ask('10.88.0.1', 8080))).toMatch(/^web /);
-    expect(await inside('plain', ask('172.17.0.1', 8080))).toMatch(/^web /);
-    expect(await inside('web', ask('10.88.0.1', 8080))).toMatch(/^web /);
-    expect(await inside('a', ask('10.88.0.1', 8080))).toMatch(/^web /);
-    expect(await inside('v', ask('10.88.0.1', 8080))).toMatch(/unreachable/);
+    expect(await inside('plain', netcat('10.88.0.1', 8080))).toMatch(/^web /);
+    expect(await inside('plain', netcat('172.17.0.1', 8080))).toMatch(/^web /);
+    expect(await inside('web', netcat('10.88.0.1', 8080))).toMatch(/^web /);
+    expect(await inside('a', netcat('10.88.0.1', 8080))).toMatch(/^web /);
+    expect(await inside('v', netcat('10.88.0.1', 8080))).toMatch(/unreachable/);
   });
 
   test('use the default address of their network, unless they name one', async () => {
@@ -153,9 +153,9 @@ describe('published ports', () => {
     ids.set('private', containerId);
     await serve('private', 80);
     expect(prepared.ports.map(({ hostAddress }) => hostAddress)).toEqual(['127.0.0.1', '0.0.0.0']);
-    expect(await host.shell(ask('127.0.0.1', 8090))).toMatch(/^private /);
-    expect(await hosts.client(ask(host.address, 8090))).toContain('refused');
-    expect(await hosts.client(ask(host.address, 8091))).toMatch(/^private /);
+    expect(await host.shell(netcat('127.0.0.1', 8090))).toMatch(/^private /);
+    expect(await hosts.client(netcat(host.address, 8090))).toContain('refused');
+    expect(await hosts.client(netcat(host.address, 8091))).toMatch(/^private /);
     await host.remove(containerId);
   });
 
@@ -167,7 +167,7 @@ describe('published ports', () => {
     });
     await expect(attempt).rejects.toThrow('port is already allocated');
     host.serveOnHost(process.execPath, [ECHO, '9090', 'host']);
-    await host.shell(`for i in $(seq 100); do ${ask('127.0.0.1', 9090)} && break; sleep 0.05; done`);
+    await host.shell(`for i in $(seq 100); do ${netcat('127.0.0.1', 9090)} && break; sleep 0.05; done`);
     const other = host.run({
       name: 'third',
       attachments: [{ network: 'bridge' }],
@@ -199,7 +199,7 @@ describe('changes to a running container', () => {
   test('a restarted network manager keeps the ports and addresses', async () => {
     await host.crash();
     await host.start();
-    expect(await hosts.client(ask('10.88.0.1', 8080))).toBe('web 10.88.0.200');
+    expect(await hosts.client(netcat('10.88.0.1', 8080))).toBe('web 10.88.0.200');
     const attempt = host.run({
       name: 'late',
       attachments: [{ network: 'bridge' }],
@@ -210,14 +210,14 @@ describe('changes to a running container', () => {
   });
 
   test('concurrently started containers get distinct addresses', async () => {
-    const made = await Promise.all(
+    const created = await Promise.all(
       Array.from({ length: 12 }, (_, index) =>
         host.run({ name: `many${String(index)}`, attachments: [{ network: 'app' }] }),
       ),
     );
-    const addresses = new Set(made.map((item) => item.prepared.interfaces[0]?.ipv4Address));
+    const addresses = new Set(created.map((item) => item.prepared.interfaces[0]?.ipv4Address));
     expect(addresses.size).toBe(12);
-    await Promise.all(made.map((item) => host.remove(item.id)));
+    await Promise.all(created.map((item) => host.remove(item.id)));
     expect((await host.call('stats', null)).problems).toEqual([]);
   });
 

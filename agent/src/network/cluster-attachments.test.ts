@@ -21,7 +21,7 @@ afterEach(() => {
 });
 
 /** Fake host, managers and network provider around a ClusterAttachments. */
-class World {
+class Fixture {
   readonly containers = new Map<string, readonly NetworkAttachment[]>();
   readonly told: (readonly WireContainer[])[] = [];
   readonly made: string[] = [];
@@ -35,7 +35,7 @@ class World {
 
   /** Simulates a start of swarmd. */
   open(): ClusterAttachments {
-    const make = (
+    const record = (
       containerId: string,
       attachments: readonly NetworkAttachment[],
     ): Promise<PreparedNetwork> => {
@@ -44,9 +44,9 @@ class World {
     };
     const attachments = new ClusterAttachments({
       provider: {
-        prepare: ({ containerId, attachments: wanted }) => make(containerId, wanted),
-        connect: (containerId, attachment) => make(containerId, [attachment]),
-        disconnect: (containerId) => make(containerId, []),
+        prepare: ({ containerId, attachments: requested }) => record(containerId, requested),
+        connect: (containerId, attachment) => record(containerId, [attachment]),
+        disconnect: (containerId) => record(containerId, []),
         release: () => Promise.resolve(),
         adopt: () => Promise.resolve(),
       },
@@ -87,7 +87,7 @@ class World {
       if (name !== 'setAttachments') {
         throw new SwarmError('unavailable', 'no leader');
       }
-      return { places: await this.#answer(containers) };
+      return { places: await this.#respond(containers) };
     };
     attachments.joined({ call } as unknown as RpcClient, () => 'n1');
     return attachments;
@@ -117,7 +117,7 @@ class World {
     return this.told.at(-1)?.map(({ containerId }) => containerId);
   }
 
-  #answer(list: readonly WireContainer[]): Promise<AttachmentPlace[]> {
+  #respond(list: readonly WireContainer[]): Promise<AttachmentPlace[]> {
     if (!this.areManagersThere) {
       return Promise.reject(new SwarmError('unavailable', 'no leader'));
     }
@@ -142,74 +142,74 @@ class World {
 }
 
 test('requests an address once, and never for local networks', async () => {
-  const world = new World();
-  await world.start('7', 'front', 'bridge');
-  await world.start('7', 'front', 'bridge');
-  await world.start('8', 'bridge');
-  expect(world.made).toEqual(['7 10.0.1.7 any', '7 10.0.1.7 any', '8 any']);
-  expect(world.told).toHaveLength(1);
+  const fixture = new Fixture();
+  await fixture.start('7', 'front', 'bridge');
+  await fixture.start('7', 'front', 'bridge');
+  await fixture.start('8', 'bridge');
+  expect(fixture.made).toEqual(['7 10.0.1.7 any', '7 10.0.1.7 any', '8 any']);
+  expect(fixture.told).toHaveLength(1);
 });
 
 test('without managers, restarts attached containers even after a daemon restart and rejects new ones', async () => {
-  const world = new World();
-  await world.start('7', 'front');
-  world.areManagersThere = false;
-  world.attachments = world.open();
-  await world.start('7', 'front');
-  expect(world.made.at(-1)).toBe('7 10.0.1.7');
-  await expect(world.start('8', 'front')).rejects.toThrow(
+  const fixture = new Fixture();
+  await fixture.start('7', 'front');
+  fixture.areManagersThere = false;
+  fixture.attachments = fixture.open();
+  await fixture.start('7', 'front');
+  expect(fixture.made.at(-1)).toBe('7 10.0.1.7');
+  await expect(fixture.start('8', 'front')).rejects.toThrow(
     'Could not attach to network front: no manager is reachable to allocate an address',
   );
 });
 
 test('keeps the lease of a new connection before the engine has recorded it', async () => {
-  const world = new World();
-  await world.start('7', 'bridge');
-  await world.attachments.connect('7', { network: 'front' });
+  const fixture = new Fixture();
+  await fixture.start('7', 'bridge');
+  await fixture.attachments.connect('7', { network: 'front' });
   // Another report is triggered in between.
-  world.attachments.tellAnew();
-  world.timers.pop()?.();
-  await expect.poll(() => world.told.length).toBe(2);
-  world.containers.set('7', [{ network: 'bridge' }, { network: 'front' }]);
-  expect(await world.lastTold()).toEqual(['7']);
-  expect(world.told.every((list) => list.length === 1)).toBe(true);
-  world.containers.set('7', [{ network: 'bridge' }]);
-  await world.attachments.disconnect('7', 'front');
-  expect(await world.lastTold()).toEqual([]);
+  fixture.attachments.tellAnew();
+  fixture.timers.pop()?.();
+  await expect.poll(() => fixture.told.length).toBe(2);
+  fixture.containers.set('7', [{ network: 'bridge' }, { network: 'front' }]);
+  expect(await fixture.lastTold()).toEqual(['7']);
+  expect(fixture.told.every((list) => list.length === 1)).toBe(true);
+  fixture.containers.set('7', [{ network: 'bridge' }]);
+  await fixture.attachments.disconnect('7', 'front');
+  expect(await fixture.lastTold()).toEqual([]);
 });
 
 test('reports a container as running from its start until it stops', async () => {
-  const world = new World();
-  await world.start('7', 'front');
-  world.attachments.tellAnew();
-  await world.lastTold();
-  world.attachments.running('7', false, 0);
-  await world.lastTold();
-  expect(world.told.map(([container]) => container?.isRunning)).toEqual([true, true, false]);
+  const fixture = new Fixture();
+  await fixture.start('7', 'front');
+  fixture.attachments.tellAnew();
+  await fixture.lastTold();
+  fixture.attachments.running('7', false, 0);
+  await fixture.lastTold();
+  expect(fixture.told.map(([container]) => container?.isRunning)).toEqual([true, true, false]);
 });
 
 test("returns Docker's error message for a network that is not attachable", async () => {
-  await expect(new World().start('7', 'closed')).rejects.toThrow(
+  await expect(new Fixture().start('7', 'closed')).rejects.toThrow(
     'Could not attach to network closed: rpc error: code = PermissionDenied desc = network closed not manually attachable',
   );
 });
 
 test('retries the report of a removed container until the managers are back', async () => {
-  const world = new World();
-  await world.start('7', 'front');
-  await world.start('8', 'front');
-  world.areManagersThere = false;
-  world.remove('7');
-  expect(await world.lastTold()).toEqual(['7', '8']);
-  world.areManagersThere = true;
-  expect(await world.lastTold()).toEqual(['8']);
+  const fixture = new Fixture();
+  await fixture.start('7', 'front');
+  await fixture.start('8', 'front');
+  fixture.areManagersThere = false;
+  fixture.remove('7');
+  expect(await fixture.lastTold()).toEqual(['7', '8']);
+  fixture.areManagersThere = true;
+  expect(await fixture.lastTold()).toEqual(['8']);
 });
 
 test('reports the current containers after a restart', async () => {
-  const world = new World();
-  expect(await world.lastTold()).toBeUndefined();
-  await world.start('7', 'front');
-  world.containers.clear();
-  world.attachments = world.open();
-  expect(await world.lastTold()).toEqual([]);
+  const fixture = new Fixture();
+  expect(await fixture.lastTold()).toBeUndefined();
+  await fixture.start('7', 'front');
+  fixture.containers.clear();
+  fixture.attachments = fixture.open();
+  expect(await fixture.lastTold()).toEqual([]);
 });

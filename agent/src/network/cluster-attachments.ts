@@ -24,27 +24,27 @@ import { clusterView, findByReference } from './local-networks.ts';
 import type { NetworkApi, NetworkDetails } from './network-api.ts';
 import { StateFile } from './state/state-file.ts';
 import {
-  listToTell,
-  missingPlaces,
-  placeOf,
-  placesAfter,
-  type HeldPlace,
-  type SeenContainer,
-  type Wish,
+  buildReport,
+  missingLeases,
+  findLease,
+  leasesFromResponse,
+  type AddressLease,
+  type AttachedContainerInfo,
+  type AttachRequest,
 } from './attachment-list.ts';
 
 /** Debounce, so that a container restart causes no report. */
-const TELL_DELAY_MS = 1_000;
+const REPORT_DELAY_MS = 1_000;
 /** For urgent changes: peers must resolve a new container's name, and a removal may precede that of the network. */
-const TELL_AT_ONCE_MS = 50;
+const URGENT_REPORT_DELAY_MS = 50;
 const RETRY_MS = 15_000;
 /** Not every change to a stopped container emits an event. */
-const LOOK_AGAIN_MS = 30_000;
+const RESYNC_MS = 30_000;
 /** The managers send a network right after they allocate an address on it. */
 const NETWORK_WAIT_MS = 15_000;
-const NETWORK_LOOK_MS = 20;
+const NETWORK_POLL_MS = 20;
 
-const PlacesFile = z.strictObject({
+const LeasesFile = z.strictObject({
   v: z.literal(1),
   places: z.array(
     z.strictObject({
@@ -76,29 +76,29 @@ export interface ClusterAttachmentsOptions {
  */
 export class ClusterAttachments implements NetworkProvider {
   readonly #options: ClusterAttachmentsOptions;
-  readonly #file: StateFile<z.infer<typeof PlacesFile>>;
-  #held: readonly HeldPlace[] = [];
+  readonly #file: StateFile<z.infer<typeof LeasesFile>>;
+  #leases: readonly AddressLease[] = [];
   /** Whether the managers may hold leases for this host. */
   #isUsed = false;
-  #told: string | undefined;
+  #lastReport: string | undefined;
   #cluster: { readonly client: RpcClient; readonly nodeId: () => string } | undefined;
   #containers: Containers | undefined;
   /** Connects in progress. The engine records an attachment only after it has succeeded. */
-  readonly #joining = new Set<Wish>();
+  readonly #joining = new Set<AttachRequest>();
   /** IDs of the containers that are running or starting. */
   readonly #up = new Set<string>();
   /** Serializes the reports to the managers, because each one replaces the previous list. */
   readonly #mutex = new Mutex();
   /** Report timers by delay, so that a long delay does not postpone a short one. */
-  readonly #due = new Map<number, () => void>();
+  readonly #reportTimers = new Map<number, () => void>();
   #isClosed = false;
 
   constructor(options: ClusterAttachmentsOptions) {
     this.#options = options;
-    this.#file = new StateFile(options.stateDir, 'attachments.json', PlacesFile);
+    this.#file = new StateFile(options.stateDir, 'attachments.json', LeasesFile);
     try {
       const file = this.#file.read();
-      this.#held = file?.places ?? [];
+      this.#leases = file?.places ?? [];
       this.#isUsed = file !== undefined;
     } catch (err) {
       // The managers hold every lease, and a container requests its own again at its next start.
@@ -112,7 +112,7 @@ export class ClusterAttachments implements NetworkProvider {
     this.#containers = containers;
     events.subscribe(({ kind, action }) => {
       if (kind === 'container' && (action === 'destroy' || action === 'rename')) {
-        this.tellSoon(TELL_AT_ONCE_MS);
+        this.tellSoon(URGENT_REPORT_DELAY_MS);
       }
     });
   }
@@ -134,20 +134,20 @@ export class ClusterAttachments implements NetworkProvider {
 
   /** Forces a report. A new leader may lack the last one, for example after a restore. */
   tellAnew(): void {
-    this.#told = undefined;
+    this.#lastReport = undefined;
     this.tellSoon();
   }
 
   /** Schedules a report after containers were added, removed or renamed. */
-  tellSoon(delayMs = TELL_DELAY_MS): void {
-    if (!this.#isUsed || this.#isClosed || this.#due.has(delayMs)) {
+  tellSoon(delayMs = REPORT_DELAY_MS): void {
+    if (!this.#isUsed || this.#isClosed || this.#reportTimers.has(delayMs)) {
       return;
     }
-    const tell = async (): Promise<void> => {
+    const report = async (): Promise<void> => {
       try {
-        await this.#mutex.run(() => this.#tell());
-        if (this.#held.length > 0) {
-          this.tellSoon(LOOK_AGAIN_MS);
+        await this.#mutex.run(() => this.#report());
+        if (this.#leases.length > 0) {
+          this.tellSoon(RESYNC_MS);
         }
       } catch (error) {
         this.#options.log.debug(
@@ -158,10 +158,10 @@ export class ClusterAttachments implements NetworkProvider {
       }
     };
     const cancel = this.#options.timers.after(delayMs, () => {
-      this.#due.delete(delayMs);
-      void tell();
+      this.#reportTimers.delete(delayMs);
+      void report();
     });
-    this.#due.set(delayMs, cancel);
+    this.#reportTimers.set(delayMs, cancel);
   }
 
   /**
@@ -180,7 +180,7 @@ export class ClusterAttachments implements NetworkProvider {
 
   close(): void {
     this.#isClosed = true;
-    this.#due.forEach((cancel) => {
+    this.#reportTimers.forEach((cancel) => {
       cancel();
     });
   }
@@ -190,11 +190,13 @@ export class ClusterAttachments implements NetworkProvider {
     namespacePath?: string,
     opened?: (path: string) => void,
   ): Promise<PreparedNetwork> {
-    const { containerId, attachments: wanted, labels } = request;
+    const { containerId, attachments: requested, labels } = request;
     const isTask = labels[TASK_ID_LABEL] !== undefined;
     this.#up.add(containerId);
     try {
-      const attachments = isTask ? wanted : await this.#settle({ containerId, attachments: wanted });
+      const attachments = isTask
+        ? requested
+        : await this.#withLeasedAddresses({ containerId, attachments: requested });
       return await this.#options.provider.prepare({ ...request, attachments }, namespacePath, opened);
     } catch (error) {
       this.#up.delete(containerId);
@@ -203,14 +205,14 @@ export class ClusterAttachments implements NetworkProvider {
   }
 
   async connect(containerId: string, attachment: NetworkAttachment): Promise<PreparedNetwork> {
-    const wish = { containerId, attachments: [attachment] };
-    this.#joining.add(wish);
+    const request = { containerId, attachments: [attachment] };
+    this.#joining.add(request);
     try {
-      const [settled = attachment] = await this.#settle(wish);
+      const [settled = attachment] = await this.#withLeasedAddresses(request);
       return await this.#options.provider.connect(containerId, settled);
     } finally {
-      this.#options.timers.after(TELL_DELAY_MS, () => {
-        this.#joining.delete(wish);
+      this.#options.timers.after(REPORT_DELAY_MS, () => {
+        this.#joining.delete(request);
         this.tellSoon();
       });
     }
@@ -220,7 +222,7 @@ export class ClusterAttachments implements NetworkProvider {
     try {
       return await this.#options.provider.disconnect(containerId, network);
     } finally {
-      this.tellSoon(TELL_AT_ONCE_MS);
+      this.tellSoon(URGENT_REPORT_DELAY_MS);
     }
   }
 
@@ -230,8 +232,8 @@ export class ClusterAttachments implements NetworkProvider {
   }
 
   adopt(live: readonly LiveNetwork[]): Promise<void> {
-    const missing = missingPlaces(live, this.#held);
-    this.#held = [...this.#held, ...missing];
+    const missing = missingLeases(live, this.#leases);
+    this.#leases = [...this.#leases, ...missing];
     this.#isUsed ||= missing.length > 0;
     return this.#options.provider.adopt(live);
   }
@@ -246,31 +248,31 @@ export class ClusterAttachments implements NetworkProvider {
     if (!isRunning) {
       this.#up.delete(containerId);
     }
-    this.tellSoon(isRunning ? TELL_AT_ONCE_MS : TELL_DELAY_MS);
+    this.tellSoon(isRunning ? URGENT_REPORT_DELAY_MS : REPORT_DELAY_MS);
   }
 
   /** Returns the attachments with their leased addresses, and requests the missing leases. */
-  async #settle(wish: Wish): Promise<readonly NetworkAttachment[]> {
-    const { containerId } = wish;
-    const attachments = wish.attachments.filter((one) => this.#isOfCluster(one.network));
-    const isSettled = attachments.every((attachment) => {
-      const place = placeOf(this.#held, containerId, attachment);
-      const { ipv4Address = place?.address } = attachment;
-      return place !== undefined && place.address === ipv4Address && this.#knows(place.networkId);
+  async #withLeasedAddresses(request: AttachRequest): Promise<readonly NetworkAttachment[]> {
+    const { containerId } = request;
+    const attachments = request.attachments.filter((one) => this.#isClusterNetwork(one.network));
+    const isLeased = attachments.every((attachment) => {
+      const lease = findLease(this.#leases, containerId, attachment);
+      const { ipv4Address = lease?.address } = attachment;
+      return lease !== undefined && lease.address === ipv4Address && this.#hasNetwork(lease.networkId);
     });
-    if (!isSettled && this.#isMember()) {
-      await this.#mutex.run(() => this.#ask({ containerId, attachments }));
+    if (!isLeased && this.#isMember()) {
+      await this.#mutex.run(() => this.#requestLeases({ containerId, attachments }));
     }
-    return wish.attachments.map((attachment) => {
-      const place = attachments.includes(attachment)
-        ? placeOf(this.#held, containerId, attachment)
+    return request.attachments.map((attachment) => {
+      const lease = attachments.includes(attachment)
+        ? findLease(this.#leases, containerId, attachment)
         : undefined;
-      return place === undefined ? attachment : { ...attachment, ipv4Address: place.address };
+      return lease === undefined ? attachment : { ...attachment, ipv4Address: lease.address };
     });
   }
 
   /** An unknown network may be an overlay network, because a node receives only the networks that it is on. */
-  #isOfCluster(reference: string): boolean {
+  #isClusterNetwork(reference: string): boolean {
     if (reference === 'default') {
       return false;
     }
@@ -281,23 +283,23 @@ export class ClusterAttachments implements NetworkProvider {
     }
   }
 
-  #knows(networkId: string): boolean {
+  #hasNetwork(networkId: string): boolean {
     return this.#options.networks.listNetworks().some(({ id }) => id === networkId);
   }
 
   /** @throws SwarmError with the reason if an address cannot be allocated. */
-  async #ask(wish: Wish): Promise<void> {
-    const { containerId, attachments } = wish;
+  async #requestLeases(request: AttachRequest): Promise<void> {
+    const { containerId, attachments } = request;
     const names = attachments.map(({ network }) => network).join(', ');
-    const seen = await this.#seen(containerId);
-    if (!seen.some(({ id }) => id === containerId)) {
+    const inspected = await this.#inspectContainers(containerId);
+    if (!inspected.some(({ id }) => id === containerId)) {
       // A build container is not in the engine's list, so it cannot be reported.
       throw new SwarmError(
         'unimplemented',
         `network ${names}: builds cannot use overlay networks; build with --network host or default`,
       );
     }
-    const list = listToTell(seen, this.#held, wish);
+    const list = buildReport(inspected, this.#leases, request);
     if (list.length > ATTACHED_CONTAINERS_MAX) {
       throw new SwarmError(
         'resource_exhausted',
@@ -305,52 +307,52 @@ export class ClusterAttachments implements NetworkProvider {
           'networks; run additional containers as a service',
       );
     }
-    const answer = await this.#exchange(list).catch((error: unknown) => {
-      throw unanswered(names, error);
+    const response = await this.#sendReport(list).catch((error: unknown) => {
+      throw unreachableError(names, error);
     });
     for (const { network } of attachments) {
-      const place = answer.find((one) => one.containerId === containerId && one.network === network);
-      if (place?.given === undefined) {
-        throw refusal(network, place);
+      const lease = response.find((one) => one.containerId === containerId && one.network === network);
+      if (lease?.given === undefined) {
+        throw allocationError(network, lease);
       }
-      await this.#until(place.given.networkId, network);
+      await this.#waitForNetwork(lease.given.networkId, network);
     }
   }
 
-  async #until(networkId: string, name: string): Promise<void> {
-    for (let waitedMs = 0; !this.#knows(networkId); waitedMs += NETWORK_LOOK_MS) {
+  async #waitForNetwork(networkId: string, name: string): Promise<void> {
+    for (let waitedMs = 0; !this.#hasNetwork(networkId); waitedMs += NETWORK_POLL_MS) {
       if (waitedMs >= NETWORK_WAIT_MS) {
         throw new SwarmError(
           'unavailable',
           `Could not attach to network ${name}: this host has not received the network from the managers yet; try again`,
         );
       }
-      await sleep(NETWORK_LOOK_MS, { timers: this.#options.timers });
+      await sleep(NETWORK_POLL_MS, { timers: this.#options.timers });
     }
   }
 
-  async #tell(): Promise<void> {
+  async #report(): Promise<void> {
     if (!this.#isMember() || this.#isClosed) {
       return;
     }
-    const list = listToTell(await this.#seen(), this.#held);
-    if (JSON.stringify(list) !== this.#told) {
-      await this.#exchange(list);
+    const list = buildReport(await this.#inspectContainers(), this.#leases);
+    if (JSON.stringify(list) !== this.#lastReport) {
+      await this.#sendReport(list);
     }
   }
 
-  async #exchange(list: readonly WireContainer[]): Promise<readonly AttachmentPlace[]> {
+  async #sendReport(list: readonly WireContainer[]): Promise<readonly AttachmentPlace[]> {
     if (!this.#isUsed) {
       // Persist first, so that after a crash the next report releases what this request allocates.
       this.#isUsed = true;
-      this.#remember();
+      this.#persist();
     }
-    this.#told = undefined;
-    const answer =
+    this.#lastReport = undefined;
+    const response =
       (await this.#cluster?.client.call('setAttachments', { containers: [...list] }))?.places ?? [];
-    this.#held = placesAfter(answer, this.#held);
-    this.#remember();
-    for (const { containerId, network, error } of answer) {
+    this.#leases = leasesFromResponse(response, this.#leases);
+    this.#persist();
+    for (const { containerId, network, error } of response) {
       if (error !== undefined) {
         this.#options.log.warn(
           { containerId, network, err: error.message },
@@ -358,31 +360,31 @@ export class ClusterAttachments implements NetworkProvider {
         );
       }
     }
-    this.#told = JSON.stringify(list);
-    return answer;
+    this.#lastReport = JSON.stringify(list);
+    return response;
   }
 
-  #remember(): void {
-    this.#file.write({ v: 1, places: [...this.#held] }, { isDurable: true });
+  #persist(): void {
+    this.#file.write({ v: 1, places: [...this.#leases] }, { isDurable: true });
   }
 
   /** Inspects the containers that have a lease, and the one that requests its first. */
-  async #seen(wishing?: string): Promise<SeenContainer[]> {
+  async #inspectContainers(requesterId?: string): Promise<AttachedContainerInfo[]> {
     const containers = this.#containers;
     if (containers === undefined) {
       throw new SwarmError('unavailable', 'the containers on this host have not been loaded yet');
     }
-    const wanted = new Set([...this.#held.map(({ containerId }) => containerId), wishing]);
-    const seen: SeenContainer[] = [];
-    for (const { id } of (await containers.list({ all: true })).filter((one) => wanted.has(one.id))) {
+    const requested = new Set([...this.#leases.map(({ containerId }) => containerId), requesterId]);
+    const inspected: AttachedContainerInfo[] = [];
+    for (const { id } of (await containers.list({ all: true })).filter((one) => requested.has(one.id))) {
       try {
         const details = await containers.inspect(id);
         const { name, state, effective, networkMode, attachments = [{ network: networkMode }] } = details;
         const joining = [...this.#joining]
           .filter(({ containerId }) => containerId === id)
-          .flatMap((wish) => wish.attachments)
+          .flatMap((request) => request.attachments)
           .filter(({ network }) => !attachments.some((noted) => noted.network === network));
-        seen.push({
+        inspected.push({
           id,
           name,
           hostname: effective.hostname,
@@ -395,13 +397,13 @@ export class ClusterAttachments implements NetworkProvider {
         }
       }
     }
-    return seen;
+    return inspected;
   }
 }
 
 /** Converts an allocation failure, using Docker's message where there is one. */
-function refusal(network: string, place: AttachmentPlace | undefined): SwarmError {
-  const record = place?.error;
+function allocationError(network: string, lease: AttachmentPlace | undefined): SwarmError {
+  const record = lease?.error;
   if (record === undefined) {
     return new SwarmError(
       'unavailable',
@@ -422,7 +424,7 @@ function refusal(network: string, place: AttachmentPlace | undefined): SwarmErro
   }
 }
 
-function unanswered(network: string, error: unknown): SwarmError {
+function unreachableError(network: string, error: unknown): SwarmError {
   return isSwarmError(error, 'unimplemented')
     ? new SwarmError('unimplemented', `Could not attach to network ${network}: ${error.message}`)
     : new SwarmError(

@@ -148,14 +148,14 @@ afterAll(() => hosts.close());
 
 describe('every connection path', () => {
   test('carries a late message on an idle or half-closed connection', async () => {
-    const [failed, ...answers] = await Promise.all([
+    const [failed, ...responses] = await Promise.all([
       failures(['server-resumes', 'client-half-closes', 'server-half-closes']),
       from('web1', node('dns-tcp-client', 'web2', 1000)),
       from('web1', node('dns-tcp-client', 'web2', 'half-close')),
       from('web1', node('dns-tcp-client', 'forwarded.example', 'half-close')),
     ]);
     expect(failed).toEqual([]);
-    expect(answers).toEqual(['10.0.1.3', '10.0.1.3', '192.0.2.7']);
+    expect(responses).toEqual(['10.0.1.3', '10.0.1.3', '192.0.2.7']);
   });
 
   test('resumes when the client sends after conntrack has forgotten the connection', async () => {

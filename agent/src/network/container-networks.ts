@@ -8,7 +8,7 @@ import type {
   NetworkRequest,
   PreparedNetwork,
 } from '../engine/api/network-provider.ts';
-import { hostEndsOf } from './attach.ts';
+import { hostVethNames } from './attach.ts';
 import type { InterfacePlan } from './attach.ts';
 import {
   findNetwork,
@@ -29,14 +29,14 @@ import {
   takenAddresses,
 } from './container-state.ts';
 import type { GatewayNetworks } from './container-state.ts';
-import { isBehindMacvlan, isOnOverlay, wantsEmbeddedDns } from './container-resolvers.ts';
+import { isBehindMacvlan, isOnOverlay, needsEmbeddedDns } from './container-resolvers.ts';
 import type { DnsServer } from './dns/dns-server.ts';
 import { EMBEDDED_DNS_ADDRESS, renderResolvConf } from './dns/resolv-conf.ts';
 import type { ResolverConfig } from './dns/resolv-conf.ts';
 import type { HostNetwork } from './host-network.ts';
 import type { HostPorts } from './host-ports.ts';
-import { InterfaceMaker } from './interface-maker.ts';
-import type { KernelFollower } from './kernel-follower.ts';
+import { ContainerInterfaces } from './interface-maker.ts';
+import type { KernelReconciler } from './kernel-follower.ts';
 import type { VethLink } from './kernel/kernel-object.ts';
 import { openSocket } from './kernel/libc.ts';
 import {
@@ -55,7 +55,7 @@ export interface ContainerNetworksOptions {
   readonly naming: Naming;
   readonly host: HostNetwork;
   readonly netns: NetnsDirectory;
-  readonly follower: KernelFollower;
+  readonly follower: KernelReconciler;
   readonly dns: DnsServer;
   readonly ports: HostPorts;
   readonly hostResolvers: () => ResolverConfig;
@@ -74,7 +74,7 @@ interface ContainerRecord {
 /** The engine's {@link NetworkProvider}. Manages the namespaces, interfaces, published ports and DNS of containers. */
 export class ContainerNetworks implements NetworkProvider {
   readonly #options: ContainerNetworksOptions;
-  readonly #maker: InterfaceMaker;
+  readonly #interfaces: ContainerInterfaces;
   readonly #published: ContainerPorts;
   readonly #records = new Map<string, ContainerRecord>();
   /** Attachments being created. Their addresses are already reserved. */
@@ -82,7 +82,7 @@ export class ContainerNetworks implements NetworkProvider {
 
   constructor(options: ContainerNetworksOptions) {
     this.#options = options;
-    this.#maker = new InterfaceMaker(options.netns);
+    this.#interfaces = new ContainerInterfaces(options.netns);
     this.#published = new ContainerPorts(options.host, options.ports);
   }
 
@@ -107,15 +107,15 @@ export class ContainerNetworks implements NetworkProvider {
         setNamespaceSysctls();
         return isEmbeddedDns ? openDns() : undefined;
       };
-      const ownDns = netns.create(containerId, openInside, namespacePath);
+      const dnsSockets = netns.create(containerId, openInside, namespacePath);
       opened?.(netns.pathOf(containerId));
-      const [made] = await Promise.all([
-        this.#maker.make(containerId, request.containerName, plans),
-        this.#serveDns(containerId, ownDns),
+      const [created] = await Promise.all([
+        this.#interfaces.make(containerId, request.containerName, plans),
+        this.#serveDns(containerId, dnsSockets),
       ]);
       this.#records.set(containerId, { request, gateways, isEmbeddedDns });
       const container = localContainer(request, { attachments, publications, isRunning: false });
-      await this.#enter(container, made);
+      await this.#register(container, created);
       return this.#prepared(container, networks);
     } catch (error) {
       await this.release(containerId);
@@ -129,7 +129,7 @@ export class ContainerNetworks implements NetworkProvider {
   }
 
   async release(containerId: string): Promise<void> {
-    const { dns, host, netns, ports, follower } = this.#options;
+    const { dns, host, netns, ports, follower: reconciler } = this.#options;
     // The kernel destroys a namespace in the background. Until then, a macvlan interface would block its MAC address.
     const macvlans = [...this.placesOf(containerId), ...(this.#pending.get(containerId) ?? [])].filter(
       ({ networkId }) => host.localNetworks.get(networkId)?.macvlan?.parent !== undefined,
@@ -146,24 +146,24 @@ export class ContainerNetworks implements NetworkProvider {
     netns.remove(containerId);
     if (container !== undefined) {
       // The kernel deletes the links with the namespace, in batches and in the background.
-      follower.forgetDevices(new Set(hostEndsOf(this.#options.naming, container.attachments)));
-      this.#followSoon(container);
+      reconciler.forgetDevices(new Set(hostVethNames(this.#options.naming, container.attachments)));
+      this.#reconcileInBackground(container);
     }
   }
 
   /** Deletes interfaces during cleanup, which must continue after a failure. */
   async #discard(containerId: string, attachments: readonly LocalAttachment[]): Promise<void> {
     const names = attachments.map(({ interfaceName }) => interfaceName);
-    await this.#maker.remove(containerId, names).catch((err: unknown) => {
+    await this.#interfaces.remove(containerId, names).catch((err: unknown) => {
       this.#options.logger.warn({ err, containerId, names }, 'failed to delete container interfaces');
     });
   }
 
   async adopt(live: readonly LiveNetwork[]): Promise<void> {
     const { netns, logger } = this.#options;
-    const known = new Set(live.map((item) => item.request.containerId));
+    const liveIds = new Set(live.map((item) => item.request.containerId));
     for (const name of netns.list()) {
-      if (!known.has(name)) {
+      if (!liveIds.has(name)) {
         netns.remove(name);
       }
     }
@@ -192,21 +192,21 @@ export class ContainerNetworks implements NetworkProvider {
         { details: { dockerStatus: 403 } },
       );
     }
-    const made = planAttachment({
+    const created = planAttachment({
       containerId,
       interfaceName: freeInterfaceName(container.attachments, attachment),
       wanted: attachment,
       network,
       taken: this.#taken(network.id),
     });
-    this.#pending.set(containerId, [made]);
+    this.#pending.set(containerId, [created]);
     try {
-      const attachments = [...container.attachments, made];
+      const attachments = [...container.attachments, created];
       const request = { ...record.request, attachments: [...record.request.attachments, attachment] };
       const gateways = gatewaysOf(attachments, networks, request);
       // The default routes move last, so that a failure leaves them intact.
-      const plan = this.#interfacePlan(made, networks, record.gateways);
-      const links = await this.#maker.make(containerId, container.name, [plan]);
+      const plan = this.#interfacePlan(created, networks, record.gateways);
+      const links = await this.#interfaces.make(containerId, container.name, [plan]);
       const publications = this.#published.move(container, record.gateways, {
         request,
         attachments,
@@ -220,11 +220,11 @@ export class ContainerNetworks implements NetworkProvider {
       this.#records.set(containerId, { request, gateways, isEmbeddedDns });
       const current = host.containers.get(containerId) ?? container;
       const next = { ...current, attachments, publications };
-      await this.#enter(next, links);
+      await this.#register(next, links);
       return this.#prepared(next, networks);
     } catch (error) {
-      if (!this.placesOf(containerId).includes(made)) {
-        await this.#discard(containerId, [made]);
+      if (!this.placesOf(containerId).includes(created)) {
+        await this.#discard(containerId, [created]);
       }
       throw error;
     } finally {
@@ -233,29 +233,29 @@ export class ContainerNetworks implements NetworkProvider {
   }
 
   async disconnect(containerId: string, network: string): Promise<PreparedNetwork> {
-    const { host, follower } = this.#options;
+    const { host, follower: reconciler } = this.#options;
     const { container, record } = this.#require(containerId);
     const networks = this.#networks();
     const { id, name } = findNetwork(networks, network);
-    const gone = container.attachments.find((attachment) => attachment.networkId === id);
-    if (gone === undefined) {
+    const removed = container.attachments.find((attachment) => attachment.networkId === id);
+    if (removed === undefined) {
       throw new SwarmError('not_found', `container ${container.name} is not connected to network ${name}`);
     }
-    const attachments = container.attachments.filter((attachment) => attachment !== gone);
+    const attachments = container.attachments.filter((attachment) => attachment !== removed);
     const request = {
       ...record.request,
       attachments: record.request.attachments.filter((item) => item.network !== id && item.network !== name),
     };
     const gateways = gatewaysOf(attachments, networks, request);
     const publications = this.#published.move(container, record.gateways, { request, attachments, gateways });
-    await this.#maker.remove(containerId, [gone.interfaceName]);
+    await this.#interfaces.remove(containerId, [removed.interfaceName]);
     await this.#moveRoutes(container, { before: record.gateways, gateways, attachments, networks });
-    follower.forgetDevices(new Set(hostEndsOf(this.#options.naming, [gone])));
+    reconciler.forgetDevices(new Set(hostVethNames(this.#options.naming, [removed])));
     this.#records.set(containerId, { ...record, request, gateways });
     const current = host.containers.get(containerId) ?? container;
     const changed = { ...current, attachments, publications };
     host.putContainer(changed);
-    await follower.follow();
+    await reconciler.follow();
     return this.#prepared(changed, networks);
   }
 
@@ -293,30 +293,30 @@ export class ContainerNetworks implements NetworkProvider {
     const container = host.containers.get(containerId);
     if (container !== undefined && container.isRunning !== isRunning) {
       host.putContainer({ ...container, isRunning });
-      this.#followSoon(container);
+      this.#reconcileInBackground(container);
     }
   }
 
   /** Returns the upstream resolvers of a container. Without a default route, only those on its own networks remain. */
   serversOf(containerId: string): readonly string[] {
     const record = this.#records.get(containerId);
-    const own = record?.request.dns.nameservers ?? [];
+    const configured = record?.request.dns.nameservers ?? [];
     if ((record?.gateways.ipv4 ?? record?.gateways.ipv6) === undefined) {
-      return own.filter((server) => this.#isBeyondHost(containerId, server));
+      return configured.filter((server) => this.#isOnlyReachableFromContainer(containerId, server));
     }
-    return own.length > 0 ? own : this.#options.hostResolvers().nameservers;
+    return configured.length > 0 ? configured : this.#options.hostResolvers().nameservers;
   }
 
   /** Opens a socket in the container's namespace for a resolver on an overlay or macvlan network, which the host is not on. */
   socketToward(containerId: string, server: string): number | undefined {
     const address = requireIp(server.includes(':') ? '::' : '0.0.0.0');
     const request = { protocol: 'udp', address, port: 0, mode: 'hold' } as const;
-    return this.#isBeyondHost(containerId, server)
+    return this.#isOnlyReachableFromContainer(containerId, server)
       ? this.#options.netns.enter(containerId, () => openSocket(request))
       : undefined;
   }
 
-  #isBeyondHost(containerId: string, server: string): boolean {
+  #isOnlyReachableFromContainer(containerId: string, server: string): boolean {
     const attachments = this.placesOf(containerId);
     const record = this.#records.get(containerId);
     const isJoined = ({ id }: JoinableNetwork): boolean =>
@@ -334,7 +334,7 @@ export class ContainerNetworks implements NetworkProvider {
   }
 
   async close(): Promise<void> {
-    this.#maker.close();
+    this.#interfaces.close();
     const { netns } = this.#options;
     const served = [...this.#records].filter(([id, { isEmbeddedDns }]) => isEmbeddedDns && netns.isAlive(id));
     await Promise.allSettled(served.map(async ([id]) => netns.enter(id, closeDns)));
@@ -377,12 +377,15 @@ export class ContainerNetworks implements NetworkProvider {
   }
 
   /** Adds a container with new interfaces to the state, and reconciles if the kernel needs further changes. */
-  async #enter(container: LocalContainer, made: readonly VethLink[]): Promise<void> {
-    const { host, follower } = this.#options;
-    follower.note(made);
+  async #register(container: LocalContainer, created: readonly VethLink[]): Promise<void> {
+    const { host, follower: reconciler } = this.#options;
+    reconciler.note(created);
     host.putContainer(container);
-    if (!isSelfContained(container, host.localNetworks) || made.some(({ master }) => master === undefined)) {
-      await follower.follow();
+    if (
+      !isSelfContained(container, host.localNetworks) ||
+      created.some(({ master }) => master === undefined)
+    ) {
+      await reconciler.follow();
     }
   }
 
@@ -390,13 +393,13 @@ export class ContainerNetworks implements NetworkProvider {
     const planned: LocalAttachment[] = [];
     // Registered first, so that each planned address is reserved at once.
     this.#pending.set(request.containerId, planned);
-    for (const wanted of request.attachments) {
-      const network = this.#findNetwork(networks, wanted.network);
+    for (const requested of request.attachments) {
+      const network = this.#findNetwork(networks, requested.network);
       planned.push(
         planAttachment({
           containerId: request.containerId,
-          interfaceName: freeInterfaceName(planned, wanted, request.attachments),
-          wanted,
+          interfaceName: freeInterfaceName(planned, requested, request.attachments),
+          wanted: requested,
           network,
           taken: this.#taken(network.id),
         }),
@@ -421,7 +424,7 @@ export class ContainerNetworks implements NetworkProvider {
     networks: readonly JoinableNetwork[],
   ): boolean {
     const { nameservers: host } = this.#options.hostResolvers();
-    return wantsEmbeddedDns(attachments, networks, { own: dns.nameservers, host });
+    return needsEmbeddedDns(attachments, networks, { own: dns.nameservers, host });
   }
 
   #prepared(container: LocalContainer, networks: readonly JoinableNetwork[]): PreparedNetwork {
@@ -460,18 +463,18 @@ export class ContainerNetworks implements NetworkProvider {
   /** @throws SwarmError `failed_precondition` for a network whose subnet conflicts with this host. */
   #findNetwork(networks: readonly JoinableNetwork[], reference: string): JoinableNetwork {
     const network = findNetwork(networks, reference);
-    const refusal = this.#options.host.refusedNetworks().get(network.id);
-    if (refusal !== undefined) {
-      throw new SwarmError('failed_precondition', refusal);
+    const conflict = this.#options.host.refusedNetworks().get(network.id);
+    if (conflict !== undefined) {
+      throw new SwarmError('failed_precondition', conflict);
     }
     return network;
   }
 
-  #followSoon(changed: LocalContainer): void {
-    const { host, follower } = this.#options;
+  #reconcileInBackground(changed: LocalContainer): void {
+    const { host, follower: reconciler } = this.#options;
     if (!isSelfContained(changed, host.localNetworks)) {
       // The reconciler logs, counts and retries a failed pass.
-      follower.follow().catch(() => undefined);
+      reconciler.follow().catch(() => undefined);
     }
   }
 }

@@ -12,7 +12,7 @@ import {
   joinableNetworks,
   planAttachment,
   gatewayFor,
-  wantedPublications,
+  requestedPublications,
 } from './container-plan.ts';
 import { assignNodeIndexes } from './host-network.ts';
 import { failedLines } from './kernel/apply.ts';
@@ -108,12 +108,12 @@ describe('the default route', () => {
 });
 
 test('-P adds the exposed ports that are not already published', () => {
-  expect(wantedPublications(REQUEST)).toEqual([
+  expect(requestedPublications(REQUEST)).toEqual([
     { containerPort: 80, protocol: 'tcp', hostPort: 8080 },
     { containerPort: 81, protocol: 'tcp' },
     { containerPort: 53, protocol: 'udp' },
   ]);
-  expect(wantedPublications({ ...REQUEST, publishAllPorts: false })).toHaveLength(1);
+  expect(requestedPublications({ ...REQUEST, publishAllPorts: false })).toHaveLength(1);
 });
 
 test('returns the gateway of the subnet that contains the address', () => {
@@ -137,16 +137,16 @@ describe('routing mesh node indexes', () => {
   test('are stable, unique and in range', () => {
     fc.assert(
       fc.property(fc.array(ids, { maxLength: 6 }), (steps) => {
-        let known: ReadonlyMap<string, number> = new Map();
+        let previous: ReadonlyMap<string, number> = new Map();
         for (const step of steps) {
-          const next = assignNodeIndexes(known, step);
+          const next = assignNodeIndexes(previous, step);
           expect([...next.keys()].sort()).toEqual([...step].sort());
           expect(new Set(next.values()).size).toBe(next.size);
           for (const [nodeId, index] of next) {
             expect(index >= 1 && index <= NODE_INDEX_MAX).toBe(true);
-            expect(known.get(nodeId) ?? index).toBe(index);
+            expect(previous.get(nodeId) ?? index).toBe(index);
           }
-          known = next;
+          previous = next;
         }
       }),
     );
@@ -165,7 +165,7 @@ describe('routing mesh node indexes', () => {
 });
 
 describe('local networks', () => {
-  const make = (spec: Parameters<typeof newLocalNetwork>[0]['spec']): ReturnType<typeof newLocalNetwork> =>
+  const create = (spec: Parameters<typeof newLocalNetwork>[0]['spec']): ReturnType<typeof newLocalNetwork> =>
     newLocalNetwork({
       spec,
       id: 'f'.repeat(64),
@@ -179,7 +179,7 @@ describe('local networks', () => {
     });
 
   test('get defaults for omitted fields', () => {
-    expect(make({ name: 'app' })).toEqual({
+    expect(create({ name: 'app' })).toEqual({
       id: 'f'.repeat(64),
       name: 'app',
       bridgeName: 'skbffffffffffff',
@@ -206,7 +206,7 @@ describe('local networks', () => {
     [{ name: 'a', options: { 'com.docker.network.bridge.name': 'a b' } }, /is not a valid interface name/],
     [{ name: 'a', options: { 'com.docker.network.driver.mtu': '1' } }, /mtu 1 is not a number from/],
   ])('reject %j', (spec, message) => {
-    expect(() => make(spec)).toThrow(message);
+    expect(() => create(spec)).toThrow(message);
   });
 
   test('are found by name, id and prefix', () => {

@@ -161,11 +161,11 @@ function linkLocalOf(
   { name }: JoinableNetwork,
   { linkLocalAddresses = [] }: NetworkAttachment,
 ): Pick<LocalAttachment, 'linkLocalAddresses'> {
-  const strange = linkLocalAddresses.find((address) => !containsIp(LINK_LOCAL, requireIp(address)));
-  if (strange !== undefined) {
+  const invalid = linkLocalAddresses.find((address) => !containsIp(LINK_LOCAL, requireIp(address)));
+  if (invalid !== undefined) {
     throw new SwarmError(
       'invalid_argument',
-      `network ${name}: ${strange} is not a link-local address; use an address in 169.254.0.0/16`,
+      `network ${name}: ${invalid} is not a link-local address; use an address in 169.254.0.0/16`,
     );
   }
   return linkLocalAddresses.length === 0 ? {} : { linkLocalAddresses };
@@ -265,7 +265,7 @@ export function freeInterfaceName(
 export function gatewayNetworkOf(
   attachments: readonly LocalAttachment[],
   networks: readonly JoinableNetwork[],
-  wanted: readonly NetworkAttachment[],
+  requested: readonly NetworkAttachment[],
 ): string | undefined {
   const byId = new Map(networks.map((network) => [network.id, network]));
   const joined = attachments.flatMap(({ networkId }) => byId.get(networkId) ?? []);
@@ -280,13 +280,13 @@ export function gatewayNetworkOf(
       isInternal: isInternal(network),
       isBridge: network.kind === 'local',
       priority:
-        wanted.find((item) => [network.id, network.name].includes(item.network))?.gatewayPriority ?? 0,
+        requested.find((item) => [network.id, network.name].includes(item.network))?.gatewayPriority ?? 0,
     })),
   );
 }
 
 /** Returns the ports that `-p` and `-P` request. `-P` adds the exposed ports that are not already published. */
-export function wantedPublications(request: NetworkRequest): PortPublication[] {
+export function requestedPublications(request: NetworkRequest): PortPublication[] {
   if (!request.publishAllPorts) {
     return [...request.publications];
   }
@@ -320,18 +320,18 @@ export function hostAddressesOf(
   defaultAddress = '',
 ): readonly string[] {
   const hostAddress = publication.hostAddress || defaultAddress;
-  const wanted = parseIp(hostAddress);
+  const parsed = parseIp(hostAddress);
   if (hostAddress === '') {
     return hasIpv6 ? ['0.0.0.0', '::'] : ['0.0.0.0'];
   }
-  if (wanted?.family === 6 && !hasIpv6 && publication.protocol === 'sctp') {
+  if (parsed?.family === 6 && !hasIpv6 && publication.protocol === 'sctp') {
     throw new SwarmError(
       'invalid_argument',
       `cannot publish port: ${hostAddress} is an IPv6 address, and SCTP cannot be proxied to an IPv4-only container; ` +
         'connect it to a network that was created with --ipv6',
     );
   }
-  return [wanted === undefined ? hostAddress : formatIp(wanted)];
+  return [parsed === undefined ? hostAddress : formatIp(parsed)];
 }
 
 /** Builds the description of a container's network for the engine. */

@@ -1,6 +1,6 @@
 import type { NetworkRequest, PublishedPort } from '../engine/api/network-provider.ts';
-import { defaultHostAddress, hostAddressesOf, wantedPublications } from './container-plan.ts';
-import { publicationTarget, repointed, type GatewayNetworks } from './container-state.ts';
+import { defaultHostAddress, hostAddressesOf, requestedPublications } from './container-plan.ts';
+import { publicationTarget, retargetPublications, type GatewayNetworks } from './container-state.ts';
 import type { HostNetwork } from './host-network.ts';
 import type { HostPorts, PortRequest } from './host-ports.ts';
 import type { LocalAttachment, LocalContainer, LocalPublication } from './state/state.ts';
@@ -29,10 +29,10 @@ export class ContainerPorts {
     if (defaultAddress === undefined) {
       return [];
     }
-    return wantedPublications(state.request).flatMap((port) => {
+    return requestedPublications(state.request).flatMap((port) => {
       const first = port.hostPort ?? 0;
       const hostAddresses = hostAddressesOf(port, ipv6 !== undefined, defaultAddress);
-      return this.#take(state, port, {
+      return this.#reserve(state, port, {
         hostAddresses,
         first,
         last: Math.max(first, port.hostPortEnd ?? first),
@@ -43,7 +43,7 @@ export class ContainerPorts {
   /** Reserves ports that were published before. */
   restore(state: Connectivity, ports: readonly PublishedPort[]): LocalPublication[] {
     return ports.flatMap((port) =>
-      this.#take(state, port, {
+      this.#reserve(state, port, {
         hostAddresses: [port.hostAddress],
         first: port.hostPort,
         last: port.hostPort,
@@ -57,7 +57,8 @@ export class ContainerPorts {
    */
   move(container: LocalContainer, before: GatewayNetworks, next: Connectivity): readonly LocalPublication[] {
     if (this.#defaultAddress(before) === this.#defaultAddress(next.gateways)) {
-      return repointed({ ...container, attachments: next.attachments }, next.gateways).publications;
+      return retargetPublications({ ...container, attachments: next.attachments }, next.gateways)
+        .publications;
     }
     this.#ports.release(container.containerId);
     try {
@@ -78,7 +79,7 @@ export class ContainerPorts {
       : defaultHostAddress(this.#host.localNetworks.get(networkId)) || (ipv4 === undefined ? '::' : '');
   }
 
-  #take(
+  #reserve(
     { request: { containerId }, attachments, gateways }: Connectivity,
     { protocol, containerPort }: Pick<PublishedPort, 'protocol' | 'containerPort'>,
     range: Pick<PortRequest, 'hostAddresses' | 'first' | 'last'>,

@@ -48,7 +48,7 @@ export interface NamedResolvers {
  * Whether a container needs the embedded DNS server: it is on a user-defined network or cannot reach the host's
  * resolvers.
  */
-export function wantsEmbeddedDns(
+export function needsEmbeddedDns(
   attachments: readonly LocalAttachment[],
   networks: readonly JoinableNetwork[],
   { own = [], host }: NamedResolvers,

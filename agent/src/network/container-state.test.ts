@@ -7,7 +7,7 @@ import {
   gatewaysOf,
   isSelfContained,
   publicationTarget,
-  repointed,
+  retargetPublications,
   takenAddresses,
 } from './container-state.ts';
 import { IPV6_BRIDGE, ipv6SampleContainer } from './testing/ipv6-sample.ts';
@@ -35,7 +35,10 @@ test('publications target the container address of the same family', () => {
 });
 
 test('publications fall back to the IPv4 address when the IPv6 address is removed', () => {
-  const left = repointed({ ...ipv6SampleContainer, attachments: [four] }, { ipv4: FOUR.id, ipv6: undefined });
+  const left = retargetPublications(
+    { ...ipv6SampleContainer, attachments: [four] },
+    { ipv4: FOUR.id, ipv6: undefined },
+  );
   expect(left.publications).toEqual(
     ipv6SampleContainer.publications.map((port) => ({ ...port, address: '172.17.0.9' })),
   );

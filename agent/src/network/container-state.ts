@@ -117,7 +117,9 @@ export function adoptedAttachments(
   { interfaces }: PreparedNetwork,
 ): LocalAttachment[] {
   return interfaces.flatMap((entry): LocalAttachment[] => {
-    const wanted = attachments.find(({ network }) => [entry.networkName, entry.networkId].includes(network));
+    const requested = attachments.find(({ network }) =>
+      [entry.networkName, entry.networkId].includes(network),
+    );
     const ipv4 = splitAddress(entry.ipv4Address);
     const ipv6 = splitAddress(entry.ipv6Address);
     return ipv4 === undefined && ipv6 === undefined
@@ -132,7 +134,7 @@ export function adoptedAttachments(
             ...ipv4,
             ...(ipv6 === undefined ? {} : { ipv6 }),
             aliases: entry.aliases,
-            ...linksOf(wanted ?? {}),
+            ...linksOf(requested ?? {}),
           },
         ];
   });
@@ -158,7 +160,7 @@ export function publicationTarget(
 }
 
 /** Points publications at the container's current addresses. Those without a target are dropped. */
-export function repointed(container: LocalContainer, gateways: GatewayNetworks): LocalContainer {
+export function retargetPublications(container: LocalContainer, gateways: GatewayNetworks): LocalContainer {
   const publications = container.publications.flatMap((port): LocalPublication[] => {
     const address = publicationTarget(container.attachments, gateways, port.hostAddress);
     return address === undefined ? [] : [{ ...port, address }];
@@ -170,18 +172,18 @@ export function repointed(container: LocalContainer, gateways: GatewayNetworks):
 export function gatewaysOf(
   attachments: readonly LocalAttachment[],
   networks: readonly JoinableNetwork[],
-  { attachments: wanted }: Pick<NetworkRequest, 'attachments'>,
+  { attachments: requested }: Pick<NetworkRequest, 'attachments'>,
 ): GatewayNetworks {
   const among = (candidates: readonly JoinableNetwork[]): GatewayNetworks => ({
     ipv4: gatewayNetworkOf(
       attachments.filter(({ address }) => address !== undefined),
       candidates,
-      wanted,
+      requested,
     ),
     ipv6: gatewayNetworkOf(
       attachments.filter(({ ipv6 }) => ipv6 !== undefined),
       candidates,
-      wanted,
+      requested,
     ),
   });
   const joined = networks.filter(({ id }) => attachments.some(({ networkId }) => networkId === id));

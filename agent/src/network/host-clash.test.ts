@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { hostClashes } from './host-clash.ts';
+import { subnetConflicts } from './host-clash.ts';
 import { HostNetwork } from './host-network.ts';
 import { DEFAULT_NAMING } from './state/naming.ts';
 import { SAMPLE_CLUSTER, sampleNetwork } from './testing/sample-cluster.ts';
@@ -26,14 +26,14 @@ const cluster = {
 };
 
 test('reports a network whose subnet contains an address that the host needs', () => {
-  const sentences = [...hostClashes(cluster, HOST).values()];
-  expect(sentences.map((sentence) => /contains (.*);/.exec(sentence)?.[1])).toEqual([
+  const messages = [...subnetConflicts(cluster, HOST).values()];
+  expect(messages.map((message) => /contains (.*);/.exec(message)?.[1])).toEqual([
     'the host 10.88.0.1',
     'the manager 10.99.0.1',
     "this host's gateway 192.168.7.1",
     "this host's resolver 172.30.0.2",
   ]);
-  expect(sentences[0]).toBe(
+  expect(messages[0]).toBe(
     'network lan: subnet 10.88.0.0/24 contains the host 10.88.0.1; recreate it with a subnet that no host uses',
   );
 });

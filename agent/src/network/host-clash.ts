@@ -8,7 +8,10 @@ import type { ClusterNetworkState } from './state/state.ts';
  * Returns an error message, by network ID, for each overlay network whose subnet contains an address that the host
  * needs. Routes to its containers would cut the host off from the managers, its peers, its gateway or its resolvers.
  */
-export function hostClashes(cluster: ClusterNetworkState, host: ObservedHost): ReadonlyMap<string, string> {
+export function subnetConflicts(
+  cluster: ClusterNetworkState,
+  host: ObservedHost,
+): ReadonlyMap<string, string> {
   const needed = [
     ...[cluster.self.dataPathAddr, ...cluster.peers.map(({ addr }) => addr)].map(named('the host')),
     ...(cluster.managers ?? []).map(named('the manager')),
@@ -18,21 +21,21 @@ export function hostClashes(cluster: ClusterNetworkState, host: ObservedHost): R
     const address = parseIp(text);
     return address === undefined ? [] : [{ address, what }];
   });
-  const clashes = new Map<string, string>();
+  const conflicts = new Map<string, string>();
   for (const network of cluster.networks) {
-    const sentence = clashOf(network, needed);
-    if (sentence !== undefined) {
-      clashes.set(network.id, sentence);
+    const message = describeConflict(network, needed);
+    if (message !== undefined) {
+      conflicts.set(network.id, message);
     }
   }
-  return clashes;
+  return conflicts;
 }
 
 const named =
   (what: string) =>
   (address: string): { readonly address: string; readonly what: string } => ({ address, what });
 
-function clashOf(
+function describeConflict(
   { name, subnets }: WireNetwork,
   needed: readonly { readonly address: IpAddress; readonly what: string }[],
 ): string | undefined {

@@ -2,7 +2,7 @@ import { defined } from '@skep/kernel';
 
 import { buildNameIndex } from './dns/dns-names.ts';
 import type { NameIndex } from './dns/dns-names.ts';
-import { hostClashes } from './host-clash.ts';
+import { subnetConflicts } from './host-clash.ts';
 import { NODE_INDEX_MAX } from './state/naming.ts';
 import type { Naming } from './state/naming.ts';
 import type { Ipv6Facts, PlanInput } from './state/plan-input.ts';
@@ -120,7 +120,7 @@ export class HostNetwork {
    * Returns the reason, by ID, for each overlay network that is skipped because its subnet conflicts with this host.
    */
   refusedNetworks(): ReadonlyMap<string, string> {
-    return this.#cluster === undefined ? new Map() : hostClashes(this.#cluster, this.observed);
+    return this.#cluster === undefined ? new Map() : subnetConflicts(this.#cluster, this.observed);
   }
 
   /** Mesh ports of all services, as `tcp/8080`. */
@@ -136,7 +136,7 @@ export class HostNetwork {
 
   planInput(): PlanInput {
     const cluster = this.#cluster;
-    const refused = this.refusedNetworks();
+    const conflicting = this.refusedNetworks();
     return defined({
       naming: this.#options.naming,
       host: defined({
@@ -154,7 +154,7 @@ export class HostNetwork {
       cluster:
         cluster === undefined
           ? undefined
-          : { ...cluster, networks: cluster.networks.filter(({ id }) => !refused.has(id)) },
+          : { ...cluster, networks: cluster.networks.filter(({ id }) => !conflicting.has(id)) },
     });
   }
 }
@@ -164,13 +164,13 @@ export class HostNetwork {
  * late as possible, because connections of its former node may still carry it.
  */
 export function assignNodeIndexes(
-  known: ReadonlyMap<string, number>,
+  previous: ReadonlyMap<string, number>,
   nodeIds: readonly string[],
 ): ReadonlyMap<string, number> {
   const present = new Set(nodeIds);
-  const indexes = new Map([...known].filter(([nodeId]) => present.has(nodeId)));
+  const indexes = new Map([...previous].filter(([nodeId]) => present.has(nodeId)));
   const used = new Set(indexes.values());
-  const formerMax = Math.max(0, ...known.values());
+  const formerMax = Math.max(0, ...previous.values());
   let candidate = formerMax;
   for (const nodeId of [...present].sort()) {
     if (indexes.has(nodeId)) {

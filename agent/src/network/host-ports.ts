@@ -21,25 +21,25 @@ export interface PortRequest {
   readonly relayTo?: (port: number, hostAddress: string) => RelayTarget | undefined;
 }
 
-interface Held {
+interface Reservation {
   readonly owner: string;
   readonly hostAddress: string;
   readonly close: () => void;
 }
 
-const EVERY_ADDRESS: readonly string[] = ['0.0.0.0', '::'];
+const WILDCARD_ADDRESSES: readonly string[] = ['0.0.0.0', '::'];
 
 /** The kernel's ephemeral range, used as in Docker when no host port is specified. */
-const CHOSEN_FIRST = 32_768;
-const CHOSEN_LAST = 60_999;
+const EPHEMERAL_FIRST = 32_768;
+const EPHEMERAL_LAST = 60_999;
 
 /**
  * Allocator of published host ports. Each port is reserved by a bound socket that never listens. The kernel refuses
  * untranslated packets, no other process can bind the port, and a port already in use is detected.
  */
 export class HostPorts {
-  readonly #held = new Map<string, Held[]>();
-  #next = CHOSEN_FIRST;
+  readonly #reservations = new Map<string, Reservation[]>();
+  #next = EPHEMERAL_FIRST;
 
   /**
    * Reserves one port for `owner`.
@@ -53,16 +53,16 @@ export class HostPorts {
       );
     }
     if (request.first === 0) {
-      return this.#takeAny(request);
+      return this.#reserveAny(request);
     }
     for (let port = request.first; port <= request.last; port += 1) {
-      if (this.#tryTake(request, port)) {
+      if (this.#tryReserve(request, port)) {
         return port;
       }
     }
     throw new SwarmError(
       'already_exists',
-      `Bind for ${shown(request.hostAddresses[0] ?? '')}:${String(request.last)} failed: port is already allocated`,
+      `Bind for ${formatHost(request.hostAddresses[0] ?? '')}:${String(request.last)} failed: port is already allocated`,
       {
         details: {
           dockerStatus: 500,
@@ -76,17 +76,17 @@ export class HostPorts {
 
   /** Releases all ports of `owner`. Idempotent. */
   release(owner: string): void {
-    for (const [key, list] of this.#held) {
-      const kept = list.filter((held) => held.owner !== owner);
+    for (const [key, list] of this.#reservations) {
+      const remaining = list.filter((held) => held.owner !== owner);
       for (const held of list) {
         if (held.owner === owner) {
           held.close();
         }
       }
-      if (kept.length === 0) {
-        this.#held.delete(key);
+      if (remaining.length === 0) {
+        this.#reservations.delete(key);
       } else {
-        this.#held.set(key, kept);
+        this.#reservations.set(key, remaining);
       }
     }
   }
@@ -95,41 +95,44 @@ export class HostPorts {
    * Sets the ports (`tcp/8080`) that `owner` reserves on all addresses. Returns those that another process or owner
    * holds.
    */
-  holdExactly(owner: string, wanted: ReadonlySet<string>): Set<string> {
-    for (const [key, list] of this.#held) {
+  holdExactly(owner: string, desired: ReadonlySet<string>): Set<string> {
+    for (const [key, list] of this.#reservations) {
       const mine = list.find((held) => held.owner === owner);
-      if (mine !== undefined && !wanted.has(key)) {
+      if (mine !== undefined && !desired.has(key)) {
         mine.close();
-        this.#held.set(
+        this.#reservations.set(
           key,
           list.filter((held) => held !== mine),
         );
       }
     }
-    const refused = new Set<string>();
-    for (const key of wanted) {
-      const isMine = this.#held.get(key)?.some((held) => held.owner === owner) ?? false;
+    const conflicts = new Set<string>();
+    for (const key of desired) {
+      const isMine = this.#reservations.get(key)?.some((held) => held.owner === owner) ?? false;
       const [protocol, port] = key.split('/');
       const request = { owner, hostAddresses: ['0.0.0.0'], first: Number(port), last: Number(port) };
-      if (!isMine && !this.#tryTake({ ...request, protocol: protocol as TransportProtocol }, Number(port))) {
-        refused.add(key);
+      if (
+        !isMine &&
+        !this.#tryReserve({ ...request, protocol: protocol as TransportProtocol }, Number(port))
+      ) {
+        conflicts.add(key);
       }
     }
-    return refused;
+    return conflicts;
   }
 
   close(): void {
-    for (const held of [...this.#held.values()].flat()) {
+    for (const held of [...this.#reservations.values()].flat()) {
       held.close();
     }
-    this.#held.clear();
+    this.#reservations.clear();
   }
 
-  #takeAny(request: PortRequest): number {
-    for (let tries = 0; tries <= CHOSEN_LAST - CHOSEN_FIRST; tries += 1) {
+  #reserveAny(request: PortRequest): number {
+    for (let tries = 0; tries <= EPHEMERAL_LAST - EPHEMERAL_FIRST; tries += 1) {
       const port = this.#next;
-      this.#next = port >= CHOSEN_LAST ? CHOSEN_FIRST : port + 1;
-      if (this.#tryTake(request, port)) {
+      this.#next = port >= EPHEMERAL_LAST ? EPHEMERAL_FIRST : port + 1;
+      if (this.#tryReserve(request, port)) {
         return port;
       }
     }
@@ -140,15 +143,15 @@ export class HostPorts {
   }
 
   /** Reserves the port on all addresses or on none. */
-  #tryTake(request: PortRequest, port: number): boolean {
+  #tryReserve(request: PortRequest, port: number): boolean {
     const key = `${request.protocol}/${String(port)}`;
-    const list = this.#held.get(key) ?? [];
-    if (request.hostAddresses.some((address) => list.some((held) => clashes(held.hostAddress, address)))) {
+    const list = this.#reservations.get(key) ?? [];
+    if (request.hostAddresses.some((address) => list.some((held) => overlaps(held.hostAddress, address)))) {
       return false;
     }
-    const made: Held[] = [];
+    const reserved: Reservation[] = [];
     const undo = (): void => {
-      made.forEach((held) => {
+      reserved.forEach((held) => {
         held.close();
       });
     };
@@ -159,22 +162,22 @@ export class HostPorts {
           undo();
           return false;
         }
-        made.push({ owner: request.owner, hostAddress, close });
+        reserved.push({ owner: request.owner, hostAddress, close });
       }
     } catch (error) {
       undo();
       throw error;
     }
-    this.#held.set(key, [...list, ...made]);
+    this.#reservations.set(key, [...list, ...reserved]);
     return true;
   }
 }
 
 /** Whether two addresses cannot share a port: they are equal, or one is the wildcard of their family. */
-function clashes(a: string, b: string): boolean {
+function overlaps(a: string, b: string): boolean {
   return (
     parseIp(a)?.family === parseIp(b)?.family &&
-    (a === b || EVERY_ADDRESS.includes(a) || EVERY_ADDRESS.includes(b))
+    (a === b || WILDCARD_ADDRESSES.includes(a) || WILDCARD_ADDRESSES.includes(b))
   );
 }
 
@@ -238,7 +241,7 @@ function tryOpen(binding: Binding & Pick<SocketRequest, 'mode'>): number | undef
   }
 }
 
-function shown(address: string): string {
+function formatHost(address: string): string {
   return address.includes(':') ? `[${address}]` : address;
 }
 

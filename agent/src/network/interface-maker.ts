@@ -3,7 +3,7 @@ import { closeSync, openSync } from 'node:fs';
 import { ERRNO } from '@skep/io/libc/errno';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
-import { containerRequests, hostEndOfPlan, hostRequests, interfaceSysctls } from './attach.ts';
+import { containerRequests, plannedVethName, hostRequests, interfaceSysctls } from './attach.ts';
 import type { InterfacePlan } from './attach.ts';
 import type { VethLink } from './kernel/kernel-object.ts';
 import { KernelSocket } from './kernel/kernel-socket.ts';
@@ -15,7 +15,7 @@ import type { NetnsDirectory } from './kernel/netns.ts';
 import { ensureParent } from './macvlan/parent-links.ts';
 
 /** Creates and deletes container interfaces over netlink, without a child process. */
-export class InterfaceMaker {
+export class ContainerInterfaces {
   readonly #netns: NetnsDirectory;
   /** Netlink socket in the host namespace. */
   readonly #host = new KernelSocket('routes');
@@ -37,11 +37,15 @@ export class InterfaceMaker {
       for (const plan of plans) {
         if (plan.macvlan === undefined) {
           const bridgeIndex = plan.bridgeName === undefined ? undefined : deviceIndexOf(plan.bridgeName);
-          await this.#makePair(plan, hostRequests(plan, namespaceFd, bridgeIndex));
+          await this.#createVethPair(plan, hostRequests(plan, namespaceFd, bridgeIndex));
           links.push(hostEndLink(plan, bridgeIndex !== undefined));
         } else {
           // Older kernels look for the name in the host's namespace, where eth0 may exist.
-          const link = { ...plan.macvlan, name: hostEndOfPlan(plan), macAddress: plan.attachment.macAddress };
+          const link = {
+            ...plan.macvlan,
+            name: plannedVethName(plan),
+            macAddress: plan.attachment.macAddress,
+          };
           const parentIndex = await ensureParent(plan.naming, link.parent);
           await this.#host.request([addMacvlan({ ...link, parentIndex, namespaceFd })]);
           const created = this.#netns.enter(containerId, () => deviceIndexOf(link.name));
@@ -87,14 +91,14 @@ export class InterfaceMaker {
    * After a quick restart the container's previous veth pair may still exist, because the kernel destroys the old
    * namespace asynchronously.
    */
-  async #makePair(plan: InterfacePlan, requests: readonly NetlinkRequest[]): Promise<void> {
+  async #createVethPair(plan: InterfacePlan, requests: readonly NetlinkRequest[]): Promise<void> {
     try {
       await this.#host.request(requests);
     } catch (error) {
-      if (!isRefusal(error, ERRNO.EEXIST)) {
+      if (!hasErrno(error, ERRNO.EEXIST)) {
         throw error;
       }
-      await removeIfPresent(this.#host, hostEndOfPlan(plan));
+      await removeIfPresent(this.#host, plannedVethName(plan));
       await this.#host.request(requests);
     }
   }
@@ -102,19 +106,19 @@ export class InterfaceMaker {
 
 async function removeIfPresent(socket: KernelSocket, name: string): Promise<void> {
   await socket.request([removeLink(name)]).catch((error: unknown) => {
-    if (!isRefusal(error, ERRNO.ENODEV)) {
+    if (!hasErrno(error, ERRNO.ENODEV)) {
       throw error;
     }
   });
 }
 
 /** Whether the kernel rejected a request with this errno. */
-function isRefusal(error: unknown, errno: number | undefined): boolean {
+function hasErrno(error: unknown, errno: number | undefined): boolean {
   return isSwarmError(error, 'unavailable') && error.details['errno'] === errno;
 }
 
 function hostEndLink(plan: InterfacePlan, isPort: boolean): VethLink {
-  const name = hostEndOfPlan(plan);
+  const name = plannedVethName(plan);
   const port = isPort && plan.bridgeName !== undefined ? { master: plan.bridgeName, isHairpin: true } : {};
   return {
     kind: 'link',

@@ -168,7 +168,7 @@ test('SCTP on an IPv6 host address needs a container with IPv6', () => {
 });
 
 describe('a new network', () => {
-  const make = (spec: object, obstacle?: string): ReturnType<typeof newLocalNetwork> =>
+  const create = (spec: object, obstacle?: string): ReturnType<typeof newLocalNetwork> =>
     newLocalNetwork({
       spec: { name: 'new', ...spec },
       id: 'f'.repeat(64),
@@ -182,9 +182,9 @@ describe('a new network', () => {
     });
 
   test('has IPv6 only on request', () => {
-    expect(make({}).ipv6).toBeUndefined();
-    expect(make({ isIpv6: true }).ipv6?.subnet).toMatch(/^fd.*::\/64$/);
-    const both = make({ isIpv6: true, ipam: [{ subnet: 'fd00:6::/64' }, { subnet: '10.6.0.0/24' }] });
+    expect(create({}).ipv6).toBeUndefined();
+    expect(create({ isIpv6: true }).ipv6?.subnet).toMatch(/^fd.*::\/64$/);
+    const both = create({ isIpv6: true, ipam: [{ subnet: 'fd00:6::/64' }, { subnet: '10.6.0.0/24' }] });
     expect([both.subnet, both.ipv6?.subnet]).toEqual(['10.6.0.0/24', 'fd00:6::/64']);
   });
 
@@ -198,6 +198,6 @@ describe('a new network', () => {
       /at most one IPv6 subnet/,
     ],
   ])('rejects %j', (spec, obstacle, message) => {
-    expect(() => make(spec, obstacle)).toThrow(message);
+    expect(() => create(spec, obstacle)).toThrow(message);
   });
 });

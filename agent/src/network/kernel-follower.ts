@@ -14,11 +14,11 @@ import { applyOps, reconcile } from './kernel/reconcile.ts';
 import { NftTables } from './nft-tables.ts';
 import { ourTableFamilies } from './nft/parse-nft.ts';
 import type { NetworkPlan } from './plan.ts';
-import { SharedPass } from './shared-pass.ts';
+import { CoalescingRunner } from './shared-pass.ts';
 import type { Shortcuts } from './shortcut/shortcuts.ts';
 import type { Naming } from './state/naming.ts';
 
-export interface KernelFollowerOptions {
+export interface KernelReconcilerOptions {
   readonly naming: Naming;
   readonly logger: Logger;
   /** Computes the current desired state. */
@@ -31,7 +31,7 @@ export interface KernelFollowerOptions {
   readonly monotonicMs: () => number;
 }
 
-export interface FollowerStats {
+export interface ReconcilerStats {
   passes: number;
   lastPassMs: number;
   failures: number;
@@ -43,39 +43,39 @@ type Change = (state: KernelState) => KernelState;
 /** Backoff after a failed pass. Each retry observes the kernel again. */
 const RETRY_MS = [250, 1000, 4000, 15_000] as const;
 /** Interval of the periodic resync, which repairs changes by other programs. */
-const LOOK_EVERY_MS = 60_000;
+const RESYNC_INTERVAL_MS = 60_000;
 /** How often netlink notifications are polled, and the minimum interval between the resyncs that they trigger. */
-const LISTEN_EVERY_MS = 250;
-const DISTURBED_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 250;
+const DRIFT_RESYNC_MS = 500;
 /** The minimum interval after lost notifications. A host may change thousands of unrelated routes a second. */
-const UNSURE_EVERY_MS = 10_000;
+const OVERRUN_RESYNC_MS = 10_000;
 
 /**
  * Reconciles the kernel with the plan. Passes run one at a time, and requests that arrive during a pass share the next
  * one, so a burst of containers costs only a few child processes.
  */
-export class KernelFollower {
-  readonly stats: FollowerStats = { passes: 0, lastPassMs: 0, failures: 0, problems: [] };
-  readonly #options: KernelFollowerOptions;
+export class KernelReconciler {
+  readonly stats: ReconcilerStats = { passes: 0, lastPassMs: 0, failures: 0, problems: [] };
+  readonly #options: KernelReconcilerOptions;
   /** Cache of the kernel's state. */
-  #found: KernelState | undefined;
-  #mustLook = true;
+  #observed: KernelState | undefined;
+  #mustObserve = true;
   /** Changes recorded during an observation, whose result may predate them. */
-  #toldMeanwhile: Change[] | undefined;
+  #concurrentChanges: Change[] | undefined;
   readonly #nft: NftTables;
   readonly #firewalls: Firewalls;
   #retries = 0;
   #timer: NodeJS.Timeout | undefined;
   #watch: KernelWatch | undefined;
-  #listenTimer: NodeJS.Timeout | undefined;
+  #pollTimer: NodeJS.Timeout | undefined;
   /** Whether another program has changed our objects since the last resync. */
-  #isDisturbed = false;
+  #hasDrift = false;
   /** Whether notifications were lost since the last resync. */
-  #isUnsure = false;
-  #lookedAtMs = Number.NEGATIVE_INFINITY;
-  readonly #passes = new SharedPass(() => this.#pass(), 'the network manager is shut down');
+  #hasLostEvents = false;
+  #resyncedAtMs = Number.NEGATIVE_INFINITY;
+  readonly #passes = new CoalescingRunner(() => this.#pass(), 'the network manager is shut down');
 
-  constructor(options: KernelFollowerOptions) {
+  constructor(options: KernelReconcilerOptions) {
     this.#options = options;
     this.#nft = new NftTables(options.naming.nftTable);
     this.#firewalls = new Firewalls(options.naming, options.logger);
@@ -99,7 +99,7 @@ export class KernelFollower {
   /** Stops reconciling and waits for the running pass. */
   async close(): Promise<void> {
     clearTimeout(this.#timer);
-    clearInterval(this.#listenTimer);
+    clearInterval(this.#pollTimer);
     this.#watch?.close();
     this.#watch = undefined;
     await this.#passes.close();
@@ -120,27 +120,27 @@ export class KernelFollower {
   }
 
   async #pass(): Promise<void> {
-    const { logger, monotonicMs, shortcuts } = this.#options;
+    const { logger, monotonicMs, shortcuts: fastPath } = this.#options;
     const startMs = monotonicMs();
-    this.#beginToListen();
+    this.#startWatching();
     let plan = this.#options.plan();
     try {
-      if (this.#mustLook || this.#found === undefined) {
-        this.#mustLook = false;
-        this.#found = await this.#look(plan);
+      if (this.#mustObserve || this.#observed === undefined) {
+        this.#mustObserve = false;
+        this.#observed = await this.#observe(plan);
         // Containers may have changed during the observation.
         plan = this.#options.plan();
       }
-      const found = this.#found;
-      const ops = reconcile(plan.kernel, found);
+      const observed = this.#observed;
+      const ops = reconcile(plan.kernel, observed);
       const failures = await applyKernelOps(ops.additions);
       const isNewTable = this.#nft.isUnknown;
       await this.#nft.follow(plan);
       await this.#firewalls.follow(plan);
       failures.push(...(await applyKernelOps(ops.removals)));
-      void shortcuts.follow(ops.additions);
-      const known = this.#found;
-      this.#found = applyOps(known, [...ops.additions, ...ops.removals]);
+      void fastPath.follow(ops.additions);
+      const current = this.#observed;
+      this.#observed = applyOps(current, [...ops.additions, ...ops.removals]);
       if (ops.lostVeths.length > 0) {
         logger.error({ devices: ops.lostVeths }, 'container interfaces are missing');
       }
@@ -151,49 +151,49 @@ export class KernelFollower {
       ];
       // Ignore failures on devices that were deleted in the meantime.
       const real = failures.filter(
-        (failure) => failure.device === undefined || hasDevice(known, failure.device),
+        (failure) => failure.device === undefined || hasDevice(current, failure.device),
       );
       if (real.length > 0) {
         throw failureOf(real);
       }
       this.#retries = 0;
-      this.#schedule(LOOK_EVERY_MS);
+      this.#schedule(RESYNC_INTERVAL_MS);
       this.#options.onFollowed(plan, isNewTable);
     } catch (error) {
       this.stats.failures += 1;
       this.stats.problems = [...plan.problems, errorMessage(error)];
       logger.warn({ err: error, retries: this.#retries }, 'failed to apply the network configuration');
-      this.#mustLook = true;
+      this.#mustObserve = true;
       this.#nft.forget();
-      const wait = RETRY_MS[Math.min(this.#retries, RETRY_MS.length - 1)] ?? LOOK_EVERY_MS;
+      const wait = RETRY_MS[Math.min(this.#retries, RETRY_MS.length - 1)] ?? RESYNC_INTERVAL_MS;
       this.#retries += 1;
       this.#schedule(wait);
       throw error;
     } finally {
-      shortcuts.forgetFlows();
+      fastPath.forgetFlows();
       this.stats.passes += 1;
       this.stats.lastPassMs = monotonicMs() - startMs;
     }
   }
 
-  async #look(plan: NetworkPlan): Promise<KernelState> {
-    const told: Change[] = [];
-    this.#toldMeanwhile = told;
+  async #observe(plan: NetworkPlan): Promise<KernelState> {
+    const changes: Change[] = [];
+    this.#concurrentChanges = changes;
     try {
       const observation = await observeKernel(this.#options.naming, plan.kernel);
       this.#nft.seen(ourTableFamilies(this.#options.naming.nftTable, observation.chains));
       this.#firewalls.seen(observation.chains);
       this.#options.onLook(observation);
-      return told.reduce((state, change) => change(state), observation.kernel);
+      return changes.reduce((state, change) => change(state), observation.kernel);
     } finally {
-      this.#toldMeanwhile = undefined;
+      this.#concurrentChanges = undefined;
     }
   }
 
   #change(change: Change): void {
-    this.#toldMeanwhile?.push(change);
-    if (this.#found !== undefined) {
-      this.#found = change(this.#found);
+    this.#concurrentChanges?.push(change);
+    if (this.#observed !== undefined) {
+      this.#observed = change(this.#observed);
     }
   }
 
@@ -203,14 +203,14 @@ export class KernelFollower {
       return;
     }
     this.#timer = setTimeout(() => {
-      void this.#lookAgain();
+      void this.#resync();
     }, delayMs);
     this.#timer.unref();
   }
 
   /** Subscribes to netlink notifications, so that deleted objects are restored before the next periodic resync. */
-  #beginToListen(): void {
-    if (this.#listenTimer !== undefined) {
+  #startWatching(): void {
+    if (this.#pollTimer !== undefined) {
       return;
     }
     try {
@@ -221,46 +221,46 @@ export class KernelFollower {
         'failed to subscribe to kernel network events; polling once a minute instead',
       );
     }
-    this.#listenTimer = setInterval(() => {
-      this.#listen();
-    }, LISTEN_EVERY_MS).unref();
+    this.#pollTimer = setInterval(() => {
+      this.#pollEvents();
+    }, POLL_INTERVAL_MS).unref();
   }
 
-  #listen(): void {
+  #pollEvents(): void {
     // A running pass causes notifications itself. They are evaluated once its result is known.
     if (this.#watch === undefined || this.#passes.isRunning || this.#passes.isClosed) {
       return;
     }
-    const news = this.#watch.read();
-    this.#isDisturbed ||= this.#isDisturbing(news);
-    this.#isUnsure ||= news.isIncomplete;
+    const events = this.#watch.read();
+    this.#hasDrift ||= this.#isDrift(events);
+    this.#hasLostEvents ||= events.isIncomplete;
     const nowMs = this.#options.monotonicMs();
-    const passedMs = nowMs - this.#lookedAtMs;
+    const elapsedMs = nowMs - this.#resyncedAtMs;
     if (
-      (this.#isDisturbed && passedMs >= DISTURBED_EVERY_MS) ||
-      (this.#isUnsure && passedMs >= UNSURE_EVERY_MS)
+      (this.#hasDrift && elapsedMs >= DRIFT_RESYNC_MS) ||
+      (this.#hasLostEvents && elapsedMs >= OVERRUN_RESYNC_MS)
     ) {
-      this.#isDisturbed = false;
-      this.#isUnsure = false;
-      this.#lookedAtMs = nowMs;
-      void this.#lookAgain();
+      this.#hasDrift = false;
+      this.#hasLostEvents = false;
+      this.#resyncedAtMs = nowMs;
+      void this.#resync();
     }
   }
 
-  #isDisturbing({ removed, tables }: KernelNews): boolean {
+  #isDrift({ removed, tables }: KernelNews): boolean {
     return (
-      removed.some((key) => this.#found?.has(key)) ||
+      removed.some((key) => this.#observed?.has(key)) ||
       this.#nft.isRemoved(tables) ||
       this.#firewalls.isConcernedBy(tables)
     );
   }
 
-  async #lookAgain(): Promise<void> {
+  async #resync(): Promise<void> {
     try {
       if (!(await this.#nft.check())) {
         this.#options.logger.warn('the nftables table was changed by another program');
       }
-      this.#mustLook = true;
+      this.#mustObserve = true;
       await this.follow();
     } catch {
       // The pass has logged the error and scheduled a retry.
@@ -268,9 +268,9 @@ export class KernelFollower {
   }
 }
 
-function withoutDevices(found: KernelState, names: ReadonlySet<string>): KernelState {
+function withoutDevices(observed: KernelState, names: ReadonlySet<string>): KernelState {
   return new Map(
-    [...found].filter(([, object]) => {
+    [...observed].filter(([, object]) => {
       const device = deviceOf(object);
       return device === undefined || !names.has(device);
     }),
@@ -281,9 +281,9 @@ function hasDevice(state: KernelState, device: string): boolean {
   return state.has(`link ${device}`);
 }
 
-function withObjects(found: KernelState, objects: readonly KernelObject[]): KernelState {
+function withObjects(observed: KernelState, objects: readonly KernelObject[]): KernelState {
   return applyOps(
-    found,
+    observed,
     objects.map((object) => ({ type: 'add', object })),
   );
 }

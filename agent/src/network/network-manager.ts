@@ -13,7 +13,7 @@ import { HostResolvers } from './dns/host-resolvers.ts';
 import { FlowFollower } from './flow/flow-follower.ts';
 import { HostNetwork } from './host-network.ts';
 import { HostPorts } from './host-ports.ts';
-import { KernelFollower } from './kernel-follower.ts';
+import { KernelReconciler } from './kernel-follower.ts';
 import { NetnsDirectory } from './kernel/netns.ts';
 import { checkNftVersion } from './kernel/nft-version.ts';
 import { ipv6Obstacle, observeIpv6, observeKernel, observeNftJson, readSysctl } from './kernel/observe.ts';
@@ -75,12 +75,12 @@ export class NetworkManager implements NetworkApi {
   readonly #logger: Logger;
   readonly #host: HostNetwork;
   readonly #netns: NetnsDirectory;
-  readonly #follower: KernelFollower;
+  readonly #reconciler: KernelReconciler;
   readonly #ports = new HostPorts();
   readonly #dns: DnsServer;
   readonly #containers: ContainerNetworks;
   readonly #flows: FlowFollower;
-  readonly #shortcuts: Shortcuts;
+  readonly #fastPath: Shortcuts;
   readonly #resolvers: HostResolvers;
   readonly #localStore: LocalNetworkStore;
   readonly #clusterFile: StateFile<ClusterFile>;
@@ -99,20 +99,20 @@ export class NetworkManager implements NetworkApi {
     this.#naming = options.naming ?? DEFAULT_NAMING;
     this.#logger = options.logger.child({ component: 'network' });
     this.#flows = new FlowFollower(this.#logger);
-    this.#shortcuts = new Shortcuts(this.#logger, options.kernelRelease ?? release());
+    this.#fastPath = new Shortcuts(this.#logger, options.kernelRelease ?? release());
     this.#resolvers = new HostResolvers(options.hostResolvConf, this.#logger);
     this.#host = new HostNetwork({ naming: this.#naming });
     this.#netns = new NetnsDirectory(join(options.runDir, 'netns'));
     this.#localStore = new LocalNetworkStore(options.stateDir, this.#logger);
     this.#clusterFile = new StateFile(options.stateDir, 'cluster.json', ClusterFile);
-    this.#follower = new KernelFollower({
+    this.#reconciler = new KernelReconciler({
       naming: this.#naming,
       logger: this.#logger,
-      shortcuts: this.#shortcuts,
+      shortcuts: this.#fastPath,
       monotonicMs: () => performance.now(),
       plan: () => this.#plan(),
       onLook: (observation) => {
-        this.#onLook(observation);
+        this.#onObserved(observation);
       },
       onFollowed: (plan, isNewTable) => void this.#flows.applied(plan.udpPorts, isNewTable),
     });
@@ -133,7 +133,7 @@ export class NetworkManager implements NetworkApi {
       naming: this.#naming,
       host: this.#host,
       netns: this.#netns,
-      follower: this.#follower,
+      follower: this.#reconciler,
       dns: this.#dns,
       ports: this.#ports,
       hostResolvers: () => this.#resolvers.read(),
@@ -164,7 +164,7 @@ export class NetworkManager implements NetworkApi {
     }
     if (this.#isAdopted) {
       this.#observeUnderlay(state.self.dataPathAddr);
-      await this.#flows.follow(state, this.#follower.follow());
+      await this.#flows.follow(state, this.#reconciler.follow());
     }
   }
 
@@ -173,13 +173,13 @@ export class NetworkManager implements NetworkApi {
     this.#flows.begin(undefined);
     this.#persistCluster();
     if (this.#isAdopted) {
-      await this.#follower.follow();
+      await this.#reconciler.follow();
     }
   }
 
   async createLocalNetwork(spec: LocalNetworkSpec): Promise<NetworkDetails> {
     if (spec.isIpv6 === true || spec.configFrom !== undefined || Object.keys(spec.options ?? {}).length > 0) {
-      this.#onLook(await observeKernel(this.#naming, new Map()));
+      this.#onObserved(await observeKernel(this.#naming, new Map()));
     }
     if (this.listNetworks().some((network) => network.name === spec.name)) {
       throw new SwarmError('name_conflict', `network with name ${spec.name} already exists`);
@@ -193,7 +193,7 @@ export class NetworkManager implements NetworkApi {
         this.#host.putLocalNetwork(prepared);
       }
       this.#persistLocal(true);
-      await this.#followIfAdopted();
+      await this.#reconcileIfAdopted();
     } catch (error) {
       this.#host.removeLocalNetwork(network.id);
       this.#persistLocal();
@@ -245,7 +245,7 @@ export class NetworkManager implements NetworkApi {
     }
     this.#persistLocal();
     await releaseParents(this.#naming, networks, this.#host.localNetworks);
-    await this.#followIfAdopted();
+    await this.#reconcileIfAdopted();
   }
 
   listServices(networkId: string): ServiceView[] {
@@ -262,7 +262,7 @@ export class NetworkManager implements NetworkApi {
 
   stats(): NetworkStats {
     const { cluster } = this.#host;
-    const { stats } = this.#follower;
+    const { stats } = this.#reconciler;
     return {
       containers: this.#host.containers.size,
       localNetworks: this.#host.localNetworks.size,
@@ -294,8 +294,8 @@ export class NetworkManager implements NetworkApi {
     if (this.#persistTimer !== undefined) {
       this.#persistCluster();
     }
-    await this.#follower.close();
-    this.#shortcuts.close();
+    await this.#reconciler.close();
+    this.#fastPath.close();
     this.#dns.close();
     this.#ports.close();
     await this.#containers.close();
@@ -306,17 +306,17 @@ export class NetworkManager implements NetworkApi {
     if (this.#isClosed) {
       return;
     }
-    await this.#follower.close();
+    await this.#reconciler.close();
     this.#dns.close();
     this.#netns.removeAll();
-    await this.#follower.removeAll();
+    await this.#reconciler.removeAll();
     await releaseParents(this.#naming, [...this.#host.localNetworks.values()], new Map());
     await this.close();
   }
 
   async #load(): Promise<void> {
     const hasNumberedMaps = await checkNftVersion(this.#options.nftVersion);
-    this.#onLook(await observeKernel(this.#naming, new Map()));
+    this.#onObserved(await observeKernel(this.#naming, new Map()));
     this.#host.observed = {
       ...this.#host.observed,
       hasNumberedMaps,
@@ -327,7 +327,7 @@ export class NetworkManager implements NetworkApi {
     this.#flows.begin(this.#host.cluster);
   }
 
-  #onLook(observation: Observation): void {
+  #onObserved(observation: Observation): void {
     const { addresses } = observation.listings;
     this.#listing = addresses;
     this.#foreignSubnets = parseForeignSubnets(this.#naming, addresses);
@@ -390,17 +390,17 @@ export class NetworkManager implements NetworkApi {
     if (this.#host.cluster !== undefined) {
       this.#observeUnderlay(this.#host.cluster.self.dataPathAddr);
     }
-    await this.#follower.follow();
+    await this.#reconciler.follow();
   }
 
   /** Returns the running containers that predate the `told_apart` set: none of their addresses is in it. */
   async #findEarlierContainers(): Promise<ReadonlySet<string>> {
     const sets = await observeNftJson(nftTableOf(4, this.#naming.nftTable), 'sets');
-    const toldApart = plainElements(sets, 'told_apart');
-    const containers = toldApart === undefined ? [] : [...this.#host.containers.values()];
+    const zoned = plainElements(sets, 'told_apart');
+    const containers = zoned === undefined ? [] : [...this.#host.containers.values()];
     return new Set(
       containers
-        .filter(({ attachments }) => !attachments.some(({ address = '' }) => toldApart?.has(address)))
+        .filter(({ attachments }) => !attachments.some(({ address = '' }) => zoned?.has(address)))
         .map(({ containerId }) => containerId),
     );
   }
@@ -408,8 +408,8 @@ export class NetworkManager implements NetworkApi {
   #plan(): ReturnType<typeof planNetworks> {
     this.#host.heldPorts = this.#ports.holdExactly(MESH_OWNER, this.#host.meshPorts());
     this.#onPortConflicts?.(this.#host.heldPorts);
-    const hasShortcuts = this.#host.cluster !== undefined && this.#shortcuts.arePossible;
-    this.#host.observed = { ...this.#host.observed, hasShortcuts };
+    const hasFastPath = this.#host.cluster !== undefined && this.#fastPath.arePossible;
+    this.#host.observed = { ...this.#host.observed, hasShortcuts: hasFastPath };
     return planNetworks(this.#host.planInput());
   }
 
@@ -435,9 +435,9 @@ export class NetworkManager implements NetworkApi {
 
   /** The host forwards IPv6, and must know which devices accept router advertisements, only if a network uses IPv6. */
   #observeIpv6(): void {
-    const isWanted = [...this.#host.localNetworks.values()].some(({ ipv6 }) => ipv6 !== undefined);
+    const isUsed = [...this.#host.localNetworks.values()].some(({ ipv6 }) => ipv6 !== undefined);
     const { ipv6: _before, ...observed } = this.#host.observed;
-    const ipv6 = observeIpv6(isWanted ? parseForeignDevices(this.#naming, this.#listing) : []);
+    const ipv6 = observeIpv6(isUsed ? parseForeignDevices(this.#naming, this.#listing) : []);
     this.#host.observed = { ...observed, ...(ipv6 === undefined ? {} : { ipv6 }) };
   }
 
@@ -448,9 +448,9 @@ export class NetworkManager implements NetworkApi {
     }
   }
 
-  async #followIfAdopted(): Promise<void> {
+  async #reconcileIfAdopted(): Promise<void> {
     if (this.#isAdopted) {
-      await this.#follower.follow();
+      await this.#reconciler.follow();
     }
   }
 

@@ -120,10 +120,10 @@ function allocatePools(input: NewNetworkInput, mayOverlapHost: boolean): Partial
       );
     }
     const pools: AddressPool[] = [];
-    for (const wanted of requested.length === 0 ? [{}] : requested) {
-      const ofHost = mayOverlapHost && wanted.subnet !== undefined ? [] : hostSubnets;
+    for (const poolSpec of requested.length === 0 ? [{}] : requested) {
+      const ofHost = mayOverlapHost && poolSpec.subnet !== undefined ? [] : hostSubnets;
       const taken = [...input.taken, ...ofHost, ...pools.map(({ subnet }) => subnet)];
-      pools.push(choosePool({ networkName: spec.name, family, wanted, taken, hostSeed }));
+      pools.push(choosePool({ networkName: spec.name, family, wanted: poolSpec, taken, hostSeed }));
     }
     return pools;
   };

@@ -13,7 +13,7 @@ const FAMILIES: readonly IpFamily[] = [4, 6];
 export class NftTables {
   readonly #name: string;
   /** The model last applied to each table, and its listing once observed. */
-  #known = new Map<IpFamily, { readonly model: NftModel; listing?: string }>();
+  #applied = new Map<IpFamily, { readonly model: NftModel; listing?: string }>();
   /** Families whose table existed at the last observation. */
   #present: ReadonlySet<IpFamily> = new Set();
 
@@ -28,7 +28,7 @@ export class NftTables {
 
   /** Whether the notifications show that one of our tables was deleted and not recreated. */
   isRemoved(notices: readonly TableNotice[]): boolean {
-    return [...this.#known.keys()].some((family) => {
+    return [...this.#applied.keys()].some((family) => {
       const name = nftTableOf(family, this.#name);
       return notices.findLast(({ table, what }) => table === name && what === 'table')?.isRemoval ?? false;
     });
@@ -36,52 +36,52 @@ export class NftTables {
 
   /** Whether the content of the tables is unknown, so that the next transaction replaces them. */
   get isUnknown(): boolean {
-    return this.#known.size === 0;
+    return this.#applied.size === 0;
   }
 
   /** Invalidates the cache, so that the next transaction replaces the tables. */
   forget(): void {
-    this.#known = new Map();
+    this.#applied = new Map();
   }
 
   /** Applies a plan. The first transaction replaces the tables, and later ones apply only the difference. */
   async follow({ nft, nft6 }: Pick<NetworkPlan, 'nft' | 'nft6'>): Promise<void> {
-    const wanted = new Map<IpFamily, NftModel>([
+    const desired = new Map<IpFamily, NftModel>([
       [4, nft],
       ...(nft6 === undefined ? [] : ([[6, nft6]] as const)),
     ]);
-    const transaction = FAMILIES.map((family) => this.#transaction(family, wanted.get(family))).join('');
+    const transaction = FAMILIES.map((family) => this.#transaction(family, desired.get(family))).join('');
     if (transaction === '') {
       return;
     }
-    const before = this.#known;
+    const before = this.#applied;
     this.forget();
     await applyNft(transaction);
-    this.#present = new Set(wanted.keys());
-    for (const [family, model] of wanted) {
+    this.#present = new Set(desired.keys());
+    for (const [family, model] of desired) {
       const old = before.get(family);
-      this.#known.set(family, old?.model === model ? old : { model });
+      this.#applied.set(family, old?.model === model ? old : { model });
     }
   }
 
   /** Returns false, and invalidates the cache, if another program has changed a table. */
   async check(): Promise<boolean> {
-    let isAsMade = true;
-    for (const [family, known] of [...this.#known]) {
+    let isUnchanged = true;
+    for (const [family, applied] of [...this.#applied]) {
       const listing = await observeNftTable(nftTableOf(family, this.#name));
-      if (this.#known.get(family) !== known) {
+      if (this.#applied.get(family) !== applied) {
         continue;
       }
-      if (listing === undefined || (known.listing !== undefined && known.listing !== listing)) {
-        isAsMade = false;
+      if (listing === undefined || (applied.listing !== undefined && applied.listing !== listing)) {
+        isUnchanged = false;
       } else {
-        known.listing = listing;
+        applied.listing = listing;
       }
     }
-    if (!isAsMade) {
+    if (!isUnchanged) {
       this.forget();
     }
-    return isAsMade;
+    return isUnchanged;
   }
 
   async removeAll(): Promise<void> {
@@ -91,10 +91,10 @@ export class NftTables {
 
   #transaction(family: IpFamily, model: NftModel | undefined): string {
     const table = nftTableOf(family, this.#name);
-    const known = this.#known.get(family);
+    const applied = this.#applied.get(family);
     if (model === undefined) {
-      return known !== undefined || this.#present.has(family) ? renderNftRemoval(table) : '';
+      return applied !== undefined || this.#present.has(family) ? renderNftRemoval(table) : '';
     }
-    return known === undefined ? renderNftTable(table, model) : renderNftDelta(table, known.model, model);
+    return applied === undefined ? renderNftTable(table, model) : renderNftDelta(table, applied.model, model);
   }
 }

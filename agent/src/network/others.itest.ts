@@ -36,7 +36,7 @@ const inside = (at: TestHost, name: string, command: string): Promise<string> =>
 const ping = (address: string, waitSeconds = 5): string =>
   `busybox ping -c 1 -W ${String(waitSeconds)} ${address} >/dev/null 2>&1 && echo reached || echo lost`;
 
-const ask = (address: string, port: number): string =>
+const netcat = (address: string, port: number): string =>
   `timeout 2 busybox nc ${address} ${String(port)} </dev/null`;
 
 async function run(at: TestHost, input: Parameters<TestHost['run']>[0]): Promise<void> {
@@ -46,16 +46,16 @@ async function run(at: TestHost, input: Parameters<TestHost['run']>[0]): Promise
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Polls until the output is the expected one, and returns the elapsed time. */
-async function until(wanted: string, ask: () => Promise<string>): Promise<number> {
+async function until(expected: string, poll: () => Promise<string>): Promise<number> {
   const started = performance.now();
   for (;;) {
-    const answer = await ask();
-    const passedMs = performance.now() - started;
-    if (answer === wanted) {
-      return passedMs;
+    const output = await poll();
+    const elapsedMs = performance.now() - started;
+    if (output === expected) {
+      return elapsedMs;
     }
-    if (passedMs > 10_000) {
-      throw new Error(`still ${answer}, not ${wanted}`);
+    if (elapsedMs > 10_000) {
+      throw new Error(`still ${output}, not ${expected}`);
     }
     await pause(20);
   }
@@ -95,7 +95,7 @@ beforeAll(async () => {
     publications: [{ containerPort: 80, protocol: 'tcp', hostPort: 8080 }],
   });
   host.serve(ids.get('web') ?? '', process.execPath, [ECHO, '80', 'web']);
-  await until('web 127.0.0.1', () => inside(host, 'web', ask('127.0.0.1', 80)));
+  await until('web 127.0.0.1', () => inside(host, 'web', netcat('127.0.0.1', 80)));
 });
 
 afterAll(async () => {
@@ -188,9 +188,9 @@ describe.each(Object.entries(FIREWALLS))('a firewall that blocks by its %s', (_,
   const table = /add table (.*)/.exec(rules)?.[1] ?? '';
   /** Connects to the published port from the client address `source`. */
   const published = (source: string): Promise<string> =>
-    hosts.client(`ip route replace 10.88.0.1 dev eth0 src ${source}; ${ask('10.88.0.1', 8080)}`);
+    hosts.client(`ip route replace 10.88.0.1 dev eth0 src ${source}; ${netcat('10.88.0.1', 8080)}`);
 
-  async function expectAllWays(): Promise<void> {
+  async function expectAllPaths(): Promise<void> {
     await until('web 10.88.0.200', () => published('10.88.0.200'));
     expect(await inside(host, 'web', ping('10.88.0.200'))).toBe('reached');
     expect(await inside(host, 'near', ping('10.88.0.200'))).toBe('reached');
@@ -209,10 +209,10 @@ describe.each(Object.entries(FIREWALLS))('a firewall that blocks by its %s', (_,
         'ip neighbour replace 10.77.0.2 lladdr 02:00:00:00:00:02 dev lan',
     );
     expect(await load(rules)).toBe('');
-    await expectAllWays();
+    await expectAllPaths();
     // Traffic stays blocked if the administrator denies it or our own rules do not allow it.
     expect(await published('10.88.0.201')).toBe('');
-    expect(await hosts.client(ask('172.17.0.2', 80))).not.toContain('web');
+    expect(await hosts.client(netcat('172.17.0.2', 80))).not.toContain('web');
     const sent = (): Promise<string> => host.shell('cat /sys/class/net/lan/statistics/tx_packets');
     const before = await sent();
     expect(await hosts.client(ping('10.77.0.2', 1))).toBe('lost');
@@ -222,13 +222,13 @@ describe.each(Object.entries(FIREWALLS))('a firewall that blocks by its %s', (_,
 
   test('accepts container traffic after a reload', async () => {
     expect(await load(rules, `delete table ${table}`)).toBe('');
-    await expectAllWays();
+    await expectAllPaths();
     expect(await load(rules, 'flush ruleset')).toBe('');
-    await expectAllWays();
+    await expectAllPaths();
     await host.crash();
     expect(await load(rules, `delete table ${table}`)).toBe('');
     await host.start();
-    await expectAllWays();
+    await expectAllPaths();
     expect(await published('10.88.0.201')).toBe('');
   });
 
@@ -254,8 +254,8 @@ describe('a firewall that needs manual configuration', () => {
 
   test('is reported while it blocks traffic from other hosts', async () => {
     await load(closedInput);
-    const wanted = 'drops overlay network traffic';
-    await until('true', async () => String((await problems()).includes(wanted)));
+    const expected = 'drops overlay network traffic';
+    await until('true', async () => String((await problems()).includes(expected)));
     expect(await problems()).toMatch(/"inet wall incoming".*UDP port 4789.*TCP port 2377/);
     await host.shell('nft add rule inet wall incoming udp dport 4789 accept');
     await until('', problems);

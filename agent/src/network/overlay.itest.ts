@@ -94,20 +94,22 @@ async function start(
 }
 
 function inside(name: string, command: string): Promise<string> {
-  const place = ids.get(name);
-  return place === undefined ? Promise.reject(new Error(name)) : place.host.inside(place.id, command);
+  const container = ids.get(name);
+  return container === undefined
+    ? Promise.reject(new Error(name))
+    : container.host.inside(container.id, command);
 }
 
 /** A reply may take seconds under load. Callers that expect none wait only one second. */
 const ping = (address: string, waitSeconds = 5): string =>
   `busybox ping -c 1 -W ${String(waitSeconds)} ${address} >/dev/null 2>&1 && echo reached || echo lost`;
-const ask = (address: string, port = 80): string =>
+const netcat = (address: string, port = 80): string =>
   `timeout 8 busybox nc ${address} ${String(port)} </dev/null`;
 
 const RESPONDER = fileURLToPath(new URL('./testing/dns-responder.mjs', import.meta.url));
 const CLIENT = fileURLToPath(new URL('./testing/flow-client.mjs', import.meta.url));
 const PORT = 7000;
-const talking = (protocol: string, address: string, durationMs: number, localPort = 0) =>
+const flowCommand = (protocol: string, address: string, durationMs: number, localPort = 0) =>
   `${process.execPath} ${CLIENT} ${protocol} ${address} ${String(PORT)} ${String(durationMs)} ${String(localPort)}`;
 const EVENTUALLY = { timeout: 30_000 };
 
@@ -119,7 +121,7 @@ function openFlow(
   localPort = 0,
 ) {
   const control = mkdtempSync(join(tmpdir(), 'skep-flow-'));
-  const ended = run(`${talking(protocol, address, 60_000, localPort)} ${control}`);
+  const ended = run(`${flowCommand(protocol, address, 60_000, localPort)} ${control}`);
   const stop = (): Promise<string> => {
     writeFileSync(join(control, 'stop'), '');
     return ended;
@@ -153,8 +155,8 @@ beforeAll(async () => {
   await start('shut1', 1, { inner: '10.0.3.11' });
   await start('shut3', 3, { inner: '10.0.3.13' });
   for (const name of ['web1', 'web2']) {
-    const place = ids.get(name);
-    place?.host.serve(place.id, process.execPath, [ECHO, '80', name]);
+    const container = ids.get(name);
+    container?.host.serve(container.id, process.execPath, [ECHO, '80', name]);
   }
   await push();
   // Wait until the servers respond on their loopback.
@@ -205,7 +207,7 @@ describe('overlay networks', () => {
   test('an internal network has no external connectivity', async () => {
     expect(await inside('shut1', ping('10.0.3.13'))).toBe('reached');
     expect(await inside('shut1', ping('10.88.0.200', 1))).toBe('lost');
-    expect(await inside('shut1', ask('10.88.0.1', 8080))).not.toMatch(/web/);
+    expect(await inside('shut1', netcat('10.88.0.1', 8080))).not.toMatch(/web/);
   });
 
   test('other networks reach the outside through masquerading', async () => {
@@ -216,14 +218,14 @@ describe('overlay networks', () => {
 
 describe('service VIPs', () => {
   test('balance over all tasks, including hairpin connections', async () => {
-    const answers = new Set<string>();
+    const responses = new Set<string>();
     for (let round = 0; round < 24; round += 1) {
-      answers.add(await inside('tool', ask('10.0.1.2')));
+      responses.add(await inside('tool', netcat('10.0.1.2')));
     }
-    expect([...answers].sort()).toEqual(['web1 10.0.1.13', 'web2 10.0.1.13']);
+    expect([...responses].sort()).toEqual(['web1 10.0.1.13', 'web2 10.0.1.13']);
     const own = new Set<string>();
     for (let round = 0; round < 24; round += 1) {
-      own.add((await inside('web1', ask('10.0.1.2'))).split(' ')[0] ?? '');
+      own.add((await inside('web1', netcat('10.0.1.2'))).split(' ')[0] ?? '');
     }
     expect([...own].sort()).toEqual(['web1', 'web2']);
   });
@@ -243,8 +245,8 @@ describe('service VIPs', () => {
 
   test("can serve as a container's resolver", async () => {
     for (const name of ['web1', 'web2']) {
-      const place = ids.get(name);
-      place?.host.serve(place.id, process.execPath, [RESPONDER, '192.0.2.53']);
+      const container = ids.get(name);
+      container?.host.serve(container.id, process.execPath, [RESPONDER, '192.0.2.53']);
     }
     await start('asker', 3, { front: '10.0.1.14' }, ['10.0.1.2']);
     await push();
@@ -258,7 +260,7 @@ describe('service VIPs', () => {
     endpoints = endpoints.map((endpoint) => ({ ...endpoint, isServing: endpoint.taskId !== 'web1' }));
     await push();
     for (let round = 0; round < 12; round += 1) {
-      expect(await inside('tool', ask('10.0.1.2'))).toBe('web2 10.0.1.13');
+      expect(await inside('tool', netcat('10.0.1.2'))).toBe('web2 10.0.1.13');
     }
     endpoints = before;
     await push();
@@ -270,7 +272,7 @@ describe('routing mesh', () => {
     'preserves the address of an external client that connects to host %i',
     async (number) => {
       for (let round = 0; round < 8; round += 1) {
-        expect(await hosts.client(ask(`10.88.0.${String(number)}`, 8080))).toMatch(
+        expect(await hosts.client(netcat(`10.88.0.${String(number)}`, 8080))).toMatch(
           /^web[12] 10\.88\.0\.200$/,
         );
       }
@@ -279,33 +281,34 @@ describe('routing mesh', () => {
 
   test('prefers a task on the entry host', async () => {
     for (let round = 0; round < 8; round += 1) {
-      expect(await hosts.client(ask('10.88.0.1', 8080))).toBe('web1 10.88.0.200');
+      expect(await hosts.client(netcat('10.88.0.1', 8080))).toBe('web1 10.88.0.200');
     }
   });
 
   test.each([1, 3])('host %i reaches the port on its own address and on 127.0.0.1', async (number) => {
     const host = hosts.host(number);
-    expect(await host.shell(ask(host.address, 8080))).toMatch(/^web[12] 10\.88\.0\./);
-    expect(await host.shell(ask('127.0.0.1', 8080))).toMatch(/^web[12] /);
+    expect(await host.shell(netcat(host.address, 8080))).toMatch(/^web[12] 10\.88\.0\./);
+    expect(await host.shell(netcat('127.0.0.1', 8080))).toMatch(/^web[12] /);
   });
 
   test('containers reach it by the address of any host', async () => {
     for (const number of [1, 2, 3]) {
-      expect(await inside('tool', ask(`10.88.0.${String(number)}`, 8080))).toMatch(/^web[12] 10\./);
-      expect(await inside('web2', ask(`10.88.0.${String(number)}`, 8080))).toMatch(/^web[12] 10\./);
-      expect(await inside('other', ask(`10.88.0.${String(number)}`, 8080))).toMatch(/^web[12] 10\./);
+      expect(await inside('tool', netcat(`10.88.0.${String(number)}`, 8080))).toMatch(/^web[12] 10\./);
+      expect(await inside('web2', netcat(`10.88.0.${String(number)}`, 8080))).toMatch(/^web[12] 10\./);
+      expect(await inside('other', netcat(`10.88.0.${String(number)}`, 8080))).toMatch(/^web[12] 10\./);
     }
   });
 });
 
 describe('established flows', () => {
   const LINES = fileURLToPath(new URL('./testing/line-server.mjs', import.meta.url));
-  const talk = (protocol: string) => openFlow((command) => inside('tool', command), protocol, '10.0.1.2');
+  const openVipFlow = (protocol: string) =>
+    openFlow((command) => inside('tool', command), protocol, '10.0.1.2');
 
   beforeAll(async () => {
     for (const name of ['web1', 'web2']) {
-      const place = ids.get(name);
-      place?.host.serve(place.id, process.execPath, [LINES, String(PORT), name]);
+      const container = ids.get(name);
+      container?.host.serve(container.id, process.execPath, [LINES, String(PORT), name]);
       const listening = `ss -Hltun sport = :${String(PORT)} | wc -l`;
       await vi.waitFor(async () => expect(await inside(name, listening)).toBe('2'), EVENTUALLY);
     }
@@ -313,7 +316,7 @@ describe('established flows', () => {
 
   test('over UDP fail over as soon as their task stops serving', async () => {
     await serving('web2', false);
-    const flow = talk('udp');
+    const flow = openVipFlow('udp');
     await flow.reaches('web1');
     await serving('web2', true);
     await serving('web1', false);
@@ -325,7 +328,7 @@ describe('established flows', () => {
   test('over TCP stay with their task while it exists, and are reset when it is gone', async () => {
     const before = endpoints;
     await serving('web2', false);
-    const flow = talk('tcp');
+    const flow = openVipFlow('tcp');
     await flow.reaches('web1');
     await serving('web2', true);
     await serving('web1', false);
@@ -345,15 +348,17 @@ describe('established flows', () => {
       await serving('web2', false);
       const addresses = hosts.all.map(({ address }) => address);
       for (const round of ['at once', 'again']) {
-        const talked = addresses.map((address) => hosts.client(talking(protocol, address, 1500, 41_000)));
-        expect(await Promise.all(talked), round).toEqual(addresses.map(() => 'web1 time'));
+        const outputs = addresses.map((address) =>
+          hosts.client(flowCommand(protocol, address, 1500, 41_000)),
+        );
+        expect(await Promise.all(outputs), round).toEqual(addresses.map(() => 'web1 time'));
       }
       await serving('web2', true);
     },
   );
 
   /** Counts the packets from `tool` to the line servers that passed through netfilter. */
-  const seen = async (host = 2): Promise<number> =>
+  const countFiltered = async (host = 2): Promise<number> =>
     Number(
       await hosts.host(host).shell("nft list table ip watch | sed -n 's/.*packets \\([0-9]*\\).*/\\1/p'"),
     );
@@ -378,17 +383,17 @@ describe('established flows', () => {
     await watch('accept', 1);
     await watch('accept');
     const [web1, web2] = [await received('web1'), await received('web2')];
-    const ways = ['tcp 10.0.1.11', 'udp 10.0.1.11', 'tcp 10.0.1.12'].map((way) => way.split(' '));
-    const talked = ways.map(([protocol = '', address = '']) =>
-      inside('tool', talking(protocol, address, 3000)),
+    const targets = ['tcp 10.0.1.11', 'udp 10.0.1.11', 'tcp 10.0.1.12'].map((target) => target.split(' '));
+    const outputs = targets.map(([protocol = '', address = '']) =>
+      inside('tool', flowCommand(protocol, address, 3000)),
     );
-    expect(await Promise.all(talked)).toEqual(['web1 time', 'web1 time', 'web2 time']);
+    expect(await Promise.all(outputs)).toEqual(['web1 time', 'web1 time', 'web2 time']);
     expect((await received('web1')) - web1).toBeGreaterThan(80);
     expect((await received('web2')) - web2).toBeGreaterThan(40);
-    expect(await seen()).toBeGreaterThan(6);
-    expect(await seen()).toBeLessThan(60);
-    expect(await seen(1)).toBeGreaterThan(4);
-    expect(await seen(1)).toBeLessThan(40);
+    expect(await countFiltered()).toBeGreaterThan(6);
+    expect(await countFiltered()).toBeLessThan(60);
+    expect(await countFiltered(1)).toBeGreaterThan(4);
+    expect(await countFiltered(1)).toBeLessThan(40);
     const open = `grep -c "ESTABLISHED src=10.0.1.13 .*dport=${String(PORT)}" /proc/net/nf_conntrack || true`;
     await expect.poll(() => hosts.host(2).shell(open), { timeout: 5000 }).toBe('0');
   });
@@ -397,9 +402,9 @@ describe('established flows', () => {
     await watch('accept');
     const flow = openFlow((command) => inside('tool', command), 'udp', '10.0.1.11');
     await flow.reaches('web1');
-    await expect.poll(() => seen(), EVENTUALLY).toBeGreaterThan(1);
+    await expect.poll(() => countFiltered(), EVENTUALLY).toBeGreaterThan(1);
     await watch('drop');
-    await expect.poll(() => seen(), { timeout: 6000 }).toBeGreaterThan(20);
+    await expect.poll(() => countFiltered(), { timeout: 6000 }).toBeGreaterThan(20);
     expect(await flow.stop()).toBe('web1 time');
   });
 
@@ -413,7 +418,7 @@ describe('established flows', () => {
       'ip address add 10.0.1.12/32 dev eth0; ip route add 10.0.1.11 via 10.0.1.1 src 10.0.1.12',
     );
     const [sentBefore, receivedBefore] = [await sent('web2'), await received('web1')];
-    expect(await inside('tool', talking('udp', '10.0.1.11', 2000, 41_001))).toBe('time');
+    expect(await inside('tool', flowCommand('udp', '10.0.1.11', 2000, 41_001))).toBe('time');
     const [receivedAfter, sentAfter] = [await received('web1'), await sent('web2')];
     // web1 must receive the packets of the real flow, but not the neighbour's 40.
     expect(receivedAfter - receivedBefore - (sentAfter - sentBefore)).toBeLessThan(10);
@@ -435,11 +440,11 @@ describe('network isolation', () => {
         'nothing',
       );
       // Published ports stay reachable from every network.
-      expect(await inside(name, ask('10.88.0.2', 8080))).toMatch(/^web[12] 10\./);
+      expect(await inside(name, netcat('10.88.0.2', 8080))).toMatch(/^web[12] 10\./);
     }
     for (const name of ['lone', 'near']) {
-      const place = ids.get(name);
-      await place?.host.remove(place.id);
+      const container = ids.get(name);
+      await container?.host.remove(container.id);
       ids.delete(name);
     }
     endpoints = before;
@@ -455,11 +460,11 @@ describe('network isolation', () => {
     await push();
     const attempts =
       'for i in $(seq 20); do timeout 2 busybox nc 10.0.1.2 80 </dev/null 2>&1; done | sort | uniq -c';
-    const answers = await Promise.all(['tool', 'web1'].map((name) => inside(name, attempts)));
+    const responses = await Promise.all(['tool', 'web1'].map((name) => inside(name, attempts)));
     endpoints = before;
     await push();
-    for (const answer of answers) {
-      expect(answer).toMatch(/^ *20 .*Connection refused$/);
+    for (const response of responses) {
+      expect(response).toMatch(/^ *20 .*Connection refused$/);
     }
   });
 
@@ -497,7 +502,7 @@ describe('restart and removal', () => {
     await host.untilWritten({ endpoints });
     await host.crash();
     expect(await inside('web2', ping('10.0.1.11'))).toBe('reached');
-    expect(await hosts.client(ask('10.88.0.2', 8080))).toBe('web2 10.88.0.200');
+    expect(await hosts.client(netcat('10.88.0.2', 8080))).toBe('web2 10.88.0.200');
     await host.start();
     expect(await listing(host)).toBe(before);
     expect((await host.call('stats', null)).problems).toEqual([]);
@@ -520,7 +525,7 @@ describe('restart and removal', () => {
 
   test('keeps connections when adopting tasks of a version without conntrack zones per entry host', async () => {
     const host = hosts.host(1);
-    const isToldApart = (): Promise<string> =>
+    const countZoned = (): Promise<string> =>
       host.shell('nft list set ip skep told_apart | grep -c 10.0.0.11 || true');
     await serving('web2', false);
     await host.untilWritten({ endpoints });
@@ -534,7 +539,7 @@ describe('restart and removal', () => {
     // Time for a reset to arrive, if the restart has broken the connection.
     await pause(1000);
     expect(await flow.stop()).toBe('web1 time');
-    expect(await isToldApart()).toBe('0');
+    expect(await countZoned()).toBe('0');
     await serving('web2', true);
   });
 

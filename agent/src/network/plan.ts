@@ -39,9 +39,9 @@ export interface NetworkPlan {
 }
 
 /** Computes the desired kernel state of this host's networks. Pure and deterministic. */
-export function planNetworks(given: PlanInput): NetworkPlan {
+export function planNetworks(rawInput: PlanInput): NetworkPlan {
   const problems: string[] = [];
-  const input = withUsableIpv6(withHostSideOnly(given), problems);
+  const input = withUsableIpv6(withHostSideOnly(rawInput), problems);
   const hasIpv6 = input.localNetworks.some(({ ipv6 }) => ipv6 !== undefined);
   const overlays = activeOverlays(input, problems);
   const objects: KernelObject[] = [
@@ -112,9 +112,9 @@ function ipv6Objects({ host }: PlanInput): KernelObject[] {
 
 /** MTU of an overlay network's devices, from its driver option or the underlay. */
 export function overlayMtu(network: WireNetwork, underlayMtu: number): number {
-  const wanted = Number(network.driverOpts?.['com.docker.network.driver.mtu'] ?? Number.NaN);
-  return Number.isInteger(wanted) && wanted >= 576 && wanted <= 65_535
-    ? wanted
+  const requested = Number(network.driverOpts?.['com.docker.network.driver.mtu'] ?? Number.NaN);
+  return Number.isInteger(requested) && requested >= 576 && requested <= 65_535
+    ? requested
     : underlayMtu - VXLAN_OVERHEAD_BYTES;
 }
 
@@ -238,7 +238,7 @@ function overlayObjects(input: PlanInput, overlay: ActiveOverlay): KernelObject[
       device,
     },
     ...(network.isIngress ? [routeLocalnet(device)] : []),
-    ...shortcutObjects(input, overlay),
+    ...fastPathObjects(input, overlay),
     ...overlay.subnets.flatMap(({ subnet, gateway }): KernelObject[] => [
       { kind: 'address', device, address: `${gateway}/32` },
       { kind: 'route', table, destination: subnet, type: 'unreachable' },
@@ -267,7 +267,7 @@ function overlayObjects(input: PlanInput, overlay: ActiveOverlay): KernelObject[
 /**
  * Ingress has no fast path: mesh connections may differ only by entry host, which only the slow path can distinguish.
  */
-function shortcutObjects({ host, naming }: PlanInput, overlay: ActiveOverlay): KernelObject[] {
+function fastPathObjects({ host, naming }: PlanInput, overlay: ActiveOverlay): KernelObject[] {
   if (!host.hasShortcuts || overlay.network.isIngress) {
     return [];
   }

@@ -18,12 +18,12 @@ afterEach(() => {
 
 /** Starts a server that echoes its input in upper case after EOF. */
 async function upperCaser(): Promise<number> {
-  const made = createServer({ allowHalfOpen: true }, (socket) => {
-    void text(socket).then((said) => socket.end(said.toUpperCase()));
+  const created = createServer({ allowHalfOpen: true }, (socket) => {
+    void text(socket).then((input) => socket.end(input.toUpperCase()));
   });
-  server = made;
-  await new Promise<void>((resolve) => made.listen(0, '127.0.0.1', resolve));
-  return (made.address() as AddressInfo).port;
+  server = created;
+  await new Promise<void>((resolve) => created.listen(0, '127.0.0.1', resolve));
+  return (created.address() as AddressInfo).port;
 }
 
 /** Listens on a free loopback port. */
@@ -40,9 +40,9 @@ function listen(): { readonly fd: number; readonly port: number } {
   }
 }
 
-function ask(port: number, words: string): Promise<string> {
+function request(port: number, payload: string): Promise<string> {
   const socket = connect({ host: '127.0.0.1', port, allowHalfOpen: true });
-  socket.end(words);
+  socket.end(payload);
   return text(socket);
 }
 
@@ -50,12 +50,12 @@ test('relays both directions, also after the client half-closes', async () => {
   const port = await upperCaser();
   const { fd, port: published } = listen();
   relay = new TcpRelay(fd, () => ({ address: '127.0.0.1', port }));
-  const words = 'hello '.repeat(100_000);
-  expect(await ask(published, words)).toBe(words.toUpperCase());
+  const payload = 'hello '.repeat(100_000);
+  expect(await request(published, payload)).toBe(payload.toUpperCase());
 });
 
 test('closes the connection if there is no target', async () => {
   const { fd, port } = listen();
   relay = new TcpRelay(fd, () => undefined);
-  await expect(ask(port, 'hello').catch(() => '')).resolves.toBe('');
+  await expect(request(port, 'hello').catch(() => '')).resolves.toBe('');
 });

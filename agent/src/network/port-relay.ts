@@ -26,8 +26,8 @@ export class TcpRelay {
   /** @param fd a listening socket, which is closed with the relay. */
   constructor(fd: number, target: () => RelayTarget | undefined) {
     this.#target = target;
-    this.#server = createServer({ allowHalfOpen: true, noDelay: true, keepAlive: true }, (near) => {
-      this.#carry(near);
+    this.#server = createServer({ allowHalfOpen: true, noDelay: true, keepAlive: true }, (client) => {
+      this.#proxy(client);
     });
     // A failed accept affects one connection. The port stays open.
     this.#server.on('error', () => undefined);
@@ -42,16 +42,16 @@ export class TcpRelay {
     }
   }
 
-  #carry(near: Socket): void {
+  #proxy(client: Socket): void {
     const target = this.#target();
     if (target === undefined || this.#sockets.size >= 2 * CONNECTIONS_MAX) {
-      near.destroy();
+      client.destroy();
       return;
     }
-    const far = connect({ host: target.address, port: target.port, allowHalfOpen: true, noDelay: true });
+    const upstream = connect({ host: target.address, port: target.port, allowHalfOpen: true, noDelay: true });
     for (const [one, other] of [
-      [near, far],
-      [far, near],
+      [client, upstream],
+      [upstream, client],
     ] as const) {
       this.#sockets.add(one);
       one.pipe(other);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { SharedPass } from './shared-pass.ts';
+import { CoalescingRunner } from './shared-pass.ts';
 
 /** A job whose passes finish on demand. Records the maximum concurrency. */
 class Job {
@@ -9,14 +9,14 @@ class Job {
   running = 0;
   mostAtOnce = 0;
 
-  readonly pass = new SharedPass(async () => {
+  readonly pass = new CoalescingRunner(async () => {
     this.started += 1;
     this.running += 1;
     this.mostAtOnce = Math.max(this.mostAtOnce, this.running);
-    const turn = Promise.withResolvers<undefined>();
-    this.pending.push(turn as PromiseWithResolvers<void>);
+    const completion = Promise.withResolvers<undefined>();
+    this.pending.push(completion as PromiseWithResolvers<void>);
     try {
-      await turn.promise;
+      await completion.promise;
     } finally {
       this.running -= 1;
     }
@@ -70,10 +70,10 @@ describe('coalescing runner', () => {
     const job = new Job();
     const first = job.pass.run();
     const second = job.pass.run();
-    const refused = expect(second).rejects.toMatchObject({ code: 'cancelled', message: 'it is closed' });
+    const cancelled = expect(second).rejects.toMatchObject({ code: 'cancelled', message: 'it is closed' });
     const closed = job.pass.close();
     job.end();
-    await Promise.all([first, closed, refused]);
+    await Promise.all([first, closed, cancelled]);
     await expect(job.pass.run()).rejects.toMatchObject({ code: 'cancelled' });
     expect(job.started).toBe(1);
   });

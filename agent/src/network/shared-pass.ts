@@ -4,7 +4,7 @@ import { SwarmError } from '@skep/kernel';
  * Runs a job one pass at a time. Calls during a pass share the next one, so each caller gets a pass that started after
  * its call, and a burst of calls costs two passes.
  */
-export class SharedPass {
+export class CoalescingRunner {
   readonly #job: () => Promise<void>;
   readonly #closedReason: string;
   #running: Promise<void> | undefined;

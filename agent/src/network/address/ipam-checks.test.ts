@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { checkPools } from './ipam-checks.ts';
 import type { PoolSpec } from './ipam-checks.ts';
 
-const faults = (...pools: PoolSpec[]): string => {
+const errors = (...pools: PoolSpec[]): string => {
   try {
     checkPools(pools);
     return '';
@@ -14,7 +14,7 @@ const faults = (...pools: PoolSpec[]): string => {
 
 test('accepts valid pools and pools without a subnet', () => {
   expect(
-    faults(
+    errors(
       { subnet: '10.0.0.0/16', gateway: '10.0.0.1', range: '10.0.5.0/24', auxiliary: { a: '10.0.0.9' } },
       { subnet: 'fd00::/64', gateway: 'fd00::1', range: 'fd00::/80' },
       { gateway: '10.0.0.1' },
@@ -51,11 +51,11 @@ test.each([
     "invalid auxiliary address nas: parent subnet 10.0.0.0/24 doesn't contain this address",
   ],
 ])("rejects %j with Docker's message", (pool, message) => {
-  expect(faults(pool)).toBe(message);
+  expect(errors(pool)).toBe(message);
 });
 
 test('reports all errors at once', () => {
-  expect(faults({ subnet: 'x' }, { subnet: '10.0.0.0/24', gateway: 'y' }).split('\n')).toEqual([
+  expect(errors({ subnet: 'x' }, { subnet: '10.0.0.0/24', gateway: 'y' }).split('\n')).toEqual([
     '* invalid subnet x: invalid CIDR block notation',
     '* invalid gateway y: invalid address',
   ]);

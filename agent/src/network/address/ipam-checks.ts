@@ -25,10 +25,10 @@ const FAMILY_NAME: Readonly<Record<IpFamily, string>> = { 4: 'IPv4', 6: 'IPv6' }
  * @throws SwarmError `invalid_argument`.
  */
 export function checkPools(pools: readonly PoolSpec[]): void {
-  const faults = pools.flatMap((pool) => (pool.subnet === undefined ? [] : faultsOf(pool, pool.subnet)));
-  if (faults.length > 0) {
-    const separator = faults.length > 1 ? '\n* ' : '\n';
-    throw new SwarmError('invalid_argument', ['invalid network config:', ...faults].join(separator));
+  const errors = pools.flatMap((pool) => (pool.subnet === undefined ? [] : poolErrors(pool, pool.subnet)));
+  if (errors.length > 0) {
+    const separator = errors.length > 1 ? '\n* ' : '\n';
+    throw new SwarmError('invalid_argument', ['invalid network config:', ...errors].join(separator));
   }
 }
 
@@ -37,7 +37,7 @@ export function familyOf({ subnet }: PoolSpec): IpFamily | undefined {
   return subnet === undefined ? undefined : parsePrefix(subnet)?.family;
 }
 
-function faultsOf(pool: PoolSpec, text: string): string[] {
+function poolErrors(pool: PoolSpec, text: string): string[] {
   const prefix = parsePrefix(text);
   if (prefix === undefined) {
     return [`invalid subnet ${text.slice(0, 80)}: invalid CIDR block notation`];
@@ -47,23 +47,23 @@ function faultsOf(pool: PoolSpec, text: string): string[] {
     ...Object.entries(pool.auxiliary ?? {}).map(([name, aux]) => [`auxiliary address ${name}`, aux] as const),
   ];
   return [
-    ...unmasked('subnet', text, prefix),
-    ...(pool.range === undefined ? [] : rangeFaults(pool.range, prefix)),
+    ...hostBitErrors('subnet', text, prefix),
+    ...(pool.range === undefined ? [] : rangeErrors(pool.range, prefix)),
     ...named.flatMap(([what, one]) => {
-      const reason = addressFault(one, prefix);
+      const reason = addressError(one, prefix);
       return reason === undefined ? [] : [`invalid ${what.slice(0, 120)}: ${reason}`];
     }),
   ];
 }
 
 /** Reports a CIDR that has host bits set. */
-function unmasked(what: string, text: string, prefix: IpPrefix): string[] {
+function hostBitErrors(what: string, text: string, prefix: IpPrefix): string[] {
   return parseIp(text.split('/')[0] ?? '')?.value === prefix.first
     ? []
     : [`invalid ${what} ${text}: it should be ${formatPrefix(prefix)}`];
 }
 
-function rangeFaults(text: string, subnet: IpPrefix): string[] {
+function rangeErrors(text: string, subnet: IpPrefix): string[] {
   const prefix = parsePrefix(text);
   if (prefix === undefined) {
     return [`invalid ip-range ${text.slice(0, 80)}: invalid CIDR block notation`];
@@ -76,14 +76,14 @@ function rangeFaults(text: string, subnet: IpPrefix): string[] {
     ...(prefix.prefixLength < subnet.prefixLength
       ? [`${invalid} CIDR block is bigger than its parent subnet ${formatPrefix(subnet)}`]
       : []),
-    ...unmasked('ip-range', text, prefix),
+    ...hostBitErrors('ip-range', text, prefix),
     ...(overlapsPrefix(subnet, prefix)
       ? []
       : [`${invalid} parent subnet ${formatPrefix(subnet)} doesn't contain ip-range`]),
   ];
 }
 
-function addressFault(text: string, subnet: IpPrefix): string | undefined {
+function addressError(text: string, subnet: IpPrefix): string | undefined {
   const address = parseIp(text);
   if (address === undefined) {
     return 'invalid address';

@@ -72,25 +72,29 @@ describe.each([
   { pool: { subnet: 'fd00:7::/125', gateway: 'fd00:7::1' }, family: 6, free: 6, range: 'fd00:7::4/126' },
 ])('container addresses, IPv$family', ({ pool, family, free, range }) => {
   const at = (last: number): string => pool.gateway.replace(/1$/, String(last));
-  const wish = { networkName: 'n', pool, taken: new Set<string>() };
+  const addressRequest = { networkName: 'n', pool, taken: new Set<string>() };
 
   test('are the lowest free ones until none is left', () => {
     const taken = new Set<string>();
     for (let round = 0; round < free; round += 1) {
-      taken.add(chooseAddress({ ...wish, taken }));
+      taken.add(chooseAddress({ ...addressRequest, taken }));
     }
     expect([...taken]).toEqual(Array.from({ length: free }, (_, index) => at(index + 2)));
-    expect(() => chooseAddress({ ...wish, taken })).toThrow(`no free address left in ${pool.subnet}`);
+    expect(() => chooseAddress({ ...addressRequest, taken })).toThrow(
+      `no free address left in ${pool.subnet}`,
+    );
   });
 
   test('come from the range and skip auxiliary addresses', () => {
-    expect(chooseAddress({ ...wish, pool: { ...pool, range } })).toBe(at(4));
-    expect(chooseAddress({ ...wish, pool: { ...pool, range, auxiliary: { nas: at(4) } } })).toBe(at(5));
+    expect(chooseAddress({ ...addressRequest, pool: { ...pool, range } })).toBe(at(4));
+    expect(chooseAddress({ ...addressRequest, pool: { ...pool, range, auxiliary: { nas: at(4) } } })).toBe(
+      at(5),
+    );
   });
 
   test('are the requested ones, unless in use or outside the subnet', () => {
     const taken = new Set([at(3)]);
-    const wanted = (address: string): string => chooseAddress({ ...wish, taken, wanted: address });
+    const wanted = (address: string): string => chooseAddress({ ...addressRequest, taken, wanted: address });
     expect(wanted(at(5).toUpperCase())).toBe(at(5));
     for (const used of [at(1), at(3), family === 4 ? '10.0.0.0' : 'fd00:7::', family === 4 ? at(7) : at(1)]) {
       expect(() => wanted(used)).toThrow(/already in use/);
