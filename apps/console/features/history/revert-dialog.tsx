@@ -26,12 +26,12 @@ const PAGES_MAX = 10;
 
 interface RevertDialogProps {
   readonly revertible: Exclude<Revertible, { readonly kind: 'stack' }>;
-  /** Of the object, as the record has it. */
+  /** Name of the object in the audit entry. */
   readonly name: string;
   readonly onClose: () => void;
 }
 
-/** The inverse of a change on record, merged with what happened since: first the plan, then the button that applies it. */
+/** Dialog that previews and applies the inverse of an audited change, merged with later changes. */
 export function RevertDialog({ revertible, name, onClose }: RevertDialogProps) {
   return revertible.kind === 'service' ? (
     <ServiceRevert {...revertible} name={name} onClose={onClose} />
@@ -43,7 +43,7 @@ export function RevertDialog({ revertible, name, onClose }: RevertDialogProps) {
 type PartProps<K extends Revertible['kind']> = Omit<RevertDialogProps, 'revertible'> &
   Omit<Extract<Revertible, { readonly kind: K }>, 'kind'>;
 
-/** What the entry changed in the service's spec; undefined when the history has not both sides of it. */
+/** Returns the service spec before and after a log entry, or undefined if the history lacks either revision. */
 async function findChange(
   service: string,
   logIndex: number,

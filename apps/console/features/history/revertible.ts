@@ -5,7 +5,7 @@ import type { Availability } from '../undo/inverse.ts';
 
 export type AuditEntry = ResponseOf<'listAudit'>['items'][number];
 
-/** What takes the change of an entry back, as far as the record has what that needs. */
+/** The data needed to revert an audit entry. */
 export type Revertible =
   | { readonly kind: 'service'; readonly id: string; readonly logIndex: number }
   | {
@@ -16,10 +16,10 @@ export type Revertible =
     }
   | { readonly kind: 'stack'; readonly name: string };
 
-/** Changes of a spec, whose versions are in the history. A restart changes nothing that could go back. */
+/** Actions that create a service revision. A restart changes nothing that could be reverted. */
 const OF_SPEC: ReadonlySet<string> = new Set(['service.update', 'service.scale', 'service.rollback']);
 
-/** Undefined for what was refused, and for what cannot be taken back from here. */
+/** Returns undefined if the request did not succeed or the console cannot revert it. */
 export function revertibleOf(
   entry: Pick<AuditEntry, 'action' | 'outcome' | 'target' | 'detail' | 'detailParts' | 'logIndex'>,
 ): Revertible | undefined {

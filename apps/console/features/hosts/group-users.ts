@@ -2,7 +2,7 @@ import type { HostUserView } from '@skep/contract';
 
 type User = HostUserView & { readonly nodeId: string };
 
-/** A service with all of its containers, or one container that is of none. */
+/** All containers of one service, or one standalone container. */
 export interface UserGroup {
   readonly key: string;
   readonly name: string;
@@ -14,7 +14,7 @@ export interface UserGroup {
   readonly count: number;
 }
 
-/** Those that run first, then by name. */
+/** Groups containers by service. Running groups come first, then groups sort by name. */
 export function groupUsers(users: readonly User[]): readonly UserGroup[] {
   const byService = Map.groupBy(users, (user) => user.serviceId ?? user.containerId);
   return [...byService]

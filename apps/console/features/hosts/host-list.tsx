@@ -13,7 +13,7 @@ import { Pending } from '../../ui/layout/states.tsx';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
-/** Hosts are asked by each request, and the stream does not tell when something changes on them. */
+/** Host resources are polled, because the live stream does not report their changes. */
 export const PACE_MS = 10_000;
 const NAMED_MAX = 5;
 
@@ -21,7 +21,7 @@ interface MissingProps {
   readonly missing: readonly MissingNode[];
 }
 
-/** Nodes whose things are not shown, each with the reason. */
+/** Banner that lists the nodes that returned no data, each with the reason. */
 export function MissingBanner({ missing }: MissingProps) {
   const t = useTranslations('hosts');
   if (missing.length === 0) {
@@ -46,7 +46,7 @@ export function MissingBanner({ missing }: MissingProps) {
   );
 }
 
-/** The same on a page, which has no margins of its own. */
+/** {@link MissingBanner} with page padding. */
 export function MissingNodes({ missing }: MissingProps) {
   return missing.length === 0 ? null : (
     <div className="px-4 pb-3 sm:px-6">
@@ -57,11 +57,11 @@ export function MissingNodes({ missing }: MissingProps) {
 
 interface HostListProps extends Omit<ComponentProps<typeof ListScreen>, 'isLoaded' | 'note'> {
   readonly asked: Polled<{ readonly missing: readonly MissingNode[]; readonly next?: string | undefined }>;
-  /** What it means that nobody answered. */
+  /** Error title shown if the request fails. */
   readonly failed: string;
 }
 
-/** A list of what is on the hosts: of those that answered, and with the others named. */
+/** Shows a list of host resources, and names the nodes that did not respond. */
 export function HostList({ asked, failed, ...screen }: HostListProps) {
   const t = useTranslations('hosts');
   const { data, error } = asked;

@@ -11,14 +11,14 @@ import { groupUsers } from './group-users.ts';
 const SHOWN_MAX = 3;
 
 interface HostUsersProps {
-  /** Containers, each with the node that it is on. */
+  /** Containers with their node ids. */
   readonly users: readonly (HostUserView & { readonly nodeId: string })[];
   readonly isWhole?: boolean;
-  /** What is said when there are none; in French an image is feminine, a volume is not. */
+  /** Text shown if there are no users. It is a prop because its French gender depends on the resource. */
   readonly unused?: string;
 }
 
-/** Who has an image or a volume: services once, however many tasks they have, and containers that are of none. */
+/** Lists the services and standalone containers that use an image or a volume. */
 export function HostUsers({ users, isWhole = false, unused }: HostUsersProps) {
   const t = useTranslations('hosts');
   const groups = groupUsers(users);

@@ -10,7 +10,7 @@ interface NodeResultsProps {
   readonly results: readonly (NodeResult & { readonly about?: string })[];
 }
 
-/** Where something could not be done, and why. */
+/** Lists the nodes on which an operation failed, each with its error. */
 export function NodeFailures({ results }: NodeResultsProps) {
   const t = useTranslations('hosts');
   const failed = results.filter(({ error }) => error !== undefined);

@@ -13,12 +13,12 @@ const PruneDialog = lazy(() =>
 );
 
 interface PruneButtonProps {
-  /** What the page is about, and the plan at first. */
+  /** Resource kind that is selected initially. */
   readonly kind: PruneItem['kind'];
   readonly onDone: () => void;
 }
 
-/** Leads to what nobody uses. Everybody may look: the plan changes nothing. */
+/** Button that opens the prune dialog. It needs no permission, because the plan is read-only. */
 export function PruneButton({ kind, onDone }: PruneButtonProps) {
   const t = useTranslations('hosts');
   const [isOpen, setOpen] = useState(false);

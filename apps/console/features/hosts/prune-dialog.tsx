@@ -28,7 +28,9 @@ interface PruneDialogProps {
   readonly onDone: () => void;
 }
 
-/** Shows what nobody uses and what it frees; then removes exactly that, if it is still unused. */
+/**
+ * Dialog that lists unused resources and the space they hold. It removes only the listed ones that are still unused.
+ */
 export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
   const t = useTranslations('hosts');
   const c = useTranslations('common');
@@ -46,7 +48,7 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
     volume: useBlocked('volume.write'),
   };
   const blocked = kinds.map((each) => forbidden[each]).find((reason) => reason !== undefined);
-  // What people gave a name they meant to keep: one click is too little to lose it by.
+  // Named volumes probably hold data, so their removal needs a typed confirmation.
   const [typed, setTyped] = useState('');
   const namedCount = isNamed ? items.filter((item) => item.kind === 'volume').length : 0;
   const unproven = namedCount > 0 && typed.trim() !== String(namedCount) ? t('proofFirst') : undefined;
@@ -61,7 +63,7 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
         done.push(...answer.items);
       }
     } finally {
-      // What went before a refusal is gone all the same.
+      // Report the earlier batches even if a later request fails.
       setTyped('');
       setResults(
         done.map((result) => ({ ...result, about: names.get(`${result.nodeId} ${result.id}`) ?? result.id })),

@@ -1,6 +1,6 @@
 import type { PruneItem } from '@skep/contract';
 
-/** What one request may remove. */
+/** Maximum number of items in one prune request. */
 export const PRUNE_ITEMS_MAX = 1000;
 
 export interface PruneGroup {
@@ -11,7 +11,7 @@ export interface PruneGroup {
 
 export const KINDS = ['container', 'image', 'volume'] as const;
 
-/** A plan by kind, what frees most first. */
+/** Groups a plan by kind, largest items first. */
 export function groupPlan(items: readonly PruneItem[]): readonly PruneGroup[] {
   return KINDS.flatMap((kind) => {
     const ofKind = items
@@ -22,7 +22,7 @@ export function groupPlan(items: readonly PruneItem[]): readonly PruneGroup[] {
   });
 }
 
-/** Requests of a size that is taken. In the plan's order: what has an image goes before the image. */
+/** Splits items into batches within the request limit. Containers come before the images and volumes that they use. */
 export function toRequests(items: readonly PruneItem[]): readonly (readonly PruneItem[])[] {
   const ordered = KINDS.flatMap((kind) => items.filter((item) => item.kind === kind));
   return Array.from({ length: Math.ceil(ordered.length / PRUNE_ITEMS_MAX) }, (_, at) =>

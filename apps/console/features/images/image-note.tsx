@@ -9,7 +9,7 @@ type Note =
   | { readonly is: 'inNoRegistry' }
   | { readonly is: 'ambiguous'; readonly tags: string };
 
-/** What would surprise whoever counts on an image being everywhere, and the same. Images without a name are nobody's. */
+/** Returns warnings for a tagged image that is in no registry, or whose tag refers to different images. */
 export function imageNotes({ tags, nodes, isInRegistry, ambiguousTags = [] }: ImageView): readonly Note[] {
   const [first, ...others] = nodes;
   const isLocal = isInRegistry === false && tags.length > 0;
@@ -25,7 +25,7 @@ export function imageNotes({ tags, nodes, isInRegistry, ambiguousTags = [] }: Im
 
 interface ImageNoteProps {
   readonly image: ImageView;
-  /** On as many lines as it takes. */
+  /** Wraps the text instead of truncating it. */
   readonly isWhole?: boolean;
 }
 

@@ -4,7 +4,7 @@ export function shortImageId(id: string): string {
   return id.replace('sha256:', '').slice(0, 12);
 }
 
-/** What people call an image: its first name, or the beginning of its id. */
+/** Returns an image's display name: its first tag or digest, or its short id. */
 export function imageTitle({ tags, digests, id }: Pick<ImageView, 'tags' | 'digests' | 'id'>): string {
   return tags[0] ?? digests[0] ?? shortImageId(id);
 }

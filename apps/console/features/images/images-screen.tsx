@@ -37,8 +37,8 @@ const usersOf = ({ nodes }: ImageView) =>
   nodes.flatMap(({ nodeId, usedBy }) => usedBy.map((user) => ({ ...user, nodeId })));
 
 /**
- * Whose image others are to get, where a pull by its name would not find this one: no registry has it, or the name means
- * others as well.
+ * Returns the node to copy an image from if a pull by name would not find it: no registry has it, or its tag is
+ * ambiguous.
  */
 function sourceOf({ tags, nodes, isInRegistry, ambiguousTags = [] }: ImageView): Source | undefined {
   const [image] = tags;
@@ -53,7 +53,7 @@ function sourceOf({ tags, nodes, isInRegistry, ambiguousTags = [] }: ImageView):
       };
 }
 
-/** Images, each once, with the nodes that have it. */
+/** Page that lists images with the nodes that store them. */
 export function ImagesScreen() {
   const t = useTranslations('images');
   const asked = usePolled(

@@ -12,7 +12,7 @@ interface NodeChoiceProps {
   readonly onChange: (chosen: ReadonlySet<string>) => void;
 }
 
-/** Some nodes of the cluster, or all. */
+/** Checkbox list for selecting nodes. */
 export function NodeChoice({ nodes, chosen, onChange }: NodeChoiceProps) {
   const t = useTranslations('hosts');
   const areAll = nodes.every(({ id }) => chosen.has(id));

@@ -16,8 +16,8 @@ import { imageTitle } from './image-title.ts';
 const SQUARES_MAX = 24;
 
 /**
- * On which nodes an image is: a square for each node, full where containers have it, in the same order in each row. The
- * number beside them opens their names.
+ * Shows which nodes store an image: one square per node, in a fixed order, filled if a container uses the image.
+ * The count opens a menu with the node names.
  */
 export function Presence({ image }: { readonly image: ImageView }) {
   const t = useTranslations('images');

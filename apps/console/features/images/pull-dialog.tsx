@@ -18,23 +18,23 @@ import { NodeChoice } from './node-choice.tsx';
 
 type Pull = ResponseOf<'pullImage'>['nodes'][number];
 
-/** The image as a node has it. */
+/** The node to copy an image from. */
 export interface Source {
   readonly nodeId: string;
-  /** All nodes that have it under this name. */
+  /** All nodes that store the image under this tag. */
   readonly holders: readonly string[];
 }
 
 interface PullDialogProps {
-  /** Empty: it is typed here. */
+  /** If empty, the user enters the name. */
   readonly image: string;
-  /** Given: the nodes get it from there, not by its name. */
+  /** If set, the nodes copy the image from this node instead of pulling it by name. */
   readonly source?: Source | undefined;
   readonly onClose: () => void;
   readonly onDone: () => void;
 }
 
-/** Has nodes fetch an image before a task needs it there, from a registry or from a node, and shows how far each has come. */
+/** Dialog that pre-pulls an image from a registry or a node, and shows each node's progress. */
 export function PullDialog({ image: given, source, onClose, onDone }: PullDialogProps) {
   const t = useTranslations('images');
   const c = useTranslations('common');
@@ -60,7 +60,7 @@ export function PullDialog({ image: given, source, onClose, onDone }: PullDialog
   }, []);
   const action = useAction(async () => {
     setPulls([]);
-    // The same request follows a pull; each answers when something is over, or after a while.
+    // Long polling: repeating the request follows the pull. It returns when a node finishes or after a timeout.
     for (let left = [...chosen]; left.length > 0 && !isClosed.current;) {
       const answer = await call('pullImage', {
         body: { image: image.trim(), nodes: left, ...(source && { from: source.nodeId }) },

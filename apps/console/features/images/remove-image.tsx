@@ -20,13 +20,13 @@ interface RemoveImageProps {
   readonly onDone: () => void;
 }
 
-/** Removes an image with all of its names from every node that has it. */
+/** Dialog that removes an image and all its tags from every node. */
 export function RemoveImage({ image, onClose, onDone }: RemoveImageProps) {
   const t = useTranslations('images');
   const c = useTranslations('common');
   const [results, setResults] = useState<Results>([]);
   const action = useAction(async () => {
-    // Not by force: a container may have got it since the list was made.
+    // Not forced, because a container may have started to use the image since the list was loaded.
     const { items } = await call('pruneHosts', {
       body: { items: image.nodes.map(({ nodeId }) => ({ kind: 'image' as const, nodeId, id: image.id })) },
     });

@@ -22,7 +22,7 @@ const LogViewer = lazy(() =>
   import('../../components/logs/log-viewer.tsx').then((module) => ({ default: module.LogViewer })),
 );
 
-/** The logs of whatever is chosen as one stream. The address tells all of it, so that it can be sent to a colleague. */
+/** Page that merges the logs of the selected sources. The URL holds the complete state, so it can be shared. */
 export function LogsScreen() {
   const t = useTranslations('logs');
   return <Page title={t('pageTitle')}>{useIsLoaded() ? <Explorer /> : <Loading />}</Page>;
@@ -38,7 +38,7 @@ function Explorer() {
   const [last, setLast] = useQueryState('last', 'live');
   const [ended, setEnded] = useQueryState('ended', 'yes');
   const [choice, setChoice] = useState(() => choiceOf(new URLSearchParams(address.toString())));
-  // A part of the time that stands in the address when the page opens is all that is read.
+  // A time range in the initial URL limits what is fetched.
   const [between, setBetween] = useState(choice.cut);
   const withEnded = ended === 'yes';
   const span = isSpan(last) ? last : 'live';

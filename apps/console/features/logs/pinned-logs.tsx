@@ -13,7 +13,7 @@ interface PinnedLogsProps {
   readonly view?: PinnedView | undefined;
 }
 
-/** Logs in the dock, read as they were when they were pinned. */
+/** Shows logs in the dock with the options they had when they were pinned. */
 export function PinnedLogs({ select, name, view }: PinnedLogsProps) {
   return view?.chosen === undefined ? (
     <LogViewer select={select} name={name} {...view} isPinned />
@@ -26,7 +26,7 @@ interface ChosenLogsProps extends PinnedLogsProps {
   readonly chosen: string;
 }
 
-/** Names come and go here as they do on the page of all logs. */
+/** Follows sources that appear and disappear, like the logs page. */
 function ChosenLogs({ select: first, name, view, chosen }: ChosenLogsProps) {
   const { select = first } = useSelection(fromText(chosen), useKnown(), first);
   return <LogViewer select={select} name={name} {...view} isPinned />;

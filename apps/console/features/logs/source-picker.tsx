@@ -21,7 +21,7 @@ interface SourcePickerProps {
   readonly onChange: (kind: Kind, names: readonly string[]) => void;
 }
 
-/** The services, stacks and nodes that are read, and a field to add more by a few letters. */
+/** Shows the selected services, stacks and nodes, and a combobox that adds more. */
 export function SourcePicker({ chosen, known, onChange }: SourcePickerProps) {
   const t = useTranslations('logs');
   const field = useRef<HTMLInputElement>(null);
@@ -52,7 +52,7 @@ export function SourcePicker({ chosen, known, onChange }: SourcePickerProps) {
                       kind,
                       chosen[kind].filter((each) => each !== name),
                     );
-                    // By a key: the button goes, and the focus would go with it.
+                    // Keyboard activation: move the focus before the button unmounts.
                     if (detail === 0) {
                       field.current?.focus();
                     }
@@ -156,7 +156,7 @@ function Adder({ field, options, onAdd }: AdderProps) {
             role="option"
             aria-selected={index === at}
             onPointerDown={(event) => {
-              // The field keeps the focus, so that the next can be added at once.
+              // Keep the focus in the input, so that the user can add another source.
               event.preventDefault();
               add(option);
             }}

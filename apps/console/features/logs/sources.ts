@@ -3,16 +3,16 @@ import type { LogsSelect } from '@skep/contract';
 import type { Cut } from '../../logs/histogram.ts';
 import type { LogRange } from '../../logs/messages.ts';
 
-/** What logs can be asked of. */
+/** Kinds of log sources. */
 export const KINDS = ['stacks', 'services', 'nodes'] as const;
 export type Kind = (typeof KINDS)[number];
 
 export type Chosen = Readonly<Record<Kind, readonly string[]>>;
 
-/** Whose logs are read, by whoever reads them; what that means changes with the cluster. */
+/** The user's choice of log sources. The names that it resolves to change with the cluster. */
 export interface Question {
   readonly chosen: Chosen;
-  /** With tasks that ended. */
+  /** Whether to include tasks that have ended. */
   readonly withEnded: boolean;
 }
 
@@ -24,22 +24,24 @@ export function fromText(text: string): Question {
   return JSON.parse(text) as Question;
 }
 
-/** In the place of names: every service there is. */
+/** Wildcard that selects every service. */
 export const ALL = '*';
-/** As many names as one request takes. */
+/** Maximum number of names per kind in one request. */
 export const NAMES_MAX = 100;
 
-/** The names of what is chosen and exists. */
+/** Returns the selected names that exist. */
 function namesOf(kind: Kind, chosen: Chosen, known: Chosen): readonly string[] {
   return chosen[kind].includes(ALL) ? known[kind] : chosen[kind].filter((name) => known[kind].includes(name));
 }
 
-/** Whether more is chosen than one request takes. */
+/** Whether the selection exceeds the request limit. */
 export function isCut(chosen: Chosen, known: Chosen): boolean {
   return KINDS.some((kind) => namesOf(kind, chosen, known).length > NAMES_MAX);
 }
 
-/** What to ask for: undefined when nothing that exists is chosen. A name that is gone would have all refused. */
+/**
+ * Builds the selector, or undefined if no selected source exists. It omits removed names, which would fail the request.
+ */
 export function selectOf(chosen: Chosen, known: Chosen, withPrevious: boolean): LogsSelect | undefined {
   const select: LogsSelect = {};
   for (const kind of KINDS) {
@@ -51,13 +53,13 @@ export function selectOf(chosen: Chosen, known: Chosen, withPrevious: boolean): 
   if (Object.keys(select).length === 0) {
     return undefined;
   }
-  // Services always bring the attempts that ended; those of nodes are asked for, because each is a stream of its own.
+  // Services always include ended tasks. For nodes they are opt-in, because each task needs a separate stream.
   return select.nodes !== undefined && withPrevious ? { ...select, previous: true } : select;
 }
 
 const MINUTE_MS = 60_000;
 
-/** How far back to read; `live` begins with the last lines of each task. */
+/** Relative time ranges. `live` starts with the last lines of each task. */
 export const SPANS = {
   live: undefined,
   '15m': 15 * MINUTE_MS,

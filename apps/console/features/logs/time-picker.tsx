@@ -19,7 +19,7 @@ interface TimePickerProps {
   readonly onBetween: (between: Cut) => void;
 }
 
-/** Which time is read from the nodes. */
+/** Selects the time range of the logs. */
 export function TimePicker({ span, between, onSpan, onBetween }: TimePickerProps) {
   const t = useTranslations('logs');
   const [isReversed, setReversed] = useState(false);
@@ -86,7 +86,7 @@ interface MomentProps {
   readonly onChange: (ms: number) => void;
 }
 
-/** Taken over when the field is left: each digit of a date on its way is another date. */
+/** Date and time input. It commits on blur, because every keystroke yields a different valid date. */
 function Moment({ label, atMs, onChange }: MomentProps) {
   const isUtc = usePreferences().time === 'utc';
   const text = wallTime(atMs, isUtc).slice(0, 19);
@@ -101,7 +101,7 @@ function Moment({ label, atMs, onChange }: MomentProps) {
         data-control=""
         onBlur={({ target }) => {
           const ms = fromWallTime(target.value, isUtc);
-          // As numbers: the browser leaves out seconds that are zero.
+          // Compare as numbers, because the browser omits zero seconds.
           if (ms !== fromWallTime(text, isUtc) && Number.isFinite(ms)) {
             onChange(ms);
           }

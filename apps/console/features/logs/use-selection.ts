@@ -8,7 +8,7 @@ import { useRows } from '../../live/live.tsx';
 import { nodeRef } from '../../live/rows.ts';
 import { selectOf, toText, type Chosen, type Question } from './sources.ts';
 
-/** Names in order, as text, so that what is made of them changes only with them. */
+/** Returns the sorted names of all log sources. The result keeps its identity until a name changes. */
 export function useKnown(): Chosen {
   const services = useRows('services');
   const stacks = useRows('stacks');
@@ -22,18 +22,18 @@ export function useKnown(): Chosen {
 }
 
 interface Selection {
-  /** The question as text: the same one goes on with the lines that are here. */
+  /** The serialized query. The viewer keeps its lines while this is unchanged. */
   readonly chosen: string;
-  /** Undefined while nothing that exists is chosen. */
+  /** Undefined while no selected source exists. */
   readonly select: LogsSelect | undefined;
 }
 
-/** What to ask for as names come and go. `first` stands until it is known what there is. */
+/** Resolves a query to a selector as sources appear and disappear. `initial` applies until the sources are loaded. */
 export function useSelection(question: Question, known: Chosen, first?: LogsSelect): Selection {
   const chosen = toText(question);
   const select = selectOf(question.chosen, known, question.withEnded);
   const [asked, setAsked] = useState<Selection>({ chosen, select: select ?? first });
-  // When the last of what was chosen is removed, its last lines stay on the page.
+  // Keep the selector when the last source is removed, so that its lines stay visible.
   const isOther = select !== undefined && JSON.stringify(select) !== JSON.stringify(asked.select);
   if (asked.chosen !== chosen || isOther) {
     setAsked({ chosen, select });

@@ -3,18 +3,18 @@ import type { ViewState } from '@skep/reasons';
 
 export type Member = RaftView['members'][number];
 
-/** Entries that a manager may lack while others are written all the time. */
+/** Lag in entries that is normal under continuous writes. */
 const LAG_MAX = 500;
-/** More managers make every change slower. */
+/** More managers slow down every commit. */
 const MANAGERS_MAX = 7;
 
 export interface Strength {
   readonly managers: number;
   readonly reachable: number;
   readonly lost: number;
-  /** How many may fail beside those that are lost. */
+  /** Number of further failures that the cluster tolerates. */
   readonly mayFail: number;
-  /** How many must come back before anything can be changed. */
+  /** Number of managers that must return to restore quorum. */
   readonly missing: number;
 }
 
@@ -31,7 +31,7 @@ export function strengthOf({ members }: Pick<RaftView, 'members'>): Strength {
   };
 }
 
-/** How much of the log a manager lacks; `undefined` where only the leader knows, and it was not asked. */
+/** Returns a member's lag in entries, or undefined if the view is not from the leader. */
 export function lagOf(member: Member, { commitIndex }: Pick<RaftView, 'commitIndex'>): number | undefined {
   return member.matchIndex === undefined ? undefined : Math.max(0, commitIndex - member.matchIndex);
 }
@@ -50,14 +50,14 @@ export function memberState(member: Member, raft: Pick<RaftView, 'commitIndex'>)
 
 export type LogFacts = NonNullable<RaftView['log']>;
 
-/** What managers told of the logs on their own disks, by node: each knows of its own alone. */
+/** Indexes log statistics by node. Each manager reports only its own log. */
 export function logsOf(views: readonly Pick<RaftView, 'nodeId' | 'log'>[]): ReadonlyMap<string, LogFacts> {
   return new Map(views.flatMap(({ nodeId, log }) => (log === undefined ? [] : [[nodeId, log] as const])));
 }
 
 export type Advice = 'leftBehind' | 'diskFull' | 'diskSlow' | 'two' | 'even' | 'many' | 'noneSpare';
 
-/** What should be done about the managers, the gravest first. */
+/** Returns recommendations for the managers, most severe first. */
 export function adviceOf(raft: RaftView): readonly Advice[] {
   if (raft.isStalled === true) {
     return ['leftBehind'];

@@ -39,19 +39,19 @@ interface Managers extends RaftView {
   readonly logs: ReadonlyMap<string, LogFacts>;
 }
 
-/** As this manager sees it; how far the others are, only the leader knows. */
+/** Fetches this manager's Raft status, and the members' progress, which only the leader tracks. */
 async function askRaft(signal: AbortSignal): Promise<Managers> {
   const own = await call('getRaft', { signal });
   if (own.isLeader || !own.hasQuorum) {
     return { ...own, logs: logsOf([own]) };
   }
-  // A leader that is older, or just lost, cannot tell: then the page does without.
+  // Fall back to the local view if the leader is too old or was just lost.
   const leader = await call('getRaftProgress', { signal }).catch(() => own);
   const { members, commitIndex } = leader;
   return { ...own, members, commitIndex, logs: logsOf([own, leader]) };
 }
 
-/** The managers in words: who leads, who is there, how many more may fail, and what to do when too many did. */
+/** Page that shows the leader, the members, the fault tolerance and the steps to recover from a lost quorum. */
 export function ManagersScreen() {
   const t = useTranslations('managers');
   const { data: raft, error, reload } = usePolled('raft', askRaft, () => EVERY_MS);
@@ -96,7 +96,7 @@ function Verdict({ raft }: { readonly raft: RaftView }) {
   );
 }
 
-/** The steps are there before they are needed: nobody should read them for the first time on the bad day. */
+/** Shows the recovery steps on request, so that operators can read them before an incident. */
 function IfLost({ raft }: { readonly raft: RaftView }) {
   const t = useTranslations('managers');
   const [isOpen, setOpen] = useState(false);
@@ -222,7 +222,7 @@ function Lag({ member, raft }: { readonly member: Member; readonly raft: RaftVie
   return lag === undefined ? '–' : t('lag', { count: lag });
 }
 
-/** How long the log is that a manager reads when it starts, and how quick its disk is. */
+/** Shows the length of a manager's Raft log and its slowest disk write. */
 function LogLine({ log }: { readonly log: LogFacts }) {
   const t = useTranslations('managers');
   const duration = useDuration();

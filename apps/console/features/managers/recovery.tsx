@@ -17,7 +17,7 @@ const COMMANDS = {
   grow: 'swarm join-token manager',
 } as const;
 
-/** What to do when the majority of the managers is lost: `docs/runbooks/lost-majority.md`, with this cluster's names. */
+/** Shows the steps of `docs/runbooks/lost-majority.md` with this cluster's node names. */
 export function Recovery({ raft }: { readonly raft: RaftView }) {
   const t = useTranslations('recovery');
   const format = useFormatter();

@@ -2,27 +2,27 @@ import { isActive, isEnded } from '@skep/reasons';
 
 import { nodeName, type NodeRow, type TaskRow } from '../../live/rows.ts';
 
-/** By what nodes can stand together: their role, or the value of a label, as `label.zone`. */
+/** Prefix of a grouping by node label, such as `label.zone`. */
 const LABEL = 'label.';
 const GROUPINGS_MAX = 30;
 
 export interface NodeGroup {
-  /** `manager`, `worker` or the value of the label; undefined for nodes without it. */
+  /** `manager`, `worker` or the label's value. Undefined for nodes without the label. */
   readonly key: string | undefined;
   readonly nodes: readonly NodeRow[];
 }
 
-/** Names as people count: worker-2 before worker-10. */
+/** Natural order: worker-2 before worker-10. */
 const NAMES = new Intl.Collator('en', { numeric: true });
 
-/** The groupings that this cluster allows: the role, and each label that a node has. */
+/** Returns the available groupings: the role and every node label. */
 export function groupingsOf(nodes: readonly NodeRow[]): readonly string[] {
   const labels = new Set(nodes.flatMap((node) => Object.keys(node.spec.labels ?? {})));
   const sorted = [...labels].toSorted((a, b) => NAMES.compare(a, b)).slice(0, GROUPINGS_MAX);
   return ['role', ...sorted.map((label) => `${LABEL}${label}`)];
 }
 
-/** The nodes in their groups; those that have no value come last. */
+/** Groups nodes by role or label. Nodes without the label come last. */
 export function groupNodes(nodes: readonly NodeRow[], by: string): readonly NodeGroup[] {
   const keyOf = (node: NodeRow): string | undefined =>
     by.startsWith(LABEL) ? node.spec.labels?.[by.slice(LABEL.length)] : node.spec.role;
@@ -41,7 +41,7 @@ export interface Unplaced {
   readonly tasks: readonly TaskRow[];
 }
 
-/** Tasks that no node has taken, by the sentence that says why; the most frequent first. */
+/** Groups unscheduled tasks by reason, largest group first. */
 export function groupUnplaced(
   tasks: readonly TaskRow[],
   reasonOf: (task: TaskRow) => string,
@@ -51,14 +51,14 @@ export function groupUnplaced(
     .toSorted((a, b) => b.tasks.length - a.tasks.length || (a.reason < b.reason ? -1 : 1));
 }
 
-/** The former list if nothing in it has changed, so that who shows it is not drawn again. */
+/** Returns the previous list if its items are unchanged, to avoid a re-render. */
 export function keepSame<T>(former: readonly T[], now: readonly T[]): readonly T[] {
   return former.length === now.length && former.every((each, at) => each === now[at]) ? former : now;
 }
 
 /**
- * Where a key leads from a tile: its new place, -1 for the node above the tiles, undefined for keys that lead nowhere.
- * `at` is -1 on the node itself.
+ * Returns the index of the tile that a key moves the focus to, or undefined for other keys.
+ * Index -1 is the node link above the tiles.
  */
 export function moveBy(
   key: string,

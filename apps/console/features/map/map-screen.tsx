@@ -26,7 +26,7 @@ import { useLens } from './use-lens.ts';
 
 const MapTable = lazy(() => import('./map-table.tsx').then((module) => ({ default: module.MapTable })));
 
-/** Where everything runs: whether the load is balanced, what is broken, and where. */
+/** Page that shows the tasks of each node as tiles or as a table. */
 export function MapScreen() {
   const t = useTranslations('map');
   const isLoaded = useIsLoaded();
@@ -67,7 +67,7 @@ function Tiles() {
   const [colour, setColour] = useQueryState('colour', 'state');
   const [group, setGroup] = useQueryState('group', 'role');
   const by = isColourBy(colour) ? colour : 'state';
-  // The box keeps up with who types, whatever the tiles take.
+  // Deferred, so that rendering the tiles does not block typing.
   const lens = useLens(by, useDeferredValue(filter));
   const groupings = useMemo(() => groupingsOf(nodes), [nodes]);
   const grouping = groupings.includes(group) ? group : 'role';
@@ -127,7 +127,7 @@ function Tiles() {
   );
 }
 
-/** Whether the filter asks for a task. Each is asked about once, until something of it changes. */
+/** Returns a filter predicate that caches its result until the task or its node changes. */
 function remembering(lens: Lens): (task: TaskRow, node: NodeRow | undefined) => boolean {
   const known = new WeakMap<TaskRow, { readonly node: NodeRow | undefined; readonly isShown: boolean }>();
   return (task, node) => {
@@ -141,7 +141,7 @@ function remembering(lens: Lens): (task: TaskRow, node: NodeRow | undefined) => 
   };
 }
 
-/** How many there are, counted once a second whatever happens meanwhile. */
+/** Shows the task and node counts, updated at most once per second. */
 function Tally({ lens, nodes }: { readonly lens: Lens; readonly nodes: number }) {
   const t = useTranslations('map');
   const c = useTranslations('common');

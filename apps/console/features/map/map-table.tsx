@@ -9,7 +9,7 @@ import { useAllTaskUsage } from '../../api/use-usage.ts';
 import { TasksTable } from '../../components/tasks/tasks-table.tsx';
 import { useTasksBySecond } from '../../live/live.tsx';
 
-/** The tasks of the map in rows. */
+/** Shows the map's tasks as a table. */
 export function MapTable() {
   const t = useTranslations('map');
   const all = useTasksBySecond();

@@ -19,10 +19,10 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { TileField } from './tile-field.tsx';
 import { tilesOf, type Lens } from './tiles.ts';
 
-/** More are told by their number: a field that fills the window says nothing any more. */
+/** Further tasks are shown as a count, so that one card cannot fill the window. */
 const TILES_MAX = 240;
 const TILE_PX = 24;
-/** What the card is wider than its tiles. */
+/** Horizontal padding and border of the card. */
 const EDGES_PX = 22;
 
 interface NodeCardProps {
@@ -31,7 +31,7 @@ interface NodeCardProps {
   readonly lens: Lens;
 }
 
-/** A node with its tasks. Listens to the changes of its own tasks alone, so that a change draws one card again. */
+/** Card that shows a node and its tasks. It subscribes to this node's tasks only, so a change re-renders one card. */
 export const NodeCard = memo(function NodeCard({ node, use, lens }: NodeCardProps) {
   const t = useTranslations('map');
   const { store } = useLive();
@@ -105,7 +105,7 @@ interface NodeBarProps {
   readonly fill: Fill;
 }
 
-/** In use, with a notch where the reservations end; only these where nobody has measured the use. */
+/** Usage bar with a marker for the reservations. Without usage data it shows only the marker. */
 const NodeBar = memo(
   function NodeBar({ kind, used, fill: { capacity, reserved } }: NodeBarProps) {
     const t = useTranslations('map');

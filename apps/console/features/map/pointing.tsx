@@ -15,7 +15,7 @@ import { RelTime } from '../../ui/format/quantity.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 
-/** Who passes over a tile does not ask for its use; who stays does. */
+/** Hover delay before a task's usage is fetched. */
 const REST_MS = 250;
 
 function tileAt({ target }: SyntheticEvent): HTMLElement | undefined {
@@ -28,8 +28,8 @@ interface PointingProps {
 }
 
 /**
- * Listens for all tiles at once: says at the foot of the window what the one under the pointer or the focus is, outlines
- * those of its service, and opens it. The map inside is not drawn again for it.
+ * Handles hover, focus and click for all tiles by event delegation, without re-rendering the map.
+ * It describes the current task in a status bar and outlines the tiles of its service.
  */
 export function Pointing({ onFilter, children }: PointingProps) {
   const router = useRouter();
@@ -59,7 +59,7 @@ export function Pointing({ onFilter, children }: PointingProps) {
   });
   return (
     <div
-      // Down to the edge of the window, over the room that other pages leave there.
+      // The negative margin cancels the page's bottom padding.
       className="-mb-8 flex flex-1 flex-col"
       onPointerOver={point}
       onFocus={point}
@@ -69,14 +69,14 @@ export function Pointing({ onFilter, children }: PointingProps) {
       }}
     >
       {pointed === undefined ? null : (
-        // By style and not by React: the browser finds the siblings, those that come later too.
+        // A style rule needs no re-render and also matches tiles that mount later.
         <style>{`[data-service="${CSS.escape(pointed.service)}"]>span{box-shadow:0 0 0 2px var(--text)}`}</style>
       )}
       <div className="grow">{children}</div>
       <div
         className={clsx(
           'sticky -bottom-8 z-10 -mb-8 flex h-10 items-center gap-4 overflow-hidden border-t border-line bg-surface px-4 whitespace-nowrap sm:px-6',
-          // There is nothing to point with.
+          // Phones have no hover.
           pointed === undefined && 'max-sm:hidden',
         )}
       >

@@ -6,7 +6,7 @@ import { seriesStyle } from '../../ui/charts/series.tsx';
 import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { isSameTile, type Step, type Tile } from './tiles.ts';
 
-/** From hardly anything to a lot, in one colour. */
+/** Single-hue scale from low to high. */
 export const STEP_FILL: Readonly<Record<Step, string>> = {
   0: 'bg-accent/10 text-text',
   1: 'bg-accent/25 text-text',
@@ -22,19 +22,19 @@ function fillOf({ family, series, step }: Tile): string {
   if (step !== undefined) {
     return STEP_FILL[step];
   }
-  // What is broken is the only full colour on the page: the eye finds it first.
+  // Only failures get a solid fill, so that they stand out.
   return family === 'bad' ? 'bg-bad text-bg' : `${FAMILY_TEXT[family]} bg-current/15`;
 }
 
 interface TaskTileProps {
   readonly tile: Tile;
-  /** Whether Tab stops here: at one tile of each node. */
+  /** Roving tabindex: one tile per node is a tab stop. */
   readonly isStop: boolean;
 }
 
 /**
- * One task as a link of 24 px, the least that a finger or a shaky hand can hit. What happens when it is pointed at or
- * pressed is the map's (`pointing.tsx`): a thousand tiles have no listeners of their own.
+ * Shows a task as a link of 24 px, the minimum target size.
+ * It has no listeners, because a map can have thousands of tiles. `TileInteractions` handles its events.
  */
 export const TaskTile = memo(
   function TaskTile({ tile, isStop }: TaskTileProps) {

@@ -6,7 +6,7 @@ import { moveBy } from './layout.ts';
 import { TaskTile } from './task-tile.tsx';
 import type { Tile } from './tiles.ts';
 
-/** How many tiles stand in the first row: as many as the room allows. */
+/** Counts the tiles in the first row. */
 function columnsOf(tiles: readonly HTMLElement[]): number {
   const next = tiles.findIndex((tile) => tile.offsetTop !== tiles[0]?.offsetTop);
   return next < 0 ? Math.max(1, tiles.length) : next;
@@ -15,13 +15,13 @@ function columnsOf(tiles: readonly HTMLElement[]): number {
 interface TileFieldProps {
   readonly label: string;
   readonly tiles: readonly Tile[];
-  /** Above the tiles; a link with `data-head` in it is a stop of the arrow keys too. */
+  /** Content above the tiles. The arrow keys also reach a link with `data-head` in it. */
   readonly head: (isStop: boolean) => ReactNode;
-  /** Below them, beside what did not fit. */
+  /** Content after the last tile. */
   readonly foot?: ReactNode;
 }
 
-/** Tiles as one stop of the Tab key, in which the arrow keys move. */
+/** Grid of tiles with a single tab stop and arrow key navigation. */
 export function TileField({ label, tiles, head, foot }: TileFieldProps) {
   const box = useRef<HTMLDivElement>(null);
   const [active, setActive] = useState<string>();

@@ -120,8 +120,8 @@ test('the filter by a whole name of a node leaves those alone whose names begin 
 });
 
 /**
- * 1,000 tasks on 50 nodes, 500 changes a second in frames of 16: what each frame draws again. The cards subscribe as
- * here, to the tasks of their node, and a tile that looks the same stays untouched.
+ * Simulates 1,000 tasks on 50 nodes with 500 changes per second, in 16 ms frames.
+ * Like the cards, the test subscribes to the tasks of each node.
  */
 test('a frame draws the cards again whose tasks have changed, and in them the tiles that look different', () => {
   const STATES = ['starting', 'failed', 'running'];

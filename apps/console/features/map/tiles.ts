@@ -12,7 +12,7 @@ import { taskFacts } from '../../components/tasks/task-facts.ts';
 import { taskName, type NodeRow, type ServiceRow, type TaskRow } from '../../live/rows.ts';
 import { matchesFilter, type Counts, type Term } from '../../ui/lists/filter.ts';
 
-/** What the colour of a running task can tell. */
+/** Color modes for running tasks. */
 export const COLOURS = ['state', 'service', 'cpu', 'memory', 'version'] as const;
 export type ColourBy = (typeof COLOURS)[number];
 
@@ -22,7 +22,7 @@ export function isColourBy(text: string): text is ColourBy {
 
 const MIB = 1024 ** 2;
 
-/** Where the steps of the two scales begin, in CPUs and in bytes. Fixed, so that two clusters can be compared by eye. */
+/** Lower bounds of the scale steps, in CPUs and bytes. They are fixed, so that clusters are comparable. */
 export const SCALES = {
   cpu: [0, 0.05, 0.25, 1, 4],
   memory: [0, 64 * MIB, 256 * MIB, 1024 * MIB, 4096 * MIB],
@@ -37,7 +37,7 @@ export function stepOf(scale: readonly number[], value: number): Step {
   ) as Step;
 }
 
-/** All signs that a tile may bear, with a word for each. */
+/** Every glyph that a tile can have, with its label key. */
 export const LEGEND = [
   ['running', 'ok', 'task.running'],
   ['starting', 'go', 'task.starting'],
@@ -51,27 +51,27 @@ export const LEGEND = [
   ['unknown', 'bad', 'task.unknown'],
 ] as const satisfies readonly (readonly [Glyph, Family, string])[];
 
-/** Steps of the scale that tell the version: what a rollout has reached, and what it has not. */
+/** Scale steps for tasks that an update has and has not reached. */
 export const ON_VERSION: Step = 4;
 export const OFF_VERSION: Step = 1;
 
-/** How the map is looked at: the same for all its cards, and the same object until the reader changes it. */
+/** Display options shared by all cards. The object keeps its identity until an option changes. */
 export interface Lens {
   readonly by: ColourBy;
   readonly terms: readonly Term[];
-  /** Of nodes: `node:worker-1` does not mean worker-10. */
+  /** Node names, so that `node:worker-1` does not match worker-10. */
   readonly names: Counts;
   readonly word: (state: ViewState) => string;
   readonly nowMs: number;
-  /** Place of each service in the order of their colours. */
+  /** Color index of each service. */
   readonly orderOf: ReadonlyMap<string, number>;
-  /** Only where the colour tells the version. */
+  /** Set only in the version color mode. */
   readonly serviceOf: ReadonlyMap<string, ServiceRow> | undefined;
-  /** Only where the colour tells what is used. */
+  /** Set only in the CPU and memory color modes. */
   readonly useOf: ((taskId: string) => ContainerUse | undefined) | undefined;
 }
 
-/** One task on the map, in plain values, so that two can be compared. */
+/** View model of a task tile. It holds only primitives, for shallow comparison. */
 export interface Tile {
   readonly id: string;
   readonly name: string;
@@ -79,18 +79,18 @@ export interface Tile {
   readonly word: string;
   readonly family: ViewState['family'];
   readonly glyph: ViewState['glyph'];
-  /** Place in the series of colours. */
+  /** Index in the categorical palette. */
   readonly series: number | undefined;
   readonly step: Step | undefined;
   readonly isDim: boolean;
 }
 
-/** Whether two tiles look the same: then the one on screen stays untouched. */
+/** Shallow comparison that lets an unchanged tile skip rendering. */
 export function isSameTile(a: Tile, b: Tile): boolean {
   return (Object.keys(a) as (keyof Tile)[]).every((key) => a[key] === b[key]);
 }
 
-/** Only what runs well has another colour than its state: trouble is seen whatever the colours tell. */
+/** Applies the color mode to healthy tasks only, so that failures are visible in every mode. */
 function paintOf(task: TaskRow, state: ViewState, lens: Lens): Pick<Tile, 'series' | 'step'> {
   const plain = { series: undefined, step: undefined };
   if (state.family !== 'ok') {
@@ -126,7 +126,6 @@ function compareTasks(a: TaskRow, b: TaskRow): number {
       : 1;
 }
 
-/** Whether a task is one that the filter asks for. */
 export function isAskedFor(
   task: TaskRow,
   node: NodeRow | undefined,
@@ -138,7 +137,7 @@ export function isAskedFor(
   );
 }
 
-/** The tiles of a node, tasks of a service beside each other. No change of state moves one. */
+/** Returns a node's tiles, sorted by service and slot so that a state change never moves a tile. */
 export function tilesOf(tasks: readonly TaskRow[], node: NodeRow | undefined, lens: Lens): readonly Tile[] {
   return tasks
     .filter((task) => occupiesNode(task))

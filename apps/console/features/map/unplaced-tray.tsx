@@ -14,7 +14,10 @@ import { tilesOf, type Lens } from './tiles.ts';
 const NONE: readonly TaskRow[] = [];
 const TILES_MAX = 120;
 
-/** Tasks without a node. No index has them, so all are looked through; who shows them hears only of their changes. */
+/**
+ * Returns the unscheduled tasks. No index covers them, so it scans all tasks, but re-renders only if the result
+ * changes.
+ */
 function useUnplaced(): readonly TaskRow[] {
   const { store } = useLive();
   const last = useRef(NONE);
@@ -30,7 +33,7 @@ function useUnplaced(): readonly TaskRow[] {
   return useSyncExternalStore(subscribe, read, read);
 }
 
-/** What no node has taken, by the reason. Not there when there is nothing. */
+/** Shows the unscheduled tasks, grouped by reason. */
 export function UnplacedTray({ lens }: { readonly lens: Lens }) {
   const t = useTranslations('map');
   const why = useWhy();

@@ -12,8 +12,8 @@ import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import type { ColourBy, Lens } from './tiles.ts';
 
 /**
- * What all cards share. It stays the same object while nothing in it changes that can be seen, because a new one draws
- * every card again.
+ * Returns the options shared by all cards. It is memoized on visible changes, because a new object re-renders every
+ * card.
  */
 export function useLens(by: ColourBy, filter: string): Lens {
   const word = useStateLabel();
@@ -21,7 +21,7 @@ export function useLens(by: ColourBy, filter: string): Lens {
   const nowMs = useLoopsNow();
   const isMeasured = by === 'cpu' || by === 'memory';
   const usage = useAllTaskUsage(isMeasured);
-  // In the order they came, so that a new service changes the colour of no other.
+  // Creation order, so that a new service does not change the colors of the others.
   const order = useMemo(
     () =>
       services

@@ -8,7 +8,7 @@ import { KEY_GROUPS, keysOn } from './key-groups.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
-/** Pages that the files with keys of their own are on; `/` stands for all. */
+/** The pages on which each file's shortcuts are active. `/` means all pages. */
 const PAGES: Readonly<Record<string, readonly string[]>> = {
   'components/logs/log-viewer.tsx': ['/logs', '/service', '/task', '/container'],
   'components/tasks/tasks-table.tsx': ['/service', '/node', '/map'],
@@ -25,7 +25,9 @@ const PAGES: Readonly<Record<string, readonly string[]>> = {
   'features/undo/undo-bar.tsx': ['/'],
 };
 
-/** The keys that a source gives to `useKeys` and to rows. The formatter closes a block at the depth where it began. */
+/**
+ * Extracts the keys that a source file passes to `useKeys` or to table rows. It relies on the formatter's indentation.
+ */
 function keysIn(source: string): readonly string[] {
   const lines = source.split('\n');
   return lines.flatMap((line, from) => {
@@ -43,7 +45,7 @@ function keysIn(source: string): readonly string[] {
   });
 }
 
-/** As they are pressed: a row of the list may be about several. */
+/** Returns the individual keys listed for a page. One row can list several. */
 function listedOn(page: string): readonly string[] {
   const rows = keysOn(page).flatMap(({ keys }) => keys.map(([key]) => key));
   return rows.flatMap((row) => (row.startsWith('g ') ? [row] : row.split(' ')));

@@ -1,4 +1,6 @@
-/** What a key does: its text is the message `me.keys.…`, as a catalogue cannot hold dots or slashes in its keys. */
+/**
+ * Message key under `me.keys` that describes a shortcut. The key itself cannot be used: it may contain dots or slashes.
+ */
 export type KeyText =
   | 'activity'
   | 'allLogs'
@@ -44,7 +46,7 @@ export type KeyText =
   | 'wrap';
 
 export interface KeyGroup {
-  /** Its heading is the message `me.keyGroups.…`. */
+  /** Message key of the heading, under `me.keyGroups`. */
   readonly name:
     | 'everywhere'
     | 'lists'
@@ -59,13 +61,13 @@ export interface KeyGroup {
     | 'logs'
     | 'shells'
     | 'editors';
-  /** Paths of the pages that know these keys; without them every page does. */
+  /** Paths of the pages on which the keys are active. Undefined means all pages. */
   readonly pages?: readonly string[];
-  /** One key, one after another (`g o`), several at once (`Ctrl K`), or any of several (`+ -`). */
+  /** A key, a sequence (`g o`), a combination (`Ctrl K`) or alternatives (`+ -`). */
   readonly keys: readonly (readonly [key: string, text: KeyText])[];
 }
 
-/** All keys of the console, by where they act. */
+/** All keyboard shortcuts, grouped by scope. */
 export const KEY_GROUPS: readonly KeyGroup[] = [
   {
     name: 'everywhere',
@@ -196,7 +198,7 @@ export const KEY_GROUPS: readonly KeyGroup[] = [
   },
 ];
 
-/** The groups whose keys act on a page. */
+/** Returns the groups that are active on a page. */
 export function keysOn(path: string): readonly KeyGroup[] {
   return KEY_GROUPS.filter(({ pages }) => pages === undefined || pages.includes(path));
 }

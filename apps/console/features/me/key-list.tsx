@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import type { KeyGroup } from './key-groups.ts';
 
-/** Keys and what they do, by where they act. */
+/** Lists keyboard shortcuts by group. */
 export function KeyList({ groups }: { readonly groups: readonly KeyGroup[] }) {
   const t = useTranslations('me');
   return (

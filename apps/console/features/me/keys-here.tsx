@@ -7,7 +7,7 @@ import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { keysOn } from './key-groups.ts';
 import { KeyList } from './key-list.tsx';
 
-/** The keys that act on the page that is open. */
+/** Dialog that lists the keyboard shortcuts of the current page. */
 export function KeysHere({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('me');
   return (

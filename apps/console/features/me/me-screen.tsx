@@ -29,7 +29,7 @@ const LOCALES: readonly LocaleChoice[] = ['system', 'en', 'fr'];
 const DENSITIES: readonly Density[] = ['compact', 'comfortable'];
 const TIMES: readonly TimeStyle[] = ['relative', 'local', 'utc'];
 
-/** What one person prefers on this browser, and their password. */
+/** Page for the current user's browser preferences and password. */
 export function MeScreen() {
   const t = useTranslations('me');
   const shell = useTranslations('shell');
@@ -57,7 +57,7 @@ export function MeScreen() {
               onChange={(locale) => {
                 setPreferences({ locale });
                 if (locale !== 'system') {
-                  // The choice holds here at once; the account remembers it for the next browser.
+                  // The locale applies immediately. The account stores it for other browsers.
                   void call('updateMe', { body: { locale } }).catch(() => undefined);
                 }
               }}

@@ -9,7 +9,7 @@ import { useSettled } from '../../live/live.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 
-/** Asks what a new network is called, and who may reach it. */
+/** Dialog that creates an overlay network. */
 export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('networks');
   const c = useTranslations('common');

@@ -8,7 +8,7 @@ import { EntityLink } from '../../ui/layout/page.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import type { Member } from './network-members.ts';
 
-/** Services of a network, the names that lead to them, and whom each reaches besides. */
+/** Table of a network's services with their aliases, VIPs and peers on other networks. */
 export function MembersTable({ members }: { readonly members: readonly Member[] }) {
   const t = useTranslations('networks');
   const columns = useMemo<readonly Column<Member>[]>(
@@ -44,7 +44,7 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
         header: t('beyond'),
         width: '380px',
         hideBelow: 'lg',
-        // One line, as every row: who is cut off here is on the page of the other network.
+        // Truncated to one line. The other network's page has the full list.
         cell: (member) => <Beyond member={member} />,
         sort: ({ beyond }) => beyond.length,
       },

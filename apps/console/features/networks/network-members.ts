@@ -2,7 +2,7 @@ import { isEnded } from '@skep/reasons';
 
 import type { NetworkRow, ServiceRow, TaskRow } from '../../live/rows.ts';
 
-/** Whether a service is on a network: by its own wish, or on that of the routing mesh by a port that it publishes. */
+/** Whether a service is attached to a network, explicitly or through a port published on the routing mesh. */
 export function isOn(service: ServiceRow, network: NetworkRow): boolean {
   const isIngress =
     network.spec.ingress === true &&
@@ -16,14 +16,14 @@ function attachmentOf(service: ServiceRow, network: NetworkRow) {
   );
 }
 
-/** A service on a network, and how the others find it there. */
+/** A service on a network, with its service discovery details. */
 export interface Member {
   readonly service: ServiceRow;
-  /** Names that lead to it beside its own. */
+  /** Additional DNS names. */
   readonly aliases: readonly string[];
-  /** One address for all tasks; undefined: its name leads to those of the tasks. */
+  /** The VIP. Undefined with DNS round robin. */
   readonly address: string | undefined;
-  /** Services that it reaches by name through other networks. */
+  /** Services that it can resolve on other networks. */
   readonly beyond: readonly { readonly network: NetworkRow; readonly services: readonly ServiceRow[] }[];
 }
 
@@ -35,7 +35,7 @@ export function membersOf(
   services: readonly ServiceRow[],
   networks: readonly NetworkRow[],
 ): readonly Member[] {
-  // On the network of the routing mesh services have no names for each other.
+  // The ingress network has no service discovery.
   const others = networks
     .filter(({ id, spec }) => id !== network.id && spec.ingress !== true)
     .toSorted(byName)
@@ -58,7 +58,7 @@ export function membersOf(
     }));
 }
 
-/** The containers on a network, by node. */
+/** The tasks of one node on a network, with their addresses. */
 export interface NodeAddresses {
   readonly nodeId: string;
   readonly tasks: readonly { readonly task: TaskRow; readonly addresses: readonly string[] }[];
@@ -90,11 +90,11 @@ type Port = NonNullable<ServiceRow['endpoint']>['ports'][number];
 export interface PublishedPort {
   readonly port: Port;
   readonly service: ServiceRow;
-  /** Others that publish the same one: on a node that has both, one of them waits for a place. */
+  /** Other services that publish the same port. They cannot run on the same node. */
   readonly rivals: readonly ServiceRow[];
 }
 
-/** Ports by which the members of a network are reached from outside. */
+/** Returns the ports that a network's members publish. */
 export function publishedPorts(
   members: readonly ServiceRow[],
   services: readonly ServiceRow[],

@@ -20,7 +20,7 @@ import { addressesOn, membersOf, publishedPorts, type PublishedPort } from './ne
 
 const PACE_MS = 5_000;
 
-/** Containers that have joined a network by themselves; nothing where there are none, as mostly. */
+/** Panel that lists the standalone containers on a network. Hidden if there are none. */
 function NetworkContainers({ network }: { readonly network: NetworkRow }) {
   const t = useTranslations('networks');
   const { data } = usePolled(
@@ -49,7 +49,7 @@ function NetworkContainers({ network }: { readonly network: NetworkRow }) {
   );
 }
 
-/** One network: who is on it, by which names and addresses, and how it is reached from outside. */
+/** Detail page of a network: its services, addresses and published ports. */
 export function NetworkScreen() {
   const t = useTranslations('networks');
   const name = useSearchParams().get('name') ?? '';

@@ -38,6 +38,7 @@ function factsOf({ network, users }: Line): Facts {
   };
 }
 
+/** Page that lists networks with the services that use them. */
 export function NetworksScreen() {
   const t = useTranslations('networks');
   const isLoaded = useIsLoaded();

@@ -15,7 +15,7 @@ import { Pending } from '../../ui/layout/states.tsx';
 import { Arrivals } from './arrivals.tsx';
 import { JoinWays, type Role } from './join-ways.tsx';
 
-/** The command that joins a host, and the hosts that arrive while the page is open. */
+/** Page that shows the join command and the nodes that join while it is open. */
 export function AddNodeScreen() {
   const t = useTranslations('join');
   const n = useTranslations('nodes');

@@ -1,15 +1,15 @@
 import type { NodeRow } from '../../live/rows.ts';
 
-/** What a host goes through after its certificate was issued, with which it is first known, until it is of use. */
+/** Steps of a join after the node's certificate is issued. */
 export type ArrivalStep = 'connected' | 'working' | 'managing';
 
 export interface Arrival {
   readonly done: readonly ArrivalStep[];
-  /** What it is at now; none once it has arrived. */
+  /** The current step. Undefined once the join is complete. */
   readonly next: ArrivalStep | undefined;
 }
 
-/** How far a host is, from what the managers know of it. */
+/** Derives a node's join progress from its status. */
 export function arrivalOf({ description, status, spec, manager }: NodeRow): Arrival {
   const steps: readonly (readonly [ArrivalStep, boolean])[] = [
     ['connected', description !== undefined],
@@ -23,7 +23,7 @@ export function arrivalOf({ description, status, spec, manager }: NodeRow): Arri
   };
 }
 
-/** Whether somebody who has waited for a while needs to be told where to look. */
+/** Whether no node has joined or a join is incomplete. */
 export function isStuck(arrived: readonly NodeRow[]): boolean {
   return arrived.length === 0 || arrived.some((node) => arrivalOf(node).next !== undefined);
 }

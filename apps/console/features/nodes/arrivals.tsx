@@ -18,10 +18,10 @@ import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { arrivalOf, isStuck } from './arrival.ts';
 import { digestInToken, installedBy, joinAddress, probeCommand } from './join-command.ts';
 
-/** How long a host may take before this page says where to look. */
+/** Delay before the troubleshooting checklist opens. */
 const PATIENCE_MS = 60_000;
 
-/** Nodes that appear after the page was opened, and what to look at when none does. */
+/** Shows the nodes that joined since the page was opened, and a troubleshooting checklist. */
 export function Arrivals({ token }: { readonly token: string }) {
   const t = useTranslations('join');
   const nodes = useRows('nodes');
@@ -90,7 +90,7 @@ interface HelpProps {
   readonly isNeeded: boolean;
 }
 
-/** Opens by itself after a minute in which nothing came to its end; who opened or closed it has the last word. */
+/** Troubleshooting checklist. It opens after a minute without a completed join, unless the user has toggled it. */
 function Help({ token, nodes, isNeeded }: HelpProps) {
   const t = useTranslations('join');
   const [isLate, setLate] = useState(false);
@@ -159,7 +159,7 @@ function Checks({ token, nodes }: Omit<HelpProps, 'isNeeded'>) {
 
 interface CheckProps {
   readonly text: ReactNode;
-  /** What the command does, or what the value is. */
+  /** Label of the command or value. */
   readonly name: string;
   readonly command: string;
 }

@@ -1,4 +1,4 @@
-/** Nodes renew their certificates long before this part of their life is left; managers notify of it as well. */
+/** Nodes renew their certificates long before only this fraction of the lifetime remains. Managers also alert on it. */
 const PART_LEFT_MIN = 0.25;
 
 interface Span {
@@ -6,7 +6,7 @@ interface Span {
   readonly expiresAtMs: number;
 }
 
-/** `late`: it holds, but its node should have renewed it by now. */
+/** Classifies a certificate. `late` means that it is valid but its renewal is overdue. */
 export function certificateLife({ issuedAtMs, expiresAtMs }: Span, nowMs: number): 'good' | 'late' | 'ended' {
   const leftMs = expiresAtMs - nowMs;
   if (leftMs <= 0) {

@@ -25,7 +25,7 @@ interface DrainDialogProps {
   readonly onClose: () => void;
 }
 
-/** Shows the forecast of a drain, and offers to move the volumes of the node first. */
+/** Dialog that previews a drain and offers to move the node's volumes first. */
 export function DrainDialog({ node, onClose }: DrainDialogProps) {
   const t = useTranslations('nodes');
   const c = useTranslations('common');
@@ -37,7 +37,7 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
   const [to, setTo] = useState('');
   const name = nodeName(node);
   const params = { node: node.id };
-  // Slot 0 belongs to a global service, whose volumes stay.
+  // Slot 0 belongs to a global service, whose volumes are not moved.
   const canMove =
     data?.items.some(
       ({ state, users }) =>

@@ -15,7 +15,7 @@ interface DrainImpactProps {
   readonly volumes: Pick<ResponseOf<'listVolumePlacements'>, 'items' | 'isFailoverEnabled'>;
 }
 
-/** What a drain would do, service by service, kept live while the dialog is open. */
+/** Shows the live effect of a drain on each service. */
 export function DrainImpact({ node, volumes: { items: placements, isFailoverEnabled } }: DrainImpactProps) {
   const t = useTranslations('nodes.impact');
   const tasks = useRows('tasks');

@@ -2,29 +2,28 @@ import type { NodeRow } from '../../live/rows.ts';
 
 const PORT = 2377;
 
-/** Where a host asks to join: at the leader; where that is not known, at the manager that serves this page. */
+/** Returns the leader's address, or the address of the manager that serves this page if there is no leader. */
 export function joinAddress(nodes: readonly NodeRow[]): string {
   const leader = nodes.find(({ manager }) => manager?.isLeader === true);
   return leader?.manager?.addr ?? `${window.location.hostname}:${String(PORT)}`;
 }
 
-/** What a host runs to join. */
 export function joinCommand(token: string, nodes: readonly NodeRow[]): string {
   return `swarm join --token ${token} ${joinAddress(nodes)}`;
 }
 
-/** Engine label by which a host tells what package it was installed with (`UPGRADE_LABEL` of the model). */
+/** Engine label with the host's package type. It equals `UPGRADE_LABEL` of the model. */
 const PACKAGE_LABEL = 'skep.upgrade';
 
 export type Installed = 'deb' | 'tar' | 'source';
 
-/** How Skep came to the hosts that are there, and so most likely comes to the next one. */
+/** Returns how Skep was installed on the existing hosts, as the suggestion for the next one. */
 export function installedBy(nodes: readonly NodeRow[]): Installed {
   const kinds = new Set(nodes.map(({ description }) => description?.engine.labels?.[PACKAGE_LABEL]));
   return kinds.has('deb') ? 'deb' : kinds.has('tar') ? 'tar' : 'source';
 }
 
-/** Whether a new host can be told to download from there. */
+/** Whether the text is an HTTP or HTTPS URL. */
 export function isDownload(text: string): boolean {
   return URL.canParse(text) && /^https?:$/.test(new URL(text).protocol);
 }
@@ -32,8 +31,8 @@ export function isDownload(text: string): boolean {
 const PACKAGE_FILE = '/var/tmp/skep.deb';
 
 /**
- * User data by which a new host joins at its first start. Without a package to download, Skep is in its image.
- * Commands are lists of words, which no shell reads, and JSON is YAML.
+ * Builds cloud-init user data that joins a host on first boot. Without a package URL, the image must contain Skep.
+ * Commands are argument lists, so no shell interprets them. JSON strings are valid YAML.
  */
 export function cloudConfig(command: string, packageUrl: string): string {
   const run = [
@@ -54,13 +53,13 @@ export function cloudConfig(command: string, packageUrl: string): string {
   ].join('\n');
 }
 
-/** Tells on a new host whether it reaches an address; bash alone is enough for it. */
+/** Builds a command that tests a TCP connection and needs only bash. */
 export function probeCommand(address: string): string {
   const [, host = address, port = String(PORT)] = /^\[?(.+?)\]?:(\d+)$/.exec(address) ?? [];
   return `timeout 3 bash -c '</dev/tcp/${host}/${port}' && echo open || echo closed`;
 }
 
-/** SHA-256 of the root certificate that a join token is for, as a host that refuses another one writes it. */
+/** Returns the SHA-256 of the root certificate in a join token, in the format of the node's mismatch error. */
 export function digestInToken(token: string): string | undefined {
   const digest = /^SWMTKN-1-([0-9a-z]{50})-/.exec(token)?.[1];
   if (digest === undefined) {

@@ -24,7 +24,7 @@ interface InstallLine {
   readonly command: string;
 }
 
-/** What brings Skep to a host, as root: beside the package, or in the folder of the source. */
+/** Install commands for each method. They run as root in the directory of the package or the source. */
 const INSTALL: Readonly<Record<Installed, readonly InstallLine[]>> = {
   deb: [{ key: 'installDeb', command: 'apt install ./skep_*.deb' }],
   tar: [{ key: 'installTar', command: 'tar -xf skep-*.tar.xz && sh skep-*/install.sh' }],
@@ -53,7 +53,7 @@ interface JoinWaysProps {
   readonly onRotated: () => void;
 }
 
-/** The ways by which a host becomes a node: typed on it, from afar by ssh, or by user data when it is made. */
+/** Shows the instructions to join a host: manually, over SSH or with cloud-init. */
 export function JoinWays({ role, token, onRotated }: JoinWaysProps) {
   const t = useTranslations('join');
   const nodes = useRows('nodes');

@@ -17,10 +17,10 @@ interface LabelDialogProps {
   readonly onClose: () => void;
 }
 
-/** Which services a change of labels lets onto the node and which it drives off, before it is made. */
+/** Dialog that previews which services a label change admits to a node or evicts from it. */
 export function LabelDialog({ node, change, action, onClose }: LabelDialogProps) {
   const t = useTranslations('nodes.effect');
-  // It has the new labels a moment before this closes.
+  // Snapshot, because the node gets its new labels just before the dialog closes.
   const [asked] = useState(node);
   const nodes = useRows('nodes');
   const services = useRows('services');

@@ -5,14 +5,14 @@ import { isActive, isEnded } from '@skep/reasons';
 import type { NodeRow, ServiceRow, TaskRow } from '../../live/rows.ts';
 import type { LabelChange } from '../undo/inverse.ts';
 
-/** A service whose constraints begin or cease to match a node. */
+/** A service whose constraints start or stop matching a node. */
 export interface TouchedService {
   readonly name: string;
-  /** Tasks that wait for a node and may start on this one, or that run on it and must go. */
+  /** Number of pending tasks that can start on the node, or of running tasks that are evicted. */
   readonly tasks: number;
-  /** One task per node: it starts or stops here, and nowhere else for it. */
+  /** A global service's task starts or stops on this node and is not rescheduled. */
   readonly isGlobal: boolean;
-  /** Whether another node that takes tasks matches: else those that must go have no place. */
+  /** Whether another schedulable node matches. If not, evicted tasks stay pending. */
   readonly hasOthers: boolean;
 }
 
@@ -27,13 +27,13 @@ interface Cluster {
   readonly tasks: readonly TaskRow[];
 }
 
-/** What the line of text of somebody who adds a label means: `zone=east`, or `ssd` alone. */
+/** Parses `key=value` or a bare key. */
 export function readLabel(text: string): LabelChange | undefined {
   const [key = '', ...value] = text.split('=');
   return key.trim() === '' ? undefined : { [key.trim()]: value.join('=').trim() };
 }
 
-/** Which services a change of a node's labels lets onto it, and which it drives off, as the scheduler will see it. */
+/** Returns the services that a label change admits to a node or evicts from it, by the scheduler's rules. */
 export function labelEffect(node: NodeRow, change: LabelChange, cluster: Cluster): LabelEffect {
   const relabelled = withLabels(node, change);
   const begins: TouchedService[] = [];
@@ -48,13 +48,13 @@ export function labelEffect(node: NodeRow, change: LabelChange, cluster: Cluster
   return { begins: begins.toSorted(byTasks), ceases: ceases.toSorted(byTasks) };
 }
 
-/** Whether any service is placed by the labels that change. */
+/** Whether the change affects any service's constraints. */
 export function isFelt(node: NodeRow, change: LabelChange, services: readonly ServiceRow[]): boolean {
   const relabelled = withLabels(node, change);
   return services.some((service) => matches(service, node) !== matches(service, relabelled));
 }
 
-/** The change as a command; what a shell would read is quoted. */
+/** Builds the equivalent CLI command with shell quoting. */
 export function labelCommand(node: string, change: LabelChange): string {
   const flags = Object.entries(change).map(([key, value]) =>
     value === null

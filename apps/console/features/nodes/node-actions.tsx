@@ -19,6 +19,7 @@ interface Wanted {
 
 const AskContext = createContext<(verb: NodeVerb, node: NodeRow) => void>(() => undefined);
 
+/** Provides the node action dialogs to its children. */
 export function NodeActions({ children }: { readonly children: ReactNode }) {
   const [wanted, setWanted] = useState<Wanted>();
   const ask = useMemo(
@@ -60,7 +61,7 @@ export function RoleName({ node }: { readonly node: NodeRow }) {
   );
 }
 
-/** The verb that is wanted most: take work off the node, or let it back. */
+/** Button for a node's primary action: drain or activate. */
 export function NodeVerbButton({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
   const ask = useContext(AskContext);

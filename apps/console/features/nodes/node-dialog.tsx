@@ -51,7 +51,7 @@ const COMMANDS: Readonly<Record<PlainVerb, (name: string) => string>> = {
   remove: (name) => `swarm node rm ${name}`,
 };
 
-/** What a change of the node does, before it is done. */
+/** Dialog that explains and confirms an action on a node. */
 export function NodeDialog({ verb, ...props }: NodeDialogProps) {
   return verb === 'drain' ? <DrainDialog {...props} /> : <PlainDialog verb={verb} {...props} />;
 }
@@ -114,7 +114,7 @@ function PlainDialog({ verb, node, onClose }: NodeDialogProps<PlainVerb>) {
   );
 }
 
-/** Explains what the removal of a node means for its volumes. */
+/** Shows the effect of removing a node on its volumes. */
 function RemovedVolumes({ nodeId }: { readonly nodeId: string }) {
   const t = useTranslations('nodes.removal');
   const { data, error } = usePlacements({ node: nodeId });

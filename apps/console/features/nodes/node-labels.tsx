@@ -20,7 +20,7 @@ const LabelDialog = lazy(() =>
   import('./label-dialog.tsx').then((module) => ({ default: module.LabelDialog })),
 );
 
-/** Labels of a node, each changed alone: what others change meanwhile is not touched. */
+/** Panel that edits a node's labels. Each label is patched separately, so concurrent changes are preserved. */
 export function NodeLabels({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
   const settled = useSettled();
@@ -41,9 +41,9 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
     }
     return true;
   });
-  /** Changes labels at once unless services are placed by them: then it is said first what would happen. */
+  /** Applies a change immediately, or opens a preview if it affects placement. */
   const wish = useAction(async (read: LabelChange | string) => {
-    // How constraints are read, only those need who change labels.
+    // Loaded on demand, because only a label change needs the constraint parser.
     const { isFelt, readLabel } = await import('./label-effect.ts');
     const change = typeof read === 'string' ? readLabel(read) : read;
     if (change === undefined) {

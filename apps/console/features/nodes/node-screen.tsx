@@ -36,6 +36,7 @@ const UsageCharts = lazy(() =>
 
 const TABS = ['overview', 'tasks', 'metrics', 'events'] as const;
 
+/** Detail page of a node. */
 export function NodeScreen() {
   return (
     <NodeActions>
@@ -260,7 +261,7 @@ interface CertificateEndProps {
   readonly certificate: NonNullable<NodeRow['certificate']>;
 }
 
-/** The day on which a node's certificate ends, how long that is, and whether the node should have renewed it. */
+/** Shows when a node's certificate expires and whether its renewal is overdue. */
 function CertificateEnd({ certificate }: CertificateEndProps) {
   const t = useTranslations('nodes.certificate');
   const format = useFormatter();
@@ -277,7 +278,7 @@ function CertificateEnd({ certificate }: CertificateEndProps) {
   );
 }
 
-/** One banner per condition of a node, with the remedy. */
+/** Shows one banner per node condition, with the remedy. */
 function NodeConditions({ node }: { readonly node: NodeRow }) {
   const tell = useSay();
   return conditionFindings(node)

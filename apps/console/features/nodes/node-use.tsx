@@ -10,7 +10,7 @@ import type { NodeRow, ServiceRow } from '../../live/rows.ts';
 import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 
-/** How much of the node is in use, and how much of it its tasks reserve. */
+/** Shows gauges of a node's resource usage and reservations. */
 export function NodeUse({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('usage');
   const { store } = useLive();

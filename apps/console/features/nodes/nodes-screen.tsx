@@ -30,6 +30,7 @@ import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useCan } from '../session/session.tsx';
 import { NodeActions, NodeMenu, RoleName } from './node-actions.tsx';
 
+/** Page that lists the nodes with their status, tasks and usage. */
 export function NodesScreen() {
   return (
     <NodeActions>
@@ -38,7 +39,7 @@ export function NodesScreen() {
   );
 }
 
-/** Tables put what is unknown behind all that is known. */
+/** Returns -1 for an unknown value, so that it sorts below all known values. */
 function shareOf(used: number | undefined, capacity: number | undefined): number {
   return used === undefined || capacity === undefined ? -1 : used / capacity;
 }

@@ -14,14 +14,14 @@ import { FORMS, KINDS, LEASTS, bodyOf, formOf, missingOf, type ChannelForm } fro
 import { MailFields, WebhookFields } from './channel-place.tsx';
 
 interface ChannelDialogProps {
-  /** The one that is changed; undefined for a new one. */
+  /** The channel to edit, or undefined to create one. */
   readonly channel: NotificationChannelView | undefined;
   readonly names: readonly string[];
   readonly onClose: () => void;
   readonly onSaved: () => void;
 }
 
-/** Edits a notification channel: its destination, filter and language. */
+/** Dialog that edits a notification channel: its destination, filter and language. */
 export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialogProps) {
   const t = useTranslations('notifications');
   const locale = useLocale();

@@ -13,7 +13,7 @@ const PORTS: Readonly<Record<(typeof SECURITIES)[number], string>> = {
   none: '25',
 };
 
-/** A channel as it is typed. */
+/** Form state of a notification channel. */
 export interface ChannelForm {
   readonly name: string;
   readonly form: (typeof FORMS)[number];
@@ -28,7 +28,7 @@ export interface ChannelForm {
   readonly to: string;
   readonly minSeverity: (typeof LEASTS)[number];
   readonly language: 'en' | 'fr';
-  /** None: everything. */
+  /** Empty means all kinds. */
   readonly kinds: readonly Kind[];
   readonly stacks: string;
 }
@@ -49,7 +49,7 @@ function mailOf(destination: Extract<NotificationChannelView['destination'], { t
   return { host, port: String(port), security, username, from, to: to.join(', ') };
 }
 
-/** What the form begins with: the channel as it is, or what most want. */
+/** Returns the form state of a channel, or the defaults. */
 export function formOf(channel: NotificationChannelView | undefined, language: 'en' | 'fr'): ChannelForm {
   const destination = channel?.destination;
   return {
@@ -67,12 +67,12 @@ export function formOf(channel: NotificationChannelView | undefined, language: '
   };
 }
 
-/** Another kind of connection has another usual port; one that was typed stays. */
+/** Changes the security mode and its default port. A custom port is kept. */
 export function withSecurity(form: ChannelForm, security: ChannelForm['security']): ChannelForm {
   return { ...form, security, port: form.port === PORTS[form.security] ? PORTS[security] : form.port };
 }
 
-/** What has to be given first; a key of the messages. */
+/** Returns the message key for the first required field that is empty. */
 export function missingOf(
   form: ChannelForm,
   channel: NotificationChannelView | undefined,
@@ -88,7 +88,7 @@ export function missingOf(
 
 const wordsOf = (text: string): string[] => text.split(/[\s,;]+/).filter((word) => word !== '');
 
-/** The form as a request. What is left empty of the keys stays as it was; certificates are set on the command line. */
+/** Builds the request body. Empty secrets keep their stored values. Only the CLI can set the CA certificate. */
 export function bodyOf(form: ChannelForm, channel: NotificationChannelView | undefined): Body {
   const { minSeverity, language, kinds } = form;
   const stacks = wordsOf(form.stacks);

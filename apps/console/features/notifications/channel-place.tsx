@@ -16,7 +16,7 @@ interface PlaceProps {
 
 type Text = Exclude<keyof ChannelForm, 'form' | 'security' | 'minSeverity' | 'language' | 'kinds'>;
 
-/** What a text field of the form needs. */
+/** Returns the props that bind a text input to a form field. */
 function textOf({ form, onChange }: PlaceProps, name: Text) {
   return {
     value: form[name],

@@ -25,7 +25,7 @@ const ChannelDialog = lazy(() =>
 
 const FAILING = { family: 'bad', glyph: 'failed', label: 'outcome.failed' } as const;
 
-/** Who is told what happens in the cluster, and whether that arrives. */
+/** Page that lists the notification channels with their delivery status. */
 export function NotificationsScreen() {
   const t = useTranslations('notifications');
   const asked = useAsk('channels', (signal) => call('listNotificationChannels', { signal }));
@@ -39,7 +39,7 @@ export function NotificationsScreen() {
       await call('testNotificationChannel', { params: { channel } });
       setTested(channel);
     } finally {
-      // Whether it arrived is in the list as well.
+      // The list also shows the result of the delivery.
       asked.reload();
     }
   });

@@ -82,7 +82,7 @@ function Line({ problem }: { readonly problem: Problem }) {
   }
 }
 
-/** The heart of the overview: each problem with one action; nothing to do is said too. */
+/** Lists the cluster's problems with one action each, or reports that there are none. */
 export function Attention({ problems }: { readonly problems: readonly Problem[] }) {
   const t = useTranslations('overview');
   if (problems.length === 0) {

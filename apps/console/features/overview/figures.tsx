@@ -21,7 +21,7 @@ interface FiguresProps {
   readonly tolerance: number;
 }
 
-/** Four numbers: tasks, CPU, memory, managers. */
+/** Shows gauges for tasks, CPU, memory and managers. */
 export function Figures({ cluster, managers, tolerance }: FiguresProps) {
   const t = useTranslations('overview');
   const format = useFormatter();

@@ -16,12 +16,12 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { FAMILY_FILL } from '../../ui/status/state-glyph.tsx';
 
 const TILES_MAX = 160;
-/** With the gap to the next one. */
+/** Tile size including the gap. */
 const TILE_PX = 12;
-/** What a node's place is wider than its tiles, but for the gap that the last one does without. */
+/** Horizontal padding and border of a cell, minus the gap after the last tile. */
 const EDGES_PX = 31;
 
-/** One node and its tasks as a field of tiles: where the work is, and where it hurts. */
+/** Shows a node with one tile per task, colored by state. */
 const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('overview');
   const stateOf = useTaskState();

@@ -21,7 +21,7 @@ import { Figures } from './figures.tsx';
 import { NodeTiles } from './node-tiles.tsx';
 import { Rollouts, rollingOut } from './rollouts.tsx';
 
-/** Far more than is shown: a crash loop takes one line, but would be all that there is among the last hundred. */
+/** Far more than are shown, because a crash loop collapses to one line but can produce hundreds of events. */
 const ASKED = 300;
 const REFRESH_MS = 5_000;
 const LINES = 14;
@@ -60,7 +60,7 @@ const UsageCharts = lazy(() =>
   import('../usage/usage-charts.tsx').then((module) => ({ default: module.UsageCharts })),
 );
 
-/** Is it well, and if not: what, where, since when, and what to do. */
+/** Page that shows the cluster's health, problems, running updates and recent events. */
 export function OverviewScreen() {
   const t = useTranslations('overview');
   const shell = useTranslations('shell');

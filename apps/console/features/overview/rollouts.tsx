@@ -13,7 +13,7 @@ import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { isOpen, stepState, upgradeState } from '../upgrade/upgrade-state.ts';
 
-/** An upgrade of the cluster is the business of everybody who looks at it. */
+/** Shows the progress of a cluster upgrade, which concerns every user. */
 function UpgradeLine({ upgrade }: { readonly upgrade: UpgradeView }) {
   const t = useTranslations('upgrade');
   const { nodes, state, packages, startedAtMs } = upgrade;
@@ -35,7 +35,7 @@ function UpgradeLine({ upgrade }: { readonly upgrade: UpgradeView }) {
   );
 }
 
-/** Services that are on their way somewhere. */
+/** Returns the services that are starting, updating or rolling back. */
 export function rollingOut(services: readonly SummarisedService[]): readonly SummarisedService[] {
   return services.filter(
     ({ summary }) => summary.state.family === 'go' || summary.state.label === 'service.rollingBack',

@@ -14,7 +14,7 @@ const WishDialog = lazy(() =>
   import('./palette-wish.tsx').then((module) => ({ default: module.WishDialog })),
 );
 
-/** "Search or run…", by pointer or by Control or Command with K. Its chunk comes when it is first pointed at. */
+/** Button that opens the command palette, also by Ctrl+K or Cmd+K. It preloads the palette on hover or focus. */
 export function PaletteButton() {
   const t = useTranslations('palette');
   const [isOpen, setOpen] = useState(false);
@@ -74,7 +74,7 @@ export function PaletteButton() {
 }
 
 interface EarlyTypingProps {
-  /** The text so far, changed by one key. */
+  /** Receives an updater that applies one keystroke to the text. */
   readonly onType: (change: (text: string) => string) => void;
   readonly onClose: () => void;
 }

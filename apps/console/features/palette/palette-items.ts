@@ -24,11 +24,11 @@ export interface PaletteItem {
   readonly sort: Sort;
   readonly state?: ViewState;
   readonly shortcut?: string | undefined;
-  /** Why it cannot be done now, or not by this person. */
+  /** Reason why the item is disabled. */
   readonly blocked?: string | undefined;
-  /** Is about the service or the node of the page that is open. */
+  /** Whether the item concerns the service or node of the current page. */
   readonly isHere?: boolean;
-  /** Opens a page, which then has the focus. */
+  /** Whether the item navigates to a page, which then takes the focus. */
   readonly isPage?: boolean;
   readonly run: () => void;
 }
@@ -49,7 +49,7 @@ function useOpen(): (item: Opened, href: string) => PaletteItem {
   );
 }
 
-/** The pages that the user may open. */
+/** Returns the pages that the user may open. */
 function usePages(): readonly PaletteItem[] {
   const t = useTranslations();
   const open = useOpen();
@@ -64,7 +64,7 @@ function usePages(): readonly PaletteItem[] {
   );
 }
 
-/** What is begun from anywhere, with what was begun before first. */
+/** Returns the saved drafts, then the actions that create something. */
 function useBeginnings(): readonly PaletteItem[] {
   const t = useTranslations('palette');
   const open = useOpen();
@@ -115,7 +115,7 @@ function useThings(): readonly PaletteItem[] {
 
 type Wish = (wish: PaletteWish) => void;
 
-/** What can be done with each service. Made anew when a service changes, not with each of its tasks. */
+/** Returns the actions for each service. They are recomputed when a service changes, not when a task does. */
 function useServiceActions(onWish: Wish): readonly PaletteItem[] {
   const t = useTranslations('palette');
   const s = useTranslations('services');
@@ -191,7 +191,7 @@ function useNodeActions(onWish: Wish): readonly PaletteItem[] {
   );
 }
 
-/** Things that are neither pages nor about one of the cluster's parts. */
+/** Returns the actions that concern the console itself. */
 function useOwnActions(onWish: Wish): readonly PaletteItem[] {
   const shell = useTranslations('shell');
   const me = useTranslations('me');
@@ -218,7 +218,7 @@ function useOwnActions(onWish: Wish): readonly PaletteItem[] {
   }, [shell, me, theme, onWish]);
 }
 
-/** Everything that can be opened or done, in the order shown before anything is typed. */
+/** Returns all palette items in their order for an empty query. */
 export function usePaletteItems(onWish: Wish): readonly PaletteItem[] {
   const pages = usePages();
   const beginnings = useBeginnings();

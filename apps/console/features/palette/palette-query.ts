@@ -1,12 +1,12 @@
-/** What an entry of the palette is; its name is the message `palette.…`. */
+/** Category of a palette item. Its label is the message `palette.<category>`. */
 export type Sort = 'page' | 'action' | 'service' | 'stack' | 'node' | 'setting';
 
-/** A first character that asks for one sort alone. */
+/** Query prefixes that select one category. */
 export const PREFIXES = { '>': 'action', '#': 'service', '@': 'node', ':': 'setting' } as const;
 
 export interface PaletteQuery {
   readonly text: string;
-  /** Every sort when it is undefined. */
+  /** Undefined means all categories. */
   readonly sort: Sort | undefined;
 }
 

@@ -5,7 +5,7 @@ import { KeysHere } from '../me/keys-here.tsx';
 import { NodeDialog, type NodeVerb } from '../nodes/node-dialog.tsx';
 import { ServiceDialog, type ServiceVerb } from '../services/service-dialogs.tsx';
 
-/** What was chosen in the palette and has a dialog of its own, the same as by pointer. */
+/** A palette command that opens a dialog. */
 export type PaletteWish =
   | { readonly verb: ServiceVerb; readonly service: ServiceRow }
   | { readonly verb: NodeVerb; readonly node: NodeRow }
