@@ -10,7 +10,7 @@ const entry = {
 } as const;
 const node = { ...entry, action: 'node.update', target: { kind: 'node', id: 'n1' } };
 
-test('a change whose record has what it takes can be taken back', () => {
+test('recognizes revertible service, node and stack changes', () => {
   expect(revertibleOf(entry)).toEqual({ kind: 'service', id: 's1', logIndex: 7 });
   expect(revertibleOf({ ...node, detail: 'labels, availability active -> drain' })).toEqual({
     kind: 'node',
@@ -32,6 +32,6 @@ test.each([
   ['no change at all', { ...entry, detail: 'to revision 3: no change' }],
   ['labels, whose values are not on record', { ...node, detail: 'labels' }],
   ['of an object without an id', { ...entry, target: { kind: 'service', name: 'web' } }],
-])('%s cannot', (_, other) => {
+])('is not revertible: %s', (_, other) => {
   expect(revertibleOf(other)).toBeUndefined();
 });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { groupUsers } from './group-users.ts';
 
-test('a service is told once, and what runs comes first', () => {
+test('groups containers by service and sorts running groups first', () => {
   const web = { serviceId: 's', serviceName: 'web', isRunning: true };
   const groups = groupUsers([
     { containerId: 'a', name: 'backup', nodeId: 'n1', isRunning: false },

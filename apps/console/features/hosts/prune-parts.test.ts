@@ -13,7 +13,7 @@ const item = (kind: PruneItem['kind'], id: string, freesBytes?: number): PruneIt
   ...(freesBytes === undefined ? {} : { freesBytes }),
 });
 
-test('a plan is told by kind, with what frees most first', () => {
+test('groups a plan by kind, largest items first', () => {
   const groups = groupPlan([item('volume', 'v', 1), item('image', 'small', 2), item('image', 'large', 5)]);
   expect(groups.map(({ kind, items, freesBytes }) => [kind, items.map(({ id }) => id), freesBytes])).toEqual([
     ['image', ['large', 'small'], 7],
@@ -21,7 +21,7 @@ test('a plan is told by kind, with what frees most first', () => {
   ]);
 });
 
-test('containers go before the images that they have, and no request is too long', () => {
+test('removes containers before images, in batches within the request limit', () => {
   const images = Array.from({ length: 1000 }, (_, at) => item('image', String(at)));
   const requests = toRequests([...images, item('container', 'c')]);
   expect(requests.map(({ length }) => length)).toEqual([1000, 1]);

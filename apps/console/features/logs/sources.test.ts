@@ -7,7 +7,7 @@ import { isCut, isSpan, rangeOf, selectOf, type Chosen } from './sources.ts';
 const known: Chosen = { services: ['shop_web', 'clock'], stacks: ['shop'], nodes: ['worker-1'] };
 const none: Chosen = { services: [], stacks: [], nodes: [] };
 
-test('only what exists is asked for', () => {
+test('selects only sources that exist', () => {
   expect(selectOf(none, known, true)).toBeUndefined();
   expect(selectOf({ ...none, services: ['gone'] }, known, true)).toBeUndefined();
   expect(selectOf({ ...none, services: ['gone', 'clock'], stacks: ['shop'] }, known, true)).toEqual({
@@ -17,7 +17,7 @@ test('only what exists is asked for', () => {
   expect(selectOf({ ...none, services: ['*'] }, known, true)).toEqual({ services: ['shop_web', 'clock'] });
 });
 
-test('attempts that ended are asked of nodes alone: services bring theirs', () => {
+test('sets `previous` for nodes only if ended tasks are requested', () => {
   expect(selectOf({ ...none, nodes: ['worker-1'] }, known, true)).toEqual({
     nodes: ['worker-1'],
     previous: true,
@@ -25,7 +25,7 @@ test('attempts that ended are asked of nodes alone: services bring theirs', () =
   expect(selectOf({ ...none, nodes: ['worker-1'] }, known, false)).toEqual({ nodes: ['worker-1'] });
 });
 
-test('a request never names more than a manager takes, and it is known when names are left out', () => {
+test('caps the names at the request limit and reports the truncation', () => {
   const many = Array.from({ length: 300 }, (_, index) => `s${String(index)}`);
   const all = { ...none, services: ['*'] };
   const select = selectOf(all, { ...known, services: many }, true);
@@ -35,7 +35,7 @@ test('a request never names more than a manager takes, and it is known when name
   expect(isCut({ ...none, services: many }, known)).toBe(false);
 });
 
-test('a range is the last lines, a span up to now, or between two times', () => {
+test('builds a range from the tail, a relative span or two timestamps', () => {
   expect(rangeOf('live', undefined)).toEqual({ tail: 200 });
   expect(rangeOf('1h', undefined)).toMatchObject({ lastMs: 3_600_000 });
   expect(rangeOf('1h', { fromMs: 1, toMs: 2 })).toMatchObject({ sinceMs: 1, untilMs: 2 });

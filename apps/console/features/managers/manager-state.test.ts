@@ -43,11 +43,14 @@ test.each([
   [3, 2, 0, 1],
   [5, 1, 1, 0],
   [5, 4, 0, 2],
-])('of %i managers with %i lost, %i may fail, %i must come back', (managers, lost, mayFail, missing) => {
-  expect(strengthOf(raft(managers, lost))).toMatchObject({ managers, lost, mayFail, missing });
-});
+])(
+  '%i managers with %i unreachable tolerate %i more failures and lack %i for quorum',
+  (managers, lost, mayFail, missing) => {
+    expect(strengthOf(raft(managers, lost))).toMatchObject({ managers, lost, mayFail, missing });
+  },
+);
 
-test('a manager that has yet to catch up is no majority, and is said to do so', () => {
+test('a learner does not count for quorum, and a lagging member is catching up', () => {
   const members = [...raft(3).members, member(4, { role: 'learner' })];
   expect(strengthOf({ members })).toMatchObject({ managers: 3, mayFail: 1 });
   const state = (more: Partial<Member>) => memberState(member(2, more), raft(3)).label;
@@ -71,11 +74,11 @@ test.each([
   [raft(3, 0, { disk: 'slow' }), ['diskSlow']],
   [raft(2, 0, { disk: 'full' }), ['diskFull', 'two']],
   [raft(3, 3, { isStalled: true }), ['leftBehind']],
-])('what to do about the managers, case %#', (view, advice) => {
+])('gives advice for case %#', (view, advice) => {
   expect(adviceOf(view)).toEqual(advice);
 });
 
-test('of the logs on their disks managers tell each for itself, and old ones nothing', () => {
+test('collects log statistics by node and skips managers that report none', () => {
   const logs = logsOf([
     { nodeId: 'n1', log: { entries: 7, slowestWriteMs: 2 } },
     { nodeId: 'n2' },

@@ -11,7 +11,7 @@ const task = (id: string, part: object = {}) =>
 const names = (by: string, nodes: readonly NodeRow[]) =>
   groupNodes(nodes, by).map((group) => [group.key, group.nodes.map(({ spec }) => spec.name).join(' ')]);
 
-test('nodes stand in groups by role or label, counted as people count, those without a value last', () => {
+test('groups nodes by role or label in natural order, with unlabeled nodes last', () => {
   const nodes = [
     node('worker-10', 'worker', { zone: 'b' }),
     node('worker-2'),
@@ -29,7 +29,7 @@ test('nodes stand in groups by role or label, counted as people count, those wit
   ]);
 });
 
-test('tasks that no node has taken are grouped by why, the most frequent first', () => {
+test('groups unscheduled tasks by reason, largest group first', () => {
   const tasks = [task('a'), task('b'), task('c')];
   const groups = groupUnplaced(tasks, ({ id }) => (id === 'a' ? 'no gpu' : 'no memory'));
   expect(groups.map(({ reason, tasks: group }) => [reason, group.length])).toEqual([
@@ -42,7 +42,7 @@ test('tasks that no node has taken are grouped by why, the most frequent first',
   expect(isUnplaced(task('a', { status: { state: 'failed' } }))).toBe(false);
 });
 
-test('a list of the same things is the same list', () => {
+test('keeps the identity of a list whose items are unchanged', () => {
   const tasks = [task('a'), task('b')];
   expect(keepSame(tasks, [...tasks])).toBe(tasks);
   expect(keepSame(tasks, tasks.slice(1))).not.toBe(tasks);
@@ -60,11 +60,11 @@ test.each([
   ['Home', 7, 0],
   ['End', 0, 9],
   ['Enter', 0, undefined],
-])('%s leads from tile %i of ten in rows of four to %j', (key, at, wanted) => {
+])('%s moves from tile %i in a grid of ten tiles and four columns to %j', (key, at, wanted) => {
   expect(moveBy(key, at, { count: 10, columns: 4 })).toBe(wanted);
 });
 
-test('on a node without tiles every way leads to the node', () => {
+test('keeps the focus on a node that has no tiles', () => {
   expect(moveBy('ArrowDown', -1, { count: 0, columns: 1 })).toBe(-1);
   expect(moveBy('End', -1, { count: 0, columns: 1 })).toBe(-1);
 });

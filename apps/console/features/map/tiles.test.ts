@@ -41,7 +41,7 @@ function row(id: string, part: { readonly state?: string; readonly [key: string]
 const tileOf = (task: TaskRow, lens: Partial<Lens> = {}): Tile | undefined =>
   tilesOf([task], undefined, { ...LENS, ...lens })[0];
 
-test('tasks of a service stand together, and stay where they are when their state changes', () => {
+test('sorts tiles by service and slot, regardless of state', () => {
   const tasks = [
     row('b2', { serviceName: 'b', slot: 10 }),
     row('a', { serviceName: 'a', slot: 1 }),
@@ -50,7 +50,7 @@ test('tasks of a service stand together, and stay where they are when their stat
   expect(tilesOf(tasks, undefined, LENS).map(({ id }) => id)).toEqual(['a', 'b1', 'b2']);
 });
 
-test('the shape always tells the state; the colour of what runs well tells what was asked for', () => {
+test('the glyph shows the state, and the color of a healthy task follows the color mode', () => {
   const running = row('a');
   expect(tileOf(running)).toMatchObject({
     family: 'ok',
@@ -73,13 +73,13 @@ test('the shape always tells the state; the colour of what runs well tells what 
   expect(tileOf(row('a', { specVersion: 3 }), { by: 'version', serviceOf })?.step).toBe(4);
 });
 
-test('a place in a crash loop is broken while its next attempt runs', () => {
+test('marks a crash-looping slot as failing while its next task runs', () => {
   const loop = { count: 4, sinceMs: 40_000, lastMs: 99_000 };
   expect(tileOf(row('a', { loop }))).toMatchObject({ family: 'bad', glyph: 'attention' });
   expect(tileOf(row('a', { loop }), { nowMs: 10_000_000 })).toMatchObject({ family: 'ok' });
 });
 
-test('the legend has every sign that a tile may bear', () => {
+test('the legend covers every glyph that a tile can have', () => {
   const told = LEGEND.map(([glyph, family]) => `${glyph} ${family}`);
   const lost = { status: { state: 'down' } } as unknown as NodeRow;
   const tasks = TaskState.options.flatMap((state) => [
@@ -93,7 +93,7 @@ test('the legend has every sign that a tile may bear', () => {
   expect([...signs].toSorted()).toEqual(told.toSorted());
 });
 
-test('a scale begins at nothing and ends at its last step', () => {
+test('a scale starts at step 0 and clamps at its last step', () => {
   expect([0, 0.05, 0.9, 1, 100].map((value) => stepOf(SCALES.cpu, value))).toEqual([0, 1, 2, 3, 4]);
 });
 
@@ -102,11 +102,11 @@ test.each([
   ['state:running -node:worker', false],
   ['stack:shop service:web image:nginx', false],
   ['state:failed', true],
-])('the filter %s: dim %j', (text, isDim) => {
+])('filter %s sets dimmed to %j', (text, isDim) => {
   expect(tileOf(row('a'), { terms: parseFilter(text) })?.isDim).toBe(isDim);
 });
 
-test('the filter by a whole name of a node leaves those alone whose names begin alike', () => {
+test('an exact node name in the filter does not match nodes that share its prefix', () => {
   const names = countFacts([{ node: 'worker-1' }, { node: 'worker-10' }], ['node']);
   const isDim = (node: string, text: string): boolean | undefined =>
     tilesOf([row('a')], { spec: { name: node }, status: { state: 'ready' } } as unknown as NodeRow, {
@@ -123,7 +123,7 @@ test('the filter by a whole name of a node leaves those alone whose names begin 
  * Simulates 1,000 tasks on 50 nodes with 500 changes per second, in 16 ms frames.
  * Like the cards, the test subscribes to the tasks of each node.
  */
-test('a frame draws the cards again whose tasks have changed, and in them the tiles that look different', () => {
+test('re-renders only the cards and tiles whose tasks changed', () => {
   const STATES = ['starting', 'failed', 'running'];
   const commits: (() => void)[] = [];
   const store = new LiveStore({ indexes: INDEXES, schedule: (commit) => commits.push(commit) });

@@ -51,7 +51,7 @@ function listedOn(page: string): readonly string[] {
   return rows.flatMap((row) => (row.startsWith('g ') ? [row] : row.split(' ')));
 }
 
-test('every key that a page takes is listed for it', () => {
+test('lists every shortcut that a page handles', () => {
   const files = ['features', 'components', 'ui'].flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((name) => `${folder}/${name}`),
   );
@@ -74,7 +74,7 @@ test('every shortcut of the page table is listed', () => {
   );
 });
 
-test('a key has one meaning on a page', () => {
+test('no key is listed twice for a page', () => {
   const pages = new Set(KEY_GROUPS.flatMap((group) => group.pages ?? []));
   for (const page of pages) {
     const keys = keysOn(page).flatMap((group) => group.keys.map(([key]) => key));
@@ -82,6 +82,6 @@ test('a key has one meaning on a page', () => {
   }
 });
 
-test('a page lists its own keys and those of every page', () => {
+test('a page lists its own and the global shortcuts', () => {
   expect(keysOn('/secrets').map(({ name }) => name)).toEqual(['everywhere', 'lists', 'secrets', 'shells']);
 });

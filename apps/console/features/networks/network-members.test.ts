@@ -29,7 +29,7 @@ const back = network('back');
 const mesh = network('ingress', { ingress: true });
 const open = { protocol: 'tcp', targetPort: 80, publishedPort: 8080, publishMode: 'ingress' };
 
-test('a member has its names, its address, and what it reaches beyond the network', () => {
+test('lists each member with its aliases, VIP and peers on other networks', () => {
   const web = service('web', { on: ['front', 'back'], aliases: ['www'], ports: [open] });
   const db = service('db', { on: ['back'] });
   const blog = service('blog', { on: ['front'], ports: [{ ...open, publishedPort: 8081 }] });
@@ -46,7 +46,7 @@ test('a member has its names, its address, and what it reaches beyond the networ
   ]);
 });
 
-test('tasks that have ended keep no address', () => {
+test('omits the addresses of ended tasks', () => {
   const task = (id: string, nodeId: string, state: string) =>
     ({
       id,
@@ -63,7 +63,7 @@ test('tasks that have ended keep no address', () => {
   ]);
 });
 
-test('who else publishes a port is named, on this network or not', () => {
+test('reports other services that publish the same port, on any network', () => {
   const web = service('web', { ports: [open] });
   const proxy = service('proxy', { ports: [{ ...open, publishMode: 'host' }] });
   const dns = service('dns', { ports: [{ ...open, protocol: 'udp' }] });

@@ -19,11 +19,11 @@ test.each([
     'managing',
   ],
   ['is a manager', node('ready', managing, 'manager'), ['connected', 'working', 'managing'], undefined],
-])('a host that %s', (_name, host, done, next) => {
+])('reports the join progress of a node that %s', (_name, host, done, next) => {
   expect(arrivalOf(host)).toEqual({ done, next });
 });
 
-test('help is for those to whom nothing came, or half', () => {
+test('is stuck if no node has joined or a join is incomplete', () => {
   expect(isStuck([])).toBe(true);
   expect(isStuck([node('ready', described), node('unknown')])).toBe(true);
   expect(isStuck([node('ready', described)])).toBe(false);

@@ -8,6 +8,6 @@ test.each([
   [76, 'late'],
   [99, 'late'],
   [100, 'ended'],
-])('after %i of a hundred days a certificate is %s', (nowMs, life) => {
+])('after %i%% of its lifetime a certificate is %s', (nowMs, life) => {
   expect(certificateLife({ issuedAtMs: 0, expiresAtMs: 100 }, nowMs)).toBe(life);
 });

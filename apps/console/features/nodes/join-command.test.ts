@@ -19,7 +19,7 @@ const node = (means: string | undefined, isLeader = false) =>
     manager: { addr: isLeader ? '10.0.0.2:2377' : '10.0.0.1:2377', isLeader },
   }) as unknown as NodeRow;
 
-test('a host joins at the leader', () => {
+test("the join command uses the leader's address", () => {
   expect(joinCommand('T', [node(undefined), node(undefined, true)])).toBe(
     'swarm join --token T 10.0.0.2:2377',
   );
@@ -30,11 +30,11 @@ test.each([
   [[undefined, 'tar'], 'tar'],
   [['command'], 'source'],
   [[], 'source'],
-])('of hosts installed by %j the next one is by %s', (means, expected) => {
+])('with hosts installed from %j, suggests %s', (means, expected) => {
   expect(installedBy(means.map((each) => node(each)))).toBe(expected);
 });
 
-test('user data installs the package and joins, each command as words that no shell reads', () => {
+test('user data installs the package and joins, without shell interpolation', () => {
   const url = 'https://files.example.org/skep.deb?a=1&b=$(id)';
   const text = cloudConfig('swarm join --token T [fd00::1]:2377', url);
   expect(text.startsWith('#cloud-config\n')).toBe(true);
@@ -49,7 +49,7 @@ test('user data installs the package and joins, each command as words that no sh
   });
 });
 
-test('an image with Skep in it only joins', () => {
+test('user data only joins if there is no package URL', () => {
   expect(parse(cloudConfig('swarm join --token T a:1', ''))).toEqual({
     runcmd: [['swarm', 'join', '--token', 'T', 'a:1']],
   });
@@ -60,18 +60,18 @@ test.each([
   ['http://10.0.0.1/skep.deb', true],
   ['file:///skep.deb', false],
   ['skep.deb', false],
-])('%s is an address to download from: %s', (text, isOne) => {
+])('%s is a download URL: %s', (text, isOne) => {
   expect(isDownload(text)).toBe(isOne);
 });
 
 test.each([
   ['10.0.0.1:2377', '/dev/tcp/10.0.0.1/2377'],
   ['[fd00::1]:2378', '/dev/tcp/fd00::1/2378'],
-])('whether %s is reached is asked of bash', (address, path) => {
+])("probes %s with bash's /dev/tcp", (address, path) => {
   expect(probeCommand(address)).toContain(`'<${path}'`);
 });
 
-test('a token tells the digest of the root certificate', () => {
+test('extracts the root certificate digest from a join token', () => {
   const token = `SWMTKN-1-00loeds9uoiw6828wu1cd4cm0nzmsaakfdocljdrxsqm5b14ul-${'0'.repeat(25)}`;
   expect(digestInToken(token)).toBe(`00ab${'cd'.repeat(30)}`);
   expect(digestInToken('SWMTKN-1-worker')).toBeUndefined();

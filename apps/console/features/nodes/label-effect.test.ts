@@ -44,7 +44,7 @@ const cluster = {
   ],
 };
 
-test('a label that changes lets services onto the node and drives others off, with their tasks', () => {
+test('lists the services that a label change admits and evicts, with their task counts', () => {
   expect(labelEffect(here, { zone: 'west' }, cluster)).toEqual({
     begins: [
       { name: 'west', tasks: 2, isGlobal: false, hasOthers: true },
@@ -54,20 +54,20 @@ test('a label that changes lets services onto the node and drives others off, wi
   });
 });
 
-test('a label that goes is missed by those who asked for it', () => {
+test('removing a label evicts the services that require it', () => {
   expect(labelEffect(here, { disk: null }, cluster)).toEqual({
     begins: [],
     ceases: [{ name: 'db', tasks: 1, isGlobal: false, hasOthers: true }],
   });
 });
 
-test('nothing starts on a node that takes no tasks', () => {
+test('starts no tasks on a drained node', () => {
   const drained = { ...here, spec: { ...here.spec, availability: 'drain' as const } };
   const { begins } = labelEffect(drained, { zone: 'west' }, cluster);
   expect(begins.map(({ tasks }) => tasks)).toEqual([0, 0]);
 });
 
-test('a label that no service asks for is felt by none', () => {
+test('a label that no constraint uses has no effect', () => {
   expect(isFelt(here, { rack: '4' }, cluster.services)).toBe(false);
   expect(isFelt(here, { zone: 'east' }, cluster.services)).toBe(false);
   expect(isFelt(here, { zone: null }, cluster.services)).toBe(true);
@@ -80,11 +80,11 @@ test.each([
   ['a = b=c ', { a: 'b=c' }],
   [' =x', undefined],
   ['', undefined],
-])('%j is read as a label', (text, label) => {
+])('parses the label %j', (text, label) => {
   expect(readLabel(text)).toEqual(label);
 });
 
-test('the same change as a command is safe to paste', () => {
+test('builds the equivalent command with shell quoting', () => {
   expect(labelCommand('worker-1', { zone: 'east', disk: null })).toBe(
     'swarm node update --label-add zone=east --label-rm disk worker-1',
   );

@@ -24,12 +24,12 @@ const mail: NotificationChannelView = {
   waiting: 0,
 };
 
-test('a channel that is only looked at is saved as it was, without its keys', () => {
+test('round-trips a channel without its secrets', () => {
   const { name: _name, setAtMs: _setAtMs, waiting: _waiting, ...body } = mail;
   expect(bodyOf(formOf(mail, 'en'), mail)).toEqual(body);
 });
 
-test('a webhook needs its address once', () => {
+test('requires a URL only for a new webhook', () => {
   const form = { ...formOf(undefined, 'en'), name: 'team' };
   expect(missingOf({ ...form, name: ' ' }, undefined)).toBe('nameMissing');
   expect(missingOf(form, undefined)).toBe('urlMissing');
@@ -48,7 +48,7 @@ test('a webhook needs its address once', () => {
   expect(missingOf({ ...formOf(webhook, 'en'), form: 'email' }, webhook)).toBe('mailMissing');
 });
 
-test('the usual port follows the connection, one that was typed stays', () => {
+test('the default port follows the security mode, and a custom port is kept', () => {
   const form = formOf(undefined, 'en');
   expect(withSecurity(form, 'tls').port).toBe('465');
   expect(withSecurity({ ...form, port: '2525' }, 'tls').port).toBe('2525');
