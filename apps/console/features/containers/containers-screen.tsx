@@ -19,7 +19,7 @@ import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
-import { HostList, PACE_MS } from '../hosts/host-list.tsx';
+import { HostList, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { PruneButton } from '../hosts/prune-button.tsx';
 import {
   ContainerActions,
@@ -42,7 +42,7 @@ export function ContainersScreen() {
   const query = usePolled(
     'containers',
     (signal) => call('listContainers', { signal }),
-    () => PACE_MS,
+    () => POLL_INTERVAL_MS,
   );
   return (
     <Page title={t('title')} actions={<PruneButton kind="container" onDone={query.reload} />}>

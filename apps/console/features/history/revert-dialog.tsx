@@ -76,19 +76,22 @@ async function findChange(
 function ServiceRevert({ id, logIndex, name, onClose }: PartProps<'service'>) {
   const t = useTranslations('history');
   const service = useRows('services').find((each) => each.id === id);
-  const found = useAsk(service === undefined ? undefined : `${id} ${String(logIndex)}`, async (signal) => ({
-    change: await findChange(id, logIndex, signal),
-  }));
-  if (service !== undefined && found.data?.change !== undefined) {
-    return <ServicePlan service={service} change={found.data.change} name={name} onClose={onClose} />;
+  const changeQuery = useAsk(
+    service === undefined ? undefined : `${id} ${String(logIndex)}`,
+    async (signal) => ({
+      change: await findChange(id, logIndex, signal),
+    }),
+  );
+  if (service !== undefined && changeQuery.data?.change !== undefined) {
+    return <ServicePlan service={service} change={changeQuery.data.change} name={name} onClose={onClose} />;
   }
   return (
-    <Frame name={name} onClose={onClose}>
+    <RevertFrame name={name} onClose={onClose}>
       {service === undefined ? <p>{t('revertGone', { name })}</p> : null}
-      {service !== undefined && found.data !== undefined ? <p>{t('revertUnknown')}</p> : null}
-      {found.isLoading ? <Loading rows={3} /> : null}
-      <InlineProblem error={found.error} />
-    </Frame>
+      {service !== undefined && changeQuery.data !== undefined ? <p>{t('revertUnknown')}</p> : null}
+      {changeQuery.isLoading ? <Loading rows={3} /> : null}
+      <InlineProblem error={changeQuery.error} />
+    </RevertFrame>
   );
 }
 
@@ -105,8 +108,8 @@ function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
   const { value, kept } = takeBack(change, service.spec);
   const spec = value as ServiceSpec;
   const patch = diffPatch(service.spec, spec);
-  const isDone = Object.keys(patch).length === 0;
-  const plan = useAsk<Plan>(isDone ? undefined : `${service.id} ${String(service.version)}`, (signal) =>
+  const isEmpty = Object.keys(patch).length === 0;
+  const plan = useAsk<Plan>(isEmpty ? undefined : `${service.id} ${String(service.version)}`, (signal) =>
     call('createPlan', { body: { kind: 'service', service: service.id, spec }, signal }),
   );
   const action = useAction(async () => {
@@ -118,16 +121,16 @@ function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
     await settled(rev);
     onClose();
   });
-  const isRefused = plan.error !== undefined || (plan.data?.blockers.length ?? 0) > 0;
-  const reason = isDone
+  const isRejected = plan.error !== undefined || (plan.data?.blockers.length ?? 0) > 0;
+  const reason = isEmpty
     ? t('revertNothing')
-    : isRefused
+    : isRejected
       ? t('planFailed')
       : plan.data === undefined || plan.isLoading
         ? p('planning')
         : undefined;
   return (
-    <Frame
+    <RevertFrame
       name={name}
       onClose={onClose}
       apply={
@@ -141,11 +144,11 @@ function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
         </Button>
       }
     >
-      {isDone ? <p>{t('revertNothing')}</p> : null}
+      {isEmpty ? <p>{t('revertNothing')}</p> : null}
       {kept.length === 0 ? null : <p>{t('revertKept', { fields: kept.join(', ') })}</p>}
-      {isDone || plan.data === undefined ? null : <PlanPanel plan={plan.data} />}
+      {isEmpty || plan.data === undefined ? null : <PlanPanel plan={plan.data} />}
       <InlineProblem error={plan.error ?? action.error} />
-    </Frame>
+    </RevertFrame>
   );
 }
 
@@ -165,14 +168,14 @@ function NodeRevert({ id, before, after, name, onClose }: PartProps<'node'>) {
     await settled(rev);
     onClose();
   });
-  const shown = node === undefined ? name : nodeName(node);
+  const displayName = node === undefined ? name : nodeName(node);
   const text =
     inverse.act !== 'nothing'
-      ? t(`revertAvailability.${before}`, { name: shown })
-      : t(inverse.because === 'gone' ? 'revertGone' : 'revertChanged', { name: shown });
+      ? t(`revertAvailability.${before}`, { name: displayName })
+      : t(inverse.because === 'gone' ? 'revertGone' : 'revertChanged', { name: displayName });
   return (
-    <Frame
-      name={shown}
+    <RevertFrame
+      name={displayName}
       onClose={onClose}
       apply={
         <Button
@@ -187,16 +190,16 @@ function NodeRevert({ id, before, after, name, onClose }: PartProps<'node'>) {
     >
       <p>{text}</p>
       <InlineProblem error={action.error} />
-    </Frame>
+    </RevertFrame>
   );
 }
 
-interface FrameProps extends Omit<RevertDialogProps, 'revertible'> {
+interface RevertFrameProps extends Omit<RevertDialogProps, 'revertible'> {
   readonly apply?: ReactNode;
   readonly children: ReactNode;
 }
 
-function Frame({ name, onClose, apply, children }: FrameProps) {
+function RevertFrame({ name, onClose, apply, children }: RevertFrameProps) {
   const t = useTranslations('history');
   const c = useTranslations('common');
   return (

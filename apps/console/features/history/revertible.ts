@@ -17,7 +17,7 @@ export type Revertible =
   | { readonly kind: 'stack'; readonly name: string };
 
 /** Actions that create a service revision. A restart changes nothing that could be reverted. */
-const OF_SPEC: ReadonlySet<string> = new Set(['service.update', 'service.scale', 'service.rollback']);
+const SPEC_ACTIONS: ReadonlySet<string> = new Set(['service.update', 'service.scale', 'service.rollback']);
 
 /** Returns undefined if the request did not succeed or the console cannot revert it. */
 export function revertibleOf(
@@ -28,7 +28,7 @@ export function revertibleOf(
   if (outcome !== 'ok') {
     return undefined;
   }
-  if (OF_SPEC.has(action) && target.id !== undefined && last?.code !== 'none') {
+  if (SPEC_ACTIONS.has(action) && target.id !== undefined && last?.code !== 'none') {
     return { kind: 'service', id: target.id, logIndex };
   }
   if (action === 'stack.deploy' && target.name !== undefined) {

@@ -14,8 +14,8 @@ import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
 /** Host resources are polled, because the live stream does not report their changes. */
-export const PACE_MS = 10_000;
-const NAMED_MAX = 5;
+export const POLL_INTERVAL_MS = 10_000;
+const NODES_SHOWN_MAX = 5;
 
 interface MissingProps {
   readonly missing: readonly MissingNode[];
@@ -27,12 +27,12 @@ export function MissingBanner({ missing }: MissingProps) {
   if (missing.length === 0) {
     return null;
   }
-  const more = missing.length - NAMED_MAX;
+  const hiddenCount = missing.length - NODES_SHOWN_MAX;
   return (
     <Banner tone="warn" role="status">
       <p className="font-medium">{t('missing', { count: missing.length })}</p>
       <ul className="text-muted">
-        {missing.slice(0, NAMED_MAX).map(({ nodeId, node, code, reason }) => (
+        {missing.slice(0, NODES_SHOWN_MAX).map(({ nodeId, node, code, reason }) => (
           <li key={nodeId} className="break-words">
             <EntityLink href={routes.node({ name: node, id: nodeId })} className="text-text">
               {node}
@@ -40,7 +40,7 @@ export function MissingBanner({ missing }: MissingProps) {
             {code === 'failed' ? reason : t(`why.${code}`)}
           </li>
         ))}
-        {more > 0 ? <li>{t('more', { count: more })}</li> : null}
+        {hiddenCount > 0 ? <li>{t('more', { count: hiddenCount })}</li> : null}
       </ul>
     </Banner>
   );
@@ -62,11 +62,11 @@ interface HostListProps extends Omit<ComponentProps<typeof ListScreen>, 'isLoade
 }
 
 /** Shows a list of host resources, and names the nodes that did not respond. */
-export function HostList({ asked, failed, ...screen }: HostListProps) {
+export function HostList({ asked: query, failed, ...screen }: HostListProps) {
   const t = useTranslations('hosts');
-  const { data, error } = asked;
+  const { data, error } = query;
   if (data === undefined) {
-    return <Pending query={asked} errorTitle={failed} />;
+    return <Pending query={query} errorTitle={failed} />;
   }
   return (
     <>

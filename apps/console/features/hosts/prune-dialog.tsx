@@ -15,7 +15,7 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { MissingBanner } from './host-list.tsx';
 import { NodeFailures } from './node-results.tsx';
-import { KINDS, groupPlan, toRequests, type PruneGroup } from './prune-parts.ts';
+import { KINDS, groupPlan, toBatches, type PruneGroup } from './prune-parts.ts';
 
 type Kind = PruneItem['kind'];
 type Results = Parameters<typeof NodeFailures>[0]['results'];
@@ -51,16 +51,16 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
   // Named volumes probably hold data, so their removal needs a typed confirmation.
   const [typed, setTyped] = useState('');
   const namedCount = isNamed ? items.filter((item) => item.kind === 'volume').length : 0;
-  const unproven = namedCount > 0 && typed.trim() !== String(namedCount) ? t('proofFirst') : undefined;
+  const unconfirmed = namedCount > 0 && typed.trim() !== String(namedCount) ? t('proofFirst') : undefined;
   const action = useAction(async () => {
     const names = new Map(items.map((item) => [`${item.nodeId} ${item.id}`, item.name]));
     const done: (Results[number] & { readonly id: string })[] = [];
     try {
-      for (const part of toRequests(items)) {
-        const answer = await call('pruneHosts', {
-          body: { items: part.map(({ kind: each, nodeId, id }) => ({ kind: each, nodeId, id })) },
+      for (const batch of toBatches(items)) {
+        const response = await call('pruneHosts', {
+          body: { items: batch.map(({ kind: each, nodeId, id }) => ({ kind: each, nodeId, id })) },
         });
-        done.push(...answer.items);
+        done.push(...response.items);
       }
     } finally {
       // Report the earlier batches even if a later request fails.
@@ -80,7 +80,7 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
       confirm={t('removeAll', { count: items.length })}
       cancel={c('close')}
       tone="danger"
-      blocked={blocked ?? (items.length === 0 ? t('nothingToPrune') : unproven)}
+      blocked={blocked ?? (items.length === 0 ? t('nothingToPrune') : unconfirmed)}
       busy={action.isBusy}
       onConfirm={() => void action.run()}
       onClose={onClose}
@@ -114,7 +114,7 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
         {groupPlan(items).map((group) => (
           <Group key={group.kind} group={group} />
         ))}
-        {namedCount === 0 ? null : <Proof count={namedCount} value={typed} onChange={setTyped} />}
+        {namedCount === 0 ? null : <ConfirmCountField count={namedCount} value={typed} onChange={setTyped} />}
       </div>
     </ConfirmDialog>
   );
@@ -122,22 +122,22 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
 
 function Outcome({ results = [] }: { readonly results: Results | undefined }) {
   const t = useTranslations('hosts');
-  const gone = results.filter(({ error }) => error === undefined).length;
+  const removedCount = results.filter(({ error }) => error === undefined).length;
   return (
     <>
-      {gone === 0 ? null : <p role="status">{t('removed', { count: gone })}</p>}
+      {removedCount === 0 ? null : <p role="status">{t('removed', { count: removedCount })}</p>}
       <NodeFailures results={results} />
     </>
   );
 }
 
-interface ProofProps {
+interface ConfirmCountFieldProps {
   readonly count: number;
   readonly value: string;
   readonly onChange: (value: string) => void;
 }
 
-function Proof({ count, value, onChange }: ProofProps) {
+function ConfirmCountField({ count, value, onChange }: ConfirmCountFieldProps) {
   const t = useTranslations('hosts');
   return (
     <TextField

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { PruneItem } from '@skep/contract';
 
-import { groupPlan, toRequests } from './prune-parts.ts';
+import { groupPlan, toBatches } from './prune-parts.ts';
 
 const item = (kind: PruneItem['kind'], id: string, freesBytes?: number): PruneItem => ({
   kind,
@@ -23,8 +23,8 @@ test('groups a plan by kind, largest items first', () => {
 
 test('removes containers before images, in batches within the request limit', () => {
   const images = Array.from({ length: 1000 }, (_, at) => item('image', String(at)));
-  const requests = toRequests([...images, item('container', 'c')]);
+  const requests = toBatches([...images, item('container', 'c')]);
   expect(requests.map(({ length }) => length)).toEqual([1000, 1]);
   expect(requests[0]?.[0]?.id).toBe('c');
-  expect(toRequests([])).toEqual([]);
+  expect(toBatches([])).toEqual([]);
 });

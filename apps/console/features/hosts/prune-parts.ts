@@ -23,7 +23,7 @@ export function groupPlan(items: readonly PruneItem[]): readonly PruneGroup[] {
 }
 
 /** Splits items into batches within the request limit. Containers come before the images and volumes that they use. */
-export function toRequests(items: readonly PruneItem[]): readonly (readonly PruneItem[])[] {
+export function toBatches(items: readonly PruneItem[]): readonly (readonly PruneItem[])[] {
   const ordered = KINDS.flatMap((kind) => items.filter((item) => item.kind === kind));
   return Array.from({ length: Math.ceil(ordered.length / PRUNE_ITEMS_MAX) }, (_, at) =>
     ordered.slice(at * PRUNE_ITEMS_MAX, (at + 1) * PRUNE_ITEMS_MAX),

@@ -16,21 +16,21 @@ import { Empty } from '../../ui/layout/states.tsx';
 import type { Facts } from '../../ui/lists/filter.ts';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
-import { HostList, PACE_MS } from '../hosts/host-list.tsx';
+import { HostList, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { HostUsers } from '../hosts/host-users.tsx';
 import { PruneButton } from '../hosts/prune-button.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { ImageNote, imageNotes } from './image-note.tsx';
 import { imageTitle, shortImageId } from './image-title.ts';
-import { Presence } from './presence.tsx';
-import type { Source } from './pull-dialog.tsx';
+import { ImageNodes } from './presence.tsx';
+import type { ImageSource } from './pull-dialog.tsx';
 
 const PullDialog = lazy(() => import('./pull-dialog.tsx').then((module) => ({ default: module.PullDialog })));
 const RemoveImage = lazy(() =>
   import('./remove-image.tsx').then((module) => ({ default: module.RemoveImage })),
 );
 
-const CHOSEN_BY = ['node'];
+const FACETS = ['node'];
 const NONE: readonly ImageView[] = [];
 
 const usersOf = ({ nodes }: ImageView) =>
@@ -40,7 +40,7 @@ const usersOf = ({ nodes }: ImageView) =>
  * Returns the node to copy an image from if a pull by name would not find it: no registry has it, or its tag is
  * ambiguous.
  */
-function sourceOf({ tags, nodes, isInRegistry, ambiguousTags = [] }: ImageView): Source | undefined {
+function sourceOf({ tags, nodes, isInRegistry, ambiguousTags = [] }: ImageView): ImageSource | undefined {
   const [image] = tags;
   const node = nodes.find((each) => image !== undefined && each.tags.includes(image));
   return image === undefined ||
@@ -56,15 +56,18 @@ function sourceOf({ tags, nodes, isInRegistry, ambiguousTags = [] }: ImageView):
 /** Page that lists images with the nodes that store them. */
 export function ImagesScreen() {
   const t = useTranslations('images');
-  const asked = usePolled(
+  const query = usePolled(
     'images',
     (signal) => call('listImages', { signal }),
-    () => PACE_MS,
+    () => POLL_INTERVAL_MS,
   );
   const blocked = useBlocked('image.write');
-  const [pulled, setPulled] = useState<{ readonly image: string; readonly source?: Source | undefined }>();
-  const [removed, setRemoved] = useState<ImageView>();
-  const images = asked.data?.items ?? NONE;
+  const [pullTarget, setPullTarget] = useState<{
+    readonly image: string;
+    readonly source?: ImageSource | undefined;
+  }>();
+  const [removeTarget, setRemoveTarget] = useState<ImageView>();
+  const images = query.data?.items ?? NONE;
   const factsOf = useCallback(
     (image: ImageView): Facts => ({
       name: [...image.tags, ...image.digests],
@@ -76,27 +79,27 @@ export function ImagesScreen() {
     }),
     [t],
   );
-  const list = useFiltered(images, factsOf, CHOSEN_BY);
+  const list = useFiltered(images, factsOf, FACETS);
   const columns = useColumns();
-  const bringVerb = (image: ImageView) => {
+  const pullButton = (image: ImageView) => {
     const source = sourceOf(image);
     return (
       <IconButton
         label={t(source === undefined ? 'pullOf' : 'bringOf', { name: imageTitle(image) })}
         blocked={blocked ?? (image.tags.length === 0 ? t('nameless') : undefined)}
-        onClick={() => setPulled({ image: image.tags[0] ?? '', source })}
+        onClick={() => setPullTarget({ image: image.tags[0] ?? '', source })}
       >
         {source === undefined ? <Download size={14} /> : <Forward size={14} />}
       </IconButton>
     );
   };
-  const verbs = (image: ImageView) => (
+  const rowActions = (image: ImageView) => (
     <>
-      {bringVerb(image)}
+      {pullButton(image)}
       <RemoveButton
         label={t('removeOf', { name: imageTitle(image) })}
         blocked={blocked ?? (image.isUnused ? undefined : t('inUse'))}
-        onClick={() => setRemoved(image)}
+        onClick={() => setRemoveTarget(image)}
       />
     </>
   );
@@ -105,12 +108,12 @@ export function ImagesScreen() {
       title={t('title')}
       actions={
         <>
-          <PruneButton kind="image" onDone={asked.reload} />
+          <PruneButton kind="image" onDone={query.reload} />
           <Button
             tone="primary"
             icon={<Download size={16} />}
             blocked={blocked}
-            onClick={() => setPulled({ image: '' })}
+            onClick={() => setPullTarget({ image: '' })}
           >
             {t('pull')}
           </Button>
@@ -118,7 +121,7 @@ export function ImagesScreen() {
       }
     >
       <HostList
-        asked={asked}
+        asked={query}
         failed={t('failed')}
         list={list}
         label={t('filter')}
@@ -135,7 +138,7 @@ export function ImagesScreen() {
           rows={list.shown}
           rowKey={({ id }) => id}
           initialSort="name"
-          verbs={verbs}
+          verbs={rowActions}
           note={(image) => (imageNotes(image).length === 0 ? null : <ImageNote image={image} />)}
           card={(image) => (
             <div className="flex items-start gap-2">
@@ -144,7 +147,7 @@ export function ImagesScreen() {
                 <p className="flex items-center justify-between gap-3 text-xs text-muted">
                   <Bytes value={image.sizeBytes} />
                   <span className="-my-2">
-                    <Presence image={image} />
+                    <ImageNodes image={image} />
                   </span>
                 </p>
                 <p className="text-xs">
@@ -156,17 +159,21 @@ export function ImagesScreen() {
                   </p>
                 )}
               </div>
-              {verbs(image)}
+              {rowActions(image)}
             </div>
           )}
         />
       </HostList>
       <Suspense>
-        {pulled === undefined ? null : (
-          <PullDialog {...pulled} onClose={() => setPulled(undefined)} onDone={asked.reload} />
+        {pullTarget === undefined ? null : (
+          <PullDialog {...pullTarget} onClose={() => setPullTarget(undefined)} onDone={query.reload} />
         )}
-        {removed === undefined ? null : (
-          <RemoveImage image={removed} onClose={() => setRemoved(undefined)} onDone={asked.reload} />
+        {removeTarget === undefined ? null : (
+          <RemoveImage
+            image={removeTarget}
+            onClose={() => setRemoveTarget(undefined)}
+            onDone={query.reload}
+          />
         )}
       </Suspense>
     </Page>
@@ -201,7 +208,7 @@ function useColumns(): readonly Column<ImageView>[] {
         header: t('nodes'),
         width: '240px',
         hideBelow: 'md',
-        cell: (image) => <Presence image={image} />,
+        cell: (image) => <ImageNodes image={image} />,
         sort: ({ nodes }) => nodes.length,
       },
       {

@@ -19,16 +19,16 @@ const SQUARES_MAX = 24;
  * Shows which nodes store an image: one square per node, in a fixed order, filled if a container uses the image.
  * The count opens a menu with the node names.
  */
-export function Presence({ image }: { readonly image: ImageView }) {
+export function ImageNodes({ image }: { readonly image: ImageView }) {
   const t = useTranslations('images');
   const router = useRouter();
   const nodes = useRows('nodes');
-  const found = new Map(image.nodes.map((node) => [node.nodeId, node]));
+  const copies = new Map(image.nodes.map((node) => [node.nodeId, node]));
   const label = t('onNodes', {
     count: image.nodes.length,
     total: Math.max(nodes.length, image.nodes.length),
   });
-  const which = t('whichNodes', { name: imageTitle(image) });
+  const heading = t('whichNodes', { name: imageTitle(image) });
   return (
     <span className="flex items-center gap-2">
       {nodes.length > SQUARES_MAX ? null : (
@@ -36,14 +36,14 @@ export function Presence({ image }: { readonly image: ImageView }) {
           {nodes
             .toSorted((a, b) => (nodeName(a) < nodeName(b) ? -1 : 1))
             .map(({ id }) => {
-              const here = found.get(id);
+              const copy = copies.get(id);
               return (
                 <span
                   key={id}
                   className={clsx(
                     'size-2.5 rounded-[1px] border',
-                    here === undefined ? 'border-dashed border-control/70' : 'border-muted',
-                    here !== undefined && here.usedBy.length > 0 && 'bg-muted',
+                    copy === undefined ? 'border-dashed border-control/70' : 'border-muted',
+                    copy !== undefined && copy.usedBy.length > 0 && 'bg-muted',
                   )}
                 />
               );
@@ -55,11 +55,11 @@ export function Presence({ image }: { readonly image: ImageView }) {
           <Button tone="ghost" className="-mx-1.5 px-1.5! figures">
             <span>
               {label}
-              <span className="sr-only">, {which}</span>
+              <span className="sr-only">, {heading}</span>
             </span>
           </Button>
         }
-        heading={which}
+        heading={heading}
         entries={image.nodes
           .toSorted((a, b) => (a.node < b.node ? -1 : 1))
           .map(({ node, nodeId, usedBy }) => ({

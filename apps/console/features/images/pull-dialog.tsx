@@ -14,12 +14,12 @@ import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { NodeChoice } from './node-choice.tsx';
+import { NodePicker } from './node-choice.tsx';
 
 type Pull = ResponseOf<'pullImage'>['nodes'][number];
 
 /** The node to copy an image from. */
-export interface Source {
+export interface ImageSource {
   readonly nodeId: string;
   /** All nodes that store the image under this tag. */
   readonly holders: readonly string[];
@@ -29,13 +29,13 @@ interface PullDialogProps {
   /** If empty, the user enters the name. */
   readonly image: string;
   /** If set, the nodes copy the image from this node instead of pulling it by name. */
-  readonly source?: Source | undefined;
+  readonly source?: ImageSource | undefined;
   readonly onClose: () => void;
   readonly onDone: () => void;
 }
 
 /** Dialog that pre-pulls an image from a registry or a node, and shows each node's progress. */
-export function PullDialog({ image: given, source, onClose, onDone }: PullDialogProps) {
+export function PullDialog({ image: initialImage, source, onClose, onDone }: PullDialogProps) {
   const t = useTranslations('images');
   const c = useTranslations('common');
   const rows = useRows('nodes');
@@ -46,8 +46,8 @@ export function PullDialog({ image: given, source, onClose, onDone }: PullDialog
         .toSorted((a, b) => (nodeName(a) < nodeName(b) ? -1 : 1)),
     [rows],
   );
-  const [image, setImage] = useState(given);
-  const [chosen, setChosen] = useState<ReadonlySet<string>>(
+  const [image, setImage] = useState(initialImage);
+  const [selected, setSelected] = useState<ReadonlySet<string>>(
     () => new Set(nodes.map(({ id }) => id).filter((id) => source?.holders.includes(id) !== true)),
   );
   const [pulls, setPulls] = useState<readonly Pull[]>([]);
@@ -61,27 +61,27 @@ export function PullDialog({ image: given, source, onClose, onDone }: PullDialog
   const action = useAction(async () => {
     setPulls([]);
     // Long polling: repeating the request follows the pull. It returns when a node finishes or after a timeout.
-    for (let left = [...chosen]; left.length > 0 && !isClosed.current;) {
-      const answer = await call('pullImage', {
-        body: { image: image.trim(), nodes: left, ...(source && { from: source.nodeId }) },
+    for (let pending = [...selected]; pending.length > 0 && !isClosed.current;) {
+      const response = await call('pullImage', {
+        body: { image: image.trim(), nodes: pending, ...(source && { from: source.nodeId }) },
       });
       setPulls((old) => [
-        ...old.filter(({ nodeId }) => !answer.nodes.some((pull) => pull.nodeId === nodeId)),
-        ...answer.nodes,
+        ...old.filter(({ nodeId }) => !response.nodes.some((pull) => pull.nodeId === nodeId)),
+        ...response.nodes,
       ]);
-      left = answer.nodes.filter(({ isDone }) => !isDone).map(({ nodeId }) => nodeId);
+      pending = response.nodes.filter(({ isDone }) => !isDone).map(({ nodeId }) => nodeId);
     }
     onDone();
   });
-  const isOver = pulls.length > 0 && pulls.every(({ isDone }) => isDone);
-  const missing = image.trim() === '' ? t('needsName') : chosen.size === 0 ? t('needsNode') : undefined;
+  const isFinished = pulls.length > 0 && pulls.every(({ isDone }) => isDone);
+  const missing = image.trim() === '' ? t('needsName') : selected.size === 0 ? t('needsNode') : undefined;
   return (
     <ActionDialog
       isForm
       title={source === undefined ? t('pull') : t('bring')}
       description={source === undefined ? t('pullText') : t('bringText')}
-      confirm={source !== undefined ? t('bringNow') : isOver ? t('pullAgain') : t('pullNow')}
-      cancel={action.isBusy || isOver ? c('close') : c('cancel')}
+      confirm={source !== undefined ? t('bringNow') : isFinished ? t('pullAgain') : t('pullNow')}
+      cancel={action.isBusy || isFinished ? c('close') : c('cancel')}
       blocked={missing}
       action={action}
       onClose={onClose}
@@ -90,13 +90,13 @@ export function PullDialog({ image: given, source, onClose, onDone }: PullDialog
         label={t('image')}
         mono
         example="nginx:1.27"
-        autoFocus={given === ''}
+        autoFocus={initialImage === ''}
         readOnly={action.isBusy || source !== undefined}
         value={image}
         onChange={setImage}
       />
       {pulls.length === 0 && !action.isBusy ? (
-        <NodeChoice nodes={nodes} chosen={chosen} onChange={setChosen} />
+        <NodePicker nodes={nodes} chosen={selected} onChange={setSelected} />
       ) : null}
       {action.isBusy && pulls.length === 0 ? (
         <p role="status" className="text-muted">

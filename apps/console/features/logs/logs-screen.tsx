@@ -14,9 +14,9 @@ import { Page, PageRest } from '../../ui/layout/page.tsx';
 import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { SourcePicker } from './source-picker.tsx';
-import { ALL, NAMES_MAX, isCut, isSpan, rangeOf, type Chosen, type Kind } from './sources.ts';
+import { ALL, NAMES_MAX, isTruncated, isSpan, rangeOf, type Sources, type SourceKind } from './sources.ts';
 import { TimePicker } from './time-picker.tsx';
-import { useKnown, useSelection } from './use-selection.ts';
+import { useAvailableSources, useSelection } from './use-selection.ts';
 
 const LogViewer = lazy(() =>
   import('../../components/logs/log-viewer.tsx').then((module) => ({ default: module.LogViewer })),
@@ -30,43 +30,43 @@ export function LogsScreen() {
 
 function Explorer() {
   const t = useTranslations('logs');
-  const address = useSearchParams();
-  const known = useKnown();
+  const search = useSearchParams();
+  const available = useAvailableSources();
   const [services, setServices] = useQueryState('services');
   const [stacks, setStacks] = useQueryState('stacks');
   const [nodes, setNodes] = useQueryState('nodes');
   const [last, setLast] = useQueryState('last', 'live');
   const [ended, setEnded] = useQueryState('ended', 'yes');
-  const [choice, setChoice] = useState(() => choiceOf(new URLSearchParams(address.toString())));
+  const [choice, setChoice] = useState(() => choiceOf(new URLSearchParams(search.toString())));
   // A time range in the initial URL limits what is fetched.
   const [between, setBetween] = useState(choice.cut);
   const withEnded = ended === 'yes';
   const span = isSpan(last) ? last : 'live';
-  const chosen = useMemo<Chosen>(
+  const sources = useMemo<Sources>(
     () => ({ services: listOf(services), stacks: listOf(stacks), nodes: listOf(nodes) }),
     [services, stacks, nodes],
   );
-  const setters: Readonly<Record<Kind, (text: string) => void>> = {
+  const setters: Readonly<Record<SourceKind, (text: string) => void>> = {
     services: setServices,
     stacks: setStacks,
     nodes: setNodes,
   };
-  const { select, chosen: question } = useSelection({ chosen, withEnded }, known);
-  const keep = (wanted: LogChoice, time: Cut | undefined) => {
-    setChoice(wanted);
-    replaceQuery(queryOf({ ...wanted, cut: wanted.cut ?? time }));
+  const { select, chosen: key } = useSelection({ chosen: sources, withEnded }, available);
+  const saveChoice = (next: LogChoice, time: Cut | undefined) => {
+    setChoice(next);
+    replaceQuery(queryOf({ ...next, cut: next.cut ?? time }));
   };
-  const read = (time: Cut | undefined) => {
+  const setRange = (time: Cut | undefined) => {
     setBetween(time);
-    keep({ ...choice, cut: undefined }, time);
+    saveChoice({ ...choice, cut: undefined }, time);
   };
-  const canReadAll = known.services.length <= NAMES_MAX;
+  const canReadAll = available.services.length <= NAMES_MAX;
   return (
     <>
       <div className="flex flex-wrap items-center gap-x-4 gap-y-2 border-b border-line px-4 pb-3 sm:px-6">
         <SourcePicker
-          chosen={chosen}
-          known={known}
+          chosen={sources}
+          known={available}
           onChange={(kind, names) => {
             setters[kind](names.join(','));
           }}
@@ -74,11 +74,11 @@ function Explorer() {
         <TimePicker
           span={span}
           between={between}
-          onSpan={(wanted) => {
-            setLast(wanted);
-            read(undefined);
+          onSpan={(next) => {
+            setLast(next);
+            setRange(undefined);
           }}
-          onBetween={read}
+          onBetween={setRange}
         />
         <Checkbox
           label={t('previous')}
@@ -107,7 +107,7 @@ function Explorer() {
         </Empty>
       ) : (
         <Suspense fallback={<Loading />}>
-          {isCut(chosen, known) ? (
+          {isTruncated(sources, available) ? (
             <p className="flex items-center gap-2 bg-raised px-4 py-1.5 text-xs sm:px-6" role="status">
               <StateGlyph glyph="attention" family="warn" size={10} />
               {t('firstOnly', { count: NAMES_MAX })}
@@ -116,15 +116,15 @@ function Explorer() {
           <PageRest>
             <LogViewer
               select={select}
-              chosen={question}
+              chosen={key}
               name="logs"
               range={rangeOf(span, between)}
               isCurrentOnly={!withEnded}
               first={
                 choice.cut !== undefined && choice.cut === between ? { ...choice, cut: undefined } : choice
               }
-              onChoice={(wanted) => {
-                keep(wanted, between);
+              onChoice={(next) => {
+                saveChoice(next, between);
               }}
             />
           </PageRest>

@@ -4,8 +4,8 @@ import type { LogsSelect } from '@skep/contract';
 
 import type { PinnedView } from '../../components/dock/dock-door.ts';
 import { LogViewer } from '../../components/logs/log-viewer.tsx';
-import { fromText } from './sources.ts';
-import { useKnown, useSelection } from './use-selection.ts';
+import { parseQuery } from './sources.ts';
+import { useAvailableSources, useSelection } from './use-selection.ts';
 
 interface PinnedLogsProps {
   readonly select: LogsSelect;
@@ -18,16 +18,16 @@ export function PinnedLogs({ select, name, view }: PinnedLogsProps) {
   return view?.chosen === undefined ? (
     <LogViewer select={select} name={name} {...view} isPinned />
   ) : (
-    <ChosenLogs select={select} name={name} view={view} chosen={view.chosen} />
+    <SourceLogs select={select} name={name} view={view} chosen={view.chosen} />
   );
 }
 
-interface ChosenLogsProps extends PinnedLogsProps {
+interface SourceLogsProps extends PinnedLogsProps {
   readonly chosen: string;
 }
 
 /** Follows sources that appear and disappear, like the logs page. */
-function ChosenLogs({ select: first, name, view, chosen }: ChosenLogsProps) {
-  const { select = first } = useSelection(fromText(chosen), useKnown(), first);
+function SourceLogs({ select: first, name, view, chosen }: SourceLogsProps) {
+  const { select = first } = useSelection(parseQuery(chosen), useAvailableSources(), first);
   return <LogViewer select={select} name={name} {...view} isPinned />;
 }

@@ -6,19 +6,19 @@ import { useId, useRef, useState, type KeyboardEvent, type RefObject } from 'rea
 import { useTranslations } from 'use-intl';
 
 import { fuzzyBest } from '../../ui/lists/fuzzy.ts';
-import { ALL, KINDS, NAMES_MAX, type Chosen, type Kind } from './sources.ts';
+import { ALL, KINDS, NAMES_MAX, type Sources, type SourceKind } from './sources.ts';
 
 const SHOWN_MAX = 10;
 
 interface Option {
-  readonly kind: Kind;
+  readonly kind: SourceKind;
   readonly name: string;
 }
 
 interface SourcePickerProps {
-  readonly chosen: Chosen;
-  readonly known: Chosen;
-  readonly onChange: (kind: Kind, names: readonly string[]) => void;
+  readonly chosen: Sources;
+  readonly known: Sources;
+  readonly onChange: (kind: SourceKind, names: readonly string[]) => void;
 }
 
 /** Shows the selected services, stacks and nodes, and a combobox that adds more. */
@@ -66,7 +66,7 @@ export function SourcePicker({ chosen, known, onChange }: SourcePickerProps) {
           })}
         </ul>
       )}
-      <Adder
+      <SourceCombobox
         field={field}
         options={KINDS.flatMap((kind) =>
           known[kind].filter((name) => !chosen[kind].includes(name)).map((name): Option => ({ kind, name })),
@@ -80,20 +80,20 @@ export function SourcePicker({ chosen, known, onChange }: SourcePickerProps) {
   );
 }
 
-interface AdderProps {
+interface SourceComboboxProps {
   readonly field: RefObject<HTMLInputElement | null>;
   readonly options: readonly Option[];
   readonly onAdd: (option: Option) => void;
 }
 
-function Adder({ field, options, onAdd }: AdderProps) {
+function SourceCombobox({ field, options, onAdd }: SourceComboboxProps) {
   const t = useTranslations('logs');
   const id = useId();
   const [text, setText] = useState('');
   const [isOpen, setOpen] = useState(false);
   const [active, setActive] = useState(0);
-  const found = isOpen ? fuzzyBest(text, options, { textOf: ({ name }) => name, limit: SHOWN_MAX }) : [];
-  const at = Math.min(active, Math.max(0, found.length - 1));
+  const matches = isOpen ? fuzzyBest(text, options, { textOf: ({ name }) => name, limit: SHOWN_MAX }) : [];
+  const at = Math.min(active, Math.max(0, matches.length - 1));
   const add = (option: Option | undefined) => {
     if (option !== undefined) {
       onAdd(option);
@@ -106,10 +106,10 @@ function Adder({ field, options, onAdd }: AdderProps) {
     if (step !== 0) {
       event.preventDefault();
       setOpen(true);
-      setActive((at + step + found.length) % Math.max(1, found.length));
+      setActive((at + step + matches.length) % Math.max(1, matches.length));
     } else if (event.key === 'Enter') {
       event.preventDefault();
-      add(found[at]);
+      add(matches[at]);
     } else if (event.key === 'Escape') {
       setOpen(false);
     }
@@ -121,7 +121,7 @@ function Adder({ field, options, onAdd }: AdderProps) {
         role="combobox"
         aria-expanded={isOpen}
         aria-controls={`${id}-list`}
-        aria-activedescendant={found[at] === undefined ? undefined : `${id}-${String(at)}`}
+        aria-activedescendant={matches[at] === undefined ? undefined : `${id}-${String(at)}`}
         aria-label={t('add')}
         placeholder={t('addHint')}
         autoComplete="off"
@@ -146,10 +146,10 @@ function Adder({ field, options, onAdd }: AdderProps) {
         id={`${id}-list`}
         role="listbox"
         aria-label={t('add')}
-        hidden={!isOpen || found.length === 0}
+        hidden={!isOpen || matches.length === 0}
         className="absolute inset-x-0 top-full z-20 mt-1 rounded-md border border-line bg-surface p-1 shadow-float"
       >
-        {found.map((option, index) => (
+        {matches.map((option, index) => (
           <li
             key={`${option.kind} ${option.name}`}
             id={`${id}-${String(index)}`}
@@ -170,7 +170,7 @@ function Adder({ field, options, onAdd }: AdderProps) {
           </li>
         ))}
       </ul>
-      {isOpen && text !== '' && found.length === 0 ? (
+      {isOpen && text !== '' && matches.length === 0 ? (
         <p
           role="status"
           className="absolute inset-x-0 top-full z-20 mt-1 rounded-md border border-line bg-surface px-3 py-2 text-muted shadow-float"

@@ -2,37 +2,39 @@ import { expect, test } from 'vitest';
 
 import { LogsSelect } from '@skep/contract';
 
-import { isCut, isSpan, rangeOf, selectOf, type Chosen } from './sources.ts';
+import { isTruncated, isSpan, rangeOf, selectOf, type Sources } from './sources.ts';
 
-const known: Chosen = { services: ['shop_web', 'clock'], stacks: ['shop'], nodes: ['worker-1'] };
-const none: Chosen = { services: [], stacks: [], nodes: [] };
+const available: Sources = { services: ['shop_web', 'clock'], stacks: ['shop'], nodes: ['worker-1'] };
+const none: Sources = { services: [], stacks: [], nodes: [] };
 
 test('selects only sources that exist', () => {
-  expect(selectOf(none, known, true)).toBeUndefined();
-  expect(selectOf({ ...none, services: ['gone'] }, known, true)).toBeUndefined();
-  expect(selectOf({ ...none, services: ['gone', 'clock'], stacks: ['shop'] }, known, true)).toEqual({
+  expect(selectOf(none, available, true)).toBeUndefined();
+  expect(selectOf({ ...none, services: ['gone'] }, available, true)).toBeUndefined();
+  expect(selectOf({ ...none, services: ['gone', 'clock'], stacks: ['shop'] }, available, true)).toEqual({
     services: ['clock'],
     stacks: ['shop'],
   });
-  expect(selectOf({ ...none, services: ['*'] }, known, true)).toEqual({ services: ['shop_web', 'clock'] });
+  expect(selectOf({ ...none, services: ['*'] }, available, true)).toEqual({
+    services: ['shop_web', 'clock'],
+  });
 });
 
 test('sets `previous` for nodes only if ended tasks are requested', () => {
-  expect(selectOf({ ...none, nodes: ['worker-1'] }, known, true)).toEqual({
+  expect(selectOf({ ...none, nodes: ['worker-1'] }, available, true)).toEqual({
     nodes: ['worker-1'],
     previous: true,
   });
-  expect(selectOf({ ...none, nodes: ['worker-1'] }, known, false)).toEqual({ nodes: ['worker-1'] });
+  expect(selectOf({ ...none, nodes: ['worker-1'] }, available, false)).toEqual({ nodes: ['worker-1'] });
 });
 
 test('caps the names at the request limit and reports the truncation', () => {
   const many = Array.from({ length: 300 }, (_, index) => `s${String(index)}`);
   const all = { ...none, services: ['*'] };
-  const select = selectOf(all, { ...known, services: many }, true);
+  const select = selectOf(all, { ...available, services: many }, true);
   expect(LogsSelect.safeParse(select).success).toBe(true);
-  expect(isCut(all, { ...known, services: many })).toBe(true);
-  expect(isCut(all, { ...known, services: many.slice(0, 100) })).toBe(false);
-  expect(isCut({ ...none, services: many }, known)).toBe(false);
+  expect(isTruncated(all, { ...available, services: many })).toBe(true);
+  expect(isTruncated(all, { ...available, services: many.slice(0, 100) })).toBe(false);
+  expect(isTruncated({ ...none, services: many }, available)).toBe(false);
 });
 
 test('builds a range from the tail, a relative span or two timestamps', () => {

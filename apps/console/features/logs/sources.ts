@@ -5,23 +5,23 @@ import type { LogRange } from '../../logs/messages.ts';
 
 /** Kinds of log sources. */
 export const KINDS = ['stacks', 'services', 'nodes'] as const;
-export type Kind = (typeof KINDS)[number];
+export type SourceKind = (typeof KINDS)[number];
 
-export type Chosen = Readonly<Record<Kind, readonly string[]>>;
+export type Sources = Readonly<Record<SourceKind, readonly string[]>>;
 
 /** The user's choice of log sources. The names that it resolves to change with the cluster. */
-export interface Question {
-  readonly chosen: Chosen;
+export interface SourceQuery {
+  readonly chosen: Sources;
   /** Whether to include tasks that have ended. */
   readonly withEnded: boolean;
 }
 
-export function toText({ chosen, withEnded }: Question): string {
-  return JSON.stringify({ chosen, withEnded } satisfies Question);
+export function serializeQuery({ chosen, withEnded }: SourceQuery): string {
+  return JSON.stringify({ chosen, withEnded } satisfies SourceQuery);
 }
 
-export function fromText(text: string): Question {
-  return JSON.parse(text) as Question;
+export function parseQuery(text: string): SourceQuery {
+  return JSON.parse(text) as SourceQuery;
 }
 
 /** Wildcard that selects every service. */
@@ -30,22 +30,28 @@ export const ALL = '*';
 export const NAMES_MAX = 100;
 
 /** Returns the selected names that exist. */
-function namesOf(kind: Kind, chosen: Chosen, known: Chosen): readonly string[] {
-  return chosen[kind].includes(ALL) ? known[kind] : chosen[kind].filter((name) => known[kind].includes(name));
+function namesOf(kind: SourceKind, selected: Sources, available: Sources): readonly string[] {
+  return selected[kind].includes(ALL)
+    ? available[kind]
+    : selected[kind].filter((name) => available[kind].includes(name));
 }
 
 /** Whether the selection exceeds the request limit. */
-export function isCut(chosen: Chosen, known: Chosen): boolean {
-  return KINDS.some((kind) => namesOf(kind, chosen, known).length > NAMES_MAX);
+export function isTruncated(selected: Sources, available: Sources): boolean {
+  return KINDS.some((kind) => namesOf(kind, selected, available).length > NAMES_MAX);
 }
 
 /**
  * Builds the selector, or undefined if no selected source exists. It omits removed names, which would fail the request.
  */
-export function selectOf(chosen: Chosen, known: Chosen, withPrevious: boolean): LogsSelect | undefined {
+export function selectOf(
+  selected: Sources,
+  available: Sources,
+  withPrevious: boolean,
+): LogsSelect | undefined {
   const select: LogsSelect = {};
   for (const kind of KINDS) {
-    const names = namesOf(kind, chosen, known).slice(0, NAMES_MAX);
+    const names = namesOf(kind, selected, available).slice(0, NAMES_MAX);
     if (names.length > 0) {
       select[kind] = [...names];
     }

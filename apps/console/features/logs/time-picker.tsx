@@ -23,11 +23,11 @@ interface TimePickerProps {
 export function TimePicker({ span, between, onSpan, onBetween }: TimePickerProps) {
   const t = useTranslations('logs');
   const [isReversed, setReversed] = useState(false);
-  const choose = (wanted: Cut) => {
-    const isOrdered = wanted.fromMs < wanted.toMs;
+  const choose = (range: Cut) => {
+    const isOrdered = range.fromMs < range.toMs;
     setReversed(!isOrdered);
     if (isOrdered) {
-      onBetween(wanted);
+      onBetween(range);
     }
   };
   return (
@@ -55,14 +55,14 @@ export function TimePicker({ span, between, onSpan, onBetween }: TimePickerProps
       </Select>
       {between === undefined ? null : (
         <>
-          <Moment
+          <DateTimeInput
             label={t('from')}
             atMs={between.fromMs}
             onChange={(fromMs) => {
               choose({ ...between, fromMs });
             }}
           />
-          <Moment
+          <DateTimeInput
             label={t('to')}
             atMs={between.toMs}
             onChange={(toMs) => {
@@ -80,14 +80,14 @@ export function TimePicker({ span, between, onSpan, onBetween }: TimePickerProps
   );
 }
 
-interface MomentProps {
+interface DateTimeInputProps {
   readonly label: string;
   readonly atMs: number;
   readonly onChange: (ms: number) => void;
 }
 
 /** Date and time input. It commits on blur, because every keystroke yields a different valid date. */
-function Moment({ label, atMs, onChange }: MomentProps) {
+function DateTimeInput({ label, atMs, onChange }: DateTimeInputProps) {
   const isUtc = usePreferences().time === 'utc';
   const text = wallTime(atMs, isUtc).slice(0, 19);
   return (

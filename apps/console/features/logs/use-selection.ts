@@ -6,10 +6,10 @@ import type { LogsSelect } from '@skep/contract';
 
 import { useRows } from '../../live/live.tsx';
 import { nodeRef } from '../../live/rows.ts';
-import { selectOf, toText, type Chosen, type Question } from './sources.ts';
+import { selectOf, serializeQuery, type Sources, type SourceQuery } from './sources.ts';
 
 /** Returns the sorted names of all log sources. The result keeps its identity until a name changes. */
-export function useKnown(): Chosen {
+export function useAvailableSources(): Sources {
   const services = useRows('services');
   const stacks = useRows('stacks');
   const nodes = useRows('nodes');
@@ -17,8 +17,8 @@ export function useKnown(): Chosen {
     services: services.map(({ spec }) => spec.name).toSorted(),
     stacks: stacks.map(({ name }) => name).toSorted(),
     nodes: nodes.map((node) => nodeRef(node, nodes)).toSorted(),
-  } satisfies Chosen);
-  return useMemo(() => JSON.parse(text) as Chosen, [text]);
+  } satisfies Sources);
+  return useMemo(() => JSON.parse(text) as Sources, [text]);
 }
 
 interface Selection {
@@ -29,14 +29,14 @@ interface Selection {
 }
 
 /** Resolves a query to a selector as sources appear and disappear. `initial` applies until the sources are loaded. */
-export function useSelection(question: Question, known: Chosen, first?: LogsSelect): Selection {
-  const chosen = toText(question);
-  const select = selectOf(question.chosen, known, question.withEnded);
-  const [asked, setAsked] = useState<Selection>({ chosen, select: select ?? first });
+export function useSelection(query: SourceQuery, available: Sources, initial?: LogsSelect): Selection {
+  const chosen = serializeQuery(query);
+  const select = selectOf(query.chosen, available, query.withEnded);
+  const [selection, setSelection] = useState<Selection>({ chosen, select: select ?? initial });
   // Keep the selector when the last source is removed, so that its lines stay visible.
-  const isOther = select !== undefined && JSON.stringify(select) !== JSON.stringify(asked.select);
-  if (asked.chosen !== chosen || isOther) {
-    setAsked({ chosen, select });
+  const isChanged = select !== undefined && JSON.stringify(select) !== JSON.stringify(selection.select);
+  if (selection.chosen !== chosen || isChanged) {
+    setSelection({ chosen, select });
   }
-  return asked;
+  return selection;
 }

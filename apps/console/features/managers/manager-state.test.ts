@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 
 import type { RaftView } from '@skep/contract';
 
-import { adviceOf, lagOf, logsOf, memberState, strengthOf, type Member } from './manager-state.ts';
+import { adviceOf, lagOf, logsOf, memberState, quorumStatusOf, type Member } from './manager-state.ts';
 
-const member = (raftId: number, more: Partial<Member> = {}): Member => ({
+const member = (raftId: number, overrides: Partial<Member> = {}): Member => ({
   raftId,
   nodeId: `n${String(raftId)}`,
   name: `h${String(raftId)}`,
@@ -12,10 +12,10 @@ const member = (raftId: number, more: Partial<Member> = {}): Member => ({
   role: 'voter',
   isLeader: raftId === 1,
   reachability: 'reachable',
-  ...more,
+  ...overrides,
 });
 
-function raft(managers: number, lost = 0, more: Partial<RaftView> = {}): RaftView {
+function raft(managers: number, lost = 0, overrides: Partial<RaftView> = {}): RaftView {
   const members = Array.from({ length: managers }, (_, at) =>
     member(at + 1, at >= managers - lost ? { reachability: 'unreachable' } : {}),
   );
@@ -31,7 +31,7 @@ function raft(managers: number, lost = 0, more: Partial<RaftView> = {}): RaftVie
     members,
     summary: '',
     advice: [],
-    ...more,
+    ...overrides,
   };
 }
 
@@ -46,14 +46,14 @@ test.each([
 ])(
   '%i managers with %i unreachable tolerate %i more failures and lack %i for quorum',
   (managers, lost, mayFail, missing) => {
-    expect(strengthOf(raft(managers, lost))).toMatchObject({ managers, lost, mayFail, missing });
+    expect(quorumStatusOf(raft(managers, lost))).toMatchObject({ managers, lost, mayFail, missing });
   },
 );
 
 test('a learner does not count for quorum, and a lagging member is catching up', () => {
   const members = [...raft(3).members, member(4, { role: 'learner' })];
-  expect(strengthOf({ members })).toMatchObject({ managers: 3, mayFail: 1 });
-  const state = (more: Partial<Member>) => memberState(member(2, more), raft(3)).label;
+  expect(quorumStatusOf({ members })).toMatchObject({ managers: 3, mayFail: 1 });
+  const state = (overrides: Partial<Member>) => memberState(member(2, overrides), raft(3)).label;
   expect(state({ matchIndex: 990 })).toBe('manager.reachable');
   expect(state({ matchIndex: 10 })).toBe('manager.catchingUp');
   expect(state({ matchIndex: 10, reachability: 'unreachable' })).toBe('manager.unreachable');

@@ -8,7 +8,7 @@ const LAG_MAX = 500;
 /** More managers slow down every commit. */
 const MANAGERS_MAX = 7;
 
-export interface Strength {
+export interface QuorumStatus {
   readonly managers: number;
   readonly reachable: number;
   readonly lost: number;
@@ -18,7 +18,7 @@ export interface Strength {
   readonly missing: number;
 }
 
-export function strengthOf({ members }: Pick<RaftView, 'members'>): Strength {
+export function quorumStatusOf({ members }: Pick<RaftView, 'members'>): QuorumStatus {
   const voters = members.filter(({ role }) => role === 'voter');
   const reachable = voters.filter(({ reachability }) => reachability !== 'unreachable').length;
   const majority = Math.floor(voters.length / 2) + 1;
@@ -48,10 +48,10 @@ export function memberState(member: Member, raft: Pick<RaftView, 'commitIndex'>)
     : { family: 'ok', glyph: 'running', label: 'manager.reachable' };
 }
 
-export type LogFacts = NonNullable<RaftView['log']>;
+export type LogStats = NonNullable<RaftView['log']>;
 
 /** Indexes log statistics by node. Each manager reports only its own log. */
-export function logsOf(views: readonly Pick<RaftView, 'nodeId' | 'log'>[]): ReadonlyMap<string, LogFacts> {
+export function logsOf(views: readonly Pick<RaftView, 'nodeId' | 'log'>[]): ReadonlyMap<string, LogStats> {
   return new Map(views.flatMap(({ nodeId, log }) => (log === undefined ? [] : [[nodeId, log] as const])));
 }
 
@@ -62,8 +62,8 @@ export function adviceOf(raft: RaftView): readonly Advice[] {
   if (raft.isStalled === true) {
     return ['leftBehind'];
   }
-  const { managers, reachable, mayFail, missing } = strengthOf(raft);
-  const found: readonly (readonly [Advice, boolean])[] = [
+  const { managers, reachable, mayFail, missing } = quorumStatusOf(raft);
+  const checks: readonly (readonly [Advice, boolean])[] = [
     ['diskFull', raft.disk === 'full'],
     ['noneSpare', reachable < managers && mayFail === 0 && missing === 0],
     ['two', managers === 2],
@@ -71,5 +71,5 @@ export function adviceOf(raft: RaftView): readonly Advice[] {
     ['many', managers > MANAGERS_MAX],
     ['diskSlow', raft.disk === 'slow'],
   ];
-  return found.flatMap(([advice, isDue]) => (isDue ? [advice] : []));
+  return checks.flatMap(([advice, applies]) => (applies ? [advice] : []));
 }

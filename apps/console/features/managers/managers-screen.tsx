@@ -26,35 +26,35 @@ import {
   lagOf,
   logsOf,
   memberState,
-  strengthOf,
-  type LogFacts,
+  quorumStatusOf,
+  type LogStats,
   type Member,
 } from './manager-state.ts';
 
 const Recovery = lazy(() => import('./recovery.tsx').then((module) => ({ default: module.Recovery })));
 
-const EVERY_MS = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 
 interface Managers extends RaftView {
-  readonly logs: ReadonlyMap<string, LogFacts>;
+  readonly logs: ReadonlyMap<string, LogStats>;
 }
 
 /** Fetches this manager's Raft status, and the members' progress, which only the leader tracks. */
-async function askRaft(signal: AbortSignal): Promise<Managers> {
-  const own = await call('getRaft', { signal });
-  if (own.isLeader || !own.hasQuorum) {
-    return { ...own, logs: logsOf([own]) };
+async function fetchRaftStatus(signal: AbortSignal): Promise<Managers> {
+  const local = await call('getRaft', { signal });
+  if (local.isLeader || !local.hasQuorum) {
+    return { ...local, logs: logsOf([local]) };
   }
   // Fall back to the local view if the leader is too old or was just lost.
-  const leader = await call('getRaftProgress', { signal }).catch(() => own);
+  const leader = await call('getRaftProgress', { signal }).catch(() => local);
   const { members, commitIndex } = leader;
-  return { ...own, members, commitIndex, logs: logsOf([own, leader]) };
+  return { ...local, members, commitIndex, logs: logsOf([local, leader]) };
 }
 
 /** Page that shows the leader, the members, the fault tolerance and the steps to recover from a lost quorum. */
 export function ManagersScreen() {
   const t = useTranslations('managers');
-  const { data: raft, error, reload } = usePolled('raft', askRaft, () => EVERY_MS);
+  const { data: raft, error, reload } = usePolled('raft', fetchRaftStatus, () => POLL_INTERVAL_MS);
   if (raft === undefined) {
     return (
       <SectionPage page="managers">
@@ -62,42 +62,42 @@ export function ManagersScreen() {
       </SectionPage>
     );
   }
-  const isLost = !raft.hasQuorum && raft.isStalled !== true;
+  const isQuorumLost = !raft.hasQuorum && raft.isStalled !== true;
   return (
     <SectionPage page="managers">
       <div className="space-y-4 py-4">
         <div className="space-y-3 px-4 sm:px-6">
-          <Verdict raft={raft} />
+          <QuorumSummary raft={raft} />
           {adviceOf(raft).map((advice) => (
             <Banner key={advice} tone="warn">
               {t(`advice.${advice}`)}
             </Banner>
           ))}
-          {isLost ? (
+          {isQuorumLost ? (
             <Suspense>
               <Recovery raft={raft} />
             </Suspense>
           ) : null}
         </div>
         <Members raft={raft} onChanged={reload} />
-        {isLost ? null : <IfLost raft={raft} />}
+        {isQuorumLost ? null : <RecoveryToggle raft={raft} />}
       </div>
     </SectionPage>
   );
 }
 
-function Verdict({ raft }: { readonly raft: RaftView }) {
+function QuorumSummary({ raft }: { readonly raft: RaftView }) {
   const t = useTranslations('managers');
-  const strength = strengthOf(raft);
+  const quorum = quorumStatusOf(raft);
   return (
     <p className="text-md font-medium">
-      {raft.hasQuorum ? t('strength', { ...strength }) : t('lost', { ...strength })}
+      {raft.hasQuorum ? t('strength', { ...quorum }) : t('lost', { ...quorum })}
     </p>
   );
 }
 
 /** Shows the recovery steps on request, so that operators can read them before an incident. */
-function IfLost({ raft }: { readonly raft: RaftView }) {
+function RecoveryToggle({ raft }: { readonly raft: RaftView }) {
   const t = useTranslations('managers');
   const [isOpen, setOpen] = useState(false);
   return (
@@ -117,14 +117,14 @@ function IfLost({ raft }: { readonly raft: RaftView }) {
 function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChanged: () => void }) {
   const t = useTranslations('managers');
   const n = useTranslations('nodes');
-  const lead = useBlocked('cluster.write');
-  const write = useBlocked('node.write');
-  const handing = useAction(async (member: Member) => {
+  const transferBlocked = useBlocked('cluster.write');
+  const removeBlocked = useBlocked('node.write');
+  const transferMutation = useAction(async (member: Member) => {
     await call('transferLeadership', { body: { node: member.nodeId } });
     onChanged();
   });
   const columns = useColumns(raft);
-  const { managers, mayFail } = strengthOf(raft);
+  const { managers, mayFail } = quorumStatusOf(raft);
   const removal = useConfirmation((target: Member) => ({
     title: t('removeOf', { name: target.name }),
     text: t('removeText', {
@@ -132,7 +132,7 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
         before: managers,
         after: managers - 1,
         mayBefore: mayFail,
-        mayAfter: strengthOf({ members: raft.members.filter((member) => member !== target) }).mayFail,
+        mayAfter: quorumStatusOf({ members: raft.members.filter((member) => member !== target) }).mayFail,
       }),
     }),
     command: `swarm node rm --force ${target.name}`,
@@ -141,12 +141,12 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
       onChanged();
     },
   }));
-  const verbs = (member: Member) =>
+  const rowActions = (member: Member) =>
     member.reachability === 'unreachable' ? (
       <Button
         tone="ghost"
         aria-label={t('removeOf', { name: member.name })}
-        blocked={write}
+        blocked={removeBlocked}
         icon={<Trash2 size={14} />}
         onClick={() => removal.open(member)}
       >
@@ -157,12 +157,12 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
         tone="ghost"
         aria-label={t('leadOf', { name: member.name })}
         blocked={
-          lead ??
+          transferBlocked ??
           (member.isLeader ? t('leadsAlready') : member.role === 'learner' ? t('learnsStill') : undefined)
         }
-        busy={handing.isBusy}
+        busy={transferMutation.isBusy}
         icon={<Crown size={14} />}
-        onClick={() => void handing.run(member)}
+        onClick={() => void transferMutation.run(member)}
       >
         {t('lead')}
       </Button>
@@ -173,9 +173,9 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
   };
   return (
     <>
-      {handing.error === undefined ? null : (
+      {transferMutation.error === undefined ? null : (
         <div className="px-4 sm:px-6">
-          <InlineProblem error={handing.error} />
+          <InlineProblem error={transferMutation.error} />
         </div>
       )}
       <DataTable
@@ -185,7 +185,7 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
         rowKey={({ nodeId }) => nodeId}
         initialSort="name"
         note={logLine}
-        verbs={verbs}
+        verbs={rowActions}
         card={(member) => (
           <div className="flex items-center gap-2">
             <div className="min-w-0 flex-1">
@@ -198,7 +198,7 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
               </p>
               {logLine(member)}
             </div>
-            {verbs(member)}
+            {rowActions(member)}
           </div>
         )}
       />
@@ -223,7 +223,7 @@ function Lag({ member, raft }: { readonly member: Member; readonly raft: RaftVie
 }
 
 /** Shows the length of a manager's Raft log and its slowest disk write. */
-function LogLine({ log }: { readonly log: LogFacts }) {
+function LogLine({ log }: { readonly log: LogStats }) {
   const t = useTranslations('managers');
   const duration = useDuration();
   return (

@@ -23,7 +23,7 @@ export function Recovery({ raft }: { readonly raft: RaftView }) {
   const format = useFormatter();
   const { managers } = useConnection();
   const missing = raft.members.filter(({ reachability }) => reachability === 'unreachable');
-  const here = raft.members.find(({ nodeId }) => nodeId === raft.nodeId);
+  const local = raft.members.find(({ nodeId }) => nodeId === raft.nodeId);
   return (
     <Panel title={t('title')}>
       <ol className="list-decimal space-y-5 pl-5 marker:font-semibold marker:text-muted">
@@ -33,7 +33,7 @@ export function Recovery({ raft }: { readonly raft: RaftView }) {
             : t('backNamed', { names: format.list(missing.map(({ name }) => name)) })}
         </Step>
         <Step title={t('choose')} command={COMMANDS.compare}>
-          {t('chooseText', { name: here?.name ?? raft.nodeId, index: raft.appliedIndex })}{' '}
+          {t('chooseText', { name: local?.name ?? raft.nodeId, index: raft.appliedIndex })}{' '}
           <ManagerLinks managers={managers} />
         </Step>
         <Step title={t('off')}>{t('offText')}</Step>

@@ -1,7 +1,14 @@
 import { expect, test } from 'vitest';
 
 import type { NodeRow, TaskRow } from '../../live/rows.ts';
-import { groupNodes, groupUnplaced, groupingsOf, isUnplaced, keepSame, moveBy } from './layout.ts';
+import {
+  groupNodes,
+  groupUnplaced,
+  groupingsOf,
+  isUnplaced,
+  reuseIfEqual,
+  nextFocusIndex,
+} from './layout.ts';
 
 const node = (name: string, role = 'worker', labels: Readonly<Record<string, string>> = {}) =>
   ({ id: `id-${name}`, spec: { name, role, labels } }) as unknown as NodeRow;
@@ -44,8 +51,8 @@ test('groups unscheduled tasks by reason, largest group first', () => {
 
 test('keeps the identity of a list whose items are unchanged', () => {
   const tasks = [task('a'), task('b')];
-  expect(keepSame(tasks, [...tasks])).toBe(tasks);
-  expect(keepSame(tasks, tasks.slice(1))).not.toBe(tasks);
+  expect(reuseIfEqual(tasks, [...tasks])).toBe(tasks);
+  expect(reuseIfEqual(tasks, tasks.slice(1))).not.toBe(tasks);
 });
 
 test.each([
@@ -60,11 +67,11 @@ test.each([
   ['Home', 7, 0],
   ['End', 0, 9],
   ['Enter', 0, undefined],
-])('%s moves from tile %i in a grid of ten tiles and four columns to %j', (key, at, wanted) => {
-  expect(moveBy(key, at, { count: 10, columns: 4 })).toBe(wanted);
+])('%s moves from tile %i in a grid of ten tiles and four columns to %j', (key, at, expected) => {
+  expect(nextFocusIndex(key, at, { count: 10, columns: 4 })).toBe(expected);
 });
 
 test('keeps the focus on a node that has no tiles', () => {
-  expect(moveBy('ArrowDown', -1, { count: 0, columns: 1 })).toBe(-1);
-  expect(moveBy('End', -1, { count: 0, columns: 1 })).toBe(-1);
+  expect(nextFocusIndex('ArrowDown', -1, { count: 0, columns: 1 })).toBe(-1);
+  expect(nextFocusIndex('End', -1, { count: 0, columns: 1 })).toBe(-1);
 });

@@ -3,7 +3,7 @@ import { isActive, isEnded } from '@skep/reasons';
 import { nodeName, type NodeRow, type TaskRow } from '../../live/rows.ts';
 
 /** Prefix of a grouping by node label, such as `label.zone`. */
-const LABEL = 'label.';
+const LABEL_PREFIX = 'label.';
 const GROUPINGS_MAX = 30;
 
 export interface NodeGroup {
@@ -13,23 +13,27 @@ export interface NodeGroup {
 }
 
 /** Natural order: worker-2 before worker-10. */
-const NAMES = new Intl.Collator('en', { numeric: true });
+const COLLATOR = new Intl.Collator('en', { numeric: true });
 
 /** Returns the available groupings: the role and every node label. */
 export function groupingsOf(nodes: readonly NodeRow[]): readonly string[] {
   const labels = new Set(nodes.flatMap((node) => Object.keys(node.spec.labels ?? {})));
-  const sorted = [...labels].toSorted((a, b) => NAMES.compare(a, b)).slice(0, GROUPINGS_MAX);
-  return ['role', ...sorted.map((label) => `${LABEL}${label}`)];
+  const sorted = [...labels].toSorted((a, b) => COLLATOR.compare(a, b)).slice(0, GROUPINGS_MAX);
+  return ['role', ...sorted.map((label) => `${LABEL_PREFIX}${label}`)];
 }
 
 /** Groups nodes by role or label. Nodes without the label come last. */
 export function groupNodes(nodes: readonly NodeRow[], by: string): readonly NodeGroup[] {
   const keyOf = (node: NodeRow): string | undefined =>
-    by.startsWith(LABEL) ? node.spec.labels?.[by.slice(LABEL.length)] : node.spec.role;
-  const sorted = nodes.toSorted((a, b) => NAMES.compare(nodeName(a), nodeName(b)) || (a.id < b.id ? -1 : 1));
+    by.startsWith(LABEL_PREFIX) ? node.spec.labels?.[by.slice(LABEL_PREFIX.length)] : node.spec.role;
+  const sorted = nodes.toSorted(
+    (a, b) => COLLATOR.compare(nodeName(a), nodeName(b)) || (a.id < b.id ? -1 : 1),
+  );
   return [...Map.groupBy(sorted, keyOf)]
     .map(([key, members]) => ({ key, nodes: members }))
-    .toSorted((a, b) => (a.key === undefined ? 1 : b.key === undefined ? -1 : NAMES.compare(a.key, b.key)));
+    .toSorted((a, b) =>
+      a.key === undefined ? 1 : b.key === undefined ? -1 : COLLATOR.compare(a.key, b.key),
+    );
 }
 
 export function isUnplaced(task: TaskRow): boolean {
@@ -52,21 +56,21 @@ export function groupUnplaced(
 }
 
 /** Returns the previous list if its items are unchanged, to avoid a re-render. */
-export function keepSame<T>(former: readonly T[], now: readonly T[]): readonly T[] {
-  return former.length === now.length && former.every((each, at) => each === now[at]) ? former : now;
+export function reuseIfEqual<T>(previous: readonly T[], next: readonly T[]): readonly T[] {
+  return previous.length === next.length && previous.every((each, at) => each === next[at]) ? previous : next;
 }
 
 /**
  * Returns the index of the tile that a key moves the focus to, or undefined for other keys.
  * Index -1 is the node link above the tiles.
  */
-export function moveBy(
+export function nextFocusIndex(
   key: string,
   at: number,
   { count, columns }: { readonly count: number; readonly columns: number },
 ): number | undefined {
   const last = count - 1;
-  const wanted: Readonly<Record<string, number>> = {
+  const targets: Readonly<Record<string, number>> = {
     ArrowRight: at + 1,
     ArrowLeft: at - 1,
     ArrowDown: at < 0 ? 0 : at + columns,
@@ -74,6 +78,6 @@ export function moveBy(
     Home: 0,
     End: last,
   };
-  const next = wanted[key];
+  const next = targets[key];
   return next === undefined ? undefined : Math.max(-1, Math.min(last, next));
 }

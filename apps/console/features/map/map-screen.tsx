@@ -19,10 +19,10 @@ import { Toolbar } from '../../ui/table/data-table.tsx';
 import { groupNodes, groupingsOf } from './layout.ts';
 import { Legend } from './legend.tsx';
 import { NodeCard } from './node-card.tsx';
-import { Pointing } from './pointing.tsx';
-import { COLOURS, isAskedFor, isColourBy, type Lens } from './tiles.ts';
+import { TileInteractions } from './pointing.tsx';
+import { COLOURS, matchesView, isColourBy, type MapView } from './tiles.ts';
 import { UnplacedTray } from './unplaced-tray.tsx';
-import { useLens } from './use-lens.ts';
+import { useMapView } from './use-lens.ts';
 
 const MapTable = lazy(() => import('./map-table.tsx').then((module) => ({ default: module.MapTable })));
 
@@ -68,7 +68,7 @@ function Tiles() {
   const [group, setGroup] = useQueryState('group', 'role');
   const by = isColourBy(colour) ? colour : 'state';
   // Deferred, so that rendering the tiles does not block typing.
-  const lens = useLens(by, useDeferredValue(filter));
+  const lens = useMapView(by, useDeferredValue(filter));
   const groupings = useMemo(() => groupingsOf(nodes), [nodes]);
   const grouping = groupings.includes(group) ? group : 'role';
   const groups = useMemo(() => groupNodes(nodes, grouping), [nodes, grouping]);
@@ -80,10 +80,10 @@ function Tiles() {
         ? t(`roles.${key as NodeRow['spec']['role']}`)
         : key;
   return (
-    <Pointing onFilter={setFilter}>
+    <TileInteractions onFilter={setFilter}>
       <Toolbar>
         <FilterBox value={filter} onChange={setFilter} label={t('filter')} example={t('filterHint')} />
-        <Tally lens={lens} nodes={nodes.length} />
+        <TaskCount lens={lens} nodes={nodes.length} />
         <span className="flex flex-1 flex-wrap items-center gap-2 sm:justify-end">
           {groupings.length > 1 ? (
             <Select
@@ -123,35 +123,37 @@ function Tiles() {
           </ul>
         </section>
       ))}
-    </Pointing>
+    </TileInteractions>
   );
 }
 
 /** Returns a filter predicate that caches its result until the task or its node changes. */
-function remembering(lens: Lens): (task: TaskRow, node: NodeRow | undefined) => boolean {
-  const known = new WeakMap<TaskRow, { readonly node: NodeRow | undefined; readonly isShown: boolean }>();
+function memoizedFilter(lens: MapView): (task: TaskRow, node: NodeRow | undefined) => boolean {
+  const cache = new WeakMap<TaskRow, { readonly node: NodeRow | undefined; readonly isShown: boolean }>();
   return (task, node) => {
-    const last = known.get(task);
-    if (last !== undefined && last.node === node) {
-      return last.isShown;
+    const cached = cache.get(task);
+    if (cached !== undefined && cached.node === node) {
+      return cached.isShown;
     }
-    const isShown = isAskedFor(task, node, lens, taskStateAt(task, node, lens.nowMs));
-    known.set(task, { node, isShown });
+    const isShown = matchesView(task, node, lens, taskStateAt(task, node, lens.nowMs));
+    cache.set(task, { node, isShown });
     return isShown;
   };
 }
 
 /** Shows the task and node counts, updated at most once per second. */
-function Tally({ lens, nodes }: { readonly lens: Lens; readonly nodes: number }) {
+function TaskCount({ lens, nodes }: { readonly lens: MapView; readonly nodes: number }) {
   const t = useTranslations('map');
   const c = useTranslations('common');
   const { store } = useLive();
   const tasks = useTasksBySecond().filter((task) => occupiesNode(task));
-  const isShown = useMemo(() => remembering(lens), [lens]);
+  const isShown = useMemo(() => memoizedFilter(lens), [lens]);
   if (lens.terms.length === 0) {
-    const wanted = tasks.filter((task) => isActive(task)).length;
-    const former = tasks.length - wanted;
-    return <span className="text-muted figures">{t('tally', { tasks: wanted, nodes, former })}</span>;
+    const active = tasks.filter((task) => isActive(task)).length;
+    const stopping = tasks.length - active;
+    return (
+      <span className="text-muted figures">{t('tally', { tasks: active, nodes, former: stopping })}</span>
+    );
   }
   const shown = tasks.filter((task) => {
     const node = task.nodeId === undefined ? undefined : store.get('nodes', task.nodeId);

@@ -16,19 +16,19 @@ import { fieldHeight, useNearView } from '../../ui/browser/near-view.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { useBytesText } from '../../ui/format/quantity.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { TileField } from './tile-field.tsx';
-import { tilesOf, type Lens } from './tiles.ts';
+import { TileGrid } from './tile-field.tsx';
+import { tilesOf, type MapView } from './tiles.ts';
 
 /** Further tasks are shown as a count, so that one card cannot fill the window. */
 const TILES_MAX = 240;
 const TILE_PX = 24;
 /** Horizontal padding and border of the card. */
-const EDGES_PX = 22;
+const PADDING_PX = 22;
 
 interface NodeCardProps {
   readonly node: NodeRow;
   readonly use: NodeUsage['usage'];
-  readonly lens: Lens;
+  readonly lens: MapView;
 }
 
 /** Card that shows a node and its tasks. It subscribes to this node's tasks only, so a change re-renders one card. */
@@ -44,26 +44,28 @@ export const NodeCard = memo(function NodeCard({ node, use, lens }: NodeCardProp
     return service?.spec.task;
   });
   const name = nodeName(node);
-  const more = all.length - TILES_MAX;
-  const tiles = more > 0 ? all.slice(0, TILES_MAX) : all;
-  const held = isNear ? 0 : Math.min(TILES_MAX, tasks.filter((task) => occupiesNode(task)).length);
+  const hiddenCount = all.length - TILES_MAX;
+  const tiles = hiddenCount > 0 ? all.slice(0, TILES_MAX) : all;
+  const placeholderCount = isNear
+    ? 0
+    : Math.min(TILES_MAX, tasks.filter((task) => occupiesNode(task)).length);
   return (
     <li
       ref={ref}
       data-node={name}
       className="min-w-0 rounded-md border border-line bg-surface px-3 py-2.5 [contain-intrinsic-size:auto_136px] [content-visibility:auto]"
     >
-      <TileField
+      <TileGrid
         label={t('tasksOn', { node: name })}
         tiles={tiles}
-        head={(isStop) => (
+        head={(isTabStop) => (
           <>
             <div className="flex items-center gap-1.5">
               <Link
                 href={routes.node({ name, id: node.id })}
                 prefetch={false}
                 data-head=""
-                tabIndex={isStop ? 0 : -1}
+                tabIndex={isTabStop ? 0 : -1}
                 className="min-w-0 truncate rounded-sm py-0.5 font-medium hover:text-accent hover:underline"
               >
                 {name}
@@ -82,15 +84,17 @@ export const NodeCard = memo(function NodeCard({ node, use, lens }: NodeCardProp
           </>
         )}
         foot={
-          held > 0 ? (
-            <div style={{ height: fieldHeight(held, { width: width - EDGES_PX, tile: TILE_PX }) }} />
-          ) : more > 0 ? (
+          placeholderCount > 0 ? (
+            <div
+              style={{ height: fieldHeight(placeholderCount, { width: width - PADDING_PX, tile: TILE_PX }) }}
+            />
+          ) : hiddenCount > 0 ? (
             <Link
               href={routes.node({ name, id: node.id, tab: 'tasks' })}
               prefetch={false}
               className="px-1 leading-6 text-muted figures hover:underline"
             >
-              {t('more', { count: more })}
+              {t('more', { count: hiddenCount })}
             </Link>
           ) : null
         }

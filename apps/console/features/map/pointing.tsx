@@ -16,13 +16,13 @@ import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 
 /** Hover delay before a task's usage is fetched. */
-const REST_MS = 250;
+const HOVER_DELAY_MS = 250;
 
 function tileAt({ target }: SyntheticEvent): HTMLElement | undefined {
   return target instanceof Element ? (target.closest<HTMLElement>('[data-task]') ?? undefined) : undefined;
 }
 
-interface PointingProps {
+interface TileInteractionsProps {
   readonly onFilter: (text: string) => void;
   readonly children: ReactNode;
 }
@@ -31,14 +31,14 @@ interface PointingProps {
  * Handles hover, focus and click for all tiles by event delegation, without re-rendering the map.
  * It describes the current task in a status bar and outlines the tiles of its service.
  */
-export function Pointing({ onFilter, children }: PointingProps) {
+export function TileInteractions({ onFilter, children }: TileInteractionsProps) {
   const router = useRouter();
   const { store } = useLive();
-  const [pointed, setPointed] = useState<{ readonly task: string; readonly service: string }>();
-  const point = (event: SyntheticEvent) => {
+  const [hovered, setHovered] = useState<{ readonly task: string; readonly service: string }>();
+  const onHover = (event: SyntheticEvent) => {
     const { task, service } = tileAt(event)?.dataset ?? {};
     if (task !== undefined && service !== undefined) {
-      setPointed((old) => (old?.task === task ? old : { task, service }));
+      setHovered((old) => (old?.task === task ? old : { task, service }));
     }
   };
   const open = (event: MouseEvent) => {
@@ -51,7 +51,7 @@ export function Pointing({ onFilter, children }: PointingProps) {
   };
   useKeys({
     s: () => {
-      const task = pointed === undefined ? undefined : store.get('tasks', pointed.task);
+      const task = hovered === undefined ? undefined : store.get('tasks', hovered.task);
       if (task !== undefined) {
         onFilter(`service:${String(task['serviceName'])}`);
       }
@@ -61,32 +61,32 @@ export function Pointing({ onFilter, children }: PointingProps) {
     <div
       // The negative margin cancels the page's bottom padding.
       className="-mb-8 flex flex-1 flex-col"
-      onPointerOver={point}
-      onFocus={point}
+      onPointerOver={onHover}
+      onFocus={onHover}
       onClick={open}
       onPointerLeave={() => {
-        setPointed(undefined);
+        setHovered(undefined);
       }}
     >
-      {pointed === undefined ? null : (
+      {hovered === undefined ? null : (
         // A style rule needs no re-render and also matches tiles that mount later.
-        <style>{`[data-service="${CSS.escape(pointed.service)}"]>span{box-shadow:0 0 0 2px var(--text)}`}</style>
+        <style>{`[data-service="${CSS.escape(hovered.service)}"]>span{box-shadow:0 0 0 2px var(--text)}`}</style>
       )}
       <div className="grow">{children}</div>
       <div
         className={clsx(
           'sticky -bottom-8 z-10 -mb-8 flex h-10 items-center gap-4 overflow-hidden border-t border-line bg-surface px-4 whitespace-nowrap sm:px-6',
           // Phones have no hover.
-          pointed === undefined && 'max-sm:hidden',
+          hovered === undefined && 'max-sm:hidden',
         )}
       >
-        <Pointed key={pointed?.task ?? ''} id={pointed?.task} />
+        <HoveredTask key={hovered?.task ?? ''} id={hovered?.task} />
       </div>
     </div>
   );
 }
 
-function Pointed({ id }: { readonly id: string | undefined }) {
+function HoveredTask({ id }: { readonly id: string | undefined }) {
   const t = useTranslations('map');
   const task = useRow('tasks', id);
   const node = useRow('nodes', task?.nodeId);
@@ -104,30 +104,30 @@ function Pointed({ id }: { readonly id: string | undefined }) {
         <RelTime atMs={task.status.atMs} />
       </span>
       {node === undefined ? null : <span className="max-sm:hidden">{nodeName(node)}</span>}
-      {state.family === 'ok' ? <TaskUse task={task} /> : <span className="truncate">{why(task)}</span>}
+      {state.family === 'ok' ? <DelayedUsage task={task} /> : <span className="truncate">{why(task)}</span>}
     </>
   );
 }
 
-function TaskUse({ task }: { readonly task: TaskRow }) {
-  const [isResting, setResting] = useState(false);
+function DelayedUsage({ task }: { readonly task: TaskRow }) {
+  const [isDelayOver, setDelayOver] = useState(false);
   useEffect(() => {
     const timer = setTimeout(() => {
-      setResting(true);
-    }, REST_MS);
+      setDelayOver(true);
+    }, HOVER_DELAY_MS);
     return () => {
       clearTimeout(timer);
     };
   }, []);
-  return isResting ? <MeasuredUse id={task.id} /> : null;
+  return isDelayOver ? <TaskUsage id={task.id} /> : null;
 }
 
-function MeasuredUse({ id }: { readonly id: string }) {
-  const use = useTaskUsage('id', id).of(id)?.usage;
-  return use === undefined ? null : (
+function TaskUsage({ id }: { readonly id: string }) {
+  const usage = useTaskUsage('id', id).of(id)?.usage;
+  return usage === undefined ? null : (
     <span className="inline-flex gap-4 max-sm:hidden">
-      <UsedCpus use={use} />
-      <UsedMemory use={use} />
+      <UsedCpus use={usage} />
+      <UsedMemory use={usage} />
     </span>
   );
 }

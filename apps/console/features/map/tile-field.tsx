@@ -2,7 +2,7 @@
 
 import { useRef, useState, type KeyboardEvent, type ReactNode } from 'react';
 
-import { moveBy } from './layout.ts';
+import { nextFocusIndex } from './layout.ts';
 import { TaskTile } from './task-tile.tsx';
 import type { Tile } from './tiles.ts';
 
@@ -12,49 +12,49 @@ function columnsOf(tiles: readonly HTMLElement[]): number {
   return next < 0 ? Math.max(1, tiles.length) : next;
 }
 
-interface TileFieldProps {
+interface TileGridProps {
   readonly label: string;
   readonly tiles: readonly Tile[];
   /** Content above the tiles. The arrow keys also reach a link with `data-head` in it. */
-  readonly head: (isStop: boolean) => ReactNode;
+  readonly head: (isTabStop: boolean) => ReactNode;
   /** Content after the last tile. */
   readonly foot?: ReactNode;
 }
 
 /** Grid of tiles with a single tab stop and arrow key navigation. */
-export function TileField({ label, tiles, head, foot }: TileFieldProps) {
-  const box = useRef<HTMLDivElement>(null);
+export function TileGrid({ label, tiles, head, foot }: TileGridProps) {
+  const gridRef = useRef<HTMLDivElement>(null);
   const [active, setActive] = useState<string>();
-  const stop = tiles.some(({ id }) => id === active) ? active : tiles[0]?.id;
+  const tabStop = tiles.some(({ id }) => id === active) ? active : tiles[0]?.id;
 
   const onKey = (event: KeyboardEvent<HTMLDivElement>) => {
     if (event.ctrlKey || event.metaKey || event.altKey || event.shiftKey) {
       return;
     }
-    const links = [...(box.current?.querySelectorAll<HTMLElement>('[data-task]') ?? [])];
+    const links = [...(gridRef.current?.querySelectorAll<HTMLElement>('[data-task]') ?? [])];
     const at = links.indexOf(event.target as HTMLElement);
-    const next = moveBy(event.key, at, { count: links.length, columns: columnsOf(links) });
+    const next = nextFocusIndex(event.key, at, { count: links.length, columns: columnsOf(links) });
     if (next === undefined) {
       return;
     }
     event.preventDefault();
-    const target = next < 0 ? box.current?.querySelector<HTMLElement>('[data-head]') : links[next];
+    const target = next < 0 ? gridRef.current?.querySelector<HTMLElement>('[data-head]') : links[next];
     target?.focus();
     target?.scrollIntoView({ block: 'nearest' });
   };
 
   return (
     <div
-      ref={box}
+      ref={gridRef}
       onKeyDown={onKey}
       onFocus={({ target }) => {
         setActive(target.dataset['task']);
       }}
     >
-      {head(stop === undefined)}
+      {head(tabStop === undefined)}
       <div role="group" aria-label={label} className="-mx-0.5 mt-2 flex min-h-6 flex-wrap">
         {tiles.map((tile) => (
-          <TaskTile key={tile.id} tile={tile} isStop={tile.id === stop} />
+          <TaskTile key={tile.id} tile={tile} isStop={tile.id === tabStop} />
         ))}
         {foot}
       </div>

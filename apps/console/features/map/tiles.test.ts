@@ -8,9 +8,9 @@ import type { NodeRow, ServiceRow, TaskRow } from '../../live/rows.ts';
 import { LiveStore } from '../../live/store.ts';
 import { countFacts } from '../../ui/lists/chips.ts';
 import { parseFilter } from '../../ui/lists/filter.ts';
-import { LEGEND, SCALES, isSameTile, stepOf, tilesOf, type Lens, type Tile } from './tiles.ts';
+import { LEGEND, SCALES, isSameTile, stepOf, tilesOf, type MapView, type Tile } from './tiles.ts';
 
-const LENS: Lens = {
+const LENS: MapView = {
   by: 'state',
   terms: [],
   names: new Map(),
@@ -38,7 +38,7 @@ function row(id: string, part: { readonly state?: string; readonly [key: string]
   } as unknown as TaskRow;
 }
 
-const tileOf = (task: TaskRow, lens: Partial<Lens> = {}): Tile | undefined =>
+const tileOf = (task: TaskRow, lens: Partial<MapView> = {}): Tile | undefined =>
   tilesOf([task], undefined, { ...LENS, ...lens })[0];
 
 test('sorts tiles by service and slot, regardless of state', () => {
@@ -80,7 +80,7 @@ test('marks a crash-looping slot as failing while its next task runs', () => {
 });
 
 test('the legend covers every glyph that a tile can have', () => {
-  const told = LEGEND.map(([glyph, family]) => `${glyph} ${family}`);
+  const listed = LEGEND.map(([glyph, family]) => `${glyph} ${family}`);
   const lost = { status: { state: 'down' } } as unknown as NodeRow;
   const tasks = TaskState.options.flatMap((state) => [
     row(state, { state }),
@@ -89,8 +89,8 @@ test('the legend covers every glyph that a tile can have', () => {
     row(state, { state, nodeId: 'n' }),
   ]);
   const tiles = [...tilesOf(tasks, undefined, LENS), ...tilesOf(tasks, lost, LENS)];
-  const signs = new Set(tiles.map(({ glyph, family }) => `${glyph} ${family}`));
-  expect([...signs].toSorted()).toEqual(told.toSorted());
+  const glyphs = new Set(tiles.map(({ glyph, family }) => `${glyph} ${family}`));
+  expect([...glyphs].toSorted()).toEqual(listed.toSorted());
 });
 
 test('a scale starts at step 0 and clamps at its last step', () => {
@@ -170,9 +170,9 @@ test('re-renders only the cards and tiles whose tasks changed', () => {
   for (let frame = 0; frame < 60; frame += 1) {
     const changed = new Map<string, string>();
     const ops = Array.from({ length: 8 }, (_, index): Op => {
-      const turn = frame * 8 + index;
-      const task = tasks[(turn * 37) % 200] ?? row('none');
-      const state = STATES[Math.floor(turn / 200) % STATES.length];
+      const step = frame * 8 + index;
+      const task = tasks[(step * 37) % 200] ?? row('none');
+      const state = STATES[Math.floor(step / 200) % STATES.length];
       changed.set(task.id, task.nodeId ?? '');
       return ['tasks', '~', task.id, { status: { state, atMs: frame, message: '' } }];
     });

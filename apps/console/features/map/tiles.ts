@@ -56,7 +56,7 @@ export const ON_VERSION: Step = 4;
 export const OFF_VERSION: Step = 1;
 
 /** Display options shared by all cards. The object keeps its identity until an option changes. */
-export interface Lens {
+export interface MapView {
   readonly by: ColourBy;
   readonly terms: readonly Term[];
   /** Node names, so that `node:worker-1` does not match worker-10. */
@@ -91,26 +91,26 @@ export function isSameTile(a: Tile, b: Tile): boolean {
 }
 
 /** Applies the color mode to healthy tasks only, so that failures are visible in every mode. */
-function paintOf(task: TaskRow, state: ViewState, lens: Lens): Pick<Tile, 'series' | 'step'> {
+function colorOf(task: TaskRow, state: ViewState, view: MapView): Pick<Tile, 'series' | 'step'> {
   const plain = { series: undefined, step: undefined };
   if (state.family !== 'ok') {
     return plain;
   }
-  switch (lens.by) {
+  switch (view.by) {
     case 'state':
       return plain;
     case 'service':
-      return { ...plain, series: lens.orderOf.get(task.serviceId) ?? 0 };
+      return { ...plain, series: view.orderOf.get(task.serviceId) ?? 0 };
     case 'cpu': {
-      const used = lens.useOf?.(task.id)?.cpusUsed;
+      const used = view.useOf?.(task.id)?.cpusUsed;
       return used === undefined ? plain : { ...plain, step: stepOf(SCALES.cpu, used) };
     }
     case 'memory': {
-      const used = lens.useOf?.(task.id)?.memoryUsedBytes;
+      const used = view.useOf?.(task.id)?.memoryUsedBytes;
       return used === undefined ? plain : { ...plain, step: stepOf(SCALES.memory, used) };
     }
     case 'version': {
-      const service = lens.serviceOf?.get(task.serviceId);
+      const service = view.serviceOf?.get(task.serviceId);
       return service === undefined
         ? plain
         : { ...plain, step: isOnVersion(service, task) ? ON_VERSION : OFF_VERSION };
@@ -126,10 +126,10 @@ function compareTasks(a: TaskRow, b: TaskRow): number {
       : 1;
 }
 
-export function isAskedFor(
+export function matchesView(
   task: TaskRow,
   node: NodeRow | undefined,
-  { terms, names, word }: Lens,
+  { terms, names, word }: MapView,
   state: ViewState,
 ): boolean {
   return (
@@ -138,21 +138,25 @@ export function isAskedFor(
 }
 
 /** Returns a node's tiles, sorted by service and slot so that a state change never moves a tile. */
-export function tilesOf(tasks: readonly TaskRow[], node: NodeRow | undefined, lens: Lens): readonly Tile[] {
+export function tilesOf(
+  tasks: readonly TaskRow[],
+  node: NodeRow | undefined,
+  view: MapView,
+): readonly Tile[] {
   return tasks
     .filter((task) => occupiesNode(task))
     .toSorted(compareTasks)
     .map((task) => {
-      const state = taskStateAt(task, node, lens.nowMs);
+      const state = taskStateAt(task, node, view.nowMs);
       return {
         id: task.id,
         name: taskName(task, node),
         serviceId: task.serviceId,
-        word: lens.word(state),
+        word: view.word(state),
         family: state.family,
         glyph: state.glyph,
-        ...paintOf(task, state, lens),
-        isDim: !isAskedFor(task, node, lens, state),
+        ...colorOf(task, state, view),
+        isDim: !matchesView(task, node, view, state),
       };
     });
 }

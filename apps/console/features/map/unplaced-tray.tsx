@@ -7,9 +7,9 @@ import { useWhy } from '../../components/cluster/why.tsx';
 import { useLive } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { groupUnplaced, isUnplaced, keepSame } from './layout.ts';
-import { TileField } from './tile-field.tsx';
-import { tilesOf, type Lens } from './tiles.ts';
+import { groupUnplaced, isUnplaced, reuseIfEqual } from './layout.ts';
+import { TileGrid } from './tile-field.tsx';
+import { tilesOf, type MapView } from './tiles.ts';
 
 const NONE: readonly TaskRow[] = [];
 const TILES_MAX = 120;
@@ -24,7 +24,7 @@ function useUnplaced(): readonly TaskRow[] {
   const subscribe = useCallback((listener: () => void) => store.subscribe('tasks', listener), [store]);
   const read = useCallback(() => {
     const tasks = store.list('tasks') as readonly unknown[] as readonly TaskRow[];
-    last.current = keepSame(
+    last.current = reuseIfEqual(
       last.current,
       tasks.filter((task) => isUnplaced(task)),
     );
@@ -34,10 +34,10 @@ function useUnplaced(): readonly TaskRow[] {
 }
 
 /** Shows the unscheduled tasks, grouped by reason. */
-export function UnplacedTray({ lens }: { readonly lens: Lens }) {
+export function UnplacedTray({ lens }: { readonly lens: MapView }) {
   const t = useTranslations('map');
-  const why = useWhy();
-  const groups = groupUnplaced(useUnplaced(), why);
+  const reasonOf = useWhy();
+  const groups = groupUnplaced(useUnplaced(), reasonOf);
   return groups.length === 0 ? null : (
     <section
       aria-labelledby="map-unplaced"
@@ -50,7 +50,7 @@ export function UnplacedTray({ lens }: { readonly lens: Lens }) {
       <ul className="mt-1 space-y-2">
         {groups.map(({ reason, tasks }) => (
           <li key={reason}>
-            <TileField
+            <TileGrid
               label={reason}
               tiles={tilesOf(tasks, undefined, lens).slice(0, TILES_MAX)}
               head={() => <p>{t('unplacedBy', { count: tasks.length, reason })}</p>}

@@ -9,13 +9,13 @@ import { useLoopsNow } from '../../live/task-state.ts';
 import { countFacts } from '../../ui/lists/chips.ts';
 import { parseFilter } from '../../ui/lists/filter.ts';
 import { useStateLabel } from '../../ui/status/state-badge.tsx';
-import type { ColourBy, Lens } from './tiles.ts';
+import type { ColourBy, MapView } from './tiles.ts';
 
 /**
  * Returns the options shared by all cards. It is memoized on visible changes, because a new object re-renders every
  * card.
  */
-export function useLens(by: ColourBy, filter: string): Lens {
+export function useMapView(by: ColourBy, filter: string): MapView {
   const word = useStateLabel();
   const services = useRows('services');
   const nowMs = useLoopsNow();

@@ -55,11 +55,11 @@ test('lists every shortcut that a page handles', () => {
   const files = ['features', 'components', 'ui'].flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((name) => `${folder}/${name}`),
   );
-  const taken = files
+  const handled = files
     .filter((file) => file.endsWith('.tsx'))
     .flatMap((file) => keysIn(readFileSync(join(ROOT, file), 'utf8')).map((key) => ({ file, key })));
-  expect([...new Set(taken.map(({ file }) => file))].toSorted()).toEqual(Object.keys(PAGES));
-  const missing = taken.flatMap(({ file, key }) =>
+  expect([...new Set(handled.map(({ file }) => file))].toSorted()).toEqual(Object.keys(PAGES));
+  const missing = handled.flatMap(({ file, key }) =>
     (PAGES[file] ?? []).filter((page) => !listedOn(page).includes(key)).map((page) => `${key} on ${page}`),
   );
   expect(missing).toEqual([]);

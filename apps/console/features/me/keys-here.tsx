@@ -8,7 +8,7 @@ import { keysOn } from './key-groups.ts';
 import { KeyList } from './key-list.tsx';
 
 /** Dialog that lists the keyboard shortcuts of the current page. */
-export function KeysHere({ onClose }: { readonly onClose: () => void }) {
+export function ShortcutsDialog({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('me');
   return (
     <Dialog open onOpenChange={onClose} title={t('keys.keysHere')} width="wide">

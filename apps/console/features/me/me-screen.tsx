@@ -34,7 +34,7 @@ export function MeScreen() {
   const t = useTranslations('me');
   const shell = useTranslations('shell');
   const me = useMe();
-  const chosen = usePreferences();
+  const preferences = usePreferences();
   return (
     <Page title={t('title')} width="reading">
       <div className="grid items-start gap-4 px-4 sm:px-6 lg:grid-cols-2">
@@ -43,7 +43,7 @@ export function MeScreen() {
             <Choice
               className="max-w-64"
               label={t('theme')}
-              value={chosen.theme}
+              value={preferences.theme}
               values={THEMES}
               name={(each) => shell(`themes.${each}`)}
               onChange={(theme) => setPreferences({ theme })}
@@ -51,7 +51,7 @@ export function MeScreen() {
             <Choice
               className="max-w-64"
               label={t('language')}
-              value={chosen.locale}
+              value={preferences.locale}
               values={LOCALES}
               name={(each) => (each === 'system' ? t('browser') : each === 'en' ? 'English' : 'Français')}
               onChange={(locale) => {
@@ -65,7 +65,7 @@ export function MeScreen() {
             <Choice
               className="max-w-64"
               label={t('density')}
-              value={chosen.density}
+              value={preferences.density}
               values={DENSITIES}
               name={(each) => t(`densities.${each}`)}
               onChange={(density) => setPreferences({ density })}
@@ -73,7 +73,7 @@ export function MeScreen() {
             <Choice
               className="max-w-64"
               label={t('time')}
-              value={chosen.time}
+              value={preferences.time}
               values={TIMES}
               name={(each) => t(`times.${each}`)}
               onChange={(time) => setPreferences({ time })}
@@ -94,7 +94,7 @@ export function MeScreen() {
             <Checkbox
               label={t('singleKeys')}
               hint={t('singleKeysHint')}
-              checked={chosen.singleKeys}
+              checked={preferences.singleKeys}
               onChange={(singleKeys) => setPreferences({ singleKeys })}
             />
             <KeyList groups={KEY_GROUPS} />
@@ -108,13 +108,13 @@ export function MeScreen() {
 function Password() {
   const t = useTranslations('me');
   const [current, setCurrent] = useState('');
-  const [wanted, setWanted] = useState('');
+  const [newPassword, setNewPassword] = useState('');
   const [isDone, setDone] = useState(false);
   const action = useAction(async () => {
     setDone(false);
-    await call('updateMe', { body: { password: { current, new: wanted } } });
+    await call('updateMe', { body: { password: { current, new: newPassword } } });
     setCurrent('');
-    setWanted('');
+    setNewPassword('');
     setDone(true);
   });
   return (
@@ -140,8 +140,8 @@ function Password() {
           type="password"
           autoComplete="new-password"
           className="max-w-64"
-          value={wanted}
-          onChange={setWanted}
+          value={newPassword}
+          onChange={setNewPassword}
         />
         <InlineProblem
           error={action.error}
@@ -155,7 +155,7 @@ function Password() {
         <Button
           type="submit"
           busy={action.isBusy}
-          blocked={wanted.length < PASSWORD_LENGTH_MIN ? t('newPasswordHint') : undefined}
+          blocked={newPassword.length < PASSWORD_LENGTH_MIN ? t('newPasswordHint') : undefined}
         >
           {t('changePassword')}
         </Button>

@@ -45,7 +45,7 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
         width: '380px',
         hideBelow: 'lg',
         // Truncated to one line. The other network's page has the full list.
-        cell: (member) => <Beyond member={member} />,
+        cell: (member) => <OtherNetworks member={member} />,
         sort: ({ beyond }) => beyond.length,
       },
     ],
@@ -68,7 +68,7 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
             <code className="text-muted">{member.address ?? ''}</code>
           </p>
           <p className="text-xs">
-            <Beyond member={member} isWhole />
+            <OtherNetworks member={member} isWhole />
           </p>
         </div>
       )}
@@ -76,12 +76,12 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
   );
 }
 
-interface BeyondProps {
+interface OtherNetworksProps {
   readonly member: Member;
   readonly isWhole?: boolean;
 }
 
-function Beyond({ member: { beyond }, isWhole = false }: BeyondProps) {
+function OtherNetworks({ member: { beyond }, isWhole = false }: OtherNetworksProps) {
   return (
     <span className={isWhole ? 'flex flex-wrap gap-x-3' : 'flex gap-3 overflow-hidden whitespace-nowrap'}>
       {beyond.map(({ network, services }) => (

@@ -3,16 +3,16 @@ import { expect, test } from 'vitest';
 import type { NetworkRow, ServiceRow, TaskRow } from '../../live/rows.ts';
 import { addressesOn, membersOf, publishedPorts } from './network-members.ts';
 
-const network = (name: string, more: object = {}) =>
-  ({ id: `id-${name}`, spec: { name, ...more } }) as NetworkRow;
+const network = (name: string, overrides: object = {}) =>
+  ({ id: `id-${name}`, spec: { name, ...overrides } }) as NetworkRow;
 
-interface Given {
+interface ServiceOptions {
   readonly on?: readonly string[];
   readonly ports?: readonly object[];
   readonly aliases?: readonly string[];
 }
 
-function service(name: string, { on = [], ports = [], aliases }: Given): ServiceRow {
+function service(name: string, { on = [], ports = [], aliases }: ServiceOptions): ServiceRow {
   return {
     id: name,
     spec: { name, task: { networks: on.map((target) => ({ target: `id-${target}`, aliases })) } },

@@ -3,7 +3,7 @@ import { isEnded } from '@skep/reasons';
 import type { NetworkRow, ServiceRow, TaskRow } from '../../live/rows.ts';
 
 /** Whether a service is attached to a network, explicitly or through a port published on the routing mesh. */
-export function isOn(service: ServiceRow, network: NetworkRow): boolean {
+export function isAttached(service: ServiceRow, network: NetworkRow): boolean {
   const isIngress =
     network.spec.ingress === true &&
     (service.endpoint?.ports ?? []).some((port) => port.publishMode === 'ingress');
@@ -41,10 +41,10 @@ export function membersOf(
     .toSorted(byName)
     .map((other) => ({
       network: other,
-      services: services.filter((each) => isOn(each, other)).toSorted(byName),
+      services: services.filter((each) => isAttached(each, other)).toSorted(byName),
     }));
   return services
-    .filter((service) => isOn(service, network))
+    .filter((service) => isAttached(service, network))
     .toSorted(byName)
     .map((service) => ({
       service,
@@ -65,7 +65,7 @@ export interface NodeAddresses {
 }
 
 export function addressesOn(network: NetworkRow, tasks: readonly TaskRow[]): readonly NodeAddresses[] {
-  const here = tasks.flatMap((task) => {
+  const attachedTasks = tasks.flatMap((task) => {
     const attached = task.networks.find(({ networkId }) => networkId === network.id);
     return attached === undefined || task.nodeId === undefined || isEnded(task)
       ? []
@@ -77,7 +77,7 @@ export function addressesOn(network: NetworkRow, tasks: readonly TaskRow[]): rea
           },
         ];
   });
-  return [...Map.groupBy(here, ({ nodeId }) => nodeId)].map(([nodeId, group]) => ({
+  return [...Map.groupBy(attachedTasks, ({ nodeId }) => nodeId)].map(([nodeId, group]) => ({
     nodeId,
     tasks: group.toSorted(
       (a, b) => a.task.serviceName.localeCompare(b.task.serviceName) || a.task.slot - b.task.slot,

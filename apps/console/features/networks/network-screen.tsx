@@ -18,7 +18,7 @@ import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { MembersTable } from './members-table.tsx';
 import { addressesOn, membersOf, publishedPorts, type PublishedPort } from './network-members.ts';
 
-const PACE_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 
 /** Panel that lists the standalone containers on a network. Hidden if there are none. */
 function NetworkContainers({ network }: { readonly network: NetworkRow }) {
@@ -26,7 +26,7 @@ function NetworkContainers({ network }: { readonly network: NetworkRow }) {
   const { data } = usePolled(
     network.spec.attachable === true ? network.id : undefined,
     (signal) => call('listNetworkContainers', { params: { network: network.id }, signal }),
-    () => PACE_MS,
+    () => POLL_INTERVAL_MS,
   );
   const items = data?.items ?? [];
   return items.length === 0 ? null : (
@@ -71,12 +71,12 @@ export function NetworkScreen() {
   }
   return (
     <Page title={network.spec.name} crumbs={crumbs}>
-      <Known network={network} isGone={found === undefined} />
+      <NetworkDetails network={network} isGone={found === undefined} />
     </Page>
   );
 }
 
-function Known({ network, isGone }: { readonly network: NetworkRow; readonly isGone: boolean }) {
+function NetworkDetails({ network, isGone }: { readonly network: NetworkRow; readonly isGone: boolean }) {
   const t = useTranslations('networks');
   const networks = useRows('networks');
   const services = useRows('services');
@@ -193,10 +193,10 @@ function Addresses({ network }: { readonly network: NetworkRow }) {
   const t = useTranslations('networks');
   const tasks = useTasksBySecond();
   const nodeOf = useNodeOf();
-  const places = useMemo(
+  const nodeGroups = useMemo(
     () =>
       addressesOn(network, tasks)
-        .map((place) => ({ ...place, node: nodeOf(place.nodeId) }))
+        .map((group) => ({ ...group, node: nodeOf(group.nodeId) }))
         .toSorted((a, b) =>
           (a.node === undefined ? a.nodeId : nodeName(a.node)).localeCompare(
             b.node === undefined ? b.nodeId : nodeName(b.node),
@@ -206,9 +206,9 @@ function Addresses({ network }: { readonly network: NetworkRow }) {
   );
   return (
     <Panel title={t('addresses')}>
-      {places.length === 0 ? <p className="text-muted">{t('noAddresses')}</p> : null}
+      {nodeGroups.length === 0 ? <p className="text-muted">{t('noAddresses')}</p> : null}
       <div className="space-y-3">
-        {places.map(({ nodeId, node, tasks: here }) => (
+        {nodeGroups.map(({ nodeId, node, tasks: nodeTasks }) => (
           <section key={nodeId}>
             <h3 className="font-medium">
               {node === undefined ? (
@@ -218,10 +218,10 @@ function Addresses({ network }: { readonly network: NetworkRow }) {
                   {nodeName(node)}
                 </EntityLink>
               )}{' '}
-              <span className="text-muted figures">{here.length}</span>
+              <span className="text-muted figures">{nodeTasks.length}</span>
             </h3>
             <ul>
-              {here.slice(0, TASKS_MAX).map(({ task, addresses }) => (
+              {nodeTasks.slice(0, TASKS_MAX).map(({ task, addresses }) => (
                 <li key={task.id} className="flex min-h-6 items-center justify-between gap-3">
                   <EntityLink href={routes.task({ id: task.id })} className="truncate py-0.5 font-normal!">
                     {taskName(task, node)}
@@ -229,7 +229,9 @@ function Addresses({ network }: { readonly network: NetworkRow }) {
                   <code className="text-muted">{addresses.join(', ')}</code>
                 </li>
               ))}
-              {here.length > TASKS_MAX ? <li className="text-muted">+{here.length - TASKS_MAX}</li> : null}
+              {nodeTasks.length > TASKS_MAX ? (
+                <li className="text-muted">+{nodeTasks.length - TASKS_MAX}</li>
+              ) : null}
             </ul>
           </section>
         ))}

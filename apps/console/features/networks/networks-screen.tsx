@@ -18,18 +18,18 @@ import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { isOn } from './network-members.ts';
+import { isAttached } from './network-members.ts';
 
 const CreateNetwork = lazy(() =>
   import('./create-network.tsx').then((module) => ({ default: module.CreateNetwork })),
 );
 
-interface Line {
+interface NetworkItem {
   readonly network: NetworkRow;
   readonly users: readonly ServiceRow[];
 }
 
-function factsOf({ network, users }: Line): Facts {
+function factsOf({ network, users }: NetworkItem): Facts {
   return {
     name: network.spec.name,
     driver: network.spec.driver ?? 'overlay',
@@ -48,14 +48,14 @@ export function NetworksScreen() {
 
   const [isCreating, setCreating] = useState(false);
   const settled = useSettled();
-  const lines = useMemo<readonly Line[]>(
+  const items = useMemo<readonly NetworkItem[]>(
     () =>
       networks
-        .map((network) => ({ network, users: services.filter((service) => isOn(service, network)) }))
+        .map((network) => ({ network, users: services.filter((service) => isAttached(service, network)) }))
         .toSorted((a, b) => (a.network.spec.name < b.network.spec.name ? -1 : 1)),
     [networks, services],
   );
-  const list = useTextFilter(lines, factsOf);
+  const list = useTextFilter(items, factsOf);
   const columns = useColumns();
   const removal = useConfirmation((target: NetworkRow) => ({
     title: t('removeTitle', { name: target.spec.name }),
@@ -66,7 +66,7 @@ export function NetworksScreen() {
       await settled(rev);
     },
   }));
-  const verbs = ({ network, users }: Line) => (
+  const rowActions = ({ network, users }: NetworkItem) => (
     <RemoveButton
       label={t('removeOf', { name: network.spec.name })}
       blocked={blocked ?? (users.length > 0 ? t('inUse', { count: users.length }) : undefined)}
@@ -98,22 +98,22 @@ export function NetworksScreen() {
           rows={list.shown}
           rowKey={({ network }) => network.id}
           rowHref={({ network }) => routes.network({ name: network.spec.name })}
-          verbs={verbs}
-          card={(line) => (
+          verbs={rowActions}
+          card={(item) => (
             <div className="flex items-start gap-2">
               <div className="min-w-0 flex-1 space-y-0.5">
                 <EntityLink
-                  href={routes.network({ name: line.network.spec.name })}
+                  href={routes.network({ name: item.network.spec.name })}
                   className="block truncate py-1 text-base"
                 >
-                  {line.network.spec.name}
+                  {item.network.spec.name}
                 </EntityLink>
                 <p className="flex justify-between gap-3 text-xs text-muted">
-                  <code>{(line.network.ipam ?? []).map(({ subnet }) => subnet).join(', ')}</code>
-                  {t('services', { count: line.users.length })}
+                  <code>{(item.network.ipam ?? []).map(({ subnet }) => subnet).join(', ')}</code>
+                  {t('services', { count: item.users.length })}
                 </p>
               </div>
-              {verbs(line)}
+              {rowActions(item)}
             </div>
           )}
         />
@@ -126,7 +126,7 @@ export function NetworksScreen() {
   );
 }
 
-function useColumns(): readonly Column<Line>[] {
+function useColumns(): readonly Column<NetworkItem>[] {
   const t = useTranslations('networks');
   return useMemo(
     () => [

@@ -12,32 +12,32 @@ import { routes } from '../../navigation/routes.ts';
 import { Page } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { Pending } from '../../ui/layout/states.tsx';
-import { Arrivals } from './arrivals.tsx';
-import { JoinWays, type Role } from './join-ways.tsx';
+import { JoiningNodes } from './arrivals.tsx';
+import { JoinMethods, type Role } from './join-ways.tsx';
 
 /** Page that shows the join command and the nodes that join while it is open. */
 export function AddNodeScreen() {
   const t = useTranslations('join');
   const n = useTranslations('nodes');
   const isLoaded = useIsLoaded();
-  const asked = useAsk('join-tokens', (signal) => call('getJoinTokens', { signal }));
+  const query = useAsk('join-tokens', (signal) => call('getJoinTokens', { signal }));
   return (
     <Page title={t('title')} crumbs={[{ label: n('title'), href: routes.nodes() }]} width="reading">
-      {asked.data === undefined || !isLoaded ? (
-        <Pending query={asked} errorTitle={t('failed')} />
+      {query.data === undefined || !isLoaded ? (
+        <Pending query={query} errorTitle={t('failed')} />
       ) : (
-        <Ready tokens={asked.data} onRotated={asked.reload} />
+        <JoinInstructions tokens={query.data} onRotated={query.reload} />
       )}
     </Page>
   );
 }
 
-interface ReadyProps {
+interface JoinInstructionsProps {
   readonly tokens: { readonly worker: string; readonly manager: string };
   readonly onRotated: () => void;
 }
 
-function Ready({ tokens, onRotated }: ReadyProps) {
+function JoinInstructions({ tokens, onRotated }: JoinInstructionsProps) {
   const t = useTranslations('join');
   const n = useTranslations('nodes');
   const nodes = useRows('nodes');
@@ -76,9 +76,9 @@ function Ready({ tokens, onRotated }: ReadyProps) {
             ))}
           </fieldset>
         </Panel>
-        <JoinWays role={role} token={tokens[role]} onRotated={onRotated} />
+        <JoinMethods role={role} token={tokens[role]} onRotated={onRotated} />
       </div>
-      <Arrivals token={tokens[role]} />
+      <JoiningNodes token={tokens[role]} />
     </div>
   );
 }

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 
 import type { NodeRow } from '../../live/rows.ts';
-import { arrivalOf, isStuck } from './arrival.ts';
+import { joinProgressOf, isStuck } from './arrival.ts';
 
-const node = (state: string, more: object = {}, role = 'worker') =>
-  ({ spec: { role }, status: { state }, ...more }) as unknown as NodeRow;
+const node = (state: string, overrides: object = {}, role = 'worker') =>
+  ({ spec: { role }, status: { state }, ...overrides }) as unknown as NodeRow;
 const described = { description: {} };
 const managing = { ...described, manager: { reachability: 'reachable' } };
 
@@ -20,7 +20,7 @@ test.each([
   ],
   ['is a manager', node('ready', managing, 'manager'), ['connected', 'working', 'managing'], undefined],
 ])('reports the join progress of a node that %s', (_name, host, done, next) => {
-  expect(arrivalOf(host)).toEqual({ done, next });
+  expect(joinProgressOf(host)).toEqual({ done, next });
 });
 
 test('is stuck if no node has joined or a join is incomplete', () => {

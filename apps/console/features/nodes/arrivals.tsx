@@ -15,41 +15,41 @@ import { EntityLink } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { arrivalOf, isStuck } from './arrival.ts';
-import { digestInToken, installedBy, joinAddress, probeCommand } from './join-command.ts';
+import { joinProgressOf, isStuck } from './arrival.ts';
+import { digestInToken, installMethodOf, joinAddress, probeCommand } from './join-command.ts';
 
 /** Delay before the troubleshooting checklist opens. */
-const PATIENCE_MS = 60_000;
+const HELP_DELAY_MS = 60_000;
 
 /** Shows the nodes that joined since the page was opened, and a troubleshooting checklist. */
-export function Arrivals({ token }: { readonly token: string }) {
+export function JoiningNodes({ token }: { readonly token: string }) {
   const t = useTranslations('join');
   const nodes = useRows('nodes');
-  const [before] = useState(() => new Set(nodes.map((node) => node.id)));
-  const arrived = nodes.filter((node) => !before.has(node.id));
+  const [initialIds] = useState(() => new Set(nodes.map((node) => node.id)));
+  const joined = nodes.filter((node) => !initialIds.has(node.id));
   return (
     <div className="min-w-0 space-y-4">
       <Panel title={t('arrivals')} isFlush>
         <ul aria-live="polite" className="divide-y divide-line/60">
-          {arrived.map((node) => (
-            <Arriving key={node.id} node={node} />
+          {joined.map((node) => (
+            <JoiningNode key={node.id} node={node} />
           ))}
         </ul>
-        {arrived.length === 0 ? (
+        {joined.length === 0 ? (
           <p className="flex items-center gap-2 px-4 py-6 text-muted">
             <StateGlyph glyph="pending" family="go" />
             {t('waiting')}
           </p>
         ) : null}
       </Panel>
-      <Help token={token} nodes={nodes} isNeeded={isStuck(arrived)} />
+      <Help token={token} nodes={nodes} isNeeded={isStuck(joined)} />
     </div>
   );
 }
 
-function Arriving({ node }: { readonly node: NodeRow }) {
+function JoiningNode({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('join');
-  const { done, next } = arrivalOf(node);
+  const { done, next } = joinProgressOf(node);
   return (
     <li className="animate-rise space-y-1 px-4 py-3">
       <div className="flex items-baseline justify-between gap-3">
@@ -94,20 +94,20 @@ interface HelpProps {
 function Help({ token, nodes, isNeeded }: HelpProps) {
   const t = useTranslations('join');
   const [isLate, setLate] = useState(false);
-  const [chosen, setChosen] = useState<boolean>();
+  const [override, setOverride] = useState<boolean>();
   useEffect(() => {
     if (!isNeeded) {
       return undefined;
     }
     const timer = setTimeout(() => {
       setLate(true);
-    }, PATIENCE_MS);
+    }, HELP_DELAY_MS);
     return () => {
       clearTimeout(timer);
       setLate(false);
     };
   }, [isNeeded]);
-  const isOpen = chosen ?? (isLate && isNeeded);
+  const isOpen = override ?? (isLate && isNeeded);
   return (
     <Panel
       title={t('checklist')}
@@ -116,7 +116,7 @@ function Help({ token, nodes, isNeeded }: HelpProps) {
           tone="ghost"
           aria-expanded={isOpen}
           onClick={() => {
-            setChosen(!isOpen);
+            setOverride(!isOpen);
           }}
         >
           {isOpen ? t('fold') : t('unfold')}
@@ -131,7 +131,7 @@ function Help({ token, nodes, isNeeded }: HelpProps) {
 function Checks({ token, nodes }: Omit<HelpProps, 'isNeeded'>) {
   const t = useTranslations('join');
   const code = (chunks: ReactNode) => <code className="text-text">{chunks}</code>;
-  const isService = installedBy(nodes) !== 'source';
+  const isService = installMethodOf(nodes) !== 'source';
   const digest = digestInToken(token);
   return (
     <ol className="space-y-3 text-muted">

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { certificateLife } from './certificate-life.ts';
+import { certificateStatus } from './certificate-life.ts';
 
 test.each([
   [0, 'good'],
@@ -9,5 +9,5 @@ test.each([
   [99, 'late'],
   [100, 'ended'],
 ])('after %i%% of its lifetime a certificate is %s', (nowMs, life) => {
-  expect(certificateLife({ issuedAtMs: 0, expiresAtMs: 100 }, nowMs)).toBe(life);
+  expect(certificateStatus({ issuedAtMs: 0, expiresAtMs: 100 }, nowMs)).toBe(life);
 });

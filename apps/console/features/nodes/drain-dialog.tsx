@@ -43,7 +43,7 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
       ({ state, users }) =>
         state === 'bound' && users.some(({ slot, serviceId }) => slot > 0 && serviceId !== undefined),
     ) === true;
-  const draining = useAction(async () => {
+  const drainMutation = useAction(async () => {
     const { rev } = await call('patchNode', {
       params,
       query: { version: node.version },
@@ -56,7 +56,7 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
       done: { kind: 'availability', id: node.id, before: node.spec.availability, after: 'drain' },
     });
   });
-  const moving = useAction(async () => {
+  const moveMutation = useAction(async () => {
     await call('moveNodeVolumes', { params, body: { drain: true, ...(to === '' ? {} : { to }) } });
     onClose();
     router.push(routes.volumes());
@@ -73,8 +73,8 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
           <Button onClick={onClose}>{c('cancel')}</Button>
           <Button
             tone={canMove ? 'danger' : 'primary'}
-            busy={draining.isBusy || isLoading}
-            onClick={() => void draining.run()}
+            busy={drainMutation.isBusy || isLoading}
+            onClick={() => void drainMutation.run()}
           >
             {canMove ? t('drainOnly') : t('verbs.drain')}
           </Button>
@@ -82,8 +82,8 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
             <Button
               tone="primary"
               blocked={moveBlocked}
-              busy={moving.isBusy}
-              onClick={() => void moving.run()}
+              busy={moveMutation.isBusy}
+              onClick={() => void moveMutation.run()}
             >
               {t('moveThenDrain')}
             </Button>
@@ -100,7 +100,7 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
             <TargetNode value={to} onChange={setTo} exceptId={node.id} />
           </>
         ) : null}
-        <InlineProblem error={moving.error ?? draining.error ?? error} />
+        <InlineProblem error={moveMutation.error ?? drainMutation.error ?? error} />
         <AsCommand
           command={
             canMove

@@ -7,15 +7,15 @@ import type { NodeRow } from '../../live/rows.ts';
 import {
   cloudConfig,
   digestInToken,
-  installedBy,
-  isDownload,
+  installMethodOf,
+  isHttpUrl,
   joinCommand,
   probeCommand,
 } from './join-command.ts';
 
-const node = (means: string | undefined, isLeader = false) =>
+const node = (method: string | undefined, isLeader = false) =>
   ({
-    description: { engine: { labels: means === undefined ? {} : { [UPGRADE_LABEL]: means } } },
+    description: { engine: { labels: method === undefined ? {} : { [UPGRADE_LABEL]: method } } },
     manager: { addr: isLeader ? '10.0.0.2:2377' : '10.0.0.1:2377', isLeader },
   }) as unknown as NodeRow;
 
@@ -30,8 +30,8 @@ test.each([
   [[undefined, 'tar'], 'tar'],
   [['command'], 'source'],
   [[], 'source'],
-])('with hosts installed from %j, suggests %s', (means, expected) => {
-  expect(installedBy(means.map((each) => node(each)))).toBe(expected);
+])('with hosts installed from %j, suggests %s', (method, expected) => {
+  expect(installMethodOf(method.map((each) => node(each)))).toBe(expected);
 });
 
 test('user data installs the package and joins, without shell interpolation', () => {
@@ -60,8 +60,8 @@ test.each([
   ['http://10.0.0.1/skep.deb', true],
   ['file:///skep.deb', false],
   ['skep.deb', false],
-])('%s is a download URL: %s', (text, isOne) => {
-  expect(isDownload(text)).toBe(isOne);
+])('%s is a download URL: %s', (text, expected) => {
+  expect(isHttpUrl(text)).toBe(expected);
 });
 
 test.each([

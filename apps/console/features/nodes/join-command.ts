@@ -15,16 +15,16 @@ export function joinCommand(token: string, nodes: readonly NodeRow[]): string {
 /** Engine label with the host's package type. It equals `UPGRADE_LABEL` of the model. */
 const PACKAGE_LABEL = 'skep.upgrade';
 
-export type Installed = 'deb' | 'tar' | 'source';
+export type InstallMethod = 'deb' | 'tar' | 'source';
 
 /** Returns how Skep was installed on the existing hosts, as the suggestion for the next one. */
-export function installedBy(nodes: readonly NodeRow[]): Installed {
+export function installMethodOf(nodes: readonly NodeRow[]): InstallMethod {
   const kinds = new Set(nodes.map(({ description }) => description?.engine.labels?.[PACKAGE_LABEL]));
   return kinds.has('deb') ? 'deb' : kinds.has('tar') ? 'tar' : 'source';
 }
 
 /** Whether the text is an HTTP or HTTPS URL. */
-export function isDownload(text: string): boolean {
+export function isHttpUrl(text: string): boolean {
   return URL.canParse(text) && /^https?:$/.test(new URL(text).protocol);
 }
 
@@ -48,7 +48,7 @@ export function cloudConfig(command: string, packageUrl: string): string {
     '#cloud-config',
     ...(packageUrl === '' ? [] : ['package_update: true', 'packages: [curl]']),
     'runcmd:',
-    ...run.map((words) => `  - [${words.map((word) => JSON.stringify(word)).join(', ')}]`),
+    ...run.map((args) => `  - [${args.map((arg) => JSON.stringify(arg)).join(', ')}]`),
     '',
   ].join('\n');
 }

@@ -13,11 +13,11 @@ import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { cloudConfig, installedBy, isDownload, joinCommand, type Installed } from './join-command.ts';
+import { cloudConfig, installMethodOf, isHttpUrl, joinCommand, type InstallMethod } from './join-command.ts';
 
 export type Role = 'worker' | 'manager';
 
-const WAYS = ['host', 'ssh', 'cloud'] as const;
+const METHODS = ['host', 'ssh', 'cloud'] as const;
 
 interface InstallLine {
   readonly key: 'installDeb' | 'installTar' | 'installPackages' | 'installBuild' | 'installStart';
@@ -25,7 +25,7 @@ interface InstallLine {
 }
 
 /** Install commands for each method. They run as root in the directory of the package or the source. */
-const INSTALL: Readonly<Record<Installed, readonly InstallLine[]>> = {
+const INSTALL: Readonly<Record<InstallMethod, readonly InstallLine[]>> = {
   deb: [{ key: 'installDeb', command: 'apt install ./skep_*.deb' }],
   tar: [{ key: 'installTar', command: 'tar -xf skep-*.tar.xz && sh skep-*/install.sh' }],
   source: [
@@ -47,17 +47,17 @@ function mask(token: string): string {
   return token.replace(/^(SWMTKN-1-.{4}).*(.{4})$/, '$1…$2');
 }
 
-interface JoinWaysProps {
+interface JoinMethodsProps {
   readonly role: Role;
   readonly token: string;
   readonly onRotated: () => void;
 }
 
 /** Shows the instructions to join a host: manually, over SSH or with cloud-init. */
-export function JoinWays({ role, token, onRotated }: JoinWaysProps) {
+export function JoinMethods({ role, token, onRotated }: JoinMethodsProps) {
   const t = useTranslations('join');
   const nodes = useRows('nodes');
-  const [way, setWay] = useState<(typeof WAYS)[number]>('host');
+  const [method, setMethod] = useState<(typeof METHODS)[number]>('host');
   const [isShown, setShown] = useState(false);
   const command = joinCommand(token, nodes);
   const shown = (text: string) => (isShown ? text : text.replace(token, mask(token)));
@@ -76,13 +76,13 @@ export function JoinWays({ role, token, onRotated }: JoinWaysProps) {
     <>
       <ViewSwitch
         label={t('way')}
-        value={way}
-        options={WAYS.map((value) => ({ value, label: t(`ways.${value}`) }))}
-        onChange={setWay}
+        value={method}
+        options={METHODS.map((value) => ({ value, label: t(`ways.${value}`) }))}
+        onChange={setMethod}
       />
-      {way === 'host' ? (
+      {method === 'host' ? (
         <>
-          <Install kind={installedBy(nodes)} />
+          <Install kind={installMethodOf(nodes)} />
           <Panel title={t('command')} actions={reveal}>
             <div className="space-y-3">
               <p className="text-muted">{t('commandText')}</p>
@@ -92,13 +92,13 @@ export function JoinWays({ role, token, onRotated }: JoinWaysProps) {
           </Panel>
         </>
       ) : null}
-      {way === 'ssh' ? <BySsh role={role} /> : null}
-      {way === 'cloud' ? <ByCloud command={command} shown={shown} reveal={reveal} /> : null}
+      {method === 'ssh' ? <SshInstructions role={role} /> : null}
+      {method === 'cloud' ? <CloudInitInstructions command={command} shown={shown} reveal={reveal} /> : null}
     </>
   );
 }
 
-function Install({ kind }: { readonly kind: Installed }) {
+function Install({ kind }: { readonly kind: InstallMethod }) {
   const t = useTranslations('join');
   return (
     <Panel title={t('install')}>
@@ -114,7 +114,7 @@ function Install({ kind }: { readonly kind: Installed }) {
   );
 }
 
-function Rotate({ role, onRotated }: Omit<JoinWaysProps, 'token'>) {
+function Rotate({ role, onRotated }: Omit<JoinMethodsProps, 'token'>) {
   const t = useTranslations('join');
   const blocked = useBlocked('joinToken.rotate');
   const rotate = useAction(async () => {
@@ -134,7 +134,7 @@ function Rotate({ role, onRotated }: Omit<JoinWaysProps, 'token'>) {
   );
 }
 
-function BySsh({ role }: { readonly role: Role }) {
+function SshInstructions({ role }: { readonly role: Role }) {
   const t = useTranslations('join');
   return (
     <Panel title={t('ssh')}>
@@ -149,17 +149,17 @@ function BySsh({ role }: { readonly role: Role }) {
   );
 }
 
-interface ByCloudProps {
+interface CloudInitInstructionsProps {
   readonly command: string;
   readonly shown: (text: string) => string;
   readonly reveal: ReactNode;
 }
 
-function ByCloud({ command, shown, reveal }: ByCloudProps) {
+function CloudInitInstructions({ command, shown, reveal }: CloudInitInstructionsProps) {
   const t = useTranslations('join');
   const [url, setUrl] = useState('');
-  const isWrong = url.trim() !== '' && !isDownload(url.trim());
-  const text = cloudConfig(command, isWrong ? '' : url.trim());
+  const isInvalid = url.trim() !== '' && !isHttpUrl(url.trim());
+  const text = cloudConfig(command, isInvalid ? '' : url.trim());
   return (
     <Panel title={t('cloud')} actions={reveal}>
       <div className="space-y-3">
@@ -167,13 +167,13 @@ function ByCloud({ command, shown, reveal }: ByCloudProps) {
         <TextField
           label={t('packageUrl')}
           hint={t('packageUrlHint')}
-          error={isWrong ? t('packageUrlWrong') : undefined}
+          error={isInvalid ? t('packageUrlWrong') : undefined}
           mono
           example="https://files.example.org/skep_amd64.deb"
           value={url}
           onChange={setUrl}
         />
-        {isWrong ? null : <CopyField label={t('cloud')} text={text} shown={shown(text)} />}
+        {isInvalid ? null : <CopyField label={t('cloud')} text={text} shown={shown(text)} />}
       </div>
     </Panel>
   );

@@ -8,7 +8,7 @@ import { useRows } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import type { LabelChange } from '../undo/inverse.ts';
-import { labelCommand, labelEffect, type TouchedService } from './label-effect.ts';
+import { labelCommand, labelEffect, type AffectedService } from './label-effect.ts';
 
 interface LabelDialogProps {
   readonly node: NodeRow;
@@ -21,13 +21,13 @@ interface LabelDialogProps {
 export function LabelDialog({ node, change, action, onClose }: LabelDialogProps) {
   const t = useTranslations('nodes.effect');
   // Snapshot, because the node gets its new labels just before the dialog closes.
-  const [asked] = useState(node);
+  const [initialNode] = useState(node);
   const nodes = useRows('nodes');
   const services = useRows('services');
   const tasks = useRows('tasks');
   const { begins, ceases } = useMemo(
-    () => labelEffect(asked, change, { nodes, services, tasks }),
-    [asked, change, nodes, services, tasks],
+    () => labelEffect(initialNode, change, { nodes, services, tasks }),
+    [initialNode, change, nodes, services, tasks],
   );
   const apply = async () => {
     if ((await action.run(change)) === true) {
@@ -56,8 +56,8 @@ export function LabelDialog({ node, change, action, onClose }: LabelDialogProps)
 
 interface ServicesProps {
   readonly title: string;
-  readonly services: readonly TouchedService[];
-  readonly fateOf: (service: TouchedService) => 'starts' | 'moves' | 'stops' | 'strands';
+  readonly services: readonly AffectedService[];
+  readonly fateOf: (service: AffectedService) => 'starts' | 'moves' | 'stops' | 'strands';
 }
 
 function Services({ title, services, fateOf }: ServicesProps) {
@@ -70,15 +70,15 @@ function Services({ title, services, fateOf }: ServicesProps) {
       <h3 className="font-medium">{title}</h3>
       <ul className="max-h-64 divide-y divide-line/60 overflow-y-auto rounded-sm border border-line bg-bg">
         {services.map((service) => {
-          const fate = fateOf(service);
+          const outcome = fateOf(service);
           return (
             <li
               key={service.name}
               className="flex flex-wrap items-baseline justify-between gap-x-3 px-3 py-1.5"
             >
               <span className="min-w-0 truncate font-medium">{service.name}</span>
-              <span className={fate === 'strands' && service.tasks > 0 ? 'text-bad' : 'text-muted'}>
-                {t(fate, { count: service.tasks })}
+              <span className={outcome === 'strands' && service.tasks > 0 ? 'text-bad' : 'text-muted'}>
+                {t(outcome, { count: service.tasks })}
               </span>
             </li>
           );

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 
 import type { NodeRow, ServiceRow, TaskRow } from '../../live/rows.ts';
-import { isFelt, labelCommand, labelEffect, readLabel } from './label-effect.ts';
+import { affectsPlacement, labelCommand, labelEffect, parseLabel } from './label-effect.ts';
 
-const node = (id: string, labels: Readonly<Record<string, string>>, more: object = {}) =>
+const node = (id: string, labels: Readonly<Record<string, string>>, overrides: object = {}) =>
   ({
     id,
-    spec: { role: 'worker', availability: 'active', labels, ...more },
+    spec: { role: 'worker', availability: 'active', labels, ...overrides },
     status: { state: 'ready', addr: '10.0.0.1' },
   }) as unknown as NodeRow;
 const service = (name: string, constraints: readonly string[], type = 'replicated') =>
@@ -22,9 +22,9 @@ const task = (serviceId: string, nodeId?: string, state = 'running', desiredStat
     ...(nodeId === undefined ? {} : { nodeId }),
   }) as unknown as TaskRow;
 
-const here = node('n1', { zone: 'east', disk: 'ssd' });
+const target = node('n1', { zone: 'east', disk: 'ssd' });
 const cluster = {
-  nodes: [here, node('n2', { zone: 'west', disk: 'ssd' }), node('n3', {}, { availability: 'drain' })],
+  nodes: [target, node('n2', { zone: 'west', disk: 'ssd' }), node('n3', {}, { availability: 'drain' })],
   services: [
     service('anywhere', []),
     service('db', ['node.labels.disk==ssd']),
@@ -45,7 +45,7 @@ const cluster = {
 };
 
 test('lists the services that a label change admits and evicts, with their task counts', () => {
-  expect(labelEffect(here, { zone: 'west' }, cluster)).toEqual({
+  expect(labelEffect(target, { zone: 'west' }, cluster)).toEqual({
     begins: [
       { name: 'west', tasks: 2, isGlobal: false, hasOthers: true },
       { name: 'agent', tasks: 1, isGlobal: true, hasOthers: true },
@@ -55,23 +55,23 @@ test('lists the services that a label change admits and evicts, with their task 
 });
 
 test('removing a label evicts the services that require it', () => {
-  expect(labelEffect(here, { disk: null }, cluster)).toEqual({
+  expect(labelEffect(target, { disk: null }, cluster)).toEqual({
     begins: [],
     ceases: [{ name: 'db', tasks: 1, isGlobal: false, hasOthers: true }],
   });
 });
 
 test('starts no tasks on a drained node', () => {
-  const drained = { ...here, spec: { ...here.spec, availability: 'drain' as const } };
+  const drained = { ...target, spec: { ...target.spec, availability: 'drain' as const } };
   const { begins } = labelEffect(drained, { zone: 'west' }, cluster);
   expect(begins.map(({ tasks }) => tasks)).toEqual([0, 0]);
 });
 
 test('a label that no constraint uses has no effect', () => {
-  expect(isFelt(here, { rack: '4' }, cluster.services)).toBe(false);
-  expect(isFelt(here, { zone: 'east' }, cluster.services)).toBe(false);
-  expect(isFelt(here, { zone: null }, cluster.services)).toBe(true);
-  expect(labelEffect(here, { rack: '4' }, cluster)).toEqual({ begins: [], ceases: [] });
+  expect(affectsPlacement(target, { rack: '4' }, cluster.services)).toBe(false);
+  expect(affectsPlacement(target, { zone: 'east' }, cluster.services)).toBe(false);
+  expect(affectsPlacement(target, { zone: null }, cluster.services)).toBe(true);
+  expect(labelEffect(target, { rack: '4' }, cluster)).toEqual({ begins: [], ceases: [] });
 });
 
 test.each([
@@ -81,7 +81,7 @@ test.each([
   [' =x', undefined],
   ['', undefined],
 ])('parses the label %j', (text, label) => {
-  expect(readLabel(text)).toEqual(label);
+  expect(parseLabel(text)).toEqual(label);
 });
 
 test('builds the equivalent command with shell quoting', () => {

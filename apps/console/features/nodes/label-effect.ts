@@ -6,7 +6,7 @@ import type { NodeRow, ServiceRow, TaskRow } from '../../live/rows.ts';
 import type { LabelChange } from '../undo/inverse.ts';
 
 /** A service whose constraints start or stop matching a node. */
-export interface TouchedService {
+export interface AffectedService {
   readonly name: string;
   /** Number of pending tasks that can start on the node, or of running tasks that are evicted. */
   readonly tasks: number;
@@ -17,8 +17,8 @@ export interface TouchedService {
 }
 
 export interface LabelEffect {
-  readonly begins: readonly TouchedService[];
-  readonly ceases: readonly TouchedService[];
+  readonly begins: readonly AffectedService[];
+  readonly ceases: readonly AffectedService[];
 }
 
 interface Cluster {
@@ -28,7 +28,7 @@ interface Cluster {
 }
 
 /** Parses `key=value` or a bare key. */
-export function readLabel(text: string): LabelChange | undefined {
+export function parseLabel(text: string): LabelChange | undefined {
   const [key = '', ...value] = text.split('=');
   return key.trim() === '' ? undefined : { [key.trim()]: value.join('=').trim() };
 }
@@ -36,20 +36,24 @@ export function readLabel(text: string): LabelChange | undefined {
 /** Returns the services that a label change admits to a node or evicts from it, by the scheduler's rules. */
 export function labelEffect(node: NodeRow, change: LabelChange, cluster: Cluster): LabelEffect {
   const relabelled = withLabels(node, change);
-  const begins: TouchedService[] = [];
-  const ceases: TouchedService[] = [];
+  const begins: AffectedService[] = [];
+  const ceases: AffectedService[] = [];
   for (const service of cluster.services) {
-    const had = matches(service, node);
-    const has = matches(service, relabelled);
-    if (had !== has) {
-      (has ? begins : ceases).push(touched(service, node, has, cluster));
+    const didMatch = matches(service, node);
+    const willMatch = matches(service, relabelled);
+    if (didMatch !== willMatch) {
+      (willMatch ? begins : ceases).push(toAffectedService(service, node, willMatch, cluster));
     }
   }
   return { begins: begins.toSorted(byTasks), ceases: ceases.toSorted(byTasks) };
 }
 
 /** Whether the change affects any service's constraints. */
-export function isFelt(node: NodeRow, change: LabelChange, services: readonly ServiceRow[]): boolean {
+export function affectsPlacement(
+  node: NodeRow,
+  change: LabelChange,
+  services: readonly ServiceRow[],
+): boolean {
   const relabelled = withLabels(node, change);
   return services.some((service) => matches(service, node) !== matches(service, relabelled));
 }
@@ -80,11 +84,16 @@ function matches({ spec }: ServiceRow, node: NodeRow): boolean {
   return constraints.every((constraint) => matchesConstraint(constraint, subject));
 }
 
-function takesTasks({ status, spec }: NodeRow): boolean {
+function isSchedulable({ status, spec }: NodeRow): boolean {
   return status.state === 'ready' && spec.availability === 'active';
 }
 
-function touched(service: ServiceRow, node: NodeRow, isBeginning: boolean, cluster: Cluster): TouchedService {
+function toAffectedService(
+  service: ServiceRow,
+  node: NodeRow,
+  isAdmitted: boolean,
+  cluster: Cluster,
+): AffectedService {
   const { mode, name } = service.spec;
   const isGlobal = mode.type === 'global' || mode.type === 'global-job';
   const alive = cluster.tasks.filter(
@@ -93,18 +102,18 @@ function touched(service: ServiceRow, node: NodeRow, isBeginning: boolean, clust
   const waiting = isGlobal ? 1 : alive.filter(({ nodeId }) => nodeId === undefined).length;
   return {
     name,
-    tasks: isBeginning
-      ? takesTasks(node)
+    tasks: isAdmitted
+      ? isSchedulable(node)
         ? waiting
         : 0
       : alive.filter(({ nodeId }) => nodeId === node.id).length,
     isGlobal,
     hasOthers: cluster.nodes.some(
-      (other) => other.id !== node.id && takesTasks(other) && matches(service, other),
+      (other) => other.id !== node.id && isSchedulable(other) && matches(service, other),
     ),
   };
 }
 
-function byTasks(a: TouchedService, b: TouchedService): number {
+function byTasks(a: AffectedService, b: AffectedService): number {
   return b.tasks - a.tasks || (a.name < b.name ? -1 : 1);
 }

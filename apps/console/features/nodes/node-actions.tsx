@@ -8,40 +8,40 @@ import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import type { NodeVerb } from './node-dialog.tsx';
+import type { NodeAction } from './node-dialog.tsx';
 
 const NodeDialog = lazy(() => import('./node-dialog.tsx').then((module) => ({ default: module.NodeDialog })));
 
-interface Wanted {
-  readonly verb: NodeVerb;
+interface OpenDialog {
+  readonly verb: NodeAction;
   readonly node: NodeRow;
 }
 
-const AskContext = createContext<(verb: NodeVerb, node: NodeRow) => void>(() => undefined);
+const OpenDialogContext = createContext<(verb: NodeAction, node: NodeRow) => void>(() => undefined);
 
 /** Provides the node action dialogs to its children. */
 export function NodeActions({ children }: { readonly children: ReactNode }) {
-  const [wanted, setWanted] = useState<Wanted>();
-  const ask = useMemo(
-    () => (verb: NodeVerb, node: NodeRow) => {
-      setWanted({ verb, node });
+  const [dialog, setDialog] = useState<OpenDialog>();
+  const openDialog = useMemo(
+    () => (verb: NodeAction, node: NodeRow) => {
+      setDialog({ verb, node });
     },
     [],
   );
   return (
-    <AskContext value={ask}>
+    <OpenDialogContext value={openDialog}>
       {children}
-      {wanted === undefined ? null : (
+      {dialog === undefined ? null : (
         <Suspense>
           <NodeDialog
-            {...wanted}
+            {...dialog}
             onClose={() => {
-              setWanted(undefined);
+              setDialog(undefined);
             }}
           />
         </Suspense>
       )}
-    </AskContext>
+    </OpenDialogContext>
   );
 }
 
@@ -62,9 +62,9 @@ export function RoleName({ node }: { readonly node: NodeRow }) {
 }
 
 /** Button for a node's primary action: drain or activate. */
-export function NodeVerbButton({ node }: { readonly node: NodeRow }) {
+export function NodeActionButton({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
-  const ask = useContext(AskContext);
+  const openDialog = useContext(OpenDialogContext);
   const operate = useBlocked('node.operate');
   const verb = node.spec.availability === 'active' ? 'drain' : 'active';
   return (
@@ -78,7 +78,7 @@ export function NodeVerbButton({ node }: { readonly node: NodeRow }) {
       }
       blocked={operate}
       onClick={() => {
-        ask(verb, node);
+        openDialog(verb, node);
       }}
     >
       {t(`verbs.${verb}`)}
@@ -88,18 +88,18 @@ export function NodeVerbButton({ node }: { readonly node: NodeRow }) {
 
 export function NodeMenu({ node, isPlain = false }: { readonly node: NodeRow; readonly isPlain?: boolean }) {
   const t = useTranslations('nodes');
-  const ask = useContext(AskContext);
+  const openDialog = useContext(OpenDialogContext);
   const operate = useBlocked('node.operate');
   const write = useBlocked('node.write');
   const { availability, role } = node.spec;
-  const entry = (verb: NodeVerb, icon: ReactNode, blocked: string | undefined) => ({
+  const entry = (verb: NodeAction, icon: ReactNode, blocked: string | undefined) => ({
     key: verb,
     label: t(`verbs.${verb}`),
     icon,
     blocked,
     tone: verb === 'remove' ? ('danger' as const) : ('plain' as const),
     onSelect: () => {
-      ask(verb, node);
+      openDialog(verb, node);
     },
   });
   return (

@@ -18,17 +18,21 @@ import { offerUndo } from '../undo/offer.ts';
 import { boundServices, isNodeLocal } from '../volumes/copies.ts';
 import { DrainDialog } from './drain-dialog.tsx';
 
-export type NodeVerb = 'drain' | 'pause' | 'active' | 'promote' | 'demote' | 'remove';
+export type NodeAction = 'drain' | 'pause' | 'active' | 'promote' | 'demote' | 'remove';
 
-type PlainVerb = Exclude<NodeVerb, 'drain'>;
+type SimpleAction = Exclude<NodeAction, 'drain'>;
 
-interface NodeDialogProps<Verb = NodeVerb> {
+interface NodeDialogProps<Verb = NodeAction> {
   readonly verb: Verb;
   readonly node: NodeRow;
   readonly onClose: () => void;
 }
 
-async function apply(verb: PlainVerb, node: NodeRow, isForced: boolean): Promise<{ readonly rev: number }> {
+async function apply(
+  verb: SimpleAction,
+  node: NodeRow,
+  isForced: boolean,
+): Promise<{ readonly rev: number }> {
   const params = { node: node.id };
   switch (verb) {
     case 'pause':
@@ -43,7 +47,7 @@ async function apply(verb: PlainVerb, node: NodeRow, isForced: boolean): Promise
   }
 }
 
-const COMMANDS: Readonly<Record<PlainVerb, (name: string) => string>> = {
+const COMMANDS: Readonly<Record<SimpleAction, (name: string) => string>> = {
   pause: (name) => `swarm node update --availability pause ${name}`,
   active: (name) => `swarm node update --availability active ${name}`,
   promote: (name) => `swarm node promote ${name}`,
@@ -53,10 +57,10 @@ const COMMANDS: Readonly<Record<PlainVerb, (name: string) => string>> = {
 
 /** Dialog that explains and confirms an action on a node. */
 export function NodeDialog({ verb, ...props }: NodeDialogProps) {
-  return verb === 'drain' ? <DrainDialog {...props} /> : <PlainDialog verb={verb} {...props} />;
+  return verb === 'drain' ? <DrainDialog {...props} /> : <SimpleDialog verb={verb} {...props} />;
 }
 
-function PlainDialog({ verb, node, onClose }: NodeDialogProps<PlainVerb>) {
+function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
   const t = useTranslations('nodes');
   const settled = useSettled();
   const nodes = useRows('nodes');

@@ -28,7 +28,7 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
   const [text, setText] = useState('');
   const labels = Object.entries(node.spec.labels ?? {});
   const services = useRows('services');
-  const [asked, setAsked] = useState<LabelChange>();
+  const [pendingChange, setPendingChange] = useState<LabelChange>();
   const action = useAction(async (change: LabelChange): Promise<true> => {
     const { rev } = await call('patchNode', { params: { node: node.id }, body: { labels: change } });
     await settled(rev);
@@ -42,16 +42,16 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
     return true;
   });
   /** Applies a change immediately, or opens a preview if it affects placement. */
-  const wish = useAction(async (read: LabelChange | string) => {
+  const requestChange = useAction(async (input: LabelChange | string) => {
     // Loaded on demand, because only a label change needs the constraint parser.
-    const { isFelt, readLabel } = await import('./label-effect.ts');
-    const change = typeof read === 'string' ? readLabel(read) : read;
+    const { affectsPlacement: isFelt, parseLabel: readLabel } = await import('./label-effect.ts');
+    const change = typeof input === 'string' ? readLabel(input) : input;
     if (change === undefined) {
       return;
     }
     action.clear();
     if (isFelt(node, change, services)) {
-      setAsked(change);
+      setPendingChange(change);
     } else {
       await action.run(change);
     }
@@ -75,7 +75,7 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
                 label={t('removeLabel', { key })}
                 blocked={blocked}
                 className="size-6! min-h-0!"
-                onClick={() => void wish.run({ [key]: null })}
+                onClick={() => void requestChange.run({ [key]: null })}
               >
                 <X size={12} />
               </IconButton>
@@ -87,7 +87,7 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
           onSubmit={(event) => {
             event.preventDefault();
             if (blocked === undefined) {
-              void wish.run(text);
+              void requestChange.run(text);
             }
           }}
         >
@@ -107,23 +107,25 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
           <Button
             type="submit"
             blocked={blocked}
-            busy={wish.isBusy}
+            busy={requestChange.isBusy}
             icon={<Plus size={14} />}
             className="h-8!"
           >
             {t('add')}
           </Button>
         </form>
-        <InlineProblem error={wish.error ?? (asked === undefined ? action.error : undefined)} />
+        <InlineProblem
+          error={requestChange.error ?? (pendingChange === undefined ? action.error : undefined)}
+        />
       </div>
-      {asked === undefined ? null : (
+      {pendingChange === undefined ? null : (
         <Suspense>
           <LabelDialog
             node={node}
-            change={asked}
+            change={pendingChange}
             action={action}
             onClose={() => {
-              setAsked(undefined);
+              setPendingChange(undefined);
               action.clear();
             }}
           />

@@ -20,10 +20,10 @@ import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
 import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { certificateLife } from './certificate-life.ts';
-import { NodeActions, NodeMenu, NodeVerbButton, RoleName } from './node-actions.tsx';
+import { certificateStatus } from './certificate-life.ts';
+import { NodeActions, NodeMenu, NodeActionButton, RoleName } from './node-actions.tsx';
 import { NodeLabels } from './node-labels.tsx';
-import { NodeUse } from './node-use.tsx';
+import { NodeUsageGauges } from './node-use.tsx';
 
 const NodeTasks = lazy(() => import('./node-tasks.tsx').then((module) => ({ default: module.NodeTasks })));
 const NodeEvents = lazy(() => import('./node-events.tsx').then((module) => ({ default: module.NodeEvents })));
@@ -40,12 +40,12 @@ const TABS = ['overview', 'tasks', 'metrics', 'events'] as const;
 export function NodeScreen() {
   return (
     <NodeActions>
-      <Find />
+      <NodeLookup />
     </NodeActions>
   );
 }
 
-function Find() {
+function NodeLookup() {
   const t = useTranslations('nodes');
   const search = useSearchParams();
   const name = search.get('name') ?? '';
@@ -67,7 +67,7 @@ function Find() {
     );
   }
   return (
-    <Known
+    <NodePage
       node={node}
       isGone={found === undefined}
       tab={TABS.find((key) => key === search.get('tab')) ?? 'overview'}
@@ -75,13 +75,13 @@ function Find() {
   );
 }
 
-interface KnownProps {
+interface NodePageProps {
   readonly node: NodeRow;
   readonly isGone: boolean;
   readonly tab: (typeof TABS)[number];
 }
 
-function Known({ node, isGone, tab }: KnownProps) {
+function NodePage({ node, isGone, tab }: NodePageProps) {
   const t = useTranslations('nodes');
   const shell = useTranslations('shell');
   const nodes = useRows('nodes');
@@ -106,7 +106,7 @@ function Known({ node, isGone, tab }: KnownProps) {
             <LinkButton href={routes.logs({ nodes: nodeRef(node, nodes) })}>
               {shell('entries.logs')}
             </LinkButton>
-            <NodeVerbButton node={node} />
+            <NodeActionButton node={node} />
             <NodeMenu node={node} isPlain />
           </>
         )
@@ -182,7 +182,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
       <Suspense>
         <NodeVolumes nodeId={node.id} />
       </Suspense>
-      <NodeUse node={node} />
+      <NodeUsageGauges node={node} />
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <Panel title={t('machine')}>
           <Facts>
@@ -241,7 +241,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
                 {node.certificate === undefined ? null : (
                   <>
                     <Fact name={t('certificateEnds')}>
-                      <CertificateEnd certificate={node.certificate} />
+                      <CertificateExpiry certificate={node.certificate} />
                     </Fact>
                     <Fact name={t('fingerprint')}>
                       <code className="break-all">{node.certificate.fingerprint}</code>
@@ -257,22 +257,22 @@ function Overview({ node }: { readonly node: NodeRow }) {
   );
 }
 
-interface CertificateEndProps {
+interface CertificateExpiryProps {
   readonly certificate: NonNullable<NodeRow['certificate']>;
 }
 
 /** Shows when a node's certificate expires and whether its renewal is overdue. */
-function CertificateEnd({ certificate }: CertificateEndProps) {
+function CertificateExpiry({ certificate }: CertificateExpiryProps) {
   const t = useTranslations('nodes.certificate');
   const format = useFormatter();
   const duration = useDuration();
   const nowMs = useNow(60_000);
-  const life = certificateLife(certificate, nowMs);
+  const status = certificateStatus(certificate, nowMs);
   return (
     <>
       {format.dateTime(certificate.expiresAtMs, { dateStyle: 'long' })}
-      <span className={life === 'good' ? 'block text-xs text-muted' : 'block text-xs text-bad'}>
-        {t(life, { time: duration(certificate.expiresAtMs - nowMs) })}
+      <span className={status === 'good' ? 'block text-xs text-muted' : 'block text-xs text-bad'}>
+        {t(status, { time: duration(certificate.expiresAtMs - nowMs) })}
       </span>
     </>
   );
@@ -280,9 +280,9 @@ function CertificateEnd({ certificate }: CertificateEndProps) {
 
 /** Shows one banner per node condition, with the remedy. */
 function NodeConditions({ node }: { readonly node: NodeRow }) {
-  const tell = useSay();
+  const describe = useSay();
   return conditionFindings(node)
-    .map(tell)
+    .map(describe)
     .map(({ code, headline, sinceMs, next, command }) => (
       <Banner key={code} tone="warn">
         <p className="font-semibold">

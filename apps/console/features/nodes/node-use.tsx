@@ -11,12 +11,12 @@ import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 
 /** Shows gauges of a node's resource usage and reservations. */
-export function NodeUse({ node }: { readonly node: NodeRow }) {
+export function NodeUsageGauges({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('usage');
   const { store } = useLive();
   const tasks = useTasksOf('node', node.id);
   const usage = useNodeUsage(node.id);
-  const use = usage.of(node.id)?.usage;
+  const sample = usage.of(node.id)?.usage;
   const ready = { ...node, status: { ...node.status, state: 'ready' as const } };
   const fill = clusterFill([ready], tasks, (task) => {
     const service = store.get('services', task.serviceId) as unknown as ServiceRow | undefined;
@@ -27,16 +27,21 @@ export function NodeUse({ node }: { readonly node: NodeRow }) {
       <CapacityGauge
         kind="cpu"
         fill={fill.cpu}
-        used={use?.cpusUsed === undefined ? undefined : use.cpusUsed * 1e9}
+        used={sample?.cpusUsed === undefined ? undefined : sample.cpusUsed * 1e9}
         isAsked={usage.isAsked}
       />
-      <CapacityGauge kind="memory" fill={fill.memory} used={use?.memoryUsedBytes} isAsked={usage.isAsked} />
-      <DiskGauge used={use?.diskUsedBytes} capacity={use?.diskBytes} />
+      <CapacityGauge
+        kind="memory"
+        fill={fill.memory}
+        used={sample?.memoryUsedBytes}
+        isAsked={usage.isAsked}
+      />
+      <DiskGauge used={sample?.diskUsedBytes} capacity={sample?.diskBytes} />
       <FlowGauge
         name={t('network')}
         flows={[
-          { name: t('received'), bytesPerSecond: use?.receivedBytesPerSecond },
-          { name: t('sent'), bytesPerSecond: use?.sentBytesPerSecond },
+          { name: t('received'), bytesPerSecond: sample?.receivedBytesPerSecond },
+          { name: t('sent'), bytesPerSecond: sample?.sentBytesPerSecond },
         ]}
       />
     </Gauges>

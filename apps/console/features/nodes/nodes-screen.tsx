@@ -177,14 +177,14 @@ function NodeTasks({ node }: { readonly node: NodeRow }) {
   );
 }
 
-const CHOSEN_BY = ['state', 'role'];
+const FACETS = ['state', 'role'];
 
 function Nodes() {
   const t = useTranslations('nodes');
   const isLoaded = useIsLoaded();
   const nodes = useRows('nodes');
   const label = useStateLabel();
-  const tell = useSay();
+  const describe = useSay();
   const canJoin = useCan('joinToken.read');
   const columns = useColumns(useNodeUsage(), useTrends('nodes', useCan('cluster.read')));
   const factsOf = useCallback(
@@ -197,7 +197,7 @@ function Nodes() {
     }),
     [label],
   );
-  const list = useFiltered(nodes, factsOf, CHOSEN_BY);
+  const list = useFiltered(nodes, factsOf, FACETS);
   const shown = useMemo(
     () =>
       list.shown.toSorted(
@@ -206,9 +206,9 @@ function Nodes() {
       ),
     [list.shown],
   );
-  const whyOf = (node: NodeRow) => {
-    const trouble = nodeProblem(node, nodes);
-    return trouble === undefined ? undefined : tell(trouble).headline;
+  const problemOf = (node: NodeRow) => {
+    const finding = nodeProblem(node, nodes);
+    return finding === undefined ? undefined : describe(finding).headline;
   };
   return (
     <Page
@@ -233,11 +233,11 @@ function Nodes() {
           rowKey={(node) => node.id}
           rowHref={(node) => routes.node({ name: nodeName(node), id: node.id })}
           note={(node) => {
-            const why = whyOf(node);
-            return why === undefined ? null : (
+            const problem = problemOf(node);
+            return problem === undefined ? null : (
               <span className="flex gap-1.5 text-muted">
                 <span aria-hidden="true">└</span>
-                <span className="truncate text-text">{why}</span>
+                <span className="truncate text-text">{problem}</span>
               </span>
             );
           }}
@@ -254,7 +254,7 @@ function Nodes() {
                   </EntityLink>
                   <StateBadge state={nodeState(node)} />
                 </div>
-                {whyOf(node) === undefined ? null : <p className="text-xs">{whyOf(node)}</p>}
+                {problemOf(node) === undefined ? null : <p className="text-xs">{problemOf(node)}</p>}
                 <div className="flex items-center justify-between gap-3 text-muted">
                   <NodeTasks node={node} />
                   <RoleName node={node} />

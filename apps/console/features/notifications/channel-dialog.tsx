@@ -10,7 +10,15 @@ import { useAction } from '../../api/use-call.ts';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
-import { FORMS, KINDS, LEASTS, bodyOf, formOf, missingOf, type ChannelForm } from './channel-form.ts';
+import {
+  CHANNEL_TYPES,
+  KINDS,
+  SEVERITIES,
+  bodyOf,
+  formOf,
+  firstMissingField,
+  type ChannelForm,
+} from './channel-form.ts';
 import { MailFields, WebhookFields } from './channel-place.tsx';
 
 interface ChannelDialogProps {
@@ -32,7 +40,7 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
     await call('putNotificationChannel', { params: { channel: name }, body: bodyOf(form, channel) });
     onSaved();
   });
-  const missing = missingOf(form, channel);
+  const missing = firstMissingField(form, channel);
   const isTaken = channel === undefined && names.includes(name);
   const blocked = missing === undefined ? (isTaken ? t('nameTaken') : undefined) : t(missing);
   return (
@@ -58,7 +66,7 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
       <Choice
         label={t('form')}
         value={form.form}
-        values={FORMS}
+        values={CHANNEL_TYPES}
         name={(each) => t(`forms.${each}`)}
         onChange={(each) => set({ form: each })}
       />
@@ -71,7 +79,7 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
         label={t('least')}
         hint={t(`leastHints.${form.minSeverity}`)}
         value={form.minSeverity}
-        values={LEASTS}
+        values={SEVERITIES}
         name={(each) => t(`leasts.${each}`)}
         onChange={(minSeverity) => set({ minSeverity })}
       />
@@ -95,9 +103,9 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
               key={kind}
               label={t(`kind.${kind}`)}
               checked={form.kinds.includes(kind)}
-              onChange={(isWanted) =>
+              onChange={(isSelected) =>
                 set({
-                  kinds: KINDS.filter((each) => (each === kind ? isWanted : form.kinds.includes(each))),
+                  kinds: KINDS.filter((each) => (each === kind ? isSelected : form.kinds.includes(each))),
                 })
               }
             />

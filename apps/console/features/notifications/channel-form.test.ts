@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { NotificationChannelView } from '@skep/contract';
 
-import { bodyOf, formOf, missingOf, withSecurity } from './channel-form.ts';
+import { bodyOf, formOf, firstMissingField, withSecurity } from './channel-form.ts';
 
 const mail: NotificationChannelView = {
   name: 'mail',
@@ -31,10 +31,10 @@ test('round-trips a channel without its secrets', () => {
 
 test('requires a URL only for a new webhook', () => {
   const form = { ...formOf(undefined, 'en'), name: 'team' };
-  expect(missingOf({ ...form, name: ' ' }, undefined)).toBe('nameMissing');
-  expect(missingOf(form, undefined)).toBe('urlMissing');
+  expect(firstMissingField({ ...form, name: ' ' }, undefined)).toBe('nameMissing');
+  expect(firstMissingField(form, undefined)).toBe('urlMissing');
   const typed = { ...form, url: ' https://hooks.example.com/x ' };
-  expect(missingOf(typed, undefined)).toBeUndefined();
+  expect(firstMissingField(typed, undefined)).toBeUndefined();
   expect(bodyOf(typed, undefined).destination).toEqual({
     type: 'webhook',
     format: 'slack',
@@ -44,8 +44,8 @@ test('requires a URL only for a new webhook', () => {
     ...mail,
     destination: { type: 'webhook', format: 'slack', host: 'hooks.example.com' },
   };
-  expect(missingOf(formOf(webhook, 'en'), webhook)).toBeUndefined();
-  expect(missingOf({ ...formOf(webhook, 'en'), form: 'email' }, webhook)).toBe('mailMissing');
+  expect(firstMissingField(formOf(webhook, 'en'), webhook)).toBeUndefined();
+  expect(firstMissingField({ ...formOf(webhook, 'en'), form: 'email' }, webhook)).toBe('mailMissing');
 });
 
 test('the default port follows the security mode, and a custom port is kept', () => {

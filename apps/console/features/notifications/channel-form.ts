@@ -3,11 +3,11 @@ import type { BodyOf, NotificationChannelView } from '@skep/contract';
 type Body = BodyOf<'putNotificationChannel'>;
 type Kind = NonNullable<Body['kinds']>[number];
 
-export const FORMS = ['slack', 'discord', 'json', 'email'] as const;
-export const SECURITIES = ['starttls', 'tls', 'none'] as const;
-export const LEASTS = ['info', 'warning', 'error'] as const;
+export const CHANNEL_TYPES = ['slack', 'discord', 'json', 'email'] as const;
+export const SECURITY_MODES = ['starttls', 'tls', 'none'] as const;
+export const SEVERITIES = ['info', 'warning', 'error'] as const;
 export const KINDS = ['service', 'rollout', 'node', 'manager', 'backup', 'certificate', 'disk'] as const;
-const PORTS: Readonly<Record<(typeof SECURITIES)[number], string>> = {
+const PORTS: Readonly<Record<(typeof SECURITY_MODES)[number], string>> = {
   starttls: '587',
   tls: '465',
   none: '25',
@@ -16,17 +16,17 @@ const PORTS: Readonly<Record<(typeof SECURITIES)[number], string>> = {
 /** Form state of a notification channel. */
 export interface ChannelForm {
   readonly name: string;
-  readonly form: (typeof FORMS)[number];
+  readonly form: (typeof CHANNEL_TYPES)[number];
   readonly url: string;
   readonly signingKey: string;
   readonly host: string;
   readonly port: string;
-  readonly security: (typeof SECURITIES)[number];
+  readonly security: (typeof SECURITY_MODES)[number];
   readonly username: string;
   readonly password: string;
   readonly from: string;
   readonly to: string;
-  readonly minSeverity: (typeof LEASTS)[number];
+  readonly minSeverity: (typeof SEVERITIES)[number];
   readonly language: 'en' | 'fr';
   /** Empty means all kinds. */
   readonly kinds: readonly Kind[];
@@ -73,7 +73,7 @@ export function withSecurity(form: ChannelForm, security: ChannelForm['security'
 }
 
 /** Returns the message key for the first required field that is empty. */
-export function missingOf(
+export function firstMissingField(
   form: ChannelForm,
   channel: NotificationChannelView | undefined,
 ): 'nameMissing' | 'urlMissing' | 'mailMissing' | undefined {
@@ -86,13 +86,13 @@ export function missingOf(
   return form.url.trim() === '' && channel?.destination.type !== 'webhook' ? 'urlMissing' : undefined;
 }
 
-const wordsOf = (text: string): string[] => text.split(/[\s,;]+/).filter((word) => word !== '');
+const splitList = (text: string): string[] => text.split(/[\s,;]+/).filter((word) => word !== '');
 
 /** Builds the request body. Empty secrets keep their stored values. Only the CLI can set the CA certificate. */
 export function bodyOf(form: ChannelForm, channel: NotificationChannelView | undefined): Body {
   const { minSeverity, language, kinds } = form;
-  const stacks = wordsOf(form.stacks);
-  const typed = (name: string, text: string) => (text.trim() === '' ? {} : { [name]: text.trim() });
+  const stacks = splitList(form.stacks);
+  const optional = (name: string, text: string) => (text.trim() === '' ? {} : { [name]: text.trim() });
   const caPem = channel?.destination.caPem;
   const trust = caPem === undefined ? {} : { caPem };
   const destination: Body['destination'] =
@@ -103,16 +103,16 @@ export function bodyOf(form: ChannelForm, channel: NotificationChannelView | und
           port: Number(form.port),
           security: form.security,
           from: form.from.trim(),
-          to: wordsOf(form.to),
-          ...typed('username', form.username),
+          to: splitList(form.to),
+          ...optional('username', form.username),
           ...(form.password === '' ? {} : { password: form.password }),
           ...trust,
         }
       : {
           type: 'webhook',
           format: form.form,
-          ...typed('url', form.url),
-          ...typed('signingKey', form.signingKey),
+          ...optional('url', form.url),
+          ...optional('signingKey', form.signingKey),
           ...trust,
         };
   return {

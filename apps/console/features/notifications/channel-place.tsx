@@ -6,18 +6,18 @@ import type { NotificationChannelView } from '@skep/contract';
 
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { SECURITIES, withSecurity, type ChannelForm } from './channel-form.ts';
+import { SECURITY_MODES, withSecurity, type ChannelForm } from './channel-form.ts';
 
-interface PlaceProps {
+interface DestinationProps {
   readonly form: ChannelForm;
   readonly channel: NotificationChannelView | undefined;
   readonly onChange: (form: ChannelForm) => void;
 }
 
-type Text = Exclude<keyof ChannelForm, 'form' | 'security' | 'minSeverity' | 'language' | 'kinds'>;
+type TextKey = Exclude<keyof ChannelForm, 'form' | 'security' | 'minSeverity' | 'language' | 'kinds'>;
 
 /** Returns the props that bind a text input to a form field. */
-function textOf({ form, onChange }: PlaceProps, name: Text) {
+function bindText({ form, onChange }: DestinationProps, name: TextKey) {
   return {
     value: form[name],
     onChange: (event: { readonly target: { readonly value: string } }) =>
@@ -25,16 +25,16 @@ function textOf({ form, onChange }: PlaceProps, name: Text) {
   };
 }
 
-export function WebhookFields(props: PlaceProps) {
+export function WebhookFields(props: DestinationProps) {
   const t = useTranslations('notifications');
-  const isKept = props.channel?.destination.type === 'webhook';
+  const hasStoredSecret = props.channel?.destination.type === 'webhook';
   return (
     <>
-      <Field label={t('url')} hint={t(isKept ? 'urlKept' : 'urlHint')}>
+      <Field label={t('url')} hint={t(hasStoredSecret ? 'urlKept' : 'urlHint')}>
         {(control) => (
           <TextInput
             {...control}
-            {...textOf(props, 'url')}
+            {...bindText(props, 'url')}
             mono
             example="https://hooks.example.com/services/…"
           />
@@ -45,7 +45,7 @@ export function WebhookFields(props: PlaceProps) {
           {(control) => (
             <TextInput
               {...control}
-              {...textOf(props, 'signingKey')}
+              {...bindText(props, 'signingKey')}
               type="password"
               autoComplete="new-password"
             />
@@ -56,36 +56,38 @@ export function WebhookFields(props: PlaceProps) {
   );
 }
 
-export function MailFields(props: PlaceProps) {
+export function MailFields(props: DestinationProps) {
   const t = useTranslations('notifications');
   const { form, channel, onChange } = props;
-  const isKept = channel?.destination.type === 'email' && channel.destination.username !== undefined;
+  const hasStoredSecret = channel?.destination.type === 'email' && channel.destination.username !== undefined;
   return (
     <>
       <div className="grid gap-4 sm:grid-cols-[1fr_80px_120px]">
         <Field label={t('host')}>
-          {(control) => <TextInput {...control} {...textOf(props, 'host')} mono example="mail.example.com" />}
+          {(control) => (
+            <TextInput {...control} {...bindText(props, 'host')} mono example="mail.example.com" />
+          )}
         </Field>
         <Field label={t('port')}>
-          {(control) => <TextInput {...control} {...textOf(props, 'port')} mono inputMode="numeric" />}
+          {(control) => <TextInput {...control} {...bindText(props, 'port')} mono inputMode="numeric" />}
         </Field>
         <Choice
           label={t('security')}
           value={form.security}
-          values={SECURITIES}
+          values={SECURITY_MODES}
           name={(each) => t(`securities.${each}`)}
           onChange={(security) => onChange(withSecurity(form, security))}
         />
       </div>
       <div className="grid gap-4 sm:grid-cols-2">
         <Field label={t('username')} hint={t('usernameHint')}>
-          {(control) => <TextInput {...control} {...textOf(props, 'username')} />}
+          {(control) => <TextInput {...control} {...bindText(props, 'username')} />}
         </Field>
-        <Field label={t('password')} hint={isKept ? t('passwordKept') : undefined}>
+        <Field label={t('password')} hint={hasStoredSecret ? t('passwordKept') : undefined}>
           {(control) => (
             <TextInput
               {...control}
-              {...textOf(props, 'password')}
+              {...bindText(props, 'password')}
               type="password"
               autoComplete="new-password"
             />
@@ -93,10 +95,10 @@ export function MailFields(props: PlaceProps) {
         </Field>
       </div>
       <Field label={t('from')}>
-        {(control) => <TextInput {...control} {...textOf(props, 'from')} example="skep@example.com" />}
+        {(control) => <TextInput {...control} {...bindText(props, 'from')} example="skep@example.com" />}
       </Field>
       <Field label={t('recipients')} hint={t('recipientsHint')}>
-        {(control) => <TextInput {...control} {...textOf(props, 'to')} example="ops@example.com" />}
+        {(control) => <TextInput {...control} {...bindText(props, 'to')} example="ops@example.com" />}
       </Field>
     </>
   );

@@ -28,10 +28,10 @@ const FAILING = { family: 'bad', glyph: 'failed', label: 'outcome.failed' } as c
 /** Page that lists the notification channels with their delivery status. */
 export function NotificationsScreen() {
   const t = useTranslations('notifications');
-  const asked = useAsk('channels', (signal) => call('listNotificationChannels', { signal }));
+  const query = useAsk('channels', (signal) => call('listNotificationChannels', { signal }));
   const blocked = useBlocked('cluster.write');
   const [isAdding, setAdding] = useState(false);
-  const [changing, setChanging] = useState<NotificationChannelView>();
+  const [editing, setEditing] = useState<NotificationChannelView>();
   const [tested, setTested] = useState<string>();
   const test = useAction(async (channel: string) => {
     setTested(undefined);
@@ -40,14 +40,14 @@ export function NotificationsScreen() {
       setTested(channel);
     } finally {
       // The list also shows the result of the delivery.
-      asked.reload();
+      query.reload();
     }
   });
   const columns = useColumns();
-  const channels = asked.data?.items ?? [];
+  const channels = query.data?.items ?? [];
   const close = () => {
     setAdding(false);
-    setChanging(undefined);
+    setEditing(undefined);
   };
   const removal = useConfirmation((target: NotificationChannelView) => ({
     title: t('removeTitle', { name: target.name }),
@@ -55,10 +55,10 @@ export function NotificationsScreen() {
     command: `swarm notification rm ${target.name}`,
     act: async () => {
       await call('removeNotificationChannel', { params: { channel: target.name } });
-      asked.reload();
+      query.reload();
     },
   }));
-  const verbs = (channel: NotificationChannelView) => (
+  const rowActions = (channel: NotificationChannelView) => (
     <>
       <Button
         aria-label={t('testOf', { name: channel.name })}
@@ -71,7 +71,7 @@ export function NotificationsScreen() {
       <IconButton
         label={t('changeOf', { name: channel.name })}
         blocked={blocked}
-        onClick={() => setChanging(channel)}
+        onClick={() => setEditing(channel)}
       >
         <Pencil size={14} />
       </IconButton>
@@ -92,7 +92,7 @@ export function NotificationsScreen() {
       }
     >
       <QueryFrame
-        query={asked}
+        query={query}
         errorTitle={t('failed')}
         rows={3}
         isEmpty={channels.length === 0}
@@ -120,36 +120,36 @@ export function NotificationsScreen() {
           columns={columns}
           rows={channels}
           rowKey={({ name }) => name}
-          verbs={verbs}
+          verbs={rowActions}
           note={({ error }) => (error === undefined ? null : <span className="text-muted">└ {error}</span>)}
           card={(channel) => (
             <div className="flex flex-wrap items-center gap-2">
               <div className="min-w-0 flex-1">
                 <p className="font-medium break-all">{channel.name}</p>
                 <p className="text-xs break-all text-muted">
-                  <Place channel={channel} />
+                  <Destination channel={channel} />
                 </p>
                 <p className="text-xs">
-                  <State channel={channel} />
+                  <DeliveryStatus channel={channel} />
                 </p>
                 {channel.error === undefined ? null : (
                   <p className="text-xs break-words text-muted">{channel.error}</p>
                 )}
               </div>
-              {verbs(channel)}
+              {rowActions(channel)}
             </div>
           )}
         />
       </QueryFrame>
       <Suspense>
-        {isAdding || changing !== undefined ? (
+        {isAdding || editing !== undefined ? (
           <ChannelDialog
-            channel={changing}
+            channel={editing}
             names={channels.map(({ name }) => name)}
             onClose={close}
             onSaved={() => {
               close();
-              asked.reload();
+              query.reload();
             }}
           />
         ) : null}
@@ -159,14 +159,14 @@ export function NotificationsScreen() {
   );
 }
 
-function Place({ channel: { destination } }: { readonly channel: NotificationChannelView }) {
+function Destination({ channel: { destination } }: { readonly channel: NotificationChannelView }) {
   const t = useTranslations('notifications');
   return destination.type === 'email'
     ? destination.to.join(', ')
     : t('webhookAt', { host: destination.host });
 }
 
-function State({ channel }: { readonly channel: NotificationChannelView }) {
+function DeliveryStatus({ channel }: { readonly channel: NotificationChannelView }) {
   const t = useTranslations('notifications');
   const { error, sentAtMs, waiting } = channel;
   if (error !== undefined) {
@@ -195,7 +195,7 @@ function useColumns(): readonly Column<NotificationChannelView>[] {
         cell: ({ name }) => <span className="font-medium">{name}</span>,
         sort: ({ name }) => name,
       },
-      { key: 'to', header: t('to'), cell: (channel) => <Place channel={channel} /> },
+      { key: 'to', header: t('to'), cell: (channel) => <Destination channel={channel} /> },
       {
         key: 'least',
         header: t('least'),
@@ -203,7 +203,7 @@ function useColumns(): readonly Column<NotificationChannelView>[] {
         hideBelow: 'md',
         cell: ({ minSeverity }) => <span className="text-muted">{t(`leasts.${minSeverity}`)}</span>,
       },
-      { key: 'state', header: t('state'), cell: (channel) => <State channel={channel} /> },
+      { key: 'state', header: t('state'), cell: (channel) => <DeliveryStatus channel={channel} /> },
     ],
     [t],
   );

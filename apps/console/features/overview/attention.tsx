@@ -18,7 +18,7 @@ const SHOWN_MAX = 8;
 function NodeLine({ problem }: { readonly problem: Extract<Problem, { kind: 'manager' | 'node' }> }) {
   const t = useTranslations('overview');
   const label = useStateLabel();
-  const tell = useSay();
+  const describe = useSay();
   const { node, trouble } = problem;
   const href = routes.node({ name: nodeName(node), id: node.id });
   return (
@@ -29,7 +29,7 @@ function NodeLine({ problem }: { readonly problem: Extract<Problem, { kind: 'man
           <span className={FAMILY_TEXT[problem.family]}>{label(nodeState(node))}</span>
         </p>
         <p className="text-xs break-words text-muted">
-          {tell(trouble).headline}
+          {describe(trouble).headline}
           {trouble.sinceMs === undefined ? null : (
             <>
               {' '}
@@ -43,14 +43,14 @@ function NodeLine({ problem }: { readonly problem: Extract<Problem, { kind: 'man
   );
 }
 
-function Line({ problem }: { readonly problem: Problem }) {
+function ProblemLine({ problem }: { readonly problem: Problem }) {
   const t = useTranslations('overview');
   const label = useStateLabel();
   const cause = useCause();
-  const tell = useSay();
+  const describe = useSay();
   switch (problem.kind) {
     case 'quorum':
-      return <p className="flex-1 font-medium">{tell(problem.trouble).headline}</p>;
+      return <p className="flex-1 font-medium">{describe(problem.trouble).headline}</p>;
     case 'manager':
     case 'node':
       return <NodeLine problem={problem} />;
@@ -83,7 +83,7 @@ function Line({ problem }: { readonly problem: Problem }) {
 }
 
 /** Lists the cluster's problems with one action each, or reports that there are none. */
-export function Attention({ problems }: { readonly problems: readonly Problem[] }) {
+export function ProblemList({ problems }: { readonly problems: readonly Problem[] }) {
   const t = useTranslations('overview');
   if (problems.length === 0) {
     return (
@@ -102,7 +102,7 @@ export function Attention({ problems }: { readonly problems: readonly Problem[] 
             family={problem.family}
             className="mt-1"
           />
-          <Line problem={problem} />
+          <ProblemLine problem={problem} />
         </li>
       ))}
       {problems.length > SHOWN_MAX ? (

@@ -15,14 +15,14 @@ import { Gauge, Gauges } from '../../ui/charts/gauge.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { useCan } from '../session/session.tsx';
 
-interface FiguresProps {
+interface ClusterGaugesProps {
   readonly cluster: Cluster;
   readonly managers: number;
   readonly tolerance: number;
 }
 
 /** Shows gauges for tasks, CPU, memory and managers. */
-export function Figures({ cluster, managers, tolerance }: FiguresProps) {
+export function ClusterGauges({ cluster, managers, tolerance }: ClusterGaugesProps) {
   const t = useTranslations('overview');
   const format = useFormatter();
   const tasks = useRows('tasks');

@@ -19,7 +19,7 @@ const TILES_MAX = 160;
 /** Tile size including the gap. */
 const TILE_PX = 12;
 /** Horizontal padding and border of a cell, minus the gap after the last tile. */
-const EDGES_PX = 31;
+const PADDING_PX = 31;
 
 /** Shows a node with one tile per task, colored by state. */
 const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
@@ -27,7 +27,7 @@ const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
   const stateOf = useTaskState();
   const tasks = useTasksOf('node', node.id).filter((task) => occupiesNode(task));
   const { ref, isNear, width } = useNearView<HTMLLIElement>(useIsCrowded());
-  const held = isNear ? 0 : Math.min(TILES_MAX, tasks.length);
+  const placeholderCount = isNear ? 0 : Math.min(TILES_MAX, tasks.length);
   const families = (isNear ? tasks : [])
     .toSorted((a, b) =>
       a.serviceName < b.serviceName ? -1 : a.serviceName > b.serviceName ? 1 : a.slot - b.slot,
@@ -46,8 +46,10 @@ const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
         <span className="text-muted figures">{t('tasksHere', { count: tasks.length })}</span>
       </div>
       <div aria-hidden="true" className="mt-2 flex min-h-2.5 flex-wrap gap-0.5">
-        {held === 0 ? null : (
-          <span style={{ height: fieldHeight(held, { width: width - EDGES_PX, tile: TILE_PX }) }} />
+        {placeholderCount === 0 ? null : (
+          <span
+            style={{ height: fieldHeight(placeholderCount, { width: width - PADDING_PX, tile: TILE_PX }) }}
+          />
         )}
         {families.slice(0, TILES_MAX).map(({ id, family }) => (
           <span key={id} data-slot={family} className={`size-2.5 rounded-[2px] ${FAMILY_FILL[family]}`} />

@@ -16,19 +16,19 @@ import { Panel } from '../../ui/layout/panel.tsx';
 import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useCan } from '../session/session.tsx';
-import { Attention } from './attention.tsx';
-import { Figures } from './figures.tsx';
+import { ProblemList } from './attention.tsx';
+import { ClusterGauges } from './figures.tsx';
 import { NodeTiles } from './node-tiles.tsx';
 import { Rollouts, rollingOut } from './rollouts.tsx';
 
 /** Far more than are shown, because a crash loop collapses to one line but can produce hundreds of events. */
-const ASKED = 300;
+const EVENTS_LIMIT = 300;
 const REFRESH_MS = 5_000;
 const LINES = 14;
 
 function RecentEvents() {
   const t = useTranslations('overview');
-  const { data, error } = useEvents({ limit: ASKED, refreshMs: REFRESH_MS });
+  const { data, error } = useEvents({ limit: EVENTS_LIMIT, refreshMs: REFRESH_MS });
   if (data === undefined) {
     return error === undefined ? (
       <div className="h-24" />
@@ -68,13 +68,13 @@ export function OverviewScreen() {
   const cluster = useCluster();
   const canDeploy = useCan('service.write');
   const canJoin = useCan('joinToken.read');
-  const canSeeUse = useCan('cluster.read');
+  const canSeeUsage = useCan('cluster.read');
   const canSeeVolumes = useCan('node.read');
   const verdict = verdictOf(cluster);
   const problems = problemsOf(cluster);
   const rollouts = rollingOut(cluster.services);
   const { tolerance, managers } = faultTolerance(cluster.nodes);
-  const sentence = !isLoaded
+  const headline = !isLoaded
     ? t('title')
     : verdict.servicesDown + verdict.servicesDegraded + verdict.nodesDown === 0 && cluster.quorum
       ? t('allWell', { services: verdict.services, nodes: verdict.nodes })
@@ -89,7 +89,7 @@ export function OverviewScreen() {
   return (
     <Page
       title={t('title')}
-      heading={sentence}
+      heading={headline}
       actions={
         <>
           {canJoin ? (
@@ -112,11 +112,11 @@ export function OverviewScreen() {
               <RecoveryNotice />
             </Suspense>
           ) : null}
-          <Figures cluster={cluster} tolerance={tolerance} managers={managers} />
+          <ClusterGauges cluster={cluster} tolerance={tolerance} managers={managers} />
           <div className="grid items-start gap-4 lg:grid-cols-[minmax(0,3fr)_minmax(0,2fr)]">
             <div className="min-w-0 space-y-4">
               <Panel title={t('attention')} isFlush>
-                <Attention problems={problems} />
+                <ProblemList problems={problems} />
               </Panel>
               <Panel
                 title={t('nodes')}
@@ -146,7 +146,7 @@ export function OverviewScreen() {
               </Empty>
             </Panel>
           ) : null}
-          {canSeeUse ? (
+          {canSeeUsage ? (
             <Suspense fallback={<Loading />}>
               <UsageCharts of={{}} />
             </Suspense>

@@ -6,12 +6,12 @@ import { useTranslations } from 'use-intl';
 
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import { isShortcut } from '../../ui/keyboard/keyboard.ts';
-import type { PaletteWish } from './palette-wish.tsx';
+import type { PaletteCommand } from './palette-wish.tsx';
 
 const loadPalette = () => import('./palette.tsx').then((module) => ({ default: module.Palette }));
 const Palette = lazy(loadPalette);
-const WishDialog = lazy(() =>
-  import('./palette-wish.tsx').then((module) => ({ default: module.WishDialog })),
+const CommandDialog = lazy(() =>
+  import('./palette-wish.tsx').then((module) => ({ default: module.CommandDialog })),
 );
 
 /** Button that opens the command palette, also by Ctrl+K or Cmd+K. It preloads the palette on hover or focus. */
@@ -19,7 +19,7 @@ export function PaletteButton() {
   const t = useTranslations('palette');
   const [isOpen, setOpen] = useState(false);
   const [typed, setTyped] = useState('');
-  const [wish, setWish] = useState<PaletteWish>();
+  const [command, setCommand] = useState<PaletteCommand>();
   const close = useCallback(() => {
     setOpen(false);
     setTyped('');
@@ -55,16 +55,16 @@ export function PaletteButton() {
         </span>
       </button>
       {isOpen ? (
-        <Suspense fallback={<EarlyTyping onType={setTyped} onClose={close} />}>
-          <Palette first={typed} onClose={close} onWish={setWish} />
+        <Suspense fallback={<TypeAheadBuffer onType={setTyped} onClose={close} />}>
+          <Palette first={typed} onClose={close} onWish={setCommand} />
         </Suspense>
       ) : null}
-      {wish === undefined ? null : (
+      {command === undefined ? null : (
         <Suspense>
-          <WishDialog
-            wish={wish}
+          <CommandDialog
+            wish={command}
             onClose={() => {
-              setWish(undefined);
+              setCommand(undefined);
             }}
           />
         </Suspense>
@@ -73,14 +73,14 @@ export function PaletteButton() {
   );
 }
 
-interface EarlyTypingProps {
+interface TypeAheadBufferProps {
   /** Receives an updater that applies one keystroke to the text. */
   readonly onType: (change: (text: string) => string) => void;
   readonly onClose: () => void;
 }
 
 /** Type-ahead buffer for a text field that is still loading. The keys do not trigger the page's shortcuts. */
-function EarlyTyping({ onType, onClose }: EarlyTypingProps) {
+function TypeAheadBuffer({ onType, onClose }: TypeAheadBufferProps) {
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       if (isShortcut(event)) {

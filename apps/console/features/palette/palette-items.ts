@@ -13,15 +13,15 @@ import { visiblePages } from '../../navigation/sidebar.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
-import type { Sort } from './palette-query.ts';
-import type { PaletteWish } from './palette-wish.tsx';
+import type { Category } from './palette-query.ts';
+import type { PaletteCommand } from './palette-wish.tsx';
 import { recentChoices, recentFirst } from './recent-choices.ts';
 import { useDrafts } from './use-drafts.ts';
 
 export interface PaletteItem {
   readonly key: string;
   readonly label: string;
-  readonly sort: Sort;
+  readonly sort: Category;
   readonly state?: ViewState;
   readonly shortcut?: string | undefined;
   /** Reason why the item is disabled. */
@@ -33,12 +33,12 @@ export interface PaletteItem {
   readonly run: () => void;
 }
 
-type Opened = Omit<PaletteItem, 'isPage' | 'run'>;
+type LinkItem = Omit<PaletteItem, 'isPage' | 'run'>;
 
-function useOpen(): (item: Opened, href: string) => PaletteItem {
+function useOpen(): (item: LinkItem, href: string) => PaletteItem {
   const router = useRouter();
   return useCallback(
-    (item: Opened, href: string): PaletteItem => ({
+    (item: LinkItem, href: string): PaletteItem => ({
       ...item,
       isPage: true,
       run: () => {
@@ -65,7 +65,7 @@ function usePages(): readonly PaletteItem[] {
 }
 
 /** Returns the saved drafts, then the actions that create something. */
-function useBeginnings(): readonly PaletteItem[] {
+function useCreateActions(): readonly PaletteItem[] {
   const t = useTranslations('palette');
   const open = useOpen();
   const drafts = useDrafts();
@@ -86,7 +86,7 @@ function useBeginnings(): readonly PaletteItem[] {
   }, [t, open, drafts, noService, noStack, noToken]);
 }
 
-function useThings(): readonly PaletteItem[] {
+function useResources(): readonly PaletteItem[] {
   const open = useOpen();
   const services = useSummaries();
   const stacks = useRows('stacks');
@@ -113,10 +113,10 @@ function useThings(): readonly PaletteItem[] {
   );
 }
 
-type Wish = (wish: PaletteWish) => void;
+type CommandHandler = (command: PaletteCommand) => void;
 
 /** Returns the actions for each service. They are recomputed when a service changes, not when a task does. */
-function useServiceActions(onWish: Wish): readonly PaletteItem[] {
+function useServiceActions(onCommand: CommandHandler): readonly PaletteItem[] {
   const t = useTranslations('palette');
   const s = useTranslations('services');
   const open = useOpen();
@@ -124,56 +124,56 @@ function useServiceActions(onWish: Wish): readonly PaletteItem[] {
   const blocked = useBlocked('service.operate');
   const pathname = usePathname();
   const name = useSearchParams().get('name');
-  const shown = pathname === '/service' ? name : undefined;
+  const currentName = pathname === '/service' ? name : undefined;
   return useMemo<readonly PaletteItem[]>(
     () =>
       services.flatMap((service) => {
         const { id, spec, previousSpec } = service;
-        const about = { sort: 'action', isHere: spec.name === shown } as const;
-        const whyNoScale = spec.mode.type === 'replicated' ? blocked : s('scaleNot');
-        const whyNoWayBack = previousSpec === undefined ? s('rollbackNone') : blocked;
+        const common = { sort: 'action', isHere: spec.name === currentName } as const;
+        const scaleBlocked = spec.mode.type === 'replicated' ? blocked : s('scaleNot');
+        const rollbackBlocked = previousSpec === undefined ? s('rollbackNone') : blocked;
         return [
           open(
-            { ...about, key: `logs ${id}`, label: t('logs', { name: spec.name }) },
+            { ...common, key: `logs ${id}`, label: t('logs', { name: spec.name }) },
             routes.service({ name: spec.name, tab: 'logs' }),
           ),
           {
-            ...about,
+            ...common,
             key: `scale ${id}`,
             label: t('scale', { name: spec.name }),
             shortcut: '+',
-            blocked: whyNoScale,
-            run: () => onWish({ verb: 'scale', service }),
+            blocked: scaleBlocked,
+            run: () => onCommand({ verb: 'scale', service }),
           },
           {
-            ...about,
+            ...common,
             key: `restart ${id}`,
             label: t('restart', { name: spec.name }),
             shortcut: 'r',
             blocked,
-            run: () => onWish({ verb: 'restart', service }),
+            run: () => onCommand({ verb: 'restart', service }),
           },
           {
-            ...about,
+            ...common,
             key: `rollback ${id}`,
             label: t('rollback', { name: spec.name }),
             shortcut: 'b',
-            blocked: whyNoWayBack,
-            run: () => onWish({ verb: 'rollback', service }),
+            blocked: rollbackBlocked,
+            run: () => onCommand({ verb: 'rollback', service }),
           },
         ];
       }),
-    [t, s, open, services, blocked, shown, onWish],
+    [t, s, open, services, blocked, currentName, onCommand],
   );
 }
 
-function useNodeActions(onWish: Wish): readonly PaletteItem[] {
+function useNodeActions(onCommand: CommandHandler): readonly PaletteItem[] {
   const t = useTranslations('palette');
   const nodes = useRows('nodes');
   const blocked = useBlocked('node.operate');
   const pathname = usePathname();
   const name = useSearchParams().get('name');
-  const shown = pathname === '/node' ? name : undefined;
+  const currentName = pathname === '/node' ? name : undefined;
   return useMemo<readonly PaletteItem[]>(
     () =>
       nodes.map((node) => {
@@ -183,16 +183,16 @@ function useNodeActions(onWish: Wish): readonly PaletteItem[] {
           label: t(verb === 'drain' ? 'drain' : 'activate', { name: nodeName(node) }),
           sort: 'action',
           blocked,
-          isHere: nodeName(node) === shown,
-          run: () => onWish({ verb, node }),
+          isHere: nodeName(node) === currentName,
+          run: () => onCommand({ verb, node }),
         };
       }),
-    [t, nodes, blocked, shown, onWish],
+    [t, nodes, blocked, currentName, onCommand],
   );
 }
 
 /** Returns the actions that concern the console itself. */
-function useOwnActions(onWish: Wish): readonly PaletteItem[] {
+function useConsoleActions(onCommand: CommandHandler): readonly PaletteItem[] {
   const shell = useTranslations('shell');
   const me = useTranslations('me');
   const { theme } = usePreferences();
@@ -212,27 +212,27 @@ function useOwnActions(onWish: Wish): readonly PaletteItem[] {
         label: me('keys.keysHere'),
         sort: 'action',
         shortcut: '?',
-        run: () => onWish('keys'),
+        run: () => onCommand('keys'),
       },
     ];
-  }, [shell, me, theme, onWish]);
+  }, [shell, me, theme, onCommand]);
 }
 
 /** Returns all palette items in their order for an empty query. */
-export function usePaletteItems(onWish: Wish): readonly PaletteItem[] {
+export function usePaletteItems(onCommand: CommandHandler): readonly PaletteItem[] {
   const pages = usePages();
-  const beginnings = useBeginnings();
-  const things = useThings();
-  const forServices = useServiceActions(onWish);
-  const forNodes = useNodeActions(onWish);
-  const own = useOwnActions(onWish);
+  const createActions = useCreateActions();
+  const resources = useResources();
+  const forServices = useServiceActions(onCommand);
+  const forNodes = useNodeActions(onCommand);
+  const consoleActions = useConsoleActions(onCommand);
   const [recent] = useState(recentChoices);
   return useMemo(() => {
     const actions = [...forServices, ...forNodes];
     const elsewhere = actions.filter(({ isHere }) => isHere !== true);
     return [
       ...actions.filter(({ isHere }) => isHere === true),
-      ...recentFirst([...beginnings, ...pages, ...own, ...things, ...elsewhere], recent),
+      ...recentFirst([...createActions, ...pages, ...consoleActions, ...resources, ...elsewhere], recent),
     ];
-  }, [pages, beginnings, things, forServices, forNodes, own, recent]);
+  }, [pages, createActions, resources, forServices, forNodes, consoleActions, recent]);
 }

@@ -1,24 +1,24 @@
 'use client';
 
 import type { NodeRow, ServiceRow } from '../../live/rows.ts';
-import { KeysHere } from '../me/keys-here.tsx';
-import { NodeDialog, type NodeVerb } from '../nodes/node-dialog.tsx';
+import { ShortcutsDialog } from '../me/keys-here.tsx';
+import { NodeDialog, type NodeAction } from '../nodes/node-dialog.tsx';
 import { ServiceDialog, type ServiceVerb } from '../services/service-dialogs.tsx';
 
 /** A palette command that opens a dialog. */
-export type PaletteWish =
+export type PaletteCommand =
   | { readonly verb: ServiceVerb; readonly service: ServiceRow }
-  | { readonly verb: NodeVerb; readonly node: NodeRow }
+  | { readonly verb: NodeAction; readonly node: NodeRow }
   | 'keys';
 
-interface WishDialogProps {
-  readonly wish: PaletteWish;
+interface CommandDialogProps {
+  readonly wish: PaletteCommand;
   readonly onClose: () => void;
 }
 
-export function WishDialog({ wish, onClose }: WishDialogProps) {
+export function CommandDialog({ wish, onClose }: CommandDialogProps) {
   if (wish === 'keys') {
-    return <KeysHere onClose={onClose} />;
+    return <ShortcutsDialog onClose={onClose} />;
   }
   return 'service' in wish ? (
     <ServiceDialog {...wish} onClose={onClose} />

@@ -11,8 +11,8 @@ import { useReturnFocus } from '../../ui/keyboard/return-focus.ts';
 import { fuzzyBest } from '../../ui/lists/fuzzy.ts';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { usePaletteItems, type PaletteItem } from './palette-items.ts';
-import { PREFIXES, readQuery } from './palette-query.ts';
-import type { PaletteWish } from './palette-wish.tsx';
+import { PREFIXES, parseQuery } from './palette-query.ts';
+import type { PaletteCommand } from './palette-wish.tsx';
 import { noteChoice } from './recent-choices.ts';
 
 const SHOWN_MAX = 12;
@@ -21,7 +21,7 @@ interface PaletteProps {
   /** What was typed before it was here. */
   readonly first: string;
   readonly onClose: () => void;
-  readonly onWish: (wish: PaletteWish) => void;
+  readonly onWish: (wish: PaletteCommand) => void;
 }
 
 /** Goes anywhere and does the usual things by a few letters. */
@@ -32,7 +32,7 @@ export function Palette({ first, onClose, onWish }: PaletteProps) {
   const [query, setQuery] = useState(first);
   const [active, setActive] = useState(0);
   const found = useMemo(() => {
-    const { text, sort } = readQuery(query);
+    const { text, sort } = parseQuery(query);
     const wanted = sort === undefined ? items : items.filter((item) => item.sort === sort);
     return fuzzyBest(text, wanted, { textOf: ({ label }) => label, limit: SHOWN_MAX });
   }, [query, items]);

@@ -56,7 +56,9 @@ const SignInDialog = lazy(() =>
   import('../session/sign-in.tsx').then((module) => ({ default: module.SignInDialog })),
 );
 
-const KeysHere = lazy(() => import('../me/keys-here.tsx').then((module) => ({ default: module.KeysHere })));
+const KeysHere = lazy(() =>
+  import('../me/keys-here.tsx').then((module) => ({ default: module.ShortcutsDialog })),
+);
 
 /** After this, nothing of the page itself is loading any more. */
 const PARTS_AFTER_MS = 2_000;

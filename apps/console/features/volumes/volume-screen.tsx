@@ -17,7 +17,7 @@ import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { Empty, Pending } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { MissingNodes, PACE_MS } from '../hosts/host-list.tsx';
+import { MissingNodes, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { copyKey, copyState, isNodeLost, mergeCopies, type VolumeCopy } from './copies.ts';
 import { CopyButtons, useCopyActions } from './copy-actions.tsx';
 import { CopyCards } from './copy-cards.tsx';
@@ -50,7 +50,7 @@ function useCopies(name: string, node: string) {
       nodes.length === 0
         ? { items: [], missing: [] }
         : call('listVolumes', { query: { node: nodes, name: `=${name}` }, signal }),
-    () => PACE_MS,
+    () => POLL_INTERVAL_MS,
   );
   const copies = useMemo(() => mergeCopies(hosts.data?.items ?? [], records ?? []), [hosts.data, records]);
   const { reload: reloadPlacements } = placements;

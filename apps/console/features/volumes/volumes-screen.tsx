@@ -20,7 +20,7 @@ import { Menu } from '../../ui/popups/menu.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
-import { HostList, PACE_MS } from '../hosts/host-list.tsx';
+import { HostList, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { PruneButton } from '../hosts/prune-button.tsx';
 import { copyKey, copyState, copyStateName, mergeCopies, type VolumeCopy } from './copies.ts';
 import { useCopyActions } from './copy-actions.tsx';
@@ -63,7 +63,7 @@ export function VolumesScreen() {
   const hosts = usePolled<ResponseOf<'listVolumes'>>(
     'volumes',
     (signal) => call('listVolumes', { signal }),
-    () => PACE_MS,
+    () => POLL_INTERVAL_MS,
   );
   const placements = usePlacements();
   const { reload: reloadHosts } = hosts;
