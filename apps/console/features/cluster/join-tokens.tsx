@@ -10,7 +10,7 @@ import { CopyField } from '../../ui/controls/copy.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { joinCommand } from '../nodes/join-command.ts';
+import { joinCommand } from '../nodes/join/join-command.ts';
 import { useBlocked } from '../session/blocked.ts';
 
 const ROLES = ['worker', 'manager'] as const;

@@ -15,7 +15,7 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { MissingBanner } from './host-list.tsx';
 import { NodeFailures } from './node-results.tsx';
-import { KINDS, groupPlan, toBatches, type PruneGroup } from './prune-parts.ts';
+import { KINDS, groupPlan, toBatches, type PruneGroup } from './prune-plan.ts';
 
 type Kind = PruneItem['kind'];
 type Results = Parameters<typeof NodeFailures>[0]['results'];

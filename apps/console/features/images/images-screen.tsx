@@ -22,7 +22,7 @@ import { PruneButton } from '../hosts/prune-button.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { ImageNote, imageNotes } from './image-note.tsx';
 import { imageTitle, shortImageId } from './image-title.ts';
-import { ImageNodes } from './presence.tsx';
+import { ImageNodes } from './image-nodes.tsx';
 import type { ImageSource } from './pull-dialog.tsx';
 
 const PullDialog = lazy(() => import('./pull-dialog.tsx').then((module) => ({ default: module.PullDialog })));

@@ -14,7 +14,7 @@ import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { NodePicker } from './node-choice.tsx';
+import { NodePicker } from './node-picker.tsx';
 
 type Pull = ResponseOf<'pullImage'>['nodes'][number];
 

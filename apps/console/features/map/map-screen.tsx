@@ -19,10 +19,10 @@ import { Toolbar } from '../../ui/table/data-table.tsx';
 import { groupNodes, groupingsOf } from './layout.ts';
 import { Legend } from './legend.tsx';
 import { NodeCard } from './node-card.tsx';
-import { TileInteractions } from './pointing.tsx';
+import { TileInteractions } from './tile-interactions.tsx';
 import { COLOURS, matchesView, isColourBy, type MapView } from './tiles.ts';
 import { UnplacedTray } from './unplaced-tray.tsx';
-import { useMapView } from './use-lens.ts';
+import { useMapView } from './use-map-view.ts';
 
 const MapTable = lazy(() => import('./map-table.tsx').then((module) => ({ default: module.MapTable })));
 

@@ -16,7 +16,7 @@ import { fieldHeight, useNearView } from '../../ui/browser/near-view.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { useBytesText } from '../../ui/format/quantity.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { TileGrid } from './tile-field.tsx';
+import { TileGrid } from './tile-grid.tsx';
 import { tilesOf, type MapView } from './tiles.ts';
 
 /** Further tasks are shown as a count, so that one card cannot fill the window. */

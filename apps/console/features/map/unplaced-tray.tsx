@@ -8,7 +8,7 @@ import { useLive } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { groupUnplaced, isUnplaced, reuseIfEqual } from './layout.ts';
-import { TileGrid } from './tile-field.tsx';
+import { TileGrid } from './tile-grid.tsx';
 import { tilesOf, type MapView } from './tiles.ts';
 
 const NONE: readonly TaskRow[] = [];

@@ -14,7 +14,7 @@ const PAGES: Readonly<Record<string, readonly string[]>> = {
   'components/tasks/tasks-table.tsx': ['/service', '/node', '/map'],
   'features/containers/containers-screen.tsx': ['/containers'],
   'features/map/map-screen.tsx': ['/map'],
-  'features/map/pointing.tsx': ['/map'],
+  'features/map/tile-interactions.tsx': ['/map'],
   'features/payloads/payloads-screen.tsx': ['/secrets', '/configs'],
   'features/service/service-screen.tsx': ['/service'],
   'features/services/services-screen.tsx': ['/services'],

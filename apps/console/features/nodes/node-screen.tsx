@@ -20,10 +20,10 @@ import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
 import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { certificateStatus } from './certificate-life.ts';
+import { certificateStatus } from './certificate-status.ts';
 import { NodeActions, NodeMenu, NodeActionButton, RoleName } from './node-actions.tsx';
 import { NodeLabels } from './node-labels.tsx';
-import { NodeUsageGauges } from './node-use.tsx';
+import { NodeUsageGauges } from './node-usage-gauges.tsx';
 
 const NodeTasks = lazy(() => import('./node-tasks.tsx').then((module) => ({ default: module.NodeTasks })));
 const NodeEvents = lazy(() => import('./node-events.tsx').then((module) => ({ default: module.NodeEvents })));

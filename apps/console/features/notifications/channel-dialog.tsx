@@ -19,7 +19,7 @@ import {
   firstMissingField,
   type ChannelForm,
 } from './channel-form.ts';
-import { MailFields, WebhookFields } from './channel-place.tsx';
+import { MailFields, WebhookFields } from './destination-fields.tsx';
 
 interface ChannelDialogProps {
   /** The channel to edit, or undefined to create one. */

@@ -16,8 +16,8 @@ import { Panel } from '../../ui/layout/panel.tsx';
 import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useCan } from '../session/session.tsx';
-import { ProblemList } from './attention.tsx';
-import { ClusterGauges } from './figures.tsx';
+import { ProblemList } from './problem-list.tsx';
+import { ClusterGauges } from './cluster-gauges.tsx';
 import { NodeTiles } from './node-tiles.tsx';
 import { Rollouts, rollingOut } from './rollouts.tsx';
 

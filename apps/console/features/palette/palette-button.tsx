@@ -6,12 +6,12 @@ import { useTranslations } from 'use-intl';
 
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import { isShortcut } from '../../ui/keyboard/keyboard.ts';
-import type { PaletteCommand } from './palette-wish.tsx';
+import type { PaletteCommand } from './command-dialog.tsx';
 
 const loadPalette = () => import('./palette.tsx').then((module) => ({ default: module.Palette }));
 const Palette = lazy(loadPalette);
 const CommandDialog = lazy(() =>
-  import('./palette-wish.tsx').then((module) => ({ default: module.CommandDialog })),
+  import('./command-dialog.tsx').then((module) => ({ default: module.CommandDialog })),
 );
 
 /** Button that opens the command palette, also by Ctrl+K or Cmd+K. It preloads the palette on hover or focus. */

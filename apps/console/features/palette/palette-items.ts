@@ -14,7 +14,7 @@ import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts'
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
 import type { Category } from './palette-query.ts';
-import type { PaletteCommand } from './palette-wish.tsx';
+import type { PaletteCommand } from './command-dialog.tsx';
 import { recentChoices, recentFirst } from './recent-choices.ts';
 import { useDrafts } from './use-drafts.ts';
 

@@ -12,7 +12,7 @@ import { fuzzyBest } from '../../ui/lists/fuzzy.ts';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { usePaletteItems, type PaletteItem } from './palette-items.ts';
 import { PREFIXES, parseQuery } from './palette-query.ts';
-import type { PaletteCommand } from './palette-wish.tsx';
+import type { PaletteCommand } from './command-dialog.tsx';
 import { noteChoice } from './recent-choices.ts';
 
 const SHOWN_MAX = 12;

@@ -57,7 +57,7 @@ const SignInDialog = lazy(() =>
 );
 
 const KeysHere = lazy(() =>
-  import('../me/keys-here.tsx').then((module) => ({ default: module.ShortcutsDialog })),
+  import('../me/shortcuts-dialog.tsx').then((module) => ({ default: module.ShortcutsDialog })),
 );
 
 /** After this, nothing of the page itself is loading any more. */

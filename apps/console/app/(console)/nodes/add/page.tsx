@@ -1,4 +1,4 @@
-import { AddNodeScreen } from '../../../../features/nodes/add-node-screen.tsx';
+import { AddNodeScreen } from '../../../../features/nodes/join/add-node-screen.tsx';
 
 export default function AddNodePage() {
   return <AddNodeScreen />;

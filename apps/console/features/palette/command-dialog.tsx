@@ -1,7 +1,7 @@
 'use client';
 
 import type { NodeRow, ServiceRow } from '../../live/rows.ts';
-import { ShortcutsDialog } from '../me/keys-here.tsx';
+import { ShortcutsDialog } from '../me/shortcuts-dialog.tsx';
 import { NodeDialog, type NodeAction } from '../nodes/node-dialog.tsx';
 import { ServiceDialog, type ServiceVerb } from '../services/service-dialogs.tsx';
 

@@ -3,16 +3,16 @@
 import { useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
-import { useRows } from '../../live/live.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { CopyField } from '../../ui/controls/copy.tsx';
-import { TextField } from '../../ui/controls/field.tsx';
-import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
-import { Panel } from '../../ui/layout/panel.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
-import { useBlocked } from '../session/blocked.ts';
+import { call } from '../../../api/call.ts';
+import { useAction } from '../../../api/use-call.ts';
+import { useRows } from '../../../live/live.tsx';
+import { Button } from '../../../ui/controls/button.tsx';
+import { CopyField } from '../../../ui/controls/copy.tsx';
+import { TextField } from '../../../ui/controls/field.tsx';
+import { ViewSwitch } from '../../../ui/controls/view-switch.tsx';
+import { Panel } from '../../../ui/layout/panel.tsx';
+import { InlineProblem } from '../../../ui/status/problem.tsx';
+import { useBlocked } from '../../session/blocked.ts';
 import { cloudConfig, installMethodOf, isHttpUrl, joinCommand, type InstallMethod } from './join-command.ts';
 
 export type Role = 'worker' | 'manager';

@@ -1,4 +1,4 @@
-import type { NodeRow } from '../../live/rows.ts';
+import type { NodeRow } from '../../../live/rows.ts';
 
 /** Steps of a join after the node's certificate is issued. */
 export type JoinStep = 'connected' | 'working' | 'managing';

@@ -5,15 +5,15 @@ import { useTranslations } from 'use-intl';
 
 import { faultTolerance, faultToleranceWith } from '@skep/reasons';
 
-import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
-import { useIsLoaded, useRows } from '../../live/live.tsx';
-import { routes } from '../../navigation/routes.ts';
-import { Page } from '../../ui/layout/page.tsx';
-import { Panel } from '../../ui/layout/panel.tsx';
-import { Pending } from '../../ui/layout/states.tsx';
-import { JoiningNodes } from './arrivals.tsx';
-import { JoinMethods, type Role } from './join-ways.tsx';
+import { call } from '../../../api/call.ts';
+import { useAsk } from '../../../api/use-call.ts';
+import { useIsLoaded, useRows } from '../../../live/live.tsx';
+import { routes } from '../../../navigation/routes.ts';
+import { Page } from '../../../ui/layout/page.tsx';
+import { Panel } from '../../../ui/layout/panel.tsx';
+import { Pending } from '../../../ui/layout/states.tsx';
+import { JoiningNodes } from './joining-nodes.tsx';
+import { JoinMethods, type Role } from './join-methods.tsx';
 
 /** Page that shows the join command and the nodes that join while it is open. */
 export function AddNodeScreen() {

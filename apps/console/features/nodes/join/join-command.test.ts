@@ -3,7 +3,7 @@ import { parse } from 'yaml';
 
 import { UPGRADE_LABEL } from '@skep/model';
 
-import type { NodeRow } from '../../live/rows.ts';
+import type { NodeRow } from '../../../live/rows.ts';
 import {
   cloudConfig,
   digestInToken,

@@ -1,4 +1,4 @@
-import type { NodeRow } from '../../live/rows.ts';
+import type { NodeRow } from '../../../live/rows.ts';
 
 const PORT = 2377;
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { PruneItem } from '@skep/contract';
 
-import { groupPlan, toBatches } from './prune-parts.ts';
+import { groupPlan, toBatches } from './prune-plan.ts';
 
 const item = (kind: PruneItem['kind'], id: string, freesBytes?: number): PruneItem => ({
   kind,

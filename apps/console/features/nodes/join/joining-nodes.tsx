@@ -5,17 +5,17 @@ import { useTranslations } from 'use-intl';
 
 import { nodeState } from '@skep/reasons';
 
-import { useRows } from '../../live/live.tsx';
-import { nodeName, type NodeRow } from '../../live/rows.ts';
-import { routes } from '../../navigation/routes.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { CopyField } from '../../ui/controls/copy.tsx';
-import { Bytes, Cpus, RelTime } from '../../ui/format/quantity.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { Panel } from '../../ui/layout/panel.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { joinProgressOf, isStuck } from './arrival.ts';
+import { useRows } from '../../../live/live.tsx';
+import { nodeName, type NodeRow } from '../../../live/rows.ts';
+import { routes } from '../../../navigation/routes.ts';
+import { Button } from '../../../ui/controls/button.tsx';
+import { CopyField } from '../../../ui/controls/copy.tsx';
+import { Bytes, Cpus, RelTime } from '../../../ui/format/quantity.tsx';
+import { EntityLink } from '../../../ui/layout/page.tsx';
+import { Panel } from '../../../ui/layout/panel.tsx';
+import { StateBadge } from '../../../ui/status/state-badge.tsx';
+import { StateGlyph } from '../../../ui/status/state-glyph.tsx';
+import { joinProgressOf, isStuck } from './join-progress.ts';
 import { digestInToken, installMethodOf, joinAddress, probeCommand } from './join-command.ts';
 
 /** Delay before the troubleshooting checklist opens. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { certificateStatus } from './certificate-life.ts';
+import { certificateStatus } from './certificate-status.ts';
 
 test.each([
   [0, 'good'],

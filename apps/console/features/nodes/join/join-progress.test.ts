@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
-import type { NodeRow } from '../../live/rows.ts';
-import { joinProgressOf, isStuck } from './arrival.ts';
+import type { NodeRow } from '../../../live/rows.ts';
+import { joinProgressOf, isStuck } from './join-progress.ts';
 
 const node = (state: string, overrides: object = {}, role = 'worker') =>
   ({ spec: { role }, status: { state }, ...overrides }) as unknown as NodeRow;
