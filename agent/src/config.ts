@@ -23,34 +23,34 @@ export interface AgentConfig {
   readonly listenAddr: string;
   readonly apiAddr: string;
   readonly cgroupParent: string;
-  /** Undefined: the one beside swarmd; `none`: this host can only be a worker. */
+  /** Undefined selects the manager installed with swarmd. With `none`, this host can only be a worker. */
   readonly managerBin: string | undefined;
   readonly managerUser: string | undefined;
-  /** Undefined: the one beside swarmd, `none`: no console. */
+  /** Undefined selects the console installed with swarmd. `none` disables it. */
   readonly consoleDir: string | undefined;
   readonly databaseUrl: string | undefined;
   readonly hasDatabase: boolean;
   readonly socketGroup: string | undefined;
-  /** A second path of the Docker API's socket; `auto`: the usual one where no Docker is installed. */
+  /** Additional path for the Docker API socket. `auto` selects Docker's default path unless Docker is installed. */
   readonly dockerSocketLink: string | undefined;
   readonly insecureRegistries: readonly string[];
-  /** Registry domain -> URLs that are asked first, in order. */
+  /** Mirror URLs by registry domain, in the order in which they are tried. */
   readonly registryMirrors: Readonly<Record<string, readonly string[]>>;
   readonly registryCertificates: string;
-  /** On the way to registries. */
+  /** Proxies for registry requests. */
   readonly proxies: ProxySettings;
   readonly dns: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly parallelStarts: number;
-  /** Use of the data root's disk, in percent, at which images begin and cease to be removed; 0: never. */
+  /** Disk usage of the data root, in percent, at which image garbage collection starts and stops. 0 disables it. */
   readonly imageGc: { readonly highPercent: number; readonly lowPercent: number };
-  /** Where other nodes get the images of this one; 0: nowhere. */
+  /** Port that serves images to other nodes. 0 disables it. */
   readonly imagePort: number;
-  /** Of all of them together; 0: no limit. */
+  /** Total bandwidth for serving images. 0 is unlimited. */
   readonly imageBytesPerSecond: number;
-  /** Whose subordinate ids containers get; undefined: they share the host's users. */
+  /** User whose subordinate IDs containers use. Undefined disables user namespaces. */
   readonly usernsRemap: string | undefined;
-  /** Installs packages in an upgrade of the cluster, in place of the host's own means. */
+  /** Program that installs packages during a cluster upgrade, instead of apt or install.sh. */
   readonly upgradeCommand: string | undefined;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
 }
@@ -59,7 +59,7 @@ export type CommandLine =
   | { readonly kind: 'run'; readonly config: AgentConfig }
   | { readonly kind: 'help' }
   | { readonly kind: 'version' }
-  /** What `--check-config` says: all that is wrong, or the settings in effect. */
+  /** The result of `--check-config`: all errors, or the effective settings. */
   | {
       readonly kind: 'check';
       readonly problems: readonly string[];
@@ -85,16 +85,15 @@ function parseMirrors(texts: readonly string[]): Record<string, string[]> {
   return mirrors;
 }
 
-/** The file that `--config` names. */
+/** Returns the value of `--config`. */
 export function configFileOf(args: readonly string[]): string | undefined {
   const value = readFlags(args).settings.find(({ name }) => name === 'config')?.value;
   return typeof value === 'string' ? value : undefined;
 }
 
 /**
- * Reads the command line, the settings of the configuration file below it, and from the environment what the host sets
- * for all programs.
- * @throws SwarmError `invalid_argument` with a line for each setting that is wrong.
+ * Builds the configuration from flags, the configuration file and the environment, in that order of precedence.
+ * @throws SwarmError `invalid_argument` with one line for each invalid setting.
  */
 export function readCommandLine(
   args: readonly string[],
@@ -160,7 +159,7 @@ function configOf(flags: FlagValues, environment: Readonly<Record<string, string
   };
 }
 
-/** Files and folders of one swarmd. */
+/** Files and directories of one swarmd. */
 export interface AgentPaths {
   readonly nodeDir: string;
   readonly raftDir: string;

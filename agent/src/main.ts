@@ -1,5 +1,5 @@
 import { limitNewSpace } from './supervise/frugal-heap.ts';
 
-// It may start this process anew: loading the program, the longest part of a start, must not happen twice.
+// This may re-execute the process. Loading the program is the slowest part of startup, so it comes afterwards.
 limitNewSpace();
 await import('./program.ts');

@@ -38,12 +38,12 @@ import { refuseWaiting } from './supervise/refuse-waiting.ts';
 import { Swarmd } from './swarmd.ts';
 import { formatRecord, isProcessAlive, parseRecord, recordProcess } from './supervise/process-record.ts';
 
-/** A stop that takes longer is cut short, and containers run on. At the end of the host, systemd watches over the time. */
+/** Shutdown deadline; containers keep running. During a host shutdown, systemd enforces the deadline instead. */
 const STOP_TIMEOUT_MS = 10_000;
-/** The settings are wrong: starting again would change nothing. */
+/** Exit code for invalid settings, after which systemd does not restart swarmd. */
 const USAGE_EXIT_CODE = 2;
 
-/** JSON lines; in the journal, lines for people with their priority. */
+/** Logs JSON lines, or readable lines with a priority prefix when stderr is the journal. */
 function createLogger(config: AgentConfig): Logger {
   const output = fstatSync(2).isFile()
     ? logFile((bytes) => writeSync(2, bytes))
@@ -61,7 +61,7 @@ function createLogger(config: AgentConfig): Logger {
   );
 }
 
-/** One swarmd to a run root. @throws SwarmError `failed_precondition` when another one runs. */
+/** Ensures that only one swarmd uses a run root. @throws SwarmError `failed_precondition` if another one is running. */
 function claimPidFile(path: string): void {
   const other = existsSync(path) ? parseRecord(readFileSync(path, 'utf8')) : undefined;
   if (other !== undefined && other.pid !== process.pid && isProcessAlive(other)) {
@@ -94,9 +94,9 @@ async function untilStopped(log: Logger): Promise<void> {
 
 async function run(config: AgentConfig): Promise<void> {
   assertRoot();
-  // Folders are made for several users; what is secret has a mode of its own.
+  // Several users need access to the directories. Secret files set their mode explicitly.
   process.umask(0o022);
-  // On hosts with mixed cgroups this starts the program anew, in the same process.
+  // On hosts with hybrid cgroups this re-executes the program.
   keepingGivenSockets(process.env, process.pid, () => {
     enterPrivateMountNamespace(config.runRoot);
   });
@@ -136,7 +136,7 @@ async function run(config: AgentConfig): Promise<void> {
   process.exit(0);
 }
 
-/** Says all that is wrong, or the settings in effect. Exit code 2 for the former, as for a start with them. */
+/** Prints all errors, or the effective settings. Errors produce the same exit code as a start with them. */
 function check({ problems, settings, config }: CommandLine & { readonly kind: 'check' }): void {
   const missing =
     config === undefined ? [] : missingOnHost(config, existsSync, readFileSync('/etc/group', 'utf8'));
@@ -170,7 +170,7 @@ async function main(): Promise<void> {
   }
 }
 
-// Later they are no longer told.
+// Read now, because startup removes the socket activation variables from the environment.
 const given = givenSockets(process.env, process.pid);
 
 main().catch(async (error: unknown) => {

@@ -51,7 +51,7 @@ const DEFAULT_MANAGER_USER = 'skep';
 const SOCKET_MODE = 0o660;
 const MANAGER_START_MS = 60_000;
 
-/** All parts of one host's agent, in the order in which they depend on each other. */
+/** Wires up the components of the agent, and starts and stops them in dependency order. */
 export class Swarmd {
   readonly #config: AgentConfig;
   readonly #log: Logger;
@@ -193,7 +193,7 @@ export class Swarmd {
     });
   }
 
-  /** The Docker API's socket outlives swarmd: systemd holds it, or a process that does nothing else. */
+  /** The Docker API socket outlives swarmd: either systemd or a holder process keeps it open. */
   #dockerListener(): (server: Server) => Promise<void> {
     const { dockerSocket } = agentPaths(this.#config);
     const held = new HeldSocket(dockerSocket);
@@ -205,7 +205,7 @@ export class Swarmd {
     return (server) => listening(server, { fd });
   }
 
-  /** What watches containers leaves the cgroup that ends with this service. */
+  /** Moves container monitors out of the service's cgroup, which systemd kills when the service stops. */
   #leaveService(engine: Engine): void {
     const cgroup = new ServiceCgroup(this.#host.exits(this.#config.cgroupParent), this.#log);
     this.#cgroup = cgroup;
@@ -217,7 +217,7 @@ export class Swarmd {
     });
   }
 
-  /** A manager that an earlier swarmd started may run the program of before an upgrade. */
+  /** Restarts an adopted manager if it still runs the version from before an upgrade. */
   #upgradeManager(swarm: ReturnType<typeof connectSwarm>, membership: SwarmMembership): void {
     const manager = this.#manager;
     if (manager === undefined) {
@@ -229,7 +229,7 @@ export class Swarmd {
         const [nodes, cluster, upgrade, { nodeId }] = await Promise.all([
           allPages((query) => swarm.call('listNodes', { query })),
           swarm.call('getCluster'),
-          // A manager of an earlier version knows of none.
+          // Older managers do not have this operation.
           swarm.call('getUpgrade').catch(() => ({ rev: 0 })),
           membership.info(),
         ]);
@@ -252,7 +252,7 @@ export class Swarmd {
       },
       replace: async () => {
         await manager.replace(MANAGER_START_MS);
-        // The managers hear of the version with a new session.
+        // A new session reports the new version to the leader.
         this.#worker?.reconnect();
       },
       nowMs: () => Date.now(),
@@ -290,8 +290,8 @@ export class Swarmd {
   }
 
   /**
-   * Lets go of everything; containers, networks and the manager run on. When the host ends, containers end before their
-   * networks and names do.
+   * Stops all components. Containers, networks and the manager keep running. During a host shutdown, containers stop
+   * before their networks and DNS do.
    */
   async stop({ withContainers = false }: { readonly withContainers?: boolean } = {}): Promise<void> {
     let ending: readonly EndingContainer[] = [];
@@ -346,8 +346,8 @@ export class Swarmd {
   }
 
   /**
-   * Containers that have mounted the Docker API's socket go on with it when the next swarmd comes. Without any it goes,
-   * so that clients are told at once that nobody is there.
+   * Keeps the Docker API socket for the next swarmd if a container has mounted it. Otherwise removes it, so that
+   * clients fail immediately.
    */
   async #leaveSocket(): Promise<void> {
     const { dockerSocket } = agentPaths(this.#config);

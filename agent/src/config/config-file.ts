@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs';
 
 import type { GivenSettings } from './given.ts';
 
-/** Read when no other file is named, and when it is there. */
+/** The default configuration file. It is optional. */
 export const CONFIG_FILE = '/etc/skep/swarmd.yaml';
 
 const MARK = '\uFEFF';
 
 /**
- * The settings of a configuration file, and all that is wrong with it as YAML and by name. Their values are checked with
- * the flags.
+ * Returns the settings of a configuration file, with syntax errors and unknown keys. Values are validated later,
+ * together with the flags.
  */
 export async function readConfigFile(path: string, isOptional: boolean): Promise<GivenSettings> {
   let bytes: Uint8Array;
@@ -36,7 +36,7 @@ function remedyOf(code: string): string {
   }
 }
 
-/** Text as editors save it: UTF-8 or UTF-16, with a mark of the byte order or without. Undefined: neither. */
+/** Decodes UTF-8 or UTF-16, with or without a byte order mark. Returns undefined for any other encoding. */
 function decodeText(bytes: Uint8Array): string | undefined {
   const [first, second] = bytes;
   const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && second !== undefined);
@@ -55,7 +55,7 @@ export async function parseConfigFile(path: string, bytes: Uint8Array): Promise<
   if (text === undefined) {
     return { settings: [], problems: [`${path}: not valid UTF-8 or UTF-16: save the file as UTF-8`] };
   }
-  // Most hosts have no such file, and then need no reader for it.
+  // Loaded lazily: most hosts have no configuration file.
   const { readSettings } = await import('./yaml-settings.ts');
   return readSettings(path, text);
 }

@@ -5,7 +5,7 @@ import { closest } from '@skep/kernel';
 import { nameOf, type GivenSetting, type GivenSettings, type OptionName } from './given.ts';
 import { OPTIONS } from './options.ts';
 
-/** The flags of a command line, and all that is wrong with it but their values. */
+/** Parses the command line and reports unknown or malformed flags. Values are validated later. */
 export function readFlags(args: readonly string[]): GivenSettings {
   const { tokens } = parseArgs({
     args: [...args],
@@ -52,7 +52,7 @@ function problemOf({ name, rawName, value, inlineValue }: FlagToken): string | u
   return value === undefined || isNextFlag ? `${rawName}: requires a value: ${rawName}=VALUE` : undefined;
 }
 
-/** What repeats becomes a list; of anything else the last one holds. */
+/** Appends to a repeatable flag. For other flags, the last value wins. */
 function together(earlier: GivenSetting | undefined, flag: string, value: string | undefined): GivenSetting {
   const name = flag.slice(2) as OptionName;
   if (!('multiple' in OPTIONS[name]) || value === undefined) {

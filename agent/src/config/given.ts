@@ -2,29 +2,29 @@ import { OPTIONS } from './options.ts';
 
 export type OptionName = keyof typeof OPTIONS;
 
-/** Flags that are no settings: they say what to do. */
+/** Flags that select an action and are not settings. */
 const COMMANDS: readonly string[] = ['config', 'check-config', 'help', 'version'];
 
-/** A setting as somebody gave it. */
+/** A setting before validation. */
 export interface GivenSetting {
   readonly name: OptionName;
   readonly value: string | boolean | readonly string[];
-  /** How an error names it; of a list, each of its values. */
+  /** The location for error messages, one for each value of a list. */
   readonly places: readonly string[];
 }
 
-/** What one source gave, and what is wrong with it, as sentences. */
+/** The settings from one source (flags or file), and its error messages. */
 export interface GivenSettings {
   readonly settings: readonly GivenSetting[];
   readonly problems: readonly string[];
 }
 
-/** Whether the configuration file may have it. */
+/** Whether the option is allowed in the configuration file. */
 export function isSetting(name: string): name is OptionName {
   return Object.hasOwn(OPTIONS, name) && !COMMANDS.includes(name);
 }
 
-/** `data_root`, `dataRoot` and `--data-root` mean `data-root`. */
+/** Converts `data_root`, `dataRoot` and `--data-root` to `data-root`. */
 export function nameOf(written: string): string {
   return written
     .replace(/^-+/, '')

@@ -9,8 +9,8 @@ const DOCKER: readonly string[] = [
 ];
 
 /**
- * The settings with the manager's program and the console that are installed beside this one, where none are named.
- * `program` is the file that runs; from its sources nothing is looked for.
+ * Defaults the manager and console paths to the ones installed next to `program`, the running bundle. There are no
+ * defaults when running from source.
  */
 export function withInstalledParts(
   config: AgentConfig,
@@ -33,12 +33,12 @@ export function withInstalledParts(
   };
 }
 
-/** Whether Docker's own engine is installed on this host, running or not. */
+/** Whether Docker Engine is installed on this host, running or not. */
 export function hasDocker(exists: (path: string) => boolean): boolean {
   return DOCKER.some(exists);
 }
 
-/** What the settings ask for and this host does not have, as sentences. */
+/** Returns an error message for each file or group that the settings name and the host does not have. */
 export function missingOnHost(
   config: AgentConfig,
   exists: (path: string) => boolean,

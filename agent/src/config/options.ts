@@ -4,7 +4,7 @@ import { parseProxy } from '@skep/io/proxy';
 import { parseBytes, parseListenAddress } from '@skep/kernel';
 import { IMAGE_PORT_DEFAULT } from '@skep/wire';
 
-/** Every flag; a setting of the configuration file has the same name. */
+/** All flags. The configuration file uses the same names as keys. */
 export const OPTIONS = {
   config: { type: 'string' },
   'check-config': { type: 'boolean' },
@@ -45,7 +45,7 @@ export const OPTIONS = {
 const ListenAddress = z
   .string()
   .refine((text) => parseListenAddress(text).ok, 'must be HOST:PORT, with a port of at most 65535');
-/** Bytes in a second. With less, nodes would take each other for dead. */
+/** In bytes per second. At a lower rate, peers would consider transfers stalled. */
 const IMAGE_RATE_MIN = 1024 ** 2;
 const WATERMARKS = /^(\d{1,3}):(\d{1,3})$/;
 export const MIRROR = /^(?:([a-zA-Z0-9.:[\]-]+)=)?(https?:\/\/[^/?#@=\s]+(?:\/[\w.~%-]+)*)\/?$/;
@@ -135,13 +135,13 @@ function areWatermarks(text: string): boolean {
   return lowPercent > 0 && lowPercent < highPercent && highPercent <= 100;
 }
 
-/** `off` gives 0, at which nothing is collected. */
+/** `off` yields 0, which disables garbage collection. */
 export function parseWatermarks(text: string): { readonly highPercent: number; readonly lowPercent: number } {
   const [, high = '0', low = '0'] = WATERMARKS.exec(text) ?? [];
   return { highPercent: Number(high), lowPercent: Number(low) };
 }
 
-/** 0 when it is no size. */
+/** Returns 0 for an invalid size. */
 export function bytesOf(text: string): number {
   const parsed = parseBytes(text);
   return parsed.ok ? parsed.value : 0;

@@ -7,23 +7,23 @@ import { Flags, OPTIONS } from './options.ts';
 
 export type FlagValues = z.infer<typeof Flags>;
 
-/** All settings together, checked. */
+/** The merged and validated settings. */
 export interface Settings {
-  /** Undefined when something is wrong. */
+  /** Undefined if there are errors. */
   readonly values: FlagValues | undefined;
-  /** Each a sentence that names the place, the value and what it must be. */
+  /** Error messages, each with the location, the value and the expected format. */
   readonly problems: readonly string[];
-  /** Where each setting that somebody gave comes from. */
+  /** The source of each setting that is not a default. */
   readonly origins: ReadonlyMap<string, string>;
 }
 
-/** Two ways to say one thing: a flag for one of them puts the file's other away. */
+/** Mutually exclusive settings. A flag for one of them overrides the other one in the file. */
 const EITHER: Readonly<Partial<Record<OptionName, OptionName>>> = {
   'database-url': 'no-database',
   'no-database': 'database-url',
 };
 
-/** Puts a file's settings below those of the command line. */
+/** Merges flags over the configuration file and validates the result. */
 export function joinSettings(flags: GivenSettings, file: GivenSettings): Settings {
   const flagged = new Set<string>(flags.settings.flatMap(({ name }) => [name, EITHER[name] ?? name]));
   const given = [...file.settings.filter(({ name }) => !flagged.has(name)), ...flags.settings];
@@ -37,7 +37,7 @@ export function joinSettings(flags: GivenSettings, file: GivenSettings): Setting
     const value = byName.get(name)?.value;
     const one = Array.isArray(value) ? (value as readonly string[])[index] : value;
     const shown = JSON.stringify(typeof one === 'string' ? withoutPasswords(name, one) : one);
-    // Of several things that one value fails, the first says enough.
+    // Report only the first error for each value.
     if (!told.has(`${name} ${String(index)}`)) {
       problems.push(`${place} ${shown}: ${message}`);
     }
@@ -50,7 +50,7 @@ export function joinSettings(flags: GivenSettings, file: GivenSettings): Setting
   };
 }
 
-/** The settings in effect as a configuration file, each with where it comes from, and without passwords. */
+/** Formats the effective settings as a configuration file, with the source of each and without passwords. */
 export function describeSettings(values: FlagValues, origins: Settings['origins']): string {
   const lines = Object.keys(OPTIONS)
     .filter(isSetting)

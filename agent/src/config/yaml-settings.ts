@@ -9,13 +9,13 @@ const TRUE: readonly string[] = ['true', 'yes', 'on', '1'];
 const FALSE: readonly string[] = ['false', 'no', 'off', '0'];
 const EMPTY: readonly string[] = ['', '~', 'null'];
 
-/** A value, always as text, so that `no`, `010` and `1.10` stay what was typed. */
+/** A scalar. It is always a string, so that `no`, `010` and `1.10` stay as typed. */
 interface Text {
   readonly text: string;
   readonly line: number;
 }
 
-/** The settings in a text, and what is wrong with it as YAML and by name. */
+/** Parses YAML settings, and reports syntax errors and unknown keys. */
 export function readSettings(path: string, text: string): GivenSettings {
   const lines = new LineCounter();
   const document = parseDocument(text, { schema: 'failsafe', lineCounter: lines, prettyErrors: false });
@@ -46,7 +46,7 @@ interface Source {
   readonly lineAt: (offset: number) => number;
 }
 
-/** A setting; a sentence when it is none; undefined when it was left empty. */
+/** Returns the setting, an error message, or undefined if the value is empty. */
 function readPair(source: Source, { key, value }: Pair): GivenSetting | string | undefined {
   const { path, document, lineAt } = source;
   const [name, line] = isScalar<string>(key) ? [key.value, lineAt(key.range?.[0] ?? 0)] : ['', 1];
@@ -79,7 +79,7 @@ function oneValue(name: OptionName, text: string, place: string): GivenSetting |
     : `${place} ${JSON.stringify(text)}: must be true or false`;
 }
 
-/** Undefined: neither text nor left empty. */
+/** Returns undefined if the node is not a scalar. */
 function textOf({ document, lineAt }: Source, given: unknown, line: number): Text | 'empty' | undefined {
   const node = isAlias(given) ? given.resolve(document) : given;
   if (node === null || node === undefined) {

@@ -4,12 +4,12 @@ import type { ServerResponse } from 'node:http';
 import { PROBLEM_MEDIA_TYPE, toProblem } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, errorMessage, type ErrorCode } from '@skep/kernel';
 
-/** Ends a response with an RFC 9457 problem. */
+/** Sends an RFC 9457 problem response. */
 export function sendProblem(response: ServerResponse, code: ErrorCode, detail: string): void {
   sendError(response, new SwarmError(code, detail));
 }
 
-/** Ends a response with the problem that an error is; anything unknown is `internal`. */
+/** Sends an error as a problem response. Errors other than SwarmError become `internal`. */
 export function sendError(response: ServerResponse, error: unknown): void {
   const known =
     error instanceof SwarmError ? error : new SwarmError('internal', errorMessage(error), { cause: error });

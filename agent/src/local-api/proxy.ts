@@ -7,7 +7,7 @@ import { errorMessage } from '@skep/kernel';
 
 import { sendProblem } from './problem.ts';
 
-/** Headers that belong to one connection and are not passed on (RFC 9110 section 7.6.1). */
+/** Hop-by-hop headers, which a proxy must not forward (RFC 9110 section 7.6.1). */
 const HOP_BY_HOP = new Set([
   'connection',
   'keep-alive',
@@ -21,7 +21,7 @@ const HOP_BY_HOP = new Set([
 /** Headers that identify the caller of a request that one manager forwards to another. Users of this socket cannot set them. */
 const BETWEEN_MANAGERS = /^x-skep-(?:principal|from|secure|forward-key)$/i;
 
-/** Passes a request to the manager's socket and its answer back, both as streams. */
+/** Proxies a request to the manager's socket, streaming both bodies. */
 export function proxyRequest(
   incoming: IncomingMessage,
   outgoing: ServerResponse,
@@ -56,7 +56,7 @@ export function proxyRequest(
   incoming.pipe(upstream);
 }
 
-/** Passes a WebSocket on byte by byte: the handshake is sent as it came, then both sides are joined. */
+/** Proxies a WebSocket: forwards the handshake, then pipes raw bytes in both directions. */
 export function proxyUpgrade(
   incoming: IncomingMessage,
   client: Duplex,
@@ -93,7 +93,7 @@ export function proxyUpgrade(
   client.on('close', end);
 }
 
-/** Answers an upgrade that cannot be done, while the socket still speaks HTTP. */
+/** Rejects an upgrade request with an HTTP error response. */
 export function refuseUpgrade(client: Duplex, status: number, sentence: string): void {
   if (client.writable) {
     client.end(

@@ -5,13 +5,13 @@ import { z } from 'zod';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { PLAIN_LIMITS, NodeAvailability } from '@skep/model';
 
-/** Largest body of a request to swarmd itself. */
+/** Maximum body size of a request that swarmd handles itself. */
 const BODY_BYTES_MAX = 64 * 1024;
 
 const Address = z.string().min(1).max(255);
 
 export const InitRequest = z.strictObject({
-  /** The only address of the host when absent. */
+  /** Defaults to the host's only address. */
   advertiseAddr: Address.exactOptional(),
   listenAddr: Address.exactOptional(),
   dataPathAddr: Address.exactOptional(),
@@ -40,8 +40,8 @@ export const UnlockRequest = z.strictObject({ key: z.string().max(200).exactOpti
 const RestoreQuery = InitRequest.pick({ advertiseAddr: true, listenAddr: true, dataPathAddr: true });
 
 /**
- * What a restore is to be done with: addresses as the query, the passphrase (base64) as a header. The body is the backup.
- * @throws SwarmError `invalid_argument` naming what is missing.
+ * Parses a restore request: addresses in the query, the passphrase (base64) in a header. The body is the backup.
+ * @throws SwarmError `invalid_argument` naming the missing field.
  */
 export function restoreRequest(request: IncomingMessage): {
   readonly options: z.infer<typeof RestoreQuery>;

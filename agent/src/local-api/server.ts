@@ -21,27 +21,26 @@ import {
 import { assertTokenMayUseHost } from './token-check.ts';
 
 export interface RunningManager {
-  /** Empty when an older swarmd started it, which did not write that down. */
+  /** Empty if the manager was started by an older swarmd, which did not record it. */
   readonly version: string;
   readonly build: string;
-  /** Whether it is the one that is installed. */
+  /** Whether the running build is the installed one. */
   readonly isInstalled: boolean;
-  /** What its replacement waits for; empty when nothing is to be replaced. */
+  /** What a pending restart is waiting for. Empty if none is pending. */
   readonly waitsFor: string;
 }
 
-/** What the local API needs of swarmd. */
 export interface LocalApiOptions {
   readonly node: NodeControl;
   readonly managerSocket: string;
   readonly version: string;
-  /** What the manager of this host runs; undefined while there is none. */
+  /** Returns undefined if this host runs no manager. */
   readonly manager: () => RunningManager | undefined;
   readonly hostname: string;
   readonly networkProblems?: () => readonly string[];
   /** Current problems of this host. A worker has no other way to show them. */
   readonly conditions?: () => readonly ObservedCondition[];
-  /** Removes every container, network and volume of this host; refused while it is part of a swarm. */
+  /** Removes every container, network and volume of this host. Rejected while the host is in a cluster. */
   readonly purge: () => Promise<void>;
   readonly log: Logger;
 }
@@ -50,8 +49,8 @@ const NOT_MANAGER =
   'This node is not a swarm manager. Use "swarm init" or "swarm join" to connect this node to a cluster, or run the command on a manager.';
 
 /**
- * The native socket of a host. `/local/v1/...` is answered by swarmd itself: it works on every host, part of a swarm or
- * not. Everything below `/api/v1` is passed to this host's manager. Who may open the socket is an administrator.
+ * HTTP server on the host's native socket. swarmd handles `/local/v1/...` itself, also outside a cluster, and proxies
+ * `/api/v1` to the local manager. Any user who can open the socket is an administrator.
  */
 export class LocalApiServer {
   readonly #options: LocalApiOptions;
@@ -74,13 +73,13 @@ export class LocalApiServer {
     this.#server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
       this.#upgrade(request, socket, head).catch(() => socket.destroy());
     });
-    // Log streams and file transfers last as long as they last.
+    // Log streams and file transfers have no time limit.
     this.#server.requestTimeout = 0;
   }
 
   /**
-   * Listens on a socket that only root and the group may use. One left by an earlier swarmd is replaced, unless `listen`
-   * lets the server listen on one that is kept elsewhere.
+   * Listens on a socket that only root and the group can use. Replaces a stale socket, unless `listen` attaches the
+   * server to an inherited one.
    */
   async listen(
     path: string,

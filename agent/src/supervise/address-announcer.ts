@@ -16,7 +16,9 @@ import type { NodeTls } from '../worker/identity-store.ts';
 
 const PATH = '/manager-address/';
 const TICK_MS = 1_000;
-/** After an address change, all nodes are contacted for so many ticks: the leader still counts them as ready. */
+/**
+ * After an address change, all nodes are contacted for this many ticks, because the leader still considers them ready.
+ */
 const URGENT_TICKS = 20;
 const RETRY_EVERY_TICKS = 15;
 const TIMEOUT_MS = 2_000;

@@ -99,7 +99,9 @@ export class AddressChange {
   }
 }
 
-/** The state with other addresses. A listen address that was one of them follows. */
+/**
+ * Returns the state with the changed addresses. A listen address bound to the old advertised address changes with it.
+ */
 export function movedState(state: MembershipState, changed: Partial<NodeAddresses>): MembershipState {
   const next = { ...state, ...changed };
   const listen = parseHostPort(state.listenAddr);
@@ -109,7 +111,7 @@ export function movedState(state: MembershipState, changed: Partial<NodeAddresse
   return { ...moved, managers: withOwnManager(moved, state.managers) };
 }
 
-/** A node knows its own manager's address before the Raft membership does. */
+/** Corrects the entry of the local manager, whose new address this node knows before the Raft membership does. */
 export function withOwnManager(
   state: MembershipState,
   managers: readonly ManagerAddress[],
@@ -121,7 +123,7 @@ export function withOwnManager(
   );
 }
 
-/** The managers after one of them has announced its address. */
+/** Returns the manager list with an announced address applied. */
 export function withAnnounced(
   { managers }: MembershipState,
   manager: ManagerAddress,

@@ -9,7 +9,9 @@ import { AddressRecord, bindingOf, successorsOf } from './address-binding.ts';
 import { resolveAddress, type HostAddress, type NodeAddresses } from './address.ts';
 
 const TICK_MS = 1_000;
-/** Listing all interfaces is slow with many containers. While the addresses are assigned, it runs once in so many ticks. */
+/**
+ * Listing all interfaces is slow with many containers. While the addresses are assigned, it runs only at this interval.
+ */
 const LIST_EVERY_TICKS = 30;
 /** Ticks that an address must be missing before it is replaced. A DHCP client may remove it and add it again. */
 const GRACE_TICKS = 2;

@@ -22,10 +22,10 @@ export interface HostAddress {
   readonly cidr?: string;
 }
 
-/** Bridges and tunnels that engines make are no way to reach a host. */
+/** Bridges and tunnels of container engines. Other hosts cannot reach their addresses. */
 export const OWN_INTERFACE = /^(docker|br-|veth|skep|vx|sk)/;
 
-/** All addresses but those that mean something on one link only. */
+/** Returns the host's addresses, without IPv6 link-local ones. */
 export function hostAddresses(): HostAddress[] {
   return Object.entries(networkInterfaces()).flatMap(([iface, addresses]) =>
     (addresses ?? [])
@@ -36,7 +36,7 @@ export function hostAddresses(): HostAddress[] {
   );
 }
 
-/** Those of IPv4 where there are any, as Swarm prefers them. */
+/** Prefers IPv4 addresses, as Swarm does. */
 function preferred(addresses: readonly HostAddress[]): readonly HostAddress[] {
   const ipv4 = addresses.filter(({ family }) => family === 'IPv4');
   return ipv4.length > 0 ? ipv4 : addresses;
@@ -50,7 +50,7 @@ function parsed(text: string): HostPort {
   return result.value;
 }
 
-/** One way to write each address: interfaces are found by comparing text. */
+/** Normalizes an IP address, because addresses are compared as strings. */
 function canonicalIp(host: string): string {
   const address = parseIp(host);
   return address === undefined ? host : formatIp(address);
@@ -59,9 +59,8 @@ function canonicalIp(host: string): string {
 type AddressFlag = '--advertise-addr' | '--data-path-addr' | '--listen-addr';
 
 /**
- * The address that an IP address or the name of an interface (either with a port, which is ignored) stands for; with
- * nothing given the only one this host has.
- * @throws SwarmError `invalid_argument` with Swarm's words when there is none or more than one.
+ * Resolves an IP address or interface name to an IP address, ignoring any port. Defaults to the host's only address.
+ * @throws SwarmError `invalid_argument` with Swarm's message if there is no address or more than one.
  */
 export function resolveAddress(
   given: string | undefined,
@@ -71,7 +70,7 @@ export function resolveAddress(
   if (given === undefined || given === '') {
     return onlyAddress(addresses, flag);
   }
-  // Names of interfaces may hold what no address has (`eth0@if3`, `eth0.100`).
+  // Interface names can contain characters that are invalid in an address (`eth0@if3`, `eth0.100`).
   const own = preferred(addresses.filter(({ iface }) => iface === given));
   const host = own.length > 0 ? given : parsed(given).host;
   if (isIP(host) !== 0) {
@@ -124,13 +123,13 @@ function addressOfInterface(name: string, addresses: readonly HostAddress[], fla
   return first.address;
 }
 
-/** `host:port` for a manager; 2377 when no port is given. @throws SwarmError `invalid_argument`. */
+/** Returns `host:port` of a manager. The port defaults to 2377. @throws SwarmError `invalid_argument`. */
 export function managerAddress(text: string): string {
   const { host, port = MANAGER_PORT } = parsed(text);
   return formatHostPort(host, port);
 }
 
-/** Where to listen so that `advertised` is reached: "everywhere" of IPv4 becomes that of both families. */
+/** Returns a listen address that covers `advertised`: for IPv6, the IPv4 wildcard becomes the dual-stack one. */
 export function listenFor(advertised: string, listen: string): string {
   const { host, port } = parsed(listen);
   return isIP(advertised) === 6 && host === '0.0.0.0' && port !== undefined
@@ -138,21 +137,21 @@ export function listenFor(advertised: string, listen: string): string {
     : listen;
 }
 
-/** Addresses that init and join may be given; empty counts as not given. */
+/** Address options of init and join. An empty string counts as unset. */
 export interface WantedAddresses {
   readonly advertiseAddr?: string;
   readonly dataPathAddr?: string;
   readonly listenAddr?: string;
 }
 
-/** Addresses of a node that is part of a swarm. */
+/** Addresses of a cluster member. */
 export interface NodeAddresses {
   readonly advertiseAddr: string;
   readonly dataPathAddr?: string;
   readonly listenAddr: string;
 }
 
-/** What was asked for, else what swarmd was started with, else what this host has. */
+/** Selects each address from the request, then from the configuration, then from the host's interfaces. */
 export function chooseAddresses(
   wanted: WantedAddresses,
   defaults: {
@@ -179,9 +178,9 @@ export function chooseAddresses(
 }
 
 /**
- * The address for traffic between containers, when it is another than the advertised one: that traffic goes over IPv4,
- * so a host that is known by IPv6 uses the IPv4 address of the same interface.
- * @throws SwarmError `invalid_argument` when there is none.
+ * Returns the data path address if it differs from the advertised one. Overlay traffic requires IPv4, so a host that
+ * advertises IPv6 uses the IPv4 address of the same interface.
+ * @throws SwarmError `invalid_argument` if there is none.
  */
 export function dataPathFor(
   advertised: string,
@@ -204,7 +203,7 @@ export function dataPathFor(
   return beside.address;
 }
 
-/** An interface, an address or a name, with or without a port. */
+/** Accepts an interface name, an IP address or a hostname, with an optional port. */
 function listenAddress(text: string): string {
   const { host, port = MANAGER_PORT } = parsed(text);
   const isInterface = isIP(host) === 0 && hostAddresses().some(({ iface }) => iface === host);

@@ -3,7 +3,7 @@ import type { BootstrapSettings } from '@skep/wire';
 
 import type { SwarmInitOptions } from './node-control.ts';
 
-/** What the manager of a new cluster reads before it makes it. */
+/** Returns the settings that the first manager reads to create a cluster. */
 export function bootstrapSettings(
   options: SwarmInitOptions,
   facts: {
@@ -13,7 +13,7 @@ export function bootstrapSettings(
   },
 ): BootstrapSettings {
   const { subnetPrefixLength, dataPathPort, availability } = options;
-  // An empty list asks for no pools of its own, not for a cluster without any.
+  // An empty list selects the default pools.
   const addressPools = options.addressPools?.length === 0 ? undefined : options.addressPools;
   return defined({
     clusterName: 'default',

@@ -7,18 +7,18 @@ import { newKeyAndRequest } from '../worker/certificate-request.ts';
 import { certificateTimes, type IdentityStore } from '../worker/identity-store.ts';
 
 const CHECK_MS = 60_000;
-/** While the certificate is of no use, this host is cut off from the cluster. */
+/** Shorter interval for an expired certificate, which cuts this host off from the cluster. */
 const EXPIRED_CHECK_MS = 5_000;
 
 export interface CertificateKeeperOptions {
   readonly identity: IdentityStore;
   readonly hostname: string;
-  /** Addresses of the managers, as they are now. */
+  /** Returns the current manager addresses. */
   readonly managers: () => readonly string[];
   readonly log: Logger;
 }
 
-/** Renews this node's certificate when half of its life is over, with a new key each time. */
+/** Renews this node's certificate at half its lifetime, with a new key each time. */
 export class CertificateKeeper {
   readonly #options: CertificateKeeperOptions;
   #timer: NodeJS.Timeout | undefined;
@@ -48,7 +48,7 @@ export class CertificateKeeper {
     }
   }
 
-  /** Renews now; the role in the new certificate is what the managers have decided. */
+  /** Renews immediately. The new certificate carries the role that the managers have assigned. */
   async renew(): Promise<IssuedIdentity> {
     const { identity, hostname, managers, log } = this.#options;
     const tls = await identity.readTls();
@@ -59,7 +59,7 @@ export class CertificateKeeper {
     return issued;
   }
 
-  /** True while the certificate has expired. */
+  /** Returns true if the certificate is still expired. */
   async #renewWhenDue(): Promise<boolean> {
     let isExpired = false;
     try {

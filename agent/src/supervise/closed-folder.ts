@@ -1,7 +1,6 @@
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-/** Who owns a folder, and who may enter it. */
 export interface FolderRights {
   readonly uid: number;
   readonly gid: number;
@@ -13,7 +12,7 @@ export interface FolderUser {
   readonly gid: number;
 }
 
-/** The first folder on the way to `path` that `user` may not enter; undefined when the way is free. */
+/** Returns the first directory along `path` that `user` cannot traverse, if any. */
 export function closedFolder(
   path: string,
   user: FolderUser,

@@ -1,14 +1,14 @@
 /**
- * V8 lets the space for new objects grow to three times 16 MB when many containers start, and is no faster for it than
- * with 8. With 2 it collects four times as often, and spends twice the time on it.
+ * By default, V8 grows the young generation to 3 x 16 MB when many containers start, which is no faster than 8 MB. With
+ * 2 MB it collects four times as often and spends twice as long in GC.
  */
 export const NEW_SPACE = '--max-semi-space-size=8';
-/** For {@link giveBackWhenIdle}. */
+/** Required by {@link releaseMemoryWhenIdle}. */
 export const COLLECTOR = '--expose-gc';
 
 /**
- * For programs' `main`, before it loads anything: replaces this process (same pid, same arguments) by itself with a small
- * heap for new objects, which can be chosen only before V8 starts. Does nothing when somebody has chosen a size.
+ * Re-executes this process (same PID and arguments) with a small young generation, which can only be set before V8
+ * starts. Call it before loading other modules. Does nothing if a size is already set.
  */
 export function limitNewSpace(): void {
   const chosen = [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' ');

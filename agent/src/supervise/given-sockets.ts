@@ -8,7 +8,7 @@ const FIRST_FD = 3;
 const F_SETFD = 2;
 const FD_CLOEXEC = 1;
 
-/** Path of each unix socket that listens, by its inode (the text of /proc/net/unix). */
+/** Parses /proc/net/unix and returns the path of each listening socket by inode. */
 export function listeningPaths(table: string): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
   for (const line of table.split('\n').slice(1)) {
@@ -26,10 +26,7 @@ function givenDescriptors(environment: Environment, pid: number): readonly numbe
   return Array.from({ length: count }, (_, index) => FIRST_FD + index);
 }
 
-/**
- * Lets `action` replace this process by another program, or by itself, that has the sockets too. Node closes them then,
- * as it does in all programs that it starts.
- */
+/** Clears close-on-exec on the activated sockets while `action` runs, so that they survive an execve(2) in it. */
 export function keepingGivenSockets(environment: Environment, pid: number, action: () => void): void {
   const descriptors = givenDescriptors(environment, pid);
   descriptors.forEach((fd) => fcntl(fd, F_SETFD, 0));
@@ -38,8 +35,8 @@ export function keepingGivenSockets(environment: Environment, pid: number, actio
 }
 
 /**
- * The listening sockets that systemd holds for this process (sd_listen_fds(3)): path -> descriptor. They go on when
- * swarmd ends, and who connects meanwhile waits.
+ * Returns the descriptors from systemd socket activation by path (sd_listen_fds(3)). The sockets stay open while swarmd
+ * restarts, so new connections wait in the backlog.
  */
 export function givenSockets(environment: Environment, pid: number): ReadonlyMap<string, number> {
   const descriptors = givenDescriptors(environment, pid);
@@ -53,7 +50,7 @@ export function givenSockets(environment: Environment, pid: number): ReadonlyMap
   );
 }
 
-/** Empty for what is no socket, or not there: a program in between may have closed it. */
+/** Returns an empty string if the descriptor is not a socket, or if a wrapper program has closed it. */
 function inodeOf(fd: number): string {
   try {
     return /^socket:\[(\d+)\]$/.exec(readlinkSync(`/proc/self/fd/${String(fd)}`))?.[1] ?? '';

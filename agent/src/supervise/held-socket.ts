@@ -13,12 +13,13 @@ import {
   type ProcessRecord,
 } from './process-record.ts';
 
-/** The holder's descriptor of the socket. */
+/** The socket's descriptor in the holder process. */
 const HELD_FD = 3;
 
 /**
- * A listening unix socket that outlives its server: containers that have mounted it would be left with a dead one. A
- * process that does nothing holds it too; the next server takes it from there, and who connects meanwhile waits.
+ * A listening Unix socket that outlives its server, so that bind mounts of it in containers keep working. An idle
+ * holder process keeps it open, and the next server copies the descriptor from there. New connections wait in the
+ * backlog.
  */
 export class HeldSocket {
   readonly #path: string;
@@ -31,7 +32,7 @@ export class HeldSocket {
     return `${this.#path}.holder`;
   }
 
-  /** Lets `server` listen: on the socket of the one before it, or on a new one. */
+  /** Listens on the previous server's socket, or on a new one. */
   async listen(server: Server): Promise<void> {
     const fd = this.#take();
     if (fd !== undefined) {
@@ -39,7 +40,7 @@ export class HeldSocket {
       return;
     }
     this.release();
-    // Node removes the path it was told to listen on when it stops: that must not be the one that others know.
+    // Node.js unlinks the listen path when the server closes, so listen on a temporary path and rename it.
     const fresh = `${this.#path}.new`;
     rmSync(fresh, { force: true });
     await listening(server, { path: fresh });
@@ -47,13 +48,13 @@ export class HeldSocket {
     this.#hold(server);
   }
 
-  /** Ends the holder and removes the socket. */
+  /** Kills the holder and removes the socket. */
   release(): void {
     this.endHolder();
     rmSync(this.#path, { force: true });
   }
 
-  /** For a socket that something else holds from now on. */
+  /** Kills the holder and keeps the socket, for example when systemd has taken it over. */
   endHolder(): void {
     const holder = this.#holder();
     if (holder !== undefined) {
@@ -67,7 +68,7 @@ export class HeldSocket {
     return record !== undefined && isProcessAlive(record) ? record : undefined;
   }
 
-  /** The holder's process, and the inode of the socket that it holds. */
+  /** Returns the holder's process record and the inode of its socket. */
   #recorded(): readonly [string, string] {
     const [process = '', inode = ''] = existsSync(this.#record)
       ? readFileSync(this.#record, 'utf8').split('\n')
@@ -81,7 +82,7 @@ export class HeldSocket {
 
   #take(): number | undefined {
     const holder = this.#holder();
-    // An earlier version that ran meanwhile has put a socket of its own there.
+    // An older version may have replaced the socket in the meantime.
     if (holder === undefined || this.#recorded()[1] !== this.#inode) {
       return undefined;
     }
@@ -108,7 +109,7 @@ export class HeldSocket {
   }
 }
 
-/** Lets a server listen, and waits until it does. */
+/** Starts listening and resolves when the server is ready. */
 export function listening(
   server: Server,
   where: { readonly fd: number } | { readonly path: string },

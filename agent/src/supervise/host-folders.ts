@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync } from 'node:fs';
 
 import { agentPaths, type AgentConfig } from '../config.ts';
 
-/** Makes what must be there before anything starts. The manager's user must be able to walk to its own folders below the roots. */
+/** Creates the root directories. The manager's user must be able to traverse them. */
 export function makeHostFolders(config: AgentConfig): void {
   for (const root of [config.dataRoot, config.runRoot]) {
     mkdirSync(root, { recursive: true, mode: 0o755 });

@@ -5,24 +5,27 @@ import { givenSockets } from './given-sockets.ts';
 import { exitsOf, type Exit } from './service-cgroup.ts';
 import { ServiceManager, isMainProcess } from './service-manager.ts';
 
-/** What systemd does for swarmd where it has started it; nothing of all that elsewhere. */
+/** The systemd features available to swarmd. All are empty if systemd did not start it. */
 export interface HostService {
   readonly service: ServiceManager;
-  /** Path -> descriptor of listening sockets that systemd holds. */
+  /** Descriptors of the activated sockets, by path. */
   readonly sockets: ReadonlyMap<string, number>;
-  /** The unit that is the manager; undefined: swarmd starts it by itself. */
+  /** The manager's unit. If undefined, swarmd spawns the manager itself. */
   readonly managerUnit: string | undefined;
-  /** Where what outlives the service leaves its cgroups. */
+  /** Returns the cgroup moves for processes that must outlive the service. */
   readonly exits: (cgroupParent: string) => readonly Exit[];
 }
 
-/** Of systemd to its services alone. A runtime that finds them takes them for its own, and waits for its container. */
+/**
+ * Variables that child processes must not inherit. An OCI runtime would act on them and wait for its container to
+ * notify.
+ */
 const FOR_US_ONLY: readonly string[] = [
   ...['NOTIFY_SOCKET', 'WATCHDOG_USEC', 'WATCHDOG_PID', 'SYSTEMD_EXEC_PID', 'INVOCATION_ID'],
   ...['LISTEN_PID', 'LISTEN_FDS', 'LISTEN_FDNAMES', 'LISTEN_PIDFDID'],
 ];
 
-/** Reads what systemd has put into the environment, and takes it out, so that no program that is started finds it. */
+/** Reads the systemd variables and removes them from the environment. */
 export function takeHostService(environment: Record<string, string | undefined>, pid: number): HostService {
   const host = findHostService({ ...environment }, pid);
   for (const name of FOR_US_ONLY) {

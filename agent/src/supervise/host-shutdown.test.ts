@@ -20,7 +20,7 @@ afterEach(() => {
   children.splice(0).forEach((child) => child.kill('SIGKILL'));
 });
 
-/** A shell that does something on USR1, and has said that it is ready for it. */
+/** Starts a shell with a USR1 handler and waits until the handler is installed. */
 async function container(name: string, onSignal: string, graceMs: number): Promise<EndingContainer> {
   const script = `trap '${onSignal}' USR1; trap 'exit 9' TERM; echo; while :; do sleep 0.02; done`;
   const child = spawn('sh', ['-c', script], { stdio: ['ignore', 'pipe', 'ignore'] });

@@ -13,21 +13,21 @@ const ASK_TIMEOUT_MS = 5_000;
 const LOOK_MS = 50;
 const SIGTERM = 15;
 const SIGKILL = 9;
-/** The kernel may hold a process that waits for a disk; the host does not wait for it. */
+/** A process in uninterruptible sleep survives SIGKILL. The shutdown waits only this long for it. */
 const KILL_PATIENCE_MS = 10_000;
 const MONITOR_PATIENCE_MS = 2_000;
-/** Of containers that name none; Docker's. */
+/** Docker's default stop timeout. */
 const GRACE_SECONDS_DEFAULT = 10;
-/** How much longer systemd is asked to wait each time, and how often it is asked. */
+/** Each extension of systemd's stop timeout, and the interval between extensions. */
 const MORE_TIME_MS = 30_000;
 const ASK_FOR_TIME_MS = 5_000;
 
-/** Whether systemd, asked for its shutdown target, says that the host goes down or reboots. */
+/** Whether the properties of shutdown.target show a shutdown or reboot in progress. */
 export function goesDown(properties: string): boolean {
   return /^(Job=[1-9]|ActiveState=active$)/m.test(properties);
 }
 
-/** Whether this service ends because its host does. */
+/** Whether this service is stopping because the host is shutting down. */
 export async function isHostGoingDown(service: Pick<ServiceManager, 'isThere'>): Promise<boolean> {
   if (!service.isThere) {
     return false;
@@ -36,19 +36,19 @@ export async function isHostGoingDown(service: Pick<ServiceManager, 'isThere'>):
   return runChecked('systemctl', args, { timeoutMs: ASK_TIMEOUT_MS }).then(goesDown, () => false);
 }
 
-/** A container that runs, and how it wants to end. */
+/** A running container and its stop settings. */
 export interface EndingContainer {
   readonly name: string;
   readonly process: ProcessRecord;
-  /** Writes down how the process has ended. */
+  /** The conmon process, which writes the exit file. */
   readonly monitor: ProcessRecord;
   readonly exitFile: string;
   readonly signal: number;
-  /** Negative: as long as it takes. */
+  /** Negative means no limit. */
   readonly graceMs: number;
 }
 
-/** All containers that run. Paused ones go on: they could not hear a signal. */
+/** Returns all running containers. Unpauses paused ones, so that they can handle a signal. */
 export async function endingContainers(
   containers: Pick<ContainerApi, 'list' | 'inspect' | 'unpause'>,
   exitDirectory: string,
@@ -79,9 +79,9 @@ function parentOf(pid: number): number {
 }
 
 /**
- * Ends containers with the host: each by its own stop signal, and by force once its time is over. The engine must be
- * closed: it would start some of them again. Nothing remembers that they have ended, so that the next start finds what
- * it would find after a power cut: containers that ran, and are to run.
+ * Stops each container with its stop signal, and kills it after its grace period. The engine must be closed first, or
+ * it would restart some of them. The exits are not recorded, so the next boot restarts the containers as after a power
+ * failure.
  */
 export async function endWithHost(
   containers: readonly EndingContainer[],
@@ -117,7 +117,7 @@ async function end(container: EndingContainer): Promise<void> {
     send(record, SIGKILL);
     await endsWithin(record, KILL_PATIENCE_MS);
   }
-  // /run outlives a restart of the user space alone.
+  // /run survives a soft reboot.
   await endsWithin(monitor, MONITOR_PATIENCE_MS);
   rmSync(exitFile, { force: true });
 }
@@ -139,6 +139,6 @@ function send(record: ProcessRecord, signal: number): void {
       process.kill(record.pid, signal);
     }
   } catch {
-    // It has ended meanwhile.
+    // The process has already exited.
   }
 }

@@ -4,11 +4,11 @@ import { giveBackWhenIdle } from './idle-memory.ts';
 
 const MB = 1024 * 1024;
 
-/** A process whose look at itself is made by hand; giving back leaves it 70 MB. */
+/** A fake process with a manual timer. Releasing memory reduces its usage to 70 MB. */
 function quietProcess(): {
   readonly state: { usedMb: number; busyShare: number; givenBack: number };
   readonly stop: () => void;
-  /** Answers how often memory has been given back. */
+  /** Runs one check and returns the number of releases so far. */
   readonly look: () => number;
 } {
   const state = { usedMb: 100, busyShare: 0.01, givenBack: 0 };
@@ -39,7 +39,7 @@ function quietProcess(): {
 
 test('what a burst left is given back once, when it is over', () => {
   const { state, look } = quietProcess();
-  // The start of the process was one.
+  // Startup counts as a burst.
   expect([look(), look()]).toEqual([1, 1]);
   state.usedMb = 120;
   state.busyShare = 0.6;

@@ -3,22 +3,22 @@ import { every, type Timers } from '@skep/kernel';
 import { limitFreeMemory, ownMemoryBytes, trimFreeMemory } from '../process/native-memory.ts';
 
 const LOOK_MS = 30_000;
-/** Of the time since the last look. An idle daemon with a hundred containers works for 1 to 2 % of it. */
+/** Event loop utilization that counts as busy. An idle daemon with 100 containers is at 1 to 2%. */
 const BUSY_SHARE_MIN = 0.05;
-/** Less is not worth the pause: giving memory back stops everything for a tenth of a second or two. */
+/** Less growth does not justify a full GC, which pauses the process for 100 to 200 ms. */
 const GROWN_BYTES_MIN = 12 * 1024 * 1024;
 
 export interface MemoryPorts {
   readonly timers: Timers;
-  /** Which part of the time since it was asked last this process worked. */
+  /** Returns the event loop utilization since the previous call. */
   busyShare(): number;
   usedBytes(): number;
   giveBack(): void;
 }
 
 /**
- * Gives back what a burst of work has left behind, once it is over: V8 collects only while more is allocated, and an idle
- * daemon allocates next to nothing. The start of the process counts as one. Answers the function that ends it.
+ * Releases memory after a burst of work, including startup. V8 collects garbage only on allocation, and an idle daemon
+ * allocates almost nothing. Returns a function that stops the checks.
  */
 export function giveBackWhenIdle(ports: MemoryPorts): () => void {
   let hasWorked = true;
@@ -36,7 +36,7 @@ export function giveBackWhenIdle(ports: MemoryPorts): () => void {
   });
 }
 
-/** The memory of the running process. Without `--expose-gc` only what is free outside of V8 is given back. */
+/** Memory ports for this process. Without `--expose-gc`, only free memory outside the V8 heap is released. */
 export function processMemory(timers: Timers): MemoryPorts {
   limitFreeMemory();
   let last = performance.eventLoopUtilization();

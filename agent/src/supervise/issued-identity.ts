@@ -9,7 +9,7 @@ import type { ManagerProcess } from './manager-process.ts';
 
 const INIT_TIMEOUT_MS = 60_000;
 
-/** What the manager of a new cluster has issued to this node; undefined until the cluster exists. */
+/** Returns the identity that the first manager issued to this node, or undefined until the cluster exists. */
 export function readIssuedIdentity(raftDir: string): BootstrapIdentity | undefined {
   const path = join(raftDir, RAFT_FILE.identity);
   if (!existsSync(path)) {

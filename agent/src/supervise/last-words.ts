@@ -1,10 +1,10 @@
 const LENGTH_MAX = 500;
 
-/** What Node prints around an error that nobody caught: places in the code, and its own version as the last line. */
+/** Lines that Node.js prints around an uncaught error: stack frames, properties and its version. */
 const NOISE = /^(\s+at |Node\.js v\d|\s*\^+\s*$|\s*[{}\]]+,?\s*$|\s+\w+: )/;
 const ERROR = /^(\w*Error\b|Error: |\w+: cannot |[\w./-]+: .*(denied|not found|No such file))/;
 
-/** The line of a program's log that says why it ended: its last error, or else what it said last. */
+/** Returns the log line that explains why a program exited: its last error, or else its last line. */
 export function lastWords(log: string): string {
   const lines = log
     .trimEnd()
@@ -15,7 +15,7 @@ export function lastWords(log: string): string {
   return line === undefined ? 'no log output' : (messageOf(line) ?? line).slice(0, LENGTH_MAX);
 }
 
-/** The sentence of a line of structured log. */
+/** Returns the message of a JSON log line. */
 function messageOf(line: string): string | undefined {
   try {
     const { msg, err, reason } = JSON.parse(line) as {

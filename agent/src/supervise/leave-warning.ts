@@ -1,4 +1,4 @@
-/** Why a manager does not leave without being told twice, in Swarm's words. */
+/** Returns Swarm's error message for a manager that tries to leave without `--force`. */
 export function leaveWarning(managers: number): string {
   const sentences = ['You are attempting to leave the swarm on a node that is participating as a manager.'];
   if (managers <= 1) {

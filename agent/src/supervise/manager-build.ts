@@ -9,14 +9,14 @@ import type { ProcessRecord } from './process-record.ts';
 const Build = z.object({ version: z.string(), digest: z.string() });
 const BuildRecord = Build.extend({ pid: z.int(), startTicks: z.string() });
 
-/** What a manager was made of: its version, and a digest of its program, which tells two builds of one version apart. */
+/** A manager's version, and a digest of its program that distinguishes builds of the same version. */
 export type ManagerBuild = z.infer<typeof Build>;
 
-/** Of the program as it is installed now. */
+/** Returns the build that is currently installed. */
 export function installedBuild(program: string, version: string): ManagerBuild {
   const folder = dirname(program);
   const hash = createHash('sha256');
-  // What is missing is said by the manager's start.
+  // A missing program is reported when the manager starts.
   const names = existsSync(folder) ? readdirSync(folder).filter((each) => each.endsWith('.mjs')) : [];
   for (const name of names.sort()) {
     hash.update(`${name}\0`).update(readFileSync(join(folder, name)));
@@ -29,7 +29,7 @@ export function writeBuild(path: string, build: ManagerBuild, manager: ProcessRe
   renameSync(`${path}.new`, path);
 }
 
-/** Of the manager that runs; undefined when it was started by a swarmd that wrote none. */
+/** Returns the build of a running manager, or undefined if an older swarmd started it. */
 export function readBuild(path: string, manager: ProcessRecord): ManagerBuild | undefined {
   try {
     const { pid, startTicks, ...build } = BuildRecord.parse(JSON.parse(readFileSync(path, 'utf8')));
@@ -39,7 +39,7 @@ export function readBuild(path: string, manager: ProcessRecord): ManagerBuild | 
   }
 }
 
-/** The version that a node shows: swarmd's, and the manager's where it is another. */
+/** Returns swarmd's version, followed by the manager's if it differs. */
 export function shownVersion(
   version: string,
   manager: { readonly running: ManagerBuild | undefined; readonly isOutdated: boolean },

@@ -6,8 +6,8 @@ import { sendRequest } from '@skep/io/http';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 /**
- * Gives something to a manager that waits for it at its socket before it can start: the unlock key, or a backup.
- * @throws SwarmError what the manager says of it, `unavailable` when it does not answer.
+ * Sends the unlock key or a backup to a manager that is waiting for it on its socket.
+ * @throws SwarmError from the manager's response, or `unavailable` if it does not respond.
  */
 export async function giveToManager(
   socketPath: string,

@@ -24,26 +24,28 @@ import { lastWords } from './last-words.ts';
 import { recordProcess, type ProcessRecord } from './process-record.ts';
 import type { ServiceUser } from './service-user.ts';
 
-/** A manager that is to be started. */
 export interface ManagerCommand {
   readonly program: string;
-  /** Its flags; `within` gives the path at which the manager sees a file that is installed with it. */
+  /** Returns the flags. `within` maps an installed file to its path in the manager's mount namespace. */
   readonly flags: (within: (path: string) => string) => readonly string[];
   readonly user: ServiceUser;
   /** Settings that hold secrets. Every user of the host can read a process's arguments, but not its environment. */
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** How a manager is started on this host, and where its words go. It outlives this process either way. */
+/** Starts a manager process that outlives swarmd, and reads its log. */
 export interface ManagerLauncher {
   launch(command: ManagerCommand): Promise<ProcessRecord>;
-  /** What the manager said last, for error messages. */
+  /** Returns the manager's last error or log line. */
   lastWords(): Promise<string>;
 }
 
 const LOG_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Without systemd: a process of its own session. The program is shown to it read-only at a path every user can reach. */
+/**
+ * Launcher for hosts without systemd. Runs the manager in a new session, with the program bind-mounted read-only at a
+ * world-accessible path.
+ */
 export class DetachedLauncher implements ManagerLauncher {
   readonly #view: string;
   readonly #logFile: string;
@@ -108,14 +110,14 @@ function openLog(path: string): number {
   }
 }
 
-/** The folder above `apps/manager/dist/manager.mjs`: what the manager has to see of the file system for its own code. */
+/** Returns the installation root, given `<root>/apps/manager/dist/manager.mjs`. */
 function programRoot(program: string): string {
   return dirname(dirname(dirname(dirname(program))));
 }
 
 type Inherited = 'TZ' | 'LANG' | 'SSL_CERT_FILE' | 'SSL_CERT_DIR' | 'NODE_EXTRA_CA_CERTS';
 
-/** Nothing of swarmd's environment but what a service needs. */
+/** Returns the minimal environment of the manager. */
 function managerEnvironment(): Record<string, string> {
   const { PATH, TZ, LANG, SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS } = process.env;
   return {
@@ -134,10 +136,12 @@ function managerEnvironment(): Record<string, string> {
 
 const COMMAND_TIMEOUT_MS = 60_000;
 const SCRIPT_TIMEOUT_MS = 5_000;
-/** What the unit runs; there only while swarmd starts it. */
+/** The script that the unit runs. It exists only while swarmd starts the unit. */
 const START_SCRIPT = '/run/skep/manager-start';
 
-/** With systemd: a service of its own, with its own limits, its own place in the journal, and no more rights than it needs. */
+/**
+ * Launcher for hosts with systemd. Runs the manager as a separate, unprivileged unit with its own limits and journal.
+ */
 export class UnitLauncher implements ManagerLauncher {
   readonly #unit: string;
   #failure: string | undefined;
@@ -161,7 +165,7 @@ export class UnitLauncher implements ManagerLauncher {
         mode: 0o640,
       });
       chownSync(START_SCRIPT, 0, user.gid);
-      // One that runs without being known here has other flags.
+      // Restart, because a manager that swarmd has no record of may be running with other flags.
       await run('systemctl', ['restart', this.#unit]);
       const pid = Number(await this.#ask('MainPID'));
       await waitForProgram(pid);
@@ -170,7 +174,7 @@ export class UnitLauncher implements ManagerLauncher {
       this.#failure = reasonOf(error);
       return { pid: 0, startTicks: '' };
     } finally {
-      // Its flags are those of this one start: a manager that began a cluster must not begin it again.
+      // The flags apply to this start only: a manager must not bootstrap a cluster twice.
       rmSync(START_SCRIPT, { force: true });
     }
   }
@@ -200,7 +204,7 @@ export class UnitLauncher implements ManagerLauncher {
   }
 }
 
-/** Waits until the shell has read its script, and has become the program. */
+/** Waits until the shell has read its script and executed the program. */
 async function waitForProgram(pid: number): Promise<void> {
   const end = performance.now() + SCRIPT_TIMEOUT_MS;
   while (nameOf(pid) === 'sh' && performance.now() < end) {
@@ -216,7 +220,7 @@ function nameOf(pid: number): string {
   }
 }
 
-/** A script for a shell that becomes the program. */
+/** Returns a shell script that sets the environment and executes `argv`. */
 export function startScript(argv: readonly string[], environment: Readonly<Record<string, string>>): string {
   const exports = Object.entries(environment).map(([name, value]) => `export ${name}=${shellQuote(value)}\n`);
   return `${exports.join('')}exec ${argv.map(shellQuote).join(' ')}\n`;
@@ -226,7 +230,7 @@ function run(command: string, args: readonly string[]): Promise<string> {
   return runChecked(command, args, { timeoutMs: COMMAND_TIMEOUT_MS });
 }
 
-/** What the program said, without Node's own words around it. */
+/** Returns the stderr of a failed command, or else the error message. */
 function reasonOf(error: unknown): string {
   const { stderr, message } = error as { readonly stderr?: string; readonly message: string };
   const said = stderr?.trim() ?? '';

@@ -14,10 +14,10 @@ const PLACE = { advertiseAddr: '10.0.0.1', listenAddr: '0.0.0.0:2377' };
 
 let root = '';
 const started: ProcessRecord[] = [];
-/** What a start waits for. */
+/** Each launch waits for this promise. */
 let launching: Promise<void> = Promise.resolve();
 
-/** A program that accepts connections where a manager would. */
+/** Launches a stub that accepts connections on the manager's socket. */
 const launcher: ManagerLauncher = {
   launch: async () => {
     await launching;

@@ -14,12 +14,12 @@ import type { ManagerLauncher } from './manager-launcher.ts';
 import { formatRecord, isProcessAlive, parseRecord, type ProcessRecord } from './process-record.ts';
 import type { ServiceUser } from './service-user.ts';
 
-/** How the manager begins when it has no state on disk. */
+/** The startup mode of the manager. */
 export type ManagerOrigin =
   | { readonly kind: 'bootstrap' }
-  /** With its own state, as the only manager that is left. */
+  /** From its existing state, as the only manager. */
   | { readonly kind: 'force' }
-  /** With a backup, which it is given over its socket. */
+  /** From a backup that it receives on its socket. */
   | { readonly kind: 'restore' }
   | { readonly kind: 'join'; readonly managers: readonly string[] }
   | { readonly kind: 'run' };
@@ -29,7 +29,7 @@ export interface ManagerProcessOptions {
   readonly runRoot: string;
   readonly hostname: string;
   readonly program: string;
-  /** Of the program that is installed. */
+  /** The installed version. */
   readonly version: string;
   readonly launcher: ManagerLauncher;
   readonly consoleDir: string | undefined;
@@ -61,24 +61,25 @@ const ORIGIN_FLAGS: Readonly<Record<ManagerOrigin['kind'], readonly string[]>> =
 
 const RESTART_DELAY_MIN_MS = 200;
 const RESTART_DELAY_MAX_MS = 10_000;
-/** A manager that ran this long is taken as healthy: the next restart is quick again. */
+/** After this uptime the manager counts as healthy, and the restart backoff resets. */
 const HEALTHY_AFTER_MS = 10_000;
 const STOP_GRACE_MS = 15_000;
-/** A manager that ended so often before it answered once will not start by waiting. */
+/** Startup counts as failed after this many consecutive early exits. */
 const FAILED_STARTS_MAX = 3;
 const WATCH_MS = 250;
 
 /**
- * Keeps the manager process of this host running. It outlives swarmd: a new swarmd finds it by the pid file.
+ * Supervises the manager process of this host. The process outlives swarmd, and the next swarmd adopts it through the
+ * PID file.
  */
 export class ManagerProcess {
   readonly #options: ManagerProcessOptions;
   #wanted: Wanted | undefined;
   #loop: Promise<void> | undefined;
   #record: ProcessRecord | undefined;
-  /** The start under way; systemd takes its time. */
+  /** The launch in progress, which can be slow under systemd. */
   #launching: Promise<ProcessRecord> | undefined;
-  /** Ends in a row, each soon after its start. */
+  /** Number of consecutive early exits. */
   #failedStarts = 0;
   #isReplaced = false;
   #installed: ManagerBuild | undefined;
@@ -95,7 +96,10 @@ export class ManagerProcess {
     return join(this.#options.runRoot, 'manager');
   }
 
-  /** Whether the manager waits for the unlock key; it says so by a file, for a swarmd that is started meanwhile. */
+  /**
+   * Whether the manager is waiting for the unlock key. It creates a marker file, so the state survives a swarmd
+   * restart.
+   */
   get isLocked(): boolean {
     return existsSync(join(this.#folder, 'locked'));
   }
@@ -104,17 +108,17 @@ export class ManagerProcess {
     return join(this.#folder, 'manager.pid');
   }
 
-  /** Beside the manager's folder, which is the manager's own. */
+  /** Outside the manager's directory, which the manager can write to. */
   get #buildFile(): string {
     return join(this.#options.runRoot, 'manager.build');
   }
 
-  /** Of the manager that runs; undefined when none does, or when an older swarmd has started it. */
+  /** Undefined if no manager is running, or if an older swarmd started it. */
   get runningBuild(): ManagerBuild | undefined {
     return this.#record === undefined ? undefined : readBuild(this.#buildFile, this.#record);
   }
 
-  /** Whether a manager runs that was made of another program than the one that is installed. */
+  /** Whether the running manager differs from the installed build. */
   get isOutdated(): boolean {
     const { program, version } = this.#options;
     this.#installed ??= installedBuild(program, version);
@@ -126,7 +130,7 @@ export class ManagerProcess {
     );
   }
 
-  /** Ends the manager that runs, which hands leadership over, and starts the installed one. */
+  /** Stops the running manager, which transfers leadership, and starts the installed one. */
   async replace(readyTimeoutMs: number): Promise<void> {
     const record = this.#record;
     if (record !== undefined && this.isWanted) {
@@ -137,7 +141,7 @@ export class ManagerProcess {
     }
   }
 
-  /** Waits until another process runs in place of one that has ended. */
+  /** Waits until the exited process has been replaced. */
   async #followed(record: ProcessRecord): Promise<void> {
     while (this.isWanted && this.#record === record) {
       await delay(25);
@@ -148,14 +152,14 @@ export class ManagerProcess {
     return this.#wanted !== undefined;
   }
 
-  /** Starts the manager, or takes over the one that runs; from then on it is restarted whenever it ends. */
+  /** Starts or adopts the manager, and restarts it whenever it exits. */
   start(place: ManagerPlace, origin: ManagerOrigin): void {
     this.#wanted = { place, origin };
     this.#failedStarts = 0;
     this.#loop ??= this.#keepRunning();
   }
 
-  /** From the next start on the manager goes on with what is on its disk. */
+  /** Makes later restarts resume from the state on disk. */
   settled(): void {
     if (this.#wanted !== undefined) {
       this.#wanted.origin = { kind: 'run' };
@@ -164,8 +168,8 @@ export class ManagerProcess {
 
   /**
    * Waits until the manager accepts connections on its socket.
-   * @throws SwarmError with the manager's own words: `failed_precondition` when it ends again and again,
-   *   `deadline_exceeded` when it is too slow.
+   * @throws SwarmError with the manager's last error: `failed_precondition` on a crash loop, `deadline_exceeded` on
+   * timeout.
    */
   async waitReady(timeoutMs: number): Promise<void> {
     const end = performance.now() + timeoutMs;
@@ -181,7 +185,7 @@ export class ManagerProcess {
     }
   }
 
-  /** @throws SwarmError `failed_precondition` with the reason when the manager ends again and again. */
+  /** @throws SwarmError `failed_precondition` with the reason if the manager is in a crash loop. */
   async assertStarts(): Promise<void> {
     if (this.#failedStarts >= FAILED_STARTS_MAX) {
       const { dataRoot, runRoot, user } = this.#options;
@@ -194,12 +198,12 @@ export class ManagerProcess {
     }
   }
 
-  /** What the manager said last, for error messages. */
+  /** Returns the manager's last error or log line. */
   lastLogLine(): Promise<string> {
     return this.#options.launcher.lastWords();
   }
 
-  /** Ends the manager and no longer restarts it. */
+  /** Stops the manager and its supervision. */
   async stop(): Promise<void> {
     this.#wanted = undefined;
     const record = (await this.#launching) ?? this.#record ?? this.#adopt();
@@ -212,7 +216,10 @@ export class ManagerProcess {
     rmSync(this.socketPath, { force: true });
   }
 
-  /** Lets the manager run on without this swarmd. One that is just being started is there for the next. */
+  /**
+   * Stops supervising and leaves the manager running. Waits for a launch in progress, so that the next swarmd can adopt
+   * it.
+   */
   async detach(): Promise<void> {
     this.#wanted = undefined;
     await this.#launching;
@@ -299,7 +306,7 @@ export class ManagerProcess {
     });
     writeFileSync(`${this.#pidFile}.new`, formatRecord(record));
     renameSync(`${this.#pidFile}.new`, this.#pidFile);
-    // An upgrade may have put another one there since this swarmd began.
+    // An upgrade may have replaced the program since swarmd started.
     this.#installed = installedBuild(program, version);
     writeBuild(this.#buildFile, this.#installed, record);
     return record;

@@ -6,7 +6,7 @@ import type { ManagerOrigin } from './manager-process.ts';
 
 const PORT = /:(\d+)$/;
 
-/** Address of this host's own manager, for its worker. */
+/** Returns the address of the local manager. */
 export function ownManagerAddress({
   advertiseAddr,
   listenAddr,
@@ -15,8 +15,8 @@ export function ownManagerAddress({
 }
 
 /**
- * The state of a manager host that goes on as the only manager.
- * @throws SwarmError `failed_precondition` on a worker, which has nothing to go on from.
+ * Returns the state for `--force-new-cluster`, with this node as the only manager.
+ * @throws SwarmError `failed_precondition` on a worker, which has no cluster state.
  */
 export function soleManagerState(state: MembershipState, addresses: Partial<NodeAddresses>): MembershipState {
   if (state.role !== 'manager') {
@@ -29,7 +29,7 @@ export function soleManagerState(state: MembershipState, addresses: Partial<Node
   return { ...next, managers: [{ nodeId: state.nodeId, addr: ownManagerAddress(next) }] };
 }
 
-/** How the manager of this host has to be started. */
+/** Returns the startup mode of the local manager. */
 export function originOf({ managerOrigin }: MembershipState): ManagerOrigin {
   if (managerOrigin === undefined) {
     return { kind: 'run' };
@@ -37,7 +37,7 @@ export function originOf({ managerOrigin }: MembershipState): ManagerOrigin {
   return managerOrigin.kind === 'join' ? { kind: 'join', managers: managerOrigin.addrs } : managerOrigin;
 }
 
-/** The state of a manager that goes on as a worker. */
+/** Returns the state after a demotion to worker. */
 export function formerManagerState(state: MembershipState): MembershipState {
   const { managerOrigin: _gone, ...rest } = state;
   return {

@@ -1,6 +1,6 @@
-/** How long one manager has for its restart: it is back after seconds, and clocks of hosts differ by less. */
+/** The time slot for one manager restart. It exceeds both the restart time and the expected clock skew. */
 export const TURN_MS = 30_000;
-/** Only early in its turn a restart begins, so that it is over before the next manager's turn. */
+/** A restart begins only this early in its slot, so that it completes before the next slot. */
 const BEGIN_MS = 10_000;
 
 export interface KnownManager {
@@ -12,13 +12,13 @@ export interface KnownManager {
 export interface Cluster {
   readonly self: string;
   readonly managers: readonly KnownManager[];
-  /** Managers need a key after each restart. */
+  /** Autolock is enabled, so a restarted manager needs the unlock key. */
   readonly isLocked: boolean;
-  /** While the whole cluster is upgraded: whether its leader has ordered this node's installation. */
+  /** Set during a cluster upgrade: whether the leader has ordered this node to install. */
   readonly isOrdered?: boolean | undefined;
 }
 
-/** Whether a manager may be replaced now; else what it waits for, and how long until that is worth another look. */
+/** Either restart now, or wait for `reason` and check again after `waitMs`. */
 export type Turn =
   | { readonly kind: 'now' }
   | { readonly kind: 'wait'; readonly reason: string; readonly waitMs: number };
@@ -26,8 +26,8 @@ export type Turn =
 const LOOK_AGAIN_MS = 5_000;
 
 /**
- * Managers are replaced one after the other, however many hosts were upgraded at once: each has its turn by the clock, in
- * the order of their ids, and uses it only while all others are there.
+ * Schedules a rolling restart without coordination. Each manager has a wall-clock slot, in order of node ID, and uses
+ * it only while all others are reachable.
  */
 export function turnOf({ self, managers, isLocked, isOrdered }: Cluster, nowMs: number): Turn {
   if (isLocked) {

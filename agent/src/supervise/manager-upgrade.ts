@@ -8,17 +8,17 @@ import { turnOf, type Cluster } from './manager-turn.ts';
 const ASK_AGAIN_MS = 5_000;
 
 export interface ManagerUpgradePorts {
-  /** Whether the manager that runs is of another build than the one that is installed. */
+  /** Whether the running manager differs from the installed build. */
   readonly isOutdated: () => boolean;
-  /** What the leader knows; fails while there is none. */
+  /** Fetches the cluster state from the leader. Rejects while there is none. */
   readonly cluster: () => Promise<Cluster>;
-  /** Ends the manager, which hands leadership over, and starts the installed one. */
+  /** Stops the manager, which transfers leadership, and starts the installed one. */
   readonly replace: () => Promise<void>;
   readonly nowMs: () => number;
   readonly log: Pick<Logger, 'info' | 'warn'>;
 }
 
-/** After an upgrade: replaces the manager that still runs the old program, as soon as the cluster can spare it. */
+/** Restarts an outdated manager after an upgrade, as soon as that is safe for the cluster. */
 export class ManagerUpgrade {
   readonly #ports: ManagerUpgradePorts;
   readonly #stopped = new AbortController();
@@ -28,7 +28,7 @@ export class ManagerUpgrade {
     this.#ports = ports;
   }
 
-  /** For `systemctl status`; empty when nothing is to be replaced. */
+  /** Shown in `systemctl status`. Empty if no restart is pending. */
   get waitsFor(): string {
     return this.#waitsFor;
   }
@@ -37,7 +37,7 @@ export class ManagerUpgrade {
     this.#stopped.abort();
   }
 
-  /** Ends when the installed manager runs. */
+  /** Resolves when the installed build is running. */
   async run(): Promise<void> {
     const { isOutdated, log } = this.#ports;
     const { signal } = this.#stopped;
@@ -57,7 +57,7 @@ export class ManagerUpgrade {
   async #step(): Promise<number> {
     const { cluster, nowMs, replace } = this.#ports;
     const known = await cluster();
-    // Asked after the answer: a slow one must not let it begin behind its turn.
+    // Read the clock after the response, so that a slow response cannot start a restart outside its slot.
     const turn = turnOf(known, nowMs());
     if (turn.kind === 'wait') {
       this.#waitFor(turn.reason);

@@ -5,7 +5,7 @@ function inDockersWords(sentence: string, dockerStatus: number): SwarmError {
   return new SwarmError('failed_precondition', sentence, { details: { dockerStatus } });
 }
 
-/** Refusals of membership changes, in Docker's words and with its status. */
+/** Errors of membership changes, with Docker's messages and status codes. */
 export const MEMBERSHIP_ERRORS = {
   outside: () => inDockersWords('This node is not part of a swarm', 503),
   inside: () =>

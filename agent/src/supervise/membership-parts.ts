@@ -9,12 +9,12 @@ import type { Worker } from '../worker/worker.ts';
 import type { AnnouncementTargets } from './address-announcer.ts';
 import type { ManagerProcess } from './manager-process.ts';
 
-/** What the membership steers. */
+/** Dependencies of `SwarmMembership`. */
 export interface MembershipParts {
   readonly identity: IdentityStore;
-  /** Undefined where no manager program is installed: this host can only be a worker. */
+  /** Undefined if no manager is installed. The host can then only be a worker. */
   readonly manager: ManagerProcess | undefined;
-  /** Makes the worker of the swarm this node is in; called once for each membership. */
+  /** Creates the worker. Called once each time the node becomes a cluster member. */
   readonly newWorker: (callbacks: WorkerCallbacks) => Worker;
   readonly dataRoot: string;
   readonly raftDir: string;

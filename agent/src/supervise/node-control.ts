@@ -1,18 +1,18 @@
 import type { Readable } from 'node:stream';
 
-/** Life of this node in a swarm, as Docker names it. */
+/** Docker's `LocalNodeState`. */
 export type LocalNodeState = 'inactive' | 'pending' | 'active' | 'error' | 'locked';
 
-/** What this host knows of its own place in a swarm, without asking anyone. */
+/** The membership of this host, from local state only. */
 export interface NodeControlInfo {
   readonly state: LocalNodeState;
   /** Empty outside a swarm. */
   readonly nodeId: string;
-  /** Address other nodes reach this one by; empty outside a swarm. */
+  /** The advertised address. Empty outside a swarm. */
   readonly nodeAddr: string;
-  /** Whether this node's manager can be asked about the cluster. */
+  /** Whether this node runs a manager that can serve cluster requests. */
   readonly isManager: boolean;
-  /** Why the state is `error`, else empty. */
+  /** The reason for the `error` state, otherwise empty. */
   readonly error: string;
   /** Whether the node has a session with the leader. */
   readonly isConnected?: boolean;
@@ -30,7 +30,7 @@ export interface SwarmInitOptions {
   readonly subnetPrefixLength?: number;
 }
 
-/** A backup of a cluster that is to be restored. */
+/** A cluster backup to restore. */
 export interface BackupSource {
   readonly file: Readable;
   readonly passphrase: string;
@@ -47,14 +47,14 @@ export interface SwarmJoinOptions {
 }
 
 /**
- * Makes this host a member of a swarm and takes it out again. Errors are `SwarmError`s whose message is for people:
- * a wrong token, an address nobody answers on, the last manager that must be forced.
+ * Controls the cluster membership of this host. Methods throw `SwarmError` with a message for users, for example for an
+ * invalid token or an unreachable manager.
  */
 export interface NodeControl {
   info(): Promise<NodeControlInfo>;
-  /** Answers this node's id. */
+  /** Returns this node's ID. */
   init(options: SwarmInitOptions): Promise<string>;
-  /** Begins the cluster of a backup on this host, which is in none; answers this node's id. */
+  /** Restores a cluster from a backup on a host that is not in one. Returns this node's ID. */
   restore(options: SwarmInitOptions, backup: BackupSource): Promise<string>;
   join(options: SwarmJoinOptions): Promise<void>;
   leave(options: { readonly force: boolean }): Promise<void>;

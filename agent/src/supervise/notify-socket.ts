@@ -7,14 +7,14 @@ const SOCK_CLOEXEC = 0o2000000;
 const MSG_DONTWAIT = 0x40;
 const PATH_BYTES_MAX = 107;
 
-/** The address of a unix socket as the kernel takes it; a name that begins with `@` is in the abstract namespace. */
+/** Encodes a `sockaddr_un`. A name that starts with `@` is in the abstract namespace. */
 export function unixAddress(name: string): Buffer {
   const path = Buffer.from(name);
   if (path.length === 0 || path.length > PATH_BYTES_MAX) {
     throw new RangeError(`a unix socket's name has 1 to ${String(PATH_BYTES_MAX)} bytes`);
   }
   const isAbstract = name.startsWith('@');
-  // A path ends with a zero byte; an abstract name begins with one and has exactly its length.
+  // A path is NUL-terminated. An abstract name starts with NUL and has no terminator.
   const address = Buffer.alloc(2 + path.length + (isAbstract ? 0 : 1));
   address.writeUInt16LE(AF_UNIX, 0);
   path.copy(address, 2);
@@ -24,7 +24,7 @@ export function unixAddress(name: string): Buffer {
   return address;
 }
 
-/** One datagram to a unix socket, which Node cannot send. False when nobody takes it. */
+/** Sends a datagram to a Unix socket, which Node.js does not support. Returns false on failure. */
 export function sendDatagram(name: string, text: string): boolean {
   const fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (fd < 0) {

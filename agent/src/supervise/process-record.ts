@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 import { parseProcStat } from '@skep/kernel';
 
-/** A process that can be told from a later one with the same pid, by its start time. */
+/** Identifies a process by PID and start time, which guards against PID reuse. */
 export interface ProcessRecord {
   readonly pid: number;
   readonly startTicks: string;
@@ -25,7 +25,7 @@ export function isProcessAlive({ pid, startTicks }: ProcessRecord): boolean {
   return startTicks !== '' && startTicksOf(pid) === startTicks;
 }
 
-/** The form in pid files: `<pid> <start ticks>`. */
+/** Formats a PID file: `<pid> <start ticks>`. */
 export function formatRecord({ pid, startTicks }: ProcessRecord): string {
   return `${String(pid)} ${startTicks}\n`;
 }

@@ -5,8 +5,8 @@ import { RAFT_FILE, RemovalMark } from '@skep/wire';
 import type { Logger } from 'pino';
 
 /**
- * Takes the log away from a host that is no manager any more. That of the last leader of managers that were left behind may
- * hold changes which the cluster never heard of: it is kept beside, and its new place answered. Any other is a copy.
+ * Removes the Raft log of a demoted manager. If the cluster continued without this manager while it was the last
+ * leader, its log may hold unreplicated changes, so it is renamed instead.
  */
 export async function putAwayLog(raftDir: string, log: Pick<Logger, 'warn'>): Promise<void> {
   const kept = `${raftDir}.left-behind`;

@@ -17,7 +17,7 @@ import {
   until,
 } from './testing/installed-host.ts';
 
-/** The virtual machine runs this file a second time after the reboot that it asks for. */
+/** The virtual machine runs this file again after the reboot that it requests. */
 const { SKEP_BOOT: boot, SKEP_AFTER_REBOOT: afterReboot } = process.env;
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const LEFT_AT = '/var/lib/skep-test-left-at';
@@ -28,7 +28,7 @@ if (obstacle !== undefined && boot !== '2') {
   process.stderr.write(`reboot.itest.ts is not run: ${obstacle}\n`);
 }
 
-/** Names of the containers that run and belong to no service. */
+/** Returns the names of the running standalone containers. */
 async function running(): Promise<readonly string[]> {
   const names = await docker('ps', '--format', '{{.Names}}');
   return names
@@ -44,12 +44,12 @@ async function answers(): Promise<boolean> {
   return (await response.text()) === 'hello\n';
 }
 
-/** Says goodbye on its volume when it gets its own signal, and needs a while for that. */
+/** A workload that needs 12 s after its stop signal to write a file to its volume. */
 const DATABASE = 'trap "sleep 12; echo flushed > /data/goodbye; exit" USR1; while :; do sleep 0.2; done';
 
 describe.skipIf(obstacle !== undefined || boot !== '1')('before a reboot', () => {
   test('a host has containers of all kinds, and is the manager of a swarm', async () => {
-    // Kept for the second part.
+    // A persistent journal, for the tests after the reboot.
     mkdirSync('/var/log/journal', { recursive: true });
     await systemctl('restart', 'systemd-journald.service');
     await install('');
@@ -57,7 +57,7 @@ describe.skipIf(obstacle !== undefined || boot !== '1')('before a reboot', () =>
       ...['run', '-d', '--name', 'database', '--restart', 'unless-stopped', '-v', 'data:/data'],
       ...['--stop-signal', 'USR1', '--stop-timeout', '60', 'busybox', 'sh', '-c', DATABASE],
     );
-    // The first process of a container hears only signals that it has a handler for.
+    // PID 1 of a container ignores signals that it has no handler for.
     await docker('run', '-d', '--name', 'deaf', '--restart', 'always', 'busybox', 'sleep', '1000000');
     await docker(
       'run',

@@ -3,12 +3,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { listening } from './held-socket.ts';
 
-/** Who waits is there already; who comes later starts swarmd anew. */
+/** Long enough to drain the backlog. A later connection activates swarmd again. */
 const REFUSE_MS = 300;
 
 /**
- * Tells everybody who waits at a socket that systemd holds why nobody will serve them. They would wait for ever
- * otherwise, and systemd start swarmd again and again for them.
+ * Responds with 503 to the connections queued on activated sockets. Otherwise they would hang, and systemd would keep
+ * restarting swarmd for them.
  */
 export async function refuseWaiting(
   places: readonly ({ readonly fd: number } | { readonly path: string })[],
@@ -19,7 +19,7 @@ export async function refuseWaiting(
     createServer((request, response) => {
       request.resume();
       response.writeHead(503, { 'content-type': 'application/json', connection: 'close' });
-      // For Docker's clients `message`, for others `detail`.
+      // Docker clients read `message`, and others read `detail`.
       response.end(
         JSON.stringify({ message: reason, title: 'swarmd cannot start', status: 503, detail: reason }),
       );

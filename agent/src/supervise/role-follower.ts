@@ -11,11 +11,11 @@ export interface RoleFollowerPorts {
   readonly log: Logger;
   /** Undefined outside a swarm. */
   role(): NodeRole | undefined;
-  /** Gets a new certificate and becomes what it says; answers that. */
+  /** Renews the certificate, switches to the role in it, and returns that role. */
   take(): Promise<NodeRole>;
 }
 
-/** Follows the role that the managers want for this node, again and again until it has it. */
+/** Reconciles this node's role with the desired role, and retries until they match. */
 export class RoleFollower {
   readonly #ports: RoleFollowerPorts;
   #wanted: NodeRole | undefined;

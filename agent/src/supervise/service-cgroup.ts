@@ -9,27 +9,29 @@ import { errorMessage } from '@skep/kernel';
 
 import { parseMemberships, type CgroupHost } from '../engine/runtime/cgroup-host.ts';
 
-/** Below the containers' cgroup. It never has groups of its own: in version 2 only such a one may hold processes. */
+/**
+ * The target cgroup, under the container cgroup parent. It must stay a leaf: on cgroup v2 only leaves can hold
+ * processes.
+ */
 const NAME = 'monitors';
 const MONITOR = 'conmon';
-/** Several containers often start at once, and moving many processes costs hardly more than moving one. */
+/** Debounce delay. Containers often start together, and moving many processes costs about as much as moving one. */
 const PAUSE_MS = 200;
 
-/** One cgroup of a service, and where what outlives the service goes. */
+/** A cgroup of the service, and the target for processes that must outlive the service. */
 export interface Exit {
   readonly from: string;
   readonly to: string;
 }
 
-/** A process, as far as it matters where it belongs. */
 export interface ProcessFacts {
   readonly name: string;
   readonly parent: number;
 }
 
 /**
- * Of every hierarchy in which this process is in a service's cgroup: that one, and the one for what outlives the service.
- * `membership` is the text of /proc/self/cgroup.
+ * Returns a move for each hierarchy in which this process is in a service cgroup. `membership` is the content of
+ * /proc/self/cgroup.
  */
 export function exitsOf(host: CgroupHost, membership: string, cgroupParent: string): readonly Exit[] {
   return parseMemberships(membership).flatMap(({ controllers, path }) => {
@@ -43,8 +45,8 @@ export function exitsOf(host: CgroupHost, membership: string, cgroupParent: stri
 }
 
 /**
- * The processes that watch containers. What they start is left alone: the runtime is about to put it into the cgroup of
- * its container.
+ * Returns the conmon processes among `pids`. Their children are skipped, because the runtime is about to move them to
+ * the container's cgroup.
  */
 export function monitorsAmong(
   pids: readonly number[],
@@ -57,8 +59,8 @@ export function monitorsAmong(
 }
 
 /**
- * Takes the monitors of containers out of the cgroup that systemd made for swarmd, and ends as a whole. The kernel lets
- * no program start anywhere while it moves one, for milliseconds: that happens after a start and never within it.
+ * Moves container monitors out of swarmd's service cgroup, which systemd kills on stop. A move blocks process creation
+ * on the host for milliseconds, so it runs after a container start, not during it.
  */
 export class ServiceCgroup {
   readonly #exits: readonly Exit[];
@@ -71,7 +73,7 @@ export class ServiceCgroup {
     this.#log = log;
   }
 
-  /** A container has started. */
+  /** Schedules a move after a container has started. */
   noticeStart(): void {
     if (this.#exits.length > 0 && this.#timer === undefined) {
       this.#timer = setTimeout(() => {
@@ -86,7 +88,7 @@ export class ServiceCgroup {
     return this.#moving.run(() => this.#clear());
   }
 
-  /** Moves the last ones. The cgroup goes when there is nothing in it. */
+  /** Moves the remaining monitors, and removes the target cgroup if it is empty. */
   async close(): Promise<void> {
     clearTimeout(this.#timer);
     await this.clear();
@@ -94,7 +96,7 @@ export class ServiceCgroup {
       try {
         rmdirSync(to);
       } catch {
-        // Containers run on.
+        // Containers are still running.
       }
     }
   }
@@ -125,7 +127,7 @@ export class ServiceCgroup {
 
 function makeGroup(directory: string): void {
   mkdirSync(directory, { recursive: true });
-  // In version 1 the group of processors starts without any, and takes nobody then.
+  // On cgroup v1 a new cpuset is empty, and accepts no processes until it has CPUs and memory nodes.
   for (const file of ['cpuset.cpus', 'cpuset.mems']) {
     for (const group of [join(directory, '..'), directory]) {
       copyFromAbove(group, file);
@@ -139,7 +141,7 @@ function copyFromAbove(group: string, file: string): void {
       writeFileSync(join(group, file), readFileSync(join(group, '..', file), 'utf8'));
     }
   } catch {
-    // Another hierarchy, or version 2, where an empty one means that of the group above.
+    // Not the cpuset hierarchy, or cgroup v2, where an empty value inherits from the parent.
   }
 }
 

@@ -2,17 +2,14 @@ import { sendDatagram } from './notify-socket.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Lines of one status are one line: what comes behind would be taken for another message. */
+/** A newline in a status would start another sd_notify assignment. */
 const oneLine = (text: string): string => text.replace(/\s*\n\s*/g, ' ');
 
-/**
- * What systemd is told of this service (sd_notify(3)): that it is ready, what it does, that it lives. Without systemd
- * nobody is told anything.
- */
+/** Reports readiness, status and watchdog keep-alives to systemd (sd_notify(3)). Does nothing without systemd. */
 export class ServiceManager {
   readonly #send: ((text: string) => void) | undefined;
   #status = '';
-  /** How long the service may be silent before it is ended and started anew; undefined: as long as it likes. */
+  /** The watchdog timeout, or undefined if the watchdog is disabled. */
   readonly watchdogMs: number | undefined;
 
   constructor(send?: (text: string) => void, watchdogMs?: number) {
@@ -28,7 +25,7 @@ export class ServiceManager {
     return new ServiceManager((text) => sendDatagram(socket, text), watchdogOf(environment, pid));
   }
 
-  /** Whether anybody hears what is told. */
+  /** Whether systemd receives the notifications. */
   get isThere(): boolean {
     return this.#send !== undefined;
   }
@@ -49,7 +46,7 @@ export class ServiceManager {
     this.#send?.('STOPPING=1');
   }
 
-  /** Asks for more time for what the service does just now: to start, or to stop. */
+  /** Extends the timeout of the start or stop in progress. */
   extendTimeout(ms: number): void {
     this.#send?.(`EXTEND_TIMEOUT_USEC=${String(ms * 1000)}`);
   }
@@ -65,7 +62,7 @@ function watchdogOf(environment: Environment, pid: number): number | undefined {
   return us > 0 && (owner === '' || owner === String(pid)) ? us / 1000 : undefined;
 }
 
-/** Whether this very process is what systemd started as a service, and not something that the service started. */
+/** Whether this process is the main process of a systemd service, and not a child of one. */
 export function isMainProcess(environment: Environment, pid: number): boolean {
   return ['SYSTEMD_EXEC_PID', 'WATCHDOG_PID', 'LISTEN_PID'].some((name) => environment[name] === String(pid));
 }

@@ -10,8 +10,8 @@ export interface ServiceUser {
 }
 
 /**
- * An unprivileged user, made as a system user when it does not exist (PostgreSQL refuses to run without an entry in
- * /etc/passwd). `purpose` ends the sentence of an error.
+ * Returns an unprivileged user, and creates it as a system user if needed (PostgreSQL requires an entry in
+ * /etc/passwd). `purpose` is used in the error message.
  */
 export function ensureServiceUser(name: string, purpose: string): ServiceUser {
   const existing = findUser(name);

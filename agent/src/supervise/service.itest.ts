@@ -70,7 +70,7 @@ test.skipIf(!existsSync(ACTIVATE))(
     try {
       await until('the sockets', () => existsSync(local));
       const { ino } = statSync(docker);
-      // Nobody serves it yet: the question starts swarmd, and waits for it.
+      // The first request activates swarmd and waits for it.
       await answers(docker, '/_ping');
       await answers(local, '/local/v1/info');
       await until('its status', () => {
@@ -94,7 +94,7 @@ test.skipIf(!existsSync(ACTIVATE))(
   },
 );
 
-/** Says goodbye on its volume when it gets its own signal, and ends well. */
+/** A workload that writes a file to its volume on its stop signal, then exits cleanly. */
 const DATABASE = 'trap "sleep 0.5; echo flushed > /data/goodbye; exit" USR1; while :; do sleep 0.05; done';
 
 test('containers end in order when systemd ends the host, and run again at the next start', async () => {
@@ -119,7 +119,7 @@ test('containers end in order when systemd ends the host, and run again at the n
       expect.arrayContaining(['STOPPING=1', 'EXTEND_TIMEOUT_USEC=30000000', 'WATCHDOG=1']),
     );
     await host.startDaemon();
-    // One that is about to be started again is listed too.
+    // Without the status filter, a restarting container is listed too.
     const running = ['ps', '-q', '--filter', 'name=database', '--filter', 'status=running'];
     await until('the database', async () => (await host.ok(...running)) !== '');
     expect(await host.ok('exec', 'database', 'cat', '/data/goodbye')).toBe('flushed');
@@ -141,7 +141,7 @@ test('what watches containers leaves the cgroup of the service, and nothing else
   mkdirSync(from);
   copyFileSync('/bin/sleep', join(folder, 'conmon'));
   const programs = [join(folder, 'conmon'), '/bin/sleep'].map((program) => {
-    // Node's copy of a program keeps its rights to be run.
+    // copyFileSync preserves the execute permission.
     const child = spawn(program, ['1000'], { stdio: 'ignore' });
     writeFileSync(join(from, 'cgroup.procs'), String(child.pid));
     return child;

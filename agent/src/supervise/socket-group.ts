@@ -1,10 +1,10 @@
 import { SwarmError } from '@skep/kernel';
 
 /**
- * The id of the group that may use the sockets, out of the text of /etc/group; root's without a name. That of the manager
- * is passed over with a warning: whoever opens the sockets is root, and the manager faces the network. It is no error,
- * since hosts were started with it.
- * @throws SwarmError `invalid_argument` for a group that does not exist.
+ * Returns the GID for the API sockets from the content of /etc/group, or 0 without a name. A group that contains the
+ * manager is ignored: socket access is root access, and the manager faces the network. This is only a warning, because
+ * existing hosts use that setting.
+ * @throws SwarmError `invalid_argument` if the group does not exist.
  */
 export function socketGroupId(
   name: string | undefined,

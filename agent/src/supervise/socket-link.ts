@@ -1,7 +1,7 @@
 import { lstatSync, mkdirSync, readlinkSync, symlinkSync, unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-/** Makes a socket reachable at a second path. False when something else is there: another engine's socket stays. */
+/** Creates a symlink to a socket. Returns false if the path is taken, for example by another engine's socket. */
 export function linkSocket(link: string, socket: string): boolean {
   if (lstatSync(link, { throwIfNoEntry: false }) !== undefined) {
     return isLinkTo(link, socket);
@@ -11,7 +11,7 @@ export function linkSocket(link: string, socket: string): boolean {
   return true;
 }
 
-/** Takes away what {@link linkSocket} made, and nothing else. */
+/** Removes the link only if it points to `socket`. */
 export function unlinkSocket(link: string, socket: string): void {
   if (isLinkTo(link, socket)) {
     unlinkSync(link);
@@ -27,8 +27,8 @@ function isLinkTo(link: string, socket: string): boolean {
 const USUAL_SOCKET = '/var/run/docker.sock';
 
 /**
- * Makes the Docker API reachable where the setting `docker-socket` wants it. For `auto` that is the usual place, which is
- * left to Docker where it is installed. Answers the link; a warning when a place that somebody named is taken.
+ * Applies the `docker-socket` setting. `auto` uses Docker's default path unless Docker is installed. Returns the link,
+ * or a warning if an explicit path is taken.
  */
 export function offerSocket(
   setting: string | undefined,

@@ -1,6 +1,6 @@
 import { sendRequest } from '@skep/io/http';
 
-/** Whether the server behind a unix socket answers at all. */
+/** Sends an HTTP request to a Unix socket. Rejects on a connection error or a 5xx status. */
 export async function answers(socketPath: string, path: string): Promise<void> {
   const { statusCode = 500 } = (await sendRequest({ socketPath, path })).resume();
   if (statusCode >= 500) {

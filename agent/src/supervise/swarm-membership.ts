@@ -34,17 +34,14 @@ import { waitForSession } from './wait-for-session.ts';
 const MANAGER_READY_TIMEOUT_MS = 60_000;
 const LEAVE_TIMEOUT_MS = 3_000;
 
-/**
- * This host's place in a swarm: makes one, joins one, leaves it, follows the role the managers give it (certificate,
- * manager process), and renews its certificate at half its life.
- */
+/** Manages the cluster membership of this host: init, join, leave, promotion and demotion, and certificate renewal. */
 export class SwarmMembership implements NodeControl {
   readonly #parts: MembershipParts;
   readonly #log: Logger;
   #state: MembershipState | undefined;
   #worker: Worker | undefined;
   #addressChange: AddressChange | undefined;
-  /** One change of membership at a time. */
+  /** Only one membership change runs at a time. */
   #isChanging = false;
   #error = '';
   readonly #certificate: CertificateKeeper;
@@ -66,7 +63,7 @@ export class SwarmMembership implements NodeControl {
     });
   }
 
-  /** Goes on where an earlier swarmd stopped. */
+  /** Resumes from the stored state. */
   async start(): Promise<void> {
     const { identity } = this.#parts;
     await identity.finishTls();
@@ -83,7 +80,7 @@ export class SwarmMembership implements NodeControl {
       return;
     }
     if (this.#state.nodeId === '') {
-      // swarmd ended in the middle of init: the manager knows how far it got.
+      // An init was interrupted. The manager's state records how far it got.
       await this.#finishInit(this.#state).catch((error: unknown) => {
         this.#error = errorMessage(error);
         this.#log.error({ err: this.#error }, 'failed to complete an interrupted init');
@@ -96,7 +93,9 @@ export class SwarmMembership implements NodeControl {
     await this.#startWorker();
   }
 
-  /** Lets go: containers and manager run on. With `isBack` the managers are told that this agent is only restarted. */
+  /**
+   * Stops, leaving containers and the manager running. `isBack` notifies the leader that the agent is only restarting.
+   */
   async stop(options: { readonly isBack?: boolean } = {}): Promise<void> {
     this.#certificate.stop();
     this.#addressChange?.stop();
@@ -127,7 +126,7 @@ export class SwarmMembership implements NodeControl {
   }
 
   async init(options: SwarmInitOptions): Promise<string> {
-    // Outside a swarm there is nothing to force: as in Docker, it is an init like any other.
+    // Outside a swarm, `forceNewCluster` is a normal init, as in Docker.
     return options.forceNewCluster === true && this.#state !== undefined
       ? this.#exclusively(() => this.#forceNewCluster(options, this.#current()))
       : this.#change(() => this.#begin(options, undefined));
@@ -137,7 +136,7 @@ export class SwarmMembership implements NodeControl {
     return this.#change(() => this.#begin(options, backup));
   }
 
-  /** Begins a cluster with this host as its first manager: a new one, or that of a backup. */
+  /** Creates a cluster, or restores one from a backup, with this host as its first manager. */
   async #begin(options: SwarmInitOptions, backup: BackupSource | undefined): Promise<string> {
     this.#requireManager();
     const addresses = this.#addresses(options);
@@ -180,7 +179,7 @@ export class SwarmMembership implements NodeControl {
     });
   }
 
-  /** This manager goes on without the others, whose state is lost or out of reach for good. */
+  /** Disaster recovery: continues as the only manager after the others are permanently lost. */
   async #forceNewCluster(options: SwarmInitOptions, state: MembershipState): Promise<string> {
     const manager = this.#requireManager();
     const { identity } = this.#parts;
@@ -276,7 +275,7 @@ export class SwarmMembership implements NodeControl {
     }
   }
 
-  /** Runs a change that begins outside a swarm. */
+  /** Runs a change that requires the host to be outside a swarm. */
   async #change<T>(action: () => Promise<T>): Promise<T> {
     if (this.#state !== undefined) {
       throw MEMBERSHIP_ERRORS.inside();
@@ -320,7 +319,7 @@ export class SwarmMembership implements NodeControl {
     this.#requireManager().start(state, originOf(state));
   }
 
-  /** Waits for the new cluster's identity, which the manager makes, and becomes its first node. */
+  /** Waits for the manager to issue the first node identity, then starts the worker with it. */
   async #finishInit(state: MembershipState): Promise<string> {
     const { identity, raftDir } = this.#parts;
     const manager = this.#requireManager();
@@ -356,7 +355,7 @@ export class SwarmMembership implements NodeControl {
     await this.#waitConnected();
   }
 
-  /** From now on the manager goes on with what is on its disk. */
+  /** Makes later manager restarts resume from the state on disk. */
   async #managerSettled(identity: IdentityStore): Promise<void> {
     this.#parts.manager?.settled();
     if (this.#state?.managerOrigin !== undefined) {
@@ -421,7 +420,7 @@ export class SwarmMembership implements NodeControl {
     });
   }
 
-  /** The managers want another role for this node: new certificate, then start or end the manager process. */
+  /** Handles a promotion or demotion: renews the certificate, then starts or stops the manager. */
   async #takeRole(): Promise<NodeRole> {
     const { role } = await this.#certificate.renew();
     await (role === 'manager' ? this.#becomeManager() : this.#becomeWorker());
@@ -461,7 +460,6 @@ export class SwarmMembership implements NodeControl {
     this.#log.info({}, 'this node is now a worker');
   }
 
-  /** The managers have removed this node. */
   #removed(): void {
     void this.#exclusively(async () => {
       this.#log.warn({}, 'this node was removed from the cluster');
@@ -472,7 +470,7 @@ export class SwarmMembership implements NodeControl {
     });
   }
 
-  /** Outside a swarm again: no manager, no identity, no state. */
+  /** Stops the worker and the manager, and deletes the identity and the cluster state. */
   async #undo(): Promise<void> {
     this.#certificate.stop();
     this.#addressChange?.stop();
@@ -484,7 +482,6 @@ export class SwarmMembership implements NodeControl {
     await this.#forgetLeftovers();
   }
 
-  /** What an earlier membership left on disk. */
   async #forgetLeftovers(): Promise<void> {
     await this.#parts.identity.clear();
     await rm(this.#parts.raftDir, { recursive: true, force: true });

@@ -78,7 +78,7 @@ describe.skipIf(obstacle !== undefined)('under systemd', () => {
     for (const end of [['restart'], ['kill'], ['kill', '--signal=KILL']]) {
       const swarmd = await property('skep', 'MainPID');
       await systemctl(...end, 'skep.service');
-      // Asked at once: the socket is there, and the question waits for the next swarmd.
+      // The socket stays open, so an immediate request waits for the next swarmd.
       expect([await pidOf('lasting'), await pidOf('client')], end.join(' ')).toEqual(before);
       await until('the next swarmd', async () => !['0', swarmd].includes(await property('skep', 'MainPID')));
       await until('its start', async () => (await property('skep', 'ActiveState')) === 'active');

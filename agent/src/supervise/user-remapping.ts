@@ -13,9 +13,9 @@ import {
 import { ensureServiceUser } from './service-user.ts';
 
 /**
- * The id map that the flag `--userns-remap` asks for. For `default` the user and its ids are made when they are not
- * there, as Docker does.
- * @throws SwarmError `invalid_argument` naming the flag, the reason and the remedy.
+ * Returns the ID map for `--userns-remap`. For `default`, creates the user and its subordinate IDs if needed, as Docker
+ * does.
+ * @throws SwarmError `invalid_argument` with the flag, the reason and a hint.
  */
 export function readUserRemapping(flag: string): IdMap {
   if (flag === 'default') {
@@ -38,7 +38,7 @@ function readAccountFiles(): AccountFiles {
   };
 }
 
-/** Makes the user of `default`, and gives it ids that nobody has. usermod(8) locks the files against others. */
+/** Creates the default user and allocates a free subordinate ID range. usermod(8) locks the files. */
 function ensureDefaultUser(): void {
   ensureServiceUser(DEFAULT_REMAP_USER, 'for --userns-remap default');
   const files = readAccountFiles();

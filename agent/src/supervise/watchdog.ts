@@ -6,27 +6,27 @@ import type { Logger } from 'pino';
 
 import type { ServiceManager } from './service-manager.ts';
 
-/** A part without which swarmd is of no use. */
+/** A liveness probe for a component that swarmd cannot work without. */
 export interface EssentialPart {
   readonly name: string;
-  /** Fails, or never answers, when the part does not work. */
+  /** Rejects or hangs if the component is unhealthy. */
   readonly probe: () => Promise<unknown>;
 }
 
 export interface WatchdogOptions {
   readonly service: Pick<ServiceManager, 'alive' | 'status' | 'watchdogMs'>;
   readonly parts: readonly EssentialPart[];
-  /** What the service does, when all of it works. */
+  /** Returns the status line for a healthy service. */
   readonly describe: () => Promise<string>;
   readonly log: Pick<Logger, 'error' | 'info'>;
 }
 
-/** How often the status is renewed where nobody watches. */
+/** The status update interval when the watchdog is disabled. */
 const STATUS_MS = 30_000;
 
 /**
- * Tells systemd that swarmd lives, but only while the event loop turns and every essential part answers. When one does
- * not, systemd ends swarmd and starts it anew; containers run on.
+ * Sends watchdog keep-alives to systemd while the event loop runs and all probes succeed. Otherwise systemd restarts
+ * swarmd, and containers keep running.
  */
 export class Watchdog {
   readonly #options: WatchdogOptions;
@@ -37,7 +37,7 @@ export class Watchdog {
     this.#options = options;
   }
 
-  /** Three looks fit into the time that the watchdog waits: one that comes late is no reason to end anything. */
+  /** A third of the watchdog timeout, so that one late check does not cause a restart. */
   get #periodMs(): number {
     const { watchdogMs } = this.#options.service;
     return watchdogMs === undefined ? STATUS_MS : watchdogMs / 3;
@@ -59,7 +59,7 @@ export class Watchdog {
     }
   }
 
-  /** Asks every part once, and tells what came of it. */
+  /** Runs all probes once and reports the result. */
   async look(): Promise<void> {
     const { service, parts, log, describe } = this.#options;
     const failures = (await Promise.all(parts.map((part) => this.#failureOf(part)))).filter(

@@ -9,18 +9,18 @@ import { meansOfUpgrade } from './means.ts';
 import { UpgradeFollower } from './upgrade-follower.ts';
 
 export interface HostUpgradeOptions {
-  /** Of root alone. */
+  /** A directory that only root can access. */
   readonly folder: string;
-  /** The setting `upgrade-command`. */
+  /** The `upgrade-command` setting. */
   readonly command: string | undefined;
-  /** The file that runs. */
+  /** The path of the running program. */
   readonly program: string;
   readonly isService: boolean;
   readonly client: RpcClient;
   readonly log: Logger;
 }
 
-/** What this host can do for an upgrade of its cluster. */
+/** This host's part in a cluster upgrade. Inactive if the host has no supported installation method. */
 export class HostUpgrade {
   readonly #means: UpgradeMeans | undefined;
   readonly #follower: UpgradeFollower | undefined;
@@ -40,7 +40,7 @@ export class HostUpgrade {
           });
   }
 
-  /** Tells the managers by what means they may upgrade this host. */
+  /** Node labels that report the installation method to the managers. */
   get labels(): Readonly<Record<string, string>> {
     return this.#means === undefined ? {} : { [UPGRADE_LABEL]: this.#means };
   }

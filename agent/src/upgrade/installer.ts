@@ -8,18 +8,18 @@ import { z } from 'zod';
 
 import type { Installation } from './means.ts';
 
-/** What the installer said last, as far as people are told. */
+/** Limits for the installer output that is reported to users. */
 const WORDS_LINES = 6;
 const WORDS_LENGTH_MAX = 1_500;
-/** Unpacked, and beside the version that is there, a package takes several times its size. */
+/** Unpacked next to the installed version, a package needs several times its size. */
 const ROOM_FACTOR = 5;
 const CHECK_TIMEOUT_MS = 120_000;
 
-/** Leaves output and exit code where the next swarmd finds them. */
+/** Wrapper script that stores the output and exit code for the next swarmd. */
 const KEEP_RESULT =
   'folder=$1; shift; "$@" >"$folder/log" 2>&1 </dev/null; echo $? >"$folder/result.new"; mv "$folder/result.new" "$folder/result"';
 
-/** Keeps settings that the administrator changed, asks nothing, and takes older versions too. */
+/** Non-interactive, keeps modified configuration files, and allows downgrades. */
 const APT = [
   'export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1;',
   'exec apt-get install --yes --allow-downgrades --no-install-recommends -o DPkg::Lock::Timeout=300',
@@ -32,16 +32,16 @@ const Order = z.object({ run: z.string(), attempt: z.int() });
 type Order = z.infer<typeof Order>;
 
 export interface InstallerOptions {
-  /** Of root alone; what is in it outlives a restart. */
+  /** A persistent directory that only root can access. */
   readonly folder: string;
   readonly means: UpgradeMeans;
-  /** For the means `command`: gets the path of the package. */
+  /** The program for the `command` method. It receives the path of the package. */
   readonly command: string | undefined;
-  /** Whether systemd runs this swarmd, and would end what it starts itself. */
+  /** Whether swarmd runs under systemd, which kills its children when the service restarts. */
   readonly isService: boolean;
 }
 
-/** Checks and installs packages on this host. The installation ends this swarmd, and goes on without it. */
+/** Checks and installs packages on this host. An installation restarts swarmd, so it runs detached. */
 export class Installer {
   readonly #options: InstallerOptions;
 
@@ -54,8 +54,8 @@ export class Installer {
   }
 
   /**
-   * Finds out whether a package can be installed, and changes nothing but its own folder.
-   * @throws SwarmError that says what is missing.
+   * Checks that a package can be installed. Writes only to the upgrade directory.
+   * @throws SwarmError with the reason.
    */
   async check(file: string, { sizeBytes }: Pick<UpgradePackage, 'sizeBytes'>): Promise<void> {
     const { means } = this.#options;
@@ -77,7 +77,7 @@ export class Installer {
     await succeed(['sh', join(unpacked, 'install.sh'), '--check'], 'the package cannot be installed');
   }
 
-  /** Begins an installation, unless it is the one that was begun last. */
+  /** Starts an installation. Idempotent for the same run and attempt. */
   start(file: string, order: Order): void {
     const last = this.last();
     if (last?.run === order.run && last.attempt === order.attempt) {
@@ -86,7 +86,7 @@ export class Installer {
     const folder = this.#resultFolder;
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    // First the note: whatever happens then, the same order is not carried out twice.
+    // Record the order first, so that it runs at most once even after a crash.
     writeFileSync(join(folder, 'order.json'), JSON.stringify({ run: order.run, attempt: order.attempt }));
     const command = ['/bin/sh', '-c', KEEP_RESULT, 'skep-upgrade', folder, ...this.#command(file)];
     const [program = '', ...args] = this.#options.isService
@@ -100,7 +100,7 @@ export class Installer {
     child.unref();
   }
 
-  /** The last installation that was begun, by this swarmd or one before. */
+  /** Returns the most recent installation, which an earlier swarmd may have started. */
   last(): Installation | undefined {
     const read = (name: string): string => {
       const path = join(this.#resultFolder, name);
@@ -132,7 +132,7 @@ export class Installer {
 
 const unpackedFolder = (file: string): string => `${file}.unpacked`;
 
-/** Of a line that was written over and over, as a terminal shows progress, the last state counts. */
+/** Returns the tail of a log. Of a progress line with carriage returns, only the final state is kept. */
 function lastLines(log: string): string {
   const lines = log
     .split('\n')
@@ -152,7 +152,7 @@ export function assertRoom(folder: string, bytes: number): void {
   }
 }
 
-/** @throws SwarmError with the last words of a command that fails. */
+/** @throws SwarmError with the tail of the output if the command fails. */
 function succeed([program = '', ...args]: readonly string[], failure: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {

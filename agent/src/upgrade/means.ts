@@ -1,12 +1,12 @@
 import type { UpgradeMeans, UpgradeReport } from '@skep/model';
 
-/** Where both packages put swarmd; from anywhere else it runs by other means, such as npm. */
+/** The path of swarmd in the Debian package and the tarball. Other installations, such as npm, use other paths. */
 const INSTALLED_PROGRAM = '/usr/lib/skep/agent/dist/swarmd.mjs';
-/** What install.sh leaves, and what dpkg does. */
+/** The file lists that install.sh and dpkg write. */
 const TARBALL_LIST = '/usr/lib/skep/installed-files';
 const DPKG_LIST = '/var/lib/dpkg/info/skep.list';
 
-/** How the cluster may upgrade this host; undefined when it cannot. */
+/** Returns how this host installs upgrades, or undefined if it cannot. */
 export function meansOfUpgrade(
   { command, program }: { readonly command: string | undefined; readonly program: string },
   exists: (path: string) => boolean,

@@ -35,7 +35,7 @@ let folder = '';
 let order: UpgradeOrder;
 let reports: UpgradeReport[];
 let sent: Buffer;
-/** Parts after which the connection is lost. */
+/** The connection is lost after this many chunks. */
 let partsLeft: number;
 
 beforeEach(() => {
@@ -50,7 +50,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-/** The host's own way of installing: a script. */
+/** Creates an installer that runs a custom upgrade command. */
 function anInstaller(script: string): Installer {
   const command = join(folder, 'command');
   writeFileSync(command, `#!/bin/sh\n${script}\n`);
@@ -104,7 +104,7 @@ describe('a node that takes part in an upgrade', () => {
     await until(() => last()?.installation?.exitCode === 0);
     follower.stop();
 
-    // The swarmd that comes after the installation is told the same once more.
+    // The swarmd that starts after the installation receives the same order again.
     const next = aFollower(installer);
     reports = [];
     next.call();

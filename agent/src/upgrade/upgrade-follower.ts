@@ -21,15 +21,15 @@ import type { Logger } from 'pino';
 import { assertRoom, type Installer } from './installer.ts';
 
 const ASK_AGAIN_MS = 1_500;
-/** The leader changed, or its mind did: no fault of the package. */
+/** Errors caused by a failover or a withdrawn order, not by the package. */
 const GONE: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'permission_denied']);
-/** Marks a package that is whole and fit for this host. */
+/** Suffix of the marker for a complete package that passed the check. */
 const READY = '.ready';
 
 type LeaderConnection = Pick<RpcConnection, 'call' | 'close'>;
 
 export interface UpgradeFollowerPorts {
-  /** Of root alone. */
+  /** A directory that only root can access. */
   readonly folder: string;
   readonly installer: Pick<Installer, 'check' | 'start' | 'last'>;
   readonly connect: () => LeaderConnection;
@@ -38,8 +38,8 @@ export interface UpgradeFollowerPorts {
 }
 
 /**
- * This node's part in an upgrade of the cluster. It begins when the leader calls and asks for orders until there are no
- * more; when the connection is lost, the leader calls again.
+ * Runs this node's part of a cluster upgrade. The leader triggers it, and it polls for orders until the upgrade ends.
+ * After a lost connection, the leader triggers it again.
  */
 export class UpgradeFollower {
   readonly #ports: UpgradeFollowerPorts;
@@ -51,7 +51,7 @@ export class UpgradeFollower {
     this.#ports = ports;
   }
 
-  /** The leader has something to say. */
+  /** Starts polling for orders, unless it is already running. */
   call(): void {
     if (!this.#isRunning && !this.#stopped.signal.aborted) {
       this.#isRunning = true;
@@ -90,7 +90,7 @@ export class UpgradeFollower {
     }
   }
 
-  /** An installation that goes on after its upgrade was cancelled still needs its file. */
+  /** Keeps the packages while an installation is still running, for example after a cancellation. */
   #end(): void {
     this.#problem = undefined;
     const last = this.#ports.installer.last();
@@ -124,7 +124,7 @@ export class UpgradeFollower {
       await this.#fetch(order.package, leader);
       return;
     }
-    // The leader has heard of it; the next try begins anew.
+    // The leader has seen the error. Clear it so that the next fetch retries.
     this.#problem = undefined;
     if (order.do === 'install') {
       const last = installer.last();
@@ -135,7 +135,7 @@ export class UpgradeFollower {
     }
   }
 
-  /** Gets a package that is not here yet. What is wrong with it goes into the next report; a lost connection is no fault. */
+  /** Downloads and checks a package. Package errors go into the next report, and connection errors are rethrown. */
   async #fetch(wanted: UpgradePackage, leader: LeaderConnection): Promise<void> {
     const ready = join(this.#packages, `${wanted.digest}${READY}`);
     if (existsSync(ready) || this.#problem?.digest === wanted.digest) {
@@ -163,7 +163,7 @@ export class UpgradeFollower {
     }
   }
 
-  /** Goes on where an earlier try ended. */
+  /** Resumes a partial download. */
   async #download(
     { digest, sizeBytes }: UpgradePackage,
     part: string,

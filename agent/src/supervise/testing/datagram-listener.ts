@@ -12,7 +12,7 @@ const AF_UNIX = 1;
 const SOCK_DGRAM = 2;
 const MSG_DONTWAIT = 0x40;
 
-/** A unix datagram socket that is read, as systemd has it for what its services tell. */
+/** A Unix datagram socket that stands in for systemd's notification socket. */
 export class DatagramListener {
   readonly #fd: number;
 
@@ -24,7 +24,7 @@ export class DatagramListener {
     }
   }
 
-  /** What has come since the last call. */
+  /** Returns the messages received since the previous call. */
   take(): readonly string[] {
     const taken: string[] = [];
     for (;;) {

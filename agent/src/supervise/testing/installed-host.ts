@@ -24,11 +24,11 @@ const PATIENCE_MS = 90_000;
 export const LIBRARY = '/usr/lib/skep';
 export const UNIT_FOLDER = '/etc/systemd/system';
 export const SETTINGS = '/etc/skep/swarmd.yaml';
-/** Of this host, on a link that comes with every start. */
+/** The host's address, on a dummy interface that is created at every boot. */
 export const ADDRESS = '10.99.0.1';
 
 const LINK_UNIT = `${UNIT_FOLDER}/skep-test-link.service`;
-/** It brings the network into being, as the services of real networks do. */
+/** Ordered before network.target, like a real network service. */
 const LINK = `[Unit]
 DefaultDependencies=no
 Wants=network.target
@@ -46,7 +46,7 @@ ExecStop=ip link delete skep-test
 WantedBy=sysinit.target
 `;
 
-/** Why Skep cannot be installed on this machine for a test; undefined: it can. */
+/** Returns why Skep cannot be installed on this machine for a test, or undefined if it can. */
 export function obstacleToInstall(): string | undefined {
   if (readFileSync('/proc/1/comm', 'utf8').trim() !== 'systemd') {
     return 'no systemd runs this machine; npm run vm has one that does';
@@ -69,13 +69,13 @@ export function property(unit: string, name: string): Promise<string> {
   return systemctl('show', unit, '--property', name, '--value');
 }
 
-/** Runs the docker CLI with this host's engine; answers what it prints. */
+/** Runs the Docker CLI against this host's engine and returns its output. */
 export async function docker(...args: string[]): Promise<string> {
   const socket = 'unix:///run/skep/docker.sock';
   return (await run('docker', ['-H', socket, ...args], { timeout: 120_000 })).stdout.trim();
 }
 
-/** What a service has said, since this start of the machine or in an earlier one (-1). */
+/** Returns the journal of a unit for the current boot, or an earlier one (-1). */
 export async function journalOf(unit: string, boot = 0): Promise<string> {
   const which = ['--unit', unit, `--boot=${String(boot)}`];
   return (await run('journalctl', [...which, '--no-pager', '--output', 'cat'])).stdout;
@@ -95,7 +95,7 @@ export async function until(what: string, holds: () => Promise<boolean> | boolea
   }
 }
 
-/** Puts everything where the package does, with the settings given, and starts the sockets and swarmd. */
+/** Installs the files as the package does, writes the settings, and starts the units. */
 export async function install(settings: string): Promise<void> {
   mkdirSync(join(LIBRARY, 'bin'), { recursive: true });
   symlinkSync(process.execPath, join(LIBRARY, 'bin/node'));
