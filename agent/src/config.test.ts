@@ -43,7 +43,7 @@ describe('readCommandLine', () => {
     [['--image-port=on'], '--image-port "on": must be a port number, or 0 to disable'],
     [['--image-rate=10k'], '--image-rate "10k": must be a size of at least 1m, or 0 for no limit'],
     [['--nonsense'], '--nonsense'],
-  ])('%j is refused by name', (args, message) => {
+  ])('rejects %j and names the flag', (args, message) => {
     expect(() => readCommandLine(args)).toThrow(message);
   });
 
@@ -51,18 +51,18 @@ describe('readCommandLine', () => {
     [[], { highPercent: 90, lowPercent: 80 }],
     [['--image-gc=70:60'], { highPercent: 70, lowPercent: 60 }],
     [['--image-gc=off'], { highPercent: 0, lowPercent: 0 }],
-  ])('%j: when images are collected', (args, imageGc) => {
+  ])('parses the image garbage collection thresholds from %j', (args, imageGc) => {
     expect(readCommandLine(args)).toMatchObject({ config: { imageGc } });
   });
 
   test.each([
     [[], { imagePort: 7946, imageBytesPerSecond: 0 }],
     [['--image-port=0', '--image-rate=50m'], { imagePort: 0, imageBytesPerSecond: 50 * 1024 ** 2 }],
-  ])('%j: how other nodes get images', (args, config) => {
+  ])('parses the image port and bandwidth limit from %j', (args, config) => {
     expect(readCommandLine(args)).toMatchObject({ config });
   });
 
-  test('mirrors are of Docker Hub unless they name another registry', () => {
+  test('assigns mirrors to Docker Hub unless they name another registry', () => {
     const mirrors = [
       'https://first.lan',
       'registry.lan:5000=http://10.0.0.1:80/',
@@ -79,7 +79,7 @@ describe('readCommandLine', () => {
     });
   });
 
-  test('proxies are those of the environment but where a flag says otherwise, were it nothing', () => {
+  test('reads proxies from the environment, and lets flags override them, even with an empty value', () => {
     const environment = { HTTPS_PROXY: 'http://proxy:3128', http_proxy: 'proxy:3128', NO_PROXY: '.lan' };
     const read = (...args: readonly string[]): unknown => {
       const line = readCommandLine(args, environment);
@@ -93,7 +93,7 @@ describe('readCommandLine', () => {
     });
   });
 
-  test('help and version come first', () => {
+  test('recognizes --help and --version', () => {
     expect(readCommandLine(['--help'])).toEqual({ kind: 'help' });
     expect(readCommandLine(['--version'])).toEqual({ kind: 'version' });
   });

@@ -17,7 +17,7 @@ async function effective(text: string | Uint8Array, args: readonly string[] = []
 }
 
 describe('a configuration file', () => {
-  test('has every setting by the name of its flag; lists are lists, one value will do', async () => {
+  test('uses flag names as keys, and accepts a single value for a list', async () => {
     const text = 'parallel-starts: 3\nno-database: yes\nlabel:\n  - a=b\n  - c=010\ndns: 10.0.0.1\n';
     expect(await effective(text)).toMatchObject({
       parallelStarts: 3,
@@ -27,7 +27,7 @@ describe('a configuration file', () => {
     });
   });
 
-  test('text stays what was typed, whatever YAML makes of it', async () => {
+  test('keeps values as strings, without YAML type conversion', async () => {
     expect(await effective('hostname: no\nmanager-user: 010\nlabel: [v=1.10]')).toMatchObject({
       hostname: 'no',
       managerUser: '010',
@@ -40,24 +40,24 @@ describe('a configuration file', () => {
     ['UTF-16, little end first', Buffer.from('\uFEFFhostname: h1\nlog-level: warn\n', 'utf16le')],
     ['UTF-16 without a mark', Buffer.from('hostname: h1\nlog-level: warn\n', 'utf16le')],
     ['UTF-16, big end first', Buffer.from('\uFEFFhostname: h1\nlog-level: warn\n', 'utf16le').swap16()],
-  ])('is read %s', async (_how, bytes) => {
+  ])('decodes a file: %s', async (_how, bytes) => {
     expect(await effective(bytes)).toMatchObject({ hostname: 'h1', logLevel: 'warn' });
   });
 
   test.each(['', '# nothing\n', 'log-level:\nlabel:\ndata-root: ~\n', '---\n', 'dns: []\nlabel:\n  -\n'])(
-    '%j changes nothing',
+    'treats %j as the defaults',
     async (text) => {
       expect(await effective(text)).toEqual(await effective(''));
     },
   );
 
-  test('an empty text in quotes is a value: no proxy, whatever the environment says', async () => {
+  test('treats a quoted empty string as a value that overrides the proxy from the environment', async () => {
     const file = await parseConfigFile('/c.yaml', Buffer.from('https-proxy: ""'));
     const line = readCommandLine([], { HTTPS_PROXY: 'http://p:1' }, file);
     expect(line).toMatchObject({ config: { proxies: { https: '' } } });
   });
 
-  test('flags win, a list as a whole, and one of two that exclude each other', async () => {
+  test('lets flags override values, entire lists and mutually exclusive settings', async () => {
     const text = 'log-level: warn\nlabel: [a=1, b=2]\nno-database: true\nhostname: h1';
     const args = ['--log-level=error', '--label=c=3', '--database-url=postgres://db'];
     expect(await effective(text, args)).toMatchObject({
@@ -82,11 +82,11 @@ describe('a configuration file', () => {
     ['hostname: a\nhostname: b', '/c.yaml:2: invalid YAML: Map keys must be unique'],
     ['just words', '/c.yaml:1: must be a YAML mapping, such as "log-level: info"'],
     ['https-proxy: ftp://me:secret@p', '/c.yaml:1: https-proxy "ftp://p": must be http://'],
-  ])('%j is refused with its place and a remedy', async (text, message) => {
+  ])('rejects %j with the location and a hint', async (text, message) => {
     await expect(effective(text)).rejects.toThrow(message);
   });
 
-  test('a text in an old encoding is refused, and so is a file that somebody named and that is not there', async () => {
+  test('rejects a legacy encoding, and a missing file unless it is optional', async () => {
     await expect(effective(Buffer.from([0x61, 0xe4, 0x62]))).rejects.toThrow('save the file as UTF-8');
     expect(await readConfigFile('/nowhere/c.yaml', true)).toEqual({ settings: [], problems: [] });
     const { problems } = await readConfigFile('/nowhere/c.yaml', false);
@@ -95,7 +95,7 @@ describe('a configuration file', () => {
 });
 
 describe('--check-config', () => {
-  test('says all that is wrong at once', async () => {
+  test('reports all errors at once', async () => {
     const text = 'listen-addr: 1\nnonsense-xyz: 1\nlabel: [a, b]\nimage-gc: 1:2';
     const args = ['--check-config', '--log-levl=info', 'word', '--dns=x', '--hostname'];
     const line = (await effective(text, args)) as { readonly problems: readonly string[] };
@@ -113,7 +113,7 @@ describe('--check-config', () => {
     expect(line.problems).toEqual(expected.map((each): unknown => expect.stringContaining(each)));
   });
 
-  test('prints what is in effect as such a file, with its origin and without passwords', async () => {
+  test('prints the effective settings as valid YAML, with their source and without passwords', async () => {
     const text = 'database-url: postgres://me:secret@db/skep\nlabel: [a=1]';
     const args = ['--check-config', '--https-proxy=http://me:secret@p:1', '--no-database'];
     const line = (await effective(text, args.slice(0, 2))) as { readonly settings: string };
@@ -130,7 +130,7 @@ describe('--check-config', () => {
 describe('the packaged file', () => {
   const text = readFileSync(PACKAGED, 'utf8');
 
-  test('has every setting with its default', async () => {
+  test('lists every setting with its default', async () => {
     const names = Object.keys(OPTIONS).filter(isSetting);
     const lines = text.split('\n').flatMap((line) => {
       const [, mark, name = '', value = ''] = /^(#?)([a-z][a-z-]+):(?: (.*))?$/.exec(line) ?? [];
@@ -147,12 +147,12 @@ describe('the packaged file', () => {
     expect(await effective(text)).toMatchObject({ dockerSocketLink: 'auto' });
   });
 
-  test('can have all its lines in effect', async () => {
+  test('yields the defaults when all lines are uncommented', async () => {
     const active = text.replace(/^#(?=[a-z][a-z-]+:)/gm, '');
     expect(await effective(active)).toEqual(await effective('docker-socket: auto'));
   });
 
-  test('help names every flag', () => {
+  test('lists every flag in the help', () => {
     for (const name of Object.keys(OPTIONS)) {
       expect(formatUsage()).toMatch(new RegExp(`^  --${name}( \\S+)? {2,}[A-Z]`, 'm'));
     }

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 
 import { expect, test } from 'vitest';
 
-test('passwords in flags disappear from the command line that other users see', () => {
+test('removes passwords from the command line that other users can read', () => {
   const script = `
     (await import(process.env.MODULE)).hidePasswordsInCommandLine();
     console.log((await import('node:fs')).readFileSync('/proc/self/cmdline', 'utf8'));`;

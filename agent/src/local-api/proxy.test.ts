@@ -41,7 +41,7 @@ afterEach(() => {
 test.each([
   ['a request', {}],
   ['a WebSocket', { connection: 'Upgrade', upgrade: 'websocket' }],
-])('%s cannot bring the name of another along', async (_what, more) => {
+])('strips caller identity headers from %s', async (_what, more) => {
   const headers = {
     'X-Skep-Principal': 'someone',
     'x-skep-from': '10.0.0.1',

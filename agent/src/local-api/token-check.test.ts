@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 
 import { assertTokenMayUseHost } from './token-check.ts';
 
-test('a request with a token acts on the host only as an administrator', async () => {
+test('requires the admin role for a host request that carries a token', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-token-'));
   const socket = join(dir, 'manager.sock');
   const manager = createServer(({ headers }, response) => {

@@ -109,7 +109,7 @@ describe('address follower', () => {
     expect(host.node).toMatchObject({ advertiseAddr: '10.0.0.1', dataPathAddr: '10.1.0.2' });
   });
 
-  test('leaves a NAT address alone, and writes its file once', async () => {
+  test('keeps a NAT address, and writes its file once', async () => {
     const host = await new Host('eth0=10.0.0.1/24', { advertiseAddr: '203.0.113.7' }).boot('eth0');
     host.set('eth0=10.0.0.2/24');
     await host.boot('eth0');

@@ -4,7 +4,7 @@ import { chooseAddresses, dataPathFor, listenFor, managerAddress, resolveAddress
 import { leaveWarning } from './leave-warning.ts';
 
 describe('addresses', () => {
-  test('a port after an address is left out', () => {
+  test('strips the port from an address', () => {
     expect(resolveAddress('10.0.0.1:2377', '--advertise-addr')).toBe('10.0.0.1');
     expect(resolveAddress('[fd00::1]:2377', '--advertise-addr')).toBe('fd00::1');
     expect(resolveAddress('fd00::1', '--advertise-addr')).toBe('fd00::1');
@@ -35,11 +35,11 @@ describe('addresses', () => {
     ['lo', '127.0.0.1'],
     ['127.0.0.1', '127.0.0.1'],
     ['FD00:0:0::5', 'fd00::5'],
-  ])('%s stands for %s', (given, address) => {
+  ])('resolves %s to %s', (given, address) => {
     expect(resolveAddress(given, '--advertise-addr', HOST)).toBe(address);
   });
 
-  test('a host with IPv6 alone is known by it', () => {
+  test('uses the IPv6 address on an IPv6-only host', () => {
     expect(resolveAddress(undefined, '--advertise-addr', on('eth0', 'fd00::5'))).toBe('fd00::5');
   });
 
@@ -48,11 +48,11 @@ describe('addresses', () => {
     ['::', 'must be a non-zero IP address'],
     ['nosuchif0', 'no interface nosuchif0 with an IP address'],
     ['[fd00::1', 'use HOST, HOST:PORT or [IPV6]:PORT'],
-  ])('%s is refused', (given, message) => {
+  ])('rejects %s', (given, message) => {
     expect(() => resolveAddress(given, '--advertise-addr', HOST)).toThrow(message);
   });
 
-  test('a choice between several addresses is left to the user', () => {
+  test('requires an explicit address if the host has several', () => {
     const two = [...HOST, ...(on('eth2', '10.2.0.5') ?? [])];
     expect(() => resolveAddress(undefined, '--advertise-addr', two)).toThrow(
       '(10.0.0.5 on eth0 and 10.2.0.5 on eth2) - specify one with --advertise-addr',
@@ -61,7 +61,7 @@ describe('addresses', () => {
     expect(() => resolveAddress('eth0', '--advertise-addr', both)).toThrow('(10.0.0.5, 10.0.0.6)');
   });
 
-  test('containers of a host that is known by IPv6 use the IPv4 address beside it', () => {
+  test('uses the IPv4 address of the same interface as the data path when advertising IPv6', () => {
     expect(dataPathFor('fd00::5', undefined, HOST)).toBe('10.0.0.5');
     expect(dataPathFor('fd00::5', '10.9.9.9', HOST)).toBe('10.9.9.9');
     expect(dataPathFor('10.0.0.5', undefined, HOST)).toBeUndefined();
@@ -75,13 +75,13 @@ describe('addresses', () => {
     }
   });
 
-  test('a host that is known by IPv6 listens there too', () => {
+  test('listens on IPv6 when advertising IPv6', () => {
     expect(listenFor('fd00::5', '0.0.0.0:2377')).toBe('[::]:2377');
     expect(listenFor('10.0.0.5', '0.0.0.0:2377')).toBe('0.0.0.0:2377');
     expect(listenFor('fd00::5', '10.0.0.5:2377')).toBe('10.0.0.5:2377');
   });
 
-  test('a manager without a port listens on 2377', () => {
+  test('defaults the manager port to 2377', () => {
     expect(managerAddress('10.0.0.1')).toBe('10.0.0.1:2377');
     expect(managerAddress('10.0.0.1:99')).toBe('10.0.0.1:99');
     expect(managerAddress('fd00::1')).toBe('[fd00::1]:2377');
@@ -89,7 +89,7 @@ describe('addresses', () => {
     expect(managerAddress('[fd00::1]:99')).toBe('[fd00::1]:99');
   });
 
-  test('empty wishes fall back to what swarmd was started with', () => {
+  test('falls back to the configured addresses for empty options', () => {
     const defaults = {
       defaultAdvertiseAddr: '10.1.1.1',
       defaultDataPathAddr: undefined,
@@ -108,7 +108,7 @@ describe('addresses', () => {
 });
 
 describe('leaveWarning', () => {
-  test('says what leaving costs', () => {
+  test('describes the effect of leaving on the quorum', () => {
     expect(leaveWarning(1)).toContain('Removing the last manager erases all current state of the swarm.');
     expect(leaveWarning(2)).toContain('leaves 1 managers out of 2. Without a Raft quorum');
     expect(leaveWarning(3)).not.toContain('Without a Raft quorum');

@@ -16,11 +16,14 @@ test.each([
   ['open to the group', { '/srv': { uid: 0, gid: 901, mode: 0o40710 } }, undefined],
   ['closed to the group, though open to others', { '/srv': { uid: 0, gid: 901, mode: 0o40705 } }, '/srv'],
   ['its own', { '/srv/skep/data': { uid: 900, gid: 0, mode: 0o40700 } }, undefined],
-] as [string, Record<string, FolderRights>, string | undefined][])('%s', (_, special, expected) => {
-  const rightsOf = (folder: string): FolderRights => special[folder] ?? open;
-  expect(closedFolder('/srv/skep/data', manager, rightsOf)).toBe(expected);
-});
+] as [string, Record<string, FolderRights>, string | undefined][])(
+  'finds the first inaccessible directory: %s',
+  (_, special, expected) => {
+    const rightsOf = (folder: string): FolderRights => special[folder] ?? open;
+    expect(closedFolder('/srv/skep/data', manager, rightsOf)).toBe(expected);
+  },
+);
 
-test('a folder that is not there yet closes nothing', () => {
+test('ignores directories that do not exist', () => {
   expect(closedFolder('/not/there/yet', manager)).toBeUndefined();
 });

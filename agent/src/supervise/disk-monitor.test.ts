@@ -30,22 +30,22 @@ async function follow(samples: readonly DiskSample[], highPercent = 90, path = '
 
 const at = (percent: number, path = '/data'): unknown => ({ path, percent: String(percent) });
 
-test('pressure begins at the high watermark and ends five points below it', async () => {
+test('reports pressure from the high watermark until five points below it', async () => {
   const seen = await follow([89, 90, 89, 100, 86, 84, 89].map((percent) => sample(percent)));
   expect(seen).toEqual([undefined, at(90), at(90), at(100), at(86), undefined, undefined]);
 });
 
-test('a large disk is under pressure only when little is left', async () => {
+test('reports pressure on a large disk only when little space is left', async () => {
   const seen = await follow([95, 99.7, 99.6, 99.4].map((percent) => sample(percent, 1000)));
   expect(seen).toEqual([undefined, at(100), at(100), undefined]);
 });
 
-test('inodes count, except on a file system that has no fixed number', async () => {
+test('checks inodes, except on a file system without a fixed number', async () => {
   const seen = await follow([sample(10, 10, 95), { ...sample(10), files: 0, ffree: 0 }]);
   expect(seen).toEqual([{ path: '/data', inodePercent: '95' }, undefined]);
 });
 
-test('a separate file system for volumes is watched, also with image collection off', async () => {
+test('monitors a separate file system for volumes, also with image garbage collection off', async () => {
   expect(await follow([sample(50), sample(95)], 0, '/data/volumes')).toEqual([
     undefined,
     at(95, '/data/volumes'),

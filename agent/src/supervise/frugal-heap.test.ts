@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { COLLECTOR, NEW_SPACE } from './frugal-heap.ts';
 
 test.each(['bin/swarmd', 'npm/start.sh', 'systemd/skep.service'])(
-  'packaging/%s starts swarmd with the flags that it would choose itself',
+  'packaging/%s passes the heap flags, so swarmd does not re-execute',
   (file) => {
     const text = readFileSync(new URL(`../../../packaging/${file}`, import.meta.url), 'utf8');
     expect(text).toContain(` ${NEW_SPACE} ${COLLECTOR} `);

@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { givenSockets, listeningPaths } from './given-sockets.ts';
 import { listening } from './held-socket.ts';
 
-test('a listening socket is found in the table of the kernel by its inode', async () => {
+test('finds a listening socket in /proc/net/unix by its inode', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep given-'));
   const path = join(folder, 'docker.sock');
   const server = createServer();
@@ -23,11 +23,11 @@ test('a listening socket is found in the table of the kernel by its inode', asyn
   }
 });
 
-test('sockets that were given to another process are not ours', () => {
+test('ignores sockets that were passed to another process', () => {
   expect(givenSockets({ LISTEN_PID: '7', LISTEN_FDS: '2' }, 8)).toEqual(new Map());
   expect(givenSockets({}, 8)).toEqual(new Map());
 });
 
-test('a descriptor that is no listening socket any more is passed over', () => {
+test('skips a descriptor that is not a listening socket', () => {
   expect(givenSockets({ LISTEN_PID: '7', LISTEN_FDS: '1' }, 7)).toEqual(new Map());
 });

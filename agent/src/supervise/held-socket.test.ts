@@ -35,7 +35,7 @@ function ask(): Promise<string> {
 
 const closed = (server: Server): Promise<void> => new Promise((resolve) => server.close(() => resolve()));
 
-test('the next server has the same socket, and who connects before it waits', async () => {
+test('hands the same socket to the next server, and queues connections in between', async () => {
   const first = serving('first');
   await new HeldSocket(path).listen(first);
   const { ino } = statSync(path);
@@ -55,7 +55,7 @@ test('the next server has the same socket, and who connects before it waits', as
   await expect(ask()).rejects.toThrow('ENOENT');
 });
 
-test('a socket that nobody holds is replaced', async () => {
+test('creates a new socket if there is no holder', async () => {
   const server = serving('new');
   const dead = serving('dead');
   await new Promise<void>((resolve) => dead.listen(`${path}.old`, resolve));
@@ -65,7 +65,7 @@ test('a socket that nobody holds is replaced', async () => {
   await closed(dead);
 });
 
-test('a socket that a server without this has put there is replaced, and not taken for the one that is held', async () => {
+test('replaces a socket that an older version created at the path', async () => {
   const first = serving('first');
   await new HeldSocket(path).listen(first);
   await closed(first);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { takeHostService } from './host-service.ts';
 
-test('what systemd says to this service is taken out of the environment of its programs', () => {
+test('removes the systemd variables from the environment', () => {
   const environment: Record<string, string | undefined> = {
     PATH: '/bin',
     NOTIFY_SOCKET: '/nowhere',
@@ -18,7 +18,7 @@ test('what systemd says to this service is taken out of the environment of its p
   expect(environment).toEqual({ PATH: '/bin', SKEP_MANAGER_UNIT: 'skep-manager.service' });
 });
 
-test('without systemd there is nothing of all that', () => {
+test('disables the systemd features without systemd', () => {
   const host = takeHostService({ SKEP_MANAGER_UNIT: 'skep-manager.service' }, 7);
   expect(host.managerUnit).toBeUndefined();
   expect(host.service.isThere).toBe(false);

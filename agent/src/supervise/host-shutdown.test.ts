@@ -41,7 +41,7 @@ function listener(): Parameters<typeof endWithHost>[1] & { readonly told: string
   };
 }
 
-test('each container ends by its own signal, and by force only when its time is over', async () => {
+test('stops each container with its stop signal, and kills it after its grace period', async () => {
   const good = await container('good', 'sleep 0.3; exit 3', 20_000);
   const patient = await container('patient', 'exit 4', -1);
   const stubborn = await container('stubborn', ':', 200);
@@ -58,7 +58,7 @@ test('each container ends by its own signal, and by force only when its time is 
   expect(service.told).toEqual(['30 s more', 'Host is shutting down: waiting for good, patient, stubborn']);
 });
 
-test('without containers nobody waits, and a process that has ended is left alone', async () => {
+test('returns immediately without containers, and does not signal a reused PID', async () => {
   const service = listener();
   await endWithHost([], service);
   expect(service.told).toEqual([]);
@@ -73,6 +73,6 @@ test.each([
   ['ActiveState=inactive\n', false],
   ['Job=0\nActiveState=inactive\n', false],
   ['', false],
-])('systemd says %j of its shutdown: %s', (properties, answer) => {
+])('interprets the shutdown.target properties %j as %s', (properties, answer) => {
   expect(goesDown(properties)).toBe(answer);
 });

@@ -37,7 +37,7 @@ function quietProcess(): {
   };
 }
 
-test('what a burst left is given back once, when it is over', () => {
+test('releases memory once after a burst', () => {
   const { state, look } = quietProcess();
   // Startup counts as a burst.
   expect([look(), look()]).toEqual([1, 1]);
@@ -48,7 +48,7 @@ test('what a burst left is given back once, when it is over', () => {
   expect([look(), look()]).toEqual([2, 2]);
 });
 
-test('nothing is stopped for a little, nor for what gathers while little is done', () => {
+test('does not collect after little growth, or after growth without a burst', () => {
   const { state, look } = quietProcess();
   look();
   state.usedMb = 100;
@@ -60,7 +60,7 @@ test('nothing is stopped for a little, nor for what gathers while little is done
   expect(look()).toBe(1);
 });
 
-test('nothing is given back after the end', () => {
+test('releases nothing after it is stopped', () => {
   const { stop, look } = quietProcess();
   stop();
   expect(look()).toBe(0);

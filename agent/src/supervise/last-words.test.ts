@@ -27,6 +27,6 @@ test.each([
     /^manager not started: port 2377 is taken$/,
   ],
   ['', /^no log output$/],
-])('the reason is told, not the last line', (log, wanted) => {
+])('extracts the exit reason from a log', (log, wanted) => {
   expect(lastWords(log)).toMatch(wanted);
 });

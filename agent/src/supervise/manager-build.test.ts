@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { installedBuild, readBuild, shownVersion, writeBuild } from './manager-build.ts';
 import { startScript } from './manager-launcher.ts';
 
-test('a build is told by the program itself, and belongs to one process', () => {
+test('derives the build from the program files, and ties its record to one process', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-build-'));
   try {
     const program = join(folder, 'manager.mjs');
@@ -29,11 +29,11 @@ test.each([
   [undefined, true, '2.0.0 (manager: an older version)'],
   [{ version: '1.0.0', digest: 'x' }, true, '2.0.0 (manager: 1.0.0)'],
   [{ version: '2.0.0', digest: 'x' }, true, '2.0.0 (manager: an older build)'],
-])('manager %j, outdated: %j: a node shows %s', (running, isOutdated, shown) => {
+])('formats the node version for manager %j, outdated %j, as %s', (running, isOutdated, shown) => {
   expect(shownVersion('2.0.0', { running, isOutdated })).toBe(shown);
 });
 
-test('the script of the unit gives every argument as it is', () => {
+test('quotes every argument in the start script', () => {
   expect(startScript(['/n', "--a=it's $HOME"], { LANG: 'C' })).toBe(
     `export LANG='C'\nexec '/n' '--a=it'\\''s $HOME'\n`,
   );

@@ -63,7 +63,7 @@ afterEach(() => {
   rmSync(root, { recursive: true, force: true });
 });
 
-test('a manager outlives its swarmd; the next one takes it over and replaces it only for another build', async () => {
+test('adopts a running manager, and replaces it only if the installed build differs', async () => {
   const first = newManager();
   first.start(PLACE, { kind: 'run' });
   await first.waitReady(20_000);
@@ -88,7 +88,7 @@ test('a manager outlives its swarmd; the next one takes it over and replaces it 
   expect(started.some(isProcessAlive)).toBe(false);
 });
 
-test('a manager that is just being started is known to the next swarmd, and ends when it is to end', async () => {
+test('completes a launch in progress before it detaches or stops', async () => {
   let proceed = (): void => undefined;
   const hold = (): void => {
     launching = new Promise((resolve) => (proceed = resolve));
@@ -113,7 +113,7 @@ test('a manager that is just being started is known to the next swarmd, and ends
   expect(started.map(isProcessAlive)).toEqual([false, false]);
 });
 
-test('the database URL reaches the manager in its environment, not in its arguments', async () => {
+test('passes the database URL in the environment, not in the arguments', async () => {
   const databaseUrl = 'postgres://me:MARKER@db/skep';
   const commands: ManagerCommand[] = [];
   const launch: ManagerLauncher['launch'] = (command) => {

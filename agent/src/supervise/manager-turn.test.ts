@@ -9,12 +9,12 @@ const manager = (nodeId: string, isReachable = true): KnownManager => ({
 });
 const THREE = [manager('b'), manager('a'), manager('c')];
 
-describe('turnOf', () => {
-  test('the only manager is replaced at once', () => {
+describe('decideRestart', () => {
+  test('restarts a single manager immediately', () => {
     expect(turnOf({ self: 'a', managers: [manager('a')], isLocked: false }, 12_345)).toEqual({ kind: 'now' });
   });
 
-  test('at no moment two managers may go, each may once a round, and the wait ends in its turn', () => {
+  test('gives each manager an exclusive slot in every round, and waits until that slot', () => {
     for (const self of ['a', 'b', 'c']) {
       let chances = 0;
       for (let nowMs = 0; nowMs < 3 * TURN_MS; nowMs += 1000) {
@@ -32,7 +32,7 @@ describe('turnOf', () => {
     }
   });
 
-  test('none goes while another one is away, or while a restart would need a key', () => {
+  test('waits while another manager is unreachable or autolock is enabled', () => {
     const managers = [manager('a'), manager('b', false), manager('c')];
     expect(turnOf({ self: 'a', managers, isLocked: false }, 0)).toMatchObject({
       kind: 'wait',
@@ -41,7 +41,7 @@ describe('turnOf', () => {
     expect(turnOf({ self: 'a', managers: THREE, isLocked: true }, 0)).toMatchObject({ kind: 'wait' });
   });
 
-  test('while the cluster is upgraded, its leader decides and no clock', () => {
+  test('follows the leader instead of the clock during a cluster upgrade', () => {
     for (let nowMs = 0; nowMs < 3 * TURN_MS; nowMs += 5_000) {
       const cluster = { self: 'a', managers: THREE, isLocked: false };
       expect(turnOf({ ...cluster, isOrdered: true }, nowMs)).toEqual({ kind: 'now' });
@@ -49,7 +49,7 @@ describe('turnOf', () => {
     }
   });
 
-  test('a cluster that does not know this manager yet is asked again', () => {
+  test('waits until the cluster lists this manager', () => {
     expect(turnOf({ self: 'x', managers: THREE, isLocked: false }, 0).kind).toBe('wait');
   });
 });

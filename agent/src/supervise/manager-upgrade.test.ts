@@ -9,7 +9,7 @@ const ALONE: Cluster = {
   managers: [{ nodeId: 'a', hostname: 'h', isReachable: true }],
 };
 
-test('an old manager is replaced, and nothing happens to one that is not old', async () => {
+test('replaces an outdated manager, and leaves a current one alone', async () => {
   const told: string[] = [];
   let isOutdated = true;
   const upgrade = new ManagerUpgrade({
@@ -34,7 +34,7 @@ test('an old manager is replaced, and nothing happens to one that is not old', a
   expect(told).toHaveLength(3);
 });
 
-test('while there is no leader it waits, and says so until it is stopped', async () => {
+test('waits and reports the reason while there is no leader', async () => {
   const upgrade = new ManagerUpgrade({
     isOutdated: () => true,
     cluster: () => Promise.reject(new Error('no leader')),

@@ -24,7 +24,7 @@ afterEach(() => {
 });
 
 test.each([undefined, 'no JSON', '{"version":1,"isLastLeader":false}'])(
-  'the log of an ordinary manager goes; mark %s',
+  'deletes the Raft log of an ordinary manager, with removal marker %s',
   async (mark) => {
     if (mark !== undefined) {
       writeFileSync(join(raftDir, 'removed.json'), mark);
@@ -36,7 +36,7 @@ test.each([undefined, 'no JSON', '{"version":1,"isLastLeader":false}'])(
   },
 );
 
-test('that of a last leader who was left behind is kept, the newest one', async () => {
+test('archives the Raft log of a last leader, replacing an earlier archive', async () => {
   mkdirSync(`${raftDir}.left-behind`);
   writeFileSync(join(raftDir, 'removed.json'), '{"version":1,"isLastLeader":true}');
   await putAwayLog(raftDir, log);

@@ -48,7 +48,7 @@ async function answers(): Promise<boolean> {
 const DATABASE = 'trap "sleep 12; echo flushed > /data/goodbye; exit" USR1; while :; do sleep 0.2; done';
 
 describe.skipIf(obstacle !== undefined || boot !== '1')('before a reboot', () => {
-  test('a host has containers of all kinds, and is the manager of a swarm', async () => {
+  test('starts containers with each restart policy, and a swarm service', async () => {
     // A persistent journal, for the tests after the reboot.
     mkdirSync('/var/log/journal', { recursive: true });
     await systemctl('restart', 'systemd-journald.service');
@@ -87,13 +87,13 @@ describe.skipIf(obstacle !== undefined || boot !== '1')('before a reboot', () =>
 describe.skipIf(!existsSync(LEFT_AT) || boot !== '2')('after a reboot', () => {
   afterAll(uninstall);
 
-  test('all that ran runs, and nothing else', async () => {
+  test('restarts only the containers whose policy requires it', async () => {
     await until('swarmd', async () => (await property('skep', 'ActiveState')) === 'active');
     await until('the containers', async () => (await running()).length >= 2);
     expect(await running()).toEqual(['database', 'deaf']);
   });
 
-  test('the manager leads, and the published port answers', async () => {
+  test('elects the manager and serves the published port', async () => {
     await until('the leader', async () => (await docker('node', 'ls')).includes('Leader'));
     await until('the published port', answers);
     const downSeconds = (Date.now() - Number(readFileSync(LEFT_AT, 'utf8'))) / 1000 - uptime();
@@ -105,7 +105,7 @@ describe.skipIf(!existsSync(LEFT_AT) || boot !== '2')('after a reboot', () => {
     );
   });
 
-  test('containers had their own stop signal and time', async () => {
+  test('stopped the containers with their stop signal and grace period', async () => {
     expect(await docker('exec', 'database', 'cat', '/data/goodbye')).toBe('flushed');
     const said = await journalOf('skep', -1);
     expect(said).toContain('the host is shutting down; stopping containers');

@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 
 import { refuseWaiting } from './refuse-waiting.ts';
 
-test('who waits is told the reason, in the words of Docker too', async () => {
+test("responds with 503 and the reason in Docker's error format", async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-refuse-'));
   try {
     const path = join(folder, 'docker.sock');

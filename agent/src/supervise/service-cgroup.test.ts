@@ -9,13 +9,13 @@ const V1 = {
   hasMixedControllers: false,
 } as const;
 
-test('version 2 has one way out, below the cgroup of containers', () => {
+test('returns one move under the container cgroup parent on cgroup v2', () => {
   expect(exitsOf(V2, '0::/system.slice/skep.service\n', '/skep')).toEqual([
     { from: '/sys/fs/cgroup/system.slice/skep.service', to: '/sys/fs/cgroup/skep/monitors' },
   ]);
 });
 
-test('version 1 has one for each hierarchy in which the service has a cgroup', () => {
+test('returns one move for each hierarchy with a service cgroup on cgroup v1', () => {
   const membership = [
     '5:memory:/system.slice/skep.service',
     '4:cpu,cpuacct:/',
@@ -29,11 +29,11 @@ test('version 1 has one for each hierarchy in which the service has a cgroup', (
   ]);
 });
 
-test('outside a service nothing moves', () => {
+test('returns no moves outside a service', () => {
   expect(exitsOf(V2, '0::/user.slice/session-1.scope', '/skep')).toEqual([]);
 });
 
-test('monitors go; swarmd, and a runtime that is just being started, stay', () => {
+test('selects conmon processes, but not swarmd or the children of conmon', () => {
   const table = new Map([
     [10, { name: 'node', parent: 1 }],
     [20, { name: 'conmon', parent: 1 }],

@@ -15,8 +15,8 @@ afterEach(() => {
   });
 });
 
-describe('ServiceManager', () => {
-  test.each(['path', 'abstract'])('tells systemd on a socket with a name of kind %s', (kind) => {
+describe('SystemdNotifier', () => {
+  test.each(['path', 'abstract'])('sends notifications to a socket of kind %s', (kind) => {
     const folder = mkdtempSync(join(tmpdir(), 'skep-notify-'));
     cleanups.push(() => {
       rmSync(folder, { recursive: true });
@@ -43,7 +43,7 @@ describe('ServiceManager', () => {
     expect(service.watchdogMs).toBe(60_000);
   });
 
-  test('without systemd nobody is told, and nobody watches', () => {
+  test('does nothing without systemd', () => {
     const service = ServiceManager.of({}, 7);
     service.ready();
     expect(service.isThere).toBe(false);
@@ -51,12 +51,12 @@ describe('ServiceManager', () => {
     expect(sendDatagram('/nowhere/notify', 'READY=1')).toBe(false);
   });
 
-  test('the watchdog of another process is not ours', () => {
+  test('ignores the watchdog of another process', () => {
     const environment = { NOTIFY_SOCKET: '/x', WATCHDOG_USEC: '60000000', WATCHDOG_PID: '8' };
     expect(ServiceManager.of(environment, 7).watchdogMs).toBeUndefined();
   });
 
-  test('what a service has started is not the service', () => {
+  test('does not treat a child of the service as its main process', () => {
     expect(isMainProcess({ SYSTEMD_EXEC_PID: '7', INVOCATION_ID: 'x' }, 7)).toBe(true);
     expect(isMainProcess({ SYSTEMD_EXEC_PID: '7', INVOCATION_ID: 'x' }, 9)).toBe(false);
     expect(isMainProcess({}, 7)).toBe(false);

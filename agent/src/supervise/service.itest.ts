@@ -46,7 +46,7 @@ async function until(what: string, holds: () => boolean | Promise<boolean>): Pro
 }
 
 test.skipIf(!existsSync(ACTIVATE))(
-  'swarmd serves the sockets that systemd holds, leaves them there, and tells what it does',
+  'serves activated sockets, keeps them on exit, and notifies systemd',
   async () => {
     const run = join(folder, 'run');
     mkdirSync(run);
@@ -97,7 +97,7 @@ test.skipIf(!existsSync(ACTIVATE))(
 /** A workload that writes a file to its volume on its stop signal, then exits cleanly. */
 const DATABASE = 'trap "sleep 0.5; echo flushed > /data/goodbye; exit" USR1; while :; do sleep 0.05; done';
 
-test('containers end in order when systemd ends the host, and run again at the next start', async () => {
+test('stops containers gracefully on host shutdown, and restarts them at the next start', async () => {
   const systemd = new DatagramListener(join(folder, 'notify'));
   const answer = join(folder, 'systemctl');
   writeFileSync(answer, '#!/bin/sh\necho Job=7\necho ActiveState=inactive\n', { mode: 0o755 });
@@ -131,7 +131,7 @@ test('containers end in order when systemd ends the host, and run again at the n
   }
 });
 
-test('what watches containers leaves the cgroup of the service, and nothing else does', async () => {
+test('moves only container monitors out of the service cgroup', async () => {
   const host = observeCgroups();
   const root = host.hierarchies['unified'] ?? host.hierarchies['pids'] ?? '';
   const name = `skep-service-${String(process.pid)}`;

@@ -16,7 +16,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-test('a link is made, found again, and taken away', () => {
+test('creates a link idempotently, and removes only its own', () => {
   const link = join(directory, 'run', 'docker.sock');
   expect([linkSocket(link, '/own.sock'), linkSocket(link, '/own.sock')]).toEqual([true, true]);
   expect(readlinkSync(link)).toBe('/own.sock');
@@ -27,7 +27,7 @@ test('a link is made, found again, and taken away', () => {
   expect(existsSync(link)).toBe(false);
 });
 
-test('what another has there stays', () => {
+test('keeps an existing file', () => {
   const taken = join(directory, 'docker.sock');
   writeFileSync(taken, 'theirs');
   expect(linkSocket(taken, '/own.sock')).toBe(false);

@@ -52,7 +52,7 @@ describe.skipIf(obstacle !== undefined)('under systemd', () => {
   beforeAll(() => install('label: [from=file]\n'));
   afterAll(uninstall);
 
-  test('systemd is told when it is ready, and what it does', async () => {
+  test('reports readiness and status to systemd', async () => {
     expect(await property('skep', 'ActiveState')).toBe('active');
     await until('the status', async () =>
       (await property('skep', 'StatusText')).startsWith('Running 0 containers'),
@@ -61,7 +61,7 @@ describe.skipIf(obstacle !== undefined)('under systemd', () => {
     expect(await journalOf('skep')).toContain('swarmd: swarmd is ready (version=');
   });
 
-  test('containers, and the socket they mounted, live through restart and kill', async () => {
+  test('keeps containers and their mounted socket across a restart and a kill', async () => {
     await docker('run', '-d', '--name', 'lasting', 'busybox', 'sleep', '1000000');
     await docker(
       ...['run', '-d', '--name', 'client', '-v', '/run/skep/docker.sock:/docker.sock'],
@@ -87,7 +87,7 @@ describe.skipIf(obstacle !== undefined)('under systemd', () => {
     expect(await docker('exec', 'lasting', 'echo', 'alive')).toBe('alive');
   });
 
-  test('the manager is a service of its own, without privileges, and is replaced by a newer one only', async () => {
+  test('runs the manager as an unprivileged unit, and restarts it only for a new build', async () => {
     await docker('swarm', 'init', '--advertise-addr', ADDRESS);
     expect(await property('skep-manager', 'ActiveState')).toBe('active');
     const manager = await property('skep-manager', 'MainPID');
@@ -115,7 +115,7 @@ describe.skipIf(obstacle !== undefined)('under systemd', () => {
     expect(await journalOf('skep')).toContain('manager stopped for an upgrade');
   });
 
-  test('a swarmd that hangs is started anew', async () => {
+  test('restarts a hung swarmd through the watchdog', async () => {
     mkdirSync(`${UNIT_FOLDER}/skep.service.d`, { recursive: true });
     writeFileSync(`${UNIT_FOLDER}/skep.service.d/test.conf`, '[Service]\nWatchdogSec=15\n');
     await systemctl('daemon-reload');
@@ -126,7 +126,7 @@ describe.skipIf(obstacle !== undefined)('under systemd', () => {
     expect(await docker('exec', 'lasting', 'echo', 'alive')).toBe('alive');
   });
 
-  test('wrong settings end it for good, with the reason in the journal', async () => {
+  test('exits with code 2 on invalid settings, and logs the reason to the journal', async () => {
     const settings = readFileSync(SETTINGS, 'utf8');
     writeFileSync(SETTINGS, 'listen-adr: x\n');
     await systemctl('restart', 'skep.service').catch(() => '');

@@ -13,13 +13,13 @@ function watch(parts: readonly EssentialPart[], watchdogMs = 60_000): { dog: Wat
   return { dog, told };
 }
 
-test('it is fed while all parts answer', async () => {
+test('sends keep-alives while all probes succeed', async () => {
   const { dog, told } = watch([{ name: 'Docker API', probe: () => Promise.resolve() }]);
   await dog.look();
   expect(told).toEqual(['alive', 'Runs 2 containers']);
 });
 
-test('one part that fails or hangs is enough to starve it, and is named; it is fed again afterwards', async () => {
+test('withholds keep-alives and names the component while a probe fails or hangs', async () => {
   let isBroken = true;
   const never = new Promise<void>(() => undefined);
   const { dog, told } = watch(
@@ -40,7 +40,7 @@ test('one part that fails or hangs is enough to starve it, and is named; it is f
   expect(told).toEqual([broken, 'error', broken, 'alive', 'Runs 2 containers', 'info']);
 });
 
-test('a stopped one says nothing more', async () => {
+test('sends nothing after it is stopped', async () => {
   const { dog, told } = watch([{ name: 'Docker API', probe: () => Promise.resolve() }]);
   dog.stop();
   await dog.look();

@@ -86,8 +86,8 @@ function aFollower(installer: Pick<Installer, 'check' | 'start' | 'last'>): Upgr
 
 const last = (): UpgradeReport | undefined => reports.at(-1);
 
-describe('a node that takes part in an upgrade', () => {
-  test('fetches over a lost connection, installs once, tells the result, and leaves nothing', async () => {
+describe('UpgradeFollower', () => {
+  test('resumes a download, installs once, reports the result and cleans up', async () => {
     const installer = anInstaller(
       `cp "$1" ${folder}/installed; echo again >>${folder}/count; echo "all is well"`,
     );
@@ -116,7 +116,7 @@ describe('a node that takes part in an upgrade', () => {
     await until(() => !existsSync(join(folder, 'packages')));
   });
 
-  test('tells why a package cannot be installed, and tries anew when it is asked again', async () => {
+  test('reports why a package cannot be installed, and retries on a new order', async () => {
     let problem: string | undefined = 'unmet dependencies';
     const follower = aFollower({
       check: () =>
@@ -137,7 +137,7 @@ describe('a node that takes part in an upgrade', () => {
     follower.stop();
   });
 
-  test('keeps no package that arrived broken', async () => {
+  test('deletes a corrupt package', async () => {
     sent = Buffer.from(FILE.toString().toUpperCase());
     const follower = aFollower(anInstaller('true'));
     follower.call();
@@ -147,7 +147,7 @@ describe('a node that takes part in an upgrade', () => {
     follower.stop();
   });
 
-  test('tells the last words of an installer that fails, or is not there', async () => {
+  test('reports the output of an installer that fails or is missing', async () => {
     const failing = anInstaller('echo "first"; echo "dpkg: error" >&2; exit 3');
     failing.start('/nowhere', { run: 'r1', attempt: 1 });
     await until(() => failing.last()?.exitCode !== undefined);
@@ -180,6 +180,6 @@ test.each([
     ['/var/lib/dpkg/info/skep.list'],
     undefined,
   ],
-])('%s is upgraded by its own means', (_what, program, command, files: readonly string[], means) => {
+])('detects the installation method of %s', (_what, program, command, files: readonly string[], means) => {
   expect(meansOfUpgrade({ program, command }, (path) => files.includes(path))).toBe(means);
 });
