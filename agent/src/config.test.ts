@@ -4,13 +4,20 @@ import { agentPaths, readCommandLine } from './config.ts';
 
 describe('readCommandLine', () => {
   test('derives all paths from the two roots', () => {
-    const line = readCommandLine(['--data-root=/d', '--run-root', '/r', '--label', 'a=b=c', '--hostname=h1']);
-    expect(line).toMatchObject({
+    const commandLine = readCommandLine([
+      '--data-root=/d',
+      '--run-root',
+      '/r',
+      '--label',
+      'a=b=c',
+      '--hostname=h1',
+    ]);
+    expect(commandLine).toMatchObject({
       kind: 'run',
       config: { dataRoot: '/d', runRoot: '/r', labels: { a: 'b=c' } },
     });
-    if (line.kind === 'run') {
-      expect(agentPaths(line.config)).toMatchObject({
+    if (commandLine.kind === 'run') {
+      expect(agentPaths(commandLine.config)).toMatchObject({
         nodeDir: '/d/node',
         apiSocket: '/r/skep.sock',
         dockerSocket: '/r/docker.sock',
@@ -82,8 +89,8 @@ describe('readCommandLine', () => {
   test('reads proxies from the environment, and lets flags override them, even with an empty value', () => {
     const environment = { HTTPS_PROXY: 'http://proxy:3128', http_proxy: 'proxy:3128', NO_PROXY: '.lan' };
     const read = (...args: readonly string[]): unknown => {
-      const line = readCommandLine(args, environment);
-      return line.kind === 'run' ? line.config.proxies : undefined;
+      const commandLine = readCommandLine(args, environment);
+      return commandLine.kind === 'run' ? commandLine.config.proxies : undefined;
     };
     expect(read()).toEqual({ http: 'proxy:3128', https: 'http://proxy:3128', none: '.lan' });
     expect(read('--https-proxy=http://other', '--http-proxy=', '--no-proxy=10.0.0.0/8')).toEqual({

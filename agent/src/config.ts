@@ -6,9 +6,9 @@ import { SwarmError, VERSION, defined } from '@skep/kernel';
 import { DEFAULT_DOMAIN } from '@skep/oci';
 
 import { readFlags } from './config/flags.ts';
-import type { GivenSettings } from './config/given.ts';
+import type { RawSettings } from './config/given.ts';
 import { MIRROR, bytesOf, parseWatermarks } from './config/options.ts';
-import { describeSettings, joinSettings, type FlagValues } from './config/settings.ts';
+import { describeSettings, mergeSettings, type FlagValues } from './config/settings.ts';
 
 /** Build shown to clients; the release build replaces it. */
 export const PRODUCT_VERSION = process.env['SKEP_BUILD'] ?? VERSION;
@@ -98,18 +98,18 @@ export function configFileOf(args: readonly string[]): string | undefined {
 export function readCommandLine(
   args: readonly string[],
   environment: Readonly<Record<string, string | undefined>> = {},
-  file: GivenSettings = { settings: [], problems: [] },
+  file: RawSettings = { settings: [], problems: [] },
 ): CommandLine {
-  const given = readFlags(args);
-  const asksFor = (name: string): boolean => given.settings.some((each) => each.name === name);
-  if (given.problems.length === 0 && asksFor('help')) {
+  const flags = readFlags(args);
+  const hasFlag = (name: string): boolean => flags.settings.some((each) => each.name === name);
+  if (flags.problems.length === 0 && hasFlag('help')) {
     return { kind: 'help' };
   }
-  if (given.problems.length === 0 && asksFor('version')) {
+  if (flags.problems.length === 0 && hasFlag('version')) {
     return { kind: 'version' };
   }
-  const { values, problems, origins } = joinSettings(given, file);
-  if (asksFor('check-config')) {
+  const { values, problems, origins } = mergeSettings(flags, file);
+  if (hasFlag('check-config')) {
     return {
       kind: 'check',
       problems,

@@ -19,7 +19,7 @@ import { believeHostAuthorities } from '@skep/oci';
 
 import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
 import { CONFIG_FILE, readConfigFile } from './config/config-file.ts';
-import { missingOnHost, withInstalledParts } from './config/installed.ts';
+import { findMissingOnHost, withInstalledPaths } from './config/installed.ts';
 import { formatUsage } from './config/help.ts';
 import { hidePasswordsInCommandLine } from './config/hide-passwords.ts';
 import {
@@ -30,11 +30,11 @@ import {
   type AgentConfig,
   type CommandLine,
 } from './config.ts';
-import { givenSockets, keepingGivenSockets } from './supervise/given-sockets.ts';
+import { getActivatedSockets, withInheritableSockets } from './supervise/given-sockets.ts';
 import { takeHostService } from './supervise/host-service.ts';
-import { isHostGoingDown } from './supervise/host-shutdown.ts';
-import { giveBackWhenIdle, processMemory } from './supervise/idle-memory.ts';
-import { refuseWaiting } from './supervise/refuse-waiting.ts';
+import { isHostShuttingDown } from './supervise/host-shutdown.ts';
+import { releaseMemoryWhenIdle, processMemory } from './supervise/idle-memory.ts';
+import { rejectPendingConnections } from './supervise/refuse-waiting.ts';
 import { Swarmd } from './swarmd.ts';
 import { formatRecord, isProcessAlive, parseRecord, recordProcess } from './supervise/process-record.ts';
 
@@ -84,7 +84,7 @@ function assertRoot(): void {
   }
 }
 
-async function untilStopped(log: Logger): Promise<void> {
+async function waitForStopSignal(log: Logger): Promise<void> {
   const signal = await new Promise<NodeJS.Signals>((resolve) => {
     process.once('SIGTERM', resolve);
     process.once('SIGINT', resolve);
@@ -97,7 +97,7 @@ async function run(config: AgentConfig): Promise<void> {
   // Several users need access to the directories. Secret files set their mode explicitly.
   process.umask(0o022);
   // On hosts with hybrid cgroups this re-executes the program.
-  keepingGivenSockets(process.env, process.pid, () => {
+  withInheritableSockets(process.env, process.pid, () => {
     enterPrivateMountNamespace(config.runRoot);
   });
   const paths = agentPaths(config);
@@ -110,7 +110,7 @@ async function run(config: AgentConfig): Promise<void> {
     process.exit(INVARIANT_EXIT_CODE);
   });
   believeHostAuthorities();
-  giveBackWhenIdle(processMemory(processTimers));
+  releaseMemoryWhenIdle(processMemory(processTimers));
   const host = takeHostService(process.env, process.pid);
   // processTimers do not keep the process alive, and no socket is open early in startup or late in shutdown.
   setInterval(() => undefined, DELAY_MAX_MS);
@@ -118,28 +118,25 @@ async function run(config: AgentConfig): Promise<void> {
   await swarmd.start();
   host.service.ready();
   log.info({ version: PRODUCT_VERSION, socket: paths.apiSocket }, 'swarmd is ready');
-  await untilStopped(log);
+  await waitForStopSignal(log);
   host.service.stopping();
-  const isHostEnding = await isHostGoingDown(host.service);
-  log.info(
-    {},
-    isHostEnding ? 'the host is shutting down; stopping containers' : 'leaving containers running',
-  );
-  if (!isHostEnding) {
+  const isShutdown = await isHostShuttingDown(host.service);
+  log.info({}, isShutdown ? 'the host is shutting down; stopping containers' : 'leaving containers running');
+  if (!isShutdown) {
     setTimeout(() => {
       log.error({}, 'swarmd shutdown timed out');
       process.exit(1);
     }, STOP_TIMEOUT_MS).unref();
   }
-  await swarmd.stop({ withContainers: isHostEnding });
+  await swarmd.stop({ withContainers: isShutdown });
   rmSync(paths.pidFile, { force: true });
   process.exit(0);
 }
 
 /** Prints all errors, or the effective settings. Errors produce the same exit code as a start with them. */
-function check({ problems, settings, config }: CommandLine & { readonly kind: 'check' }): void {
+function checkConfig({ problems, settings, config }: CommandLine & { readonly kind: 'check' }): void {
   const missing =
-    config === undefined ? [] : missingOnHost(config, existsSync, readFileSync('/etc/group', 'utf8'));
+    config === undefined ? [] : findMissingOnHost(config, existsSync, readFileSync('/etc/group', 'utf8'));
   const all = [...problems, ...missing];
   if (all.length === 0) {
     process.stdout.write(settings);
@@ -152,8 +149,8 @@ function check({ problems, settings, config }: CommandLine & { readonly kind: 'c
 async function main(): Promise<void> {
   hidePasswordsInCommandLine();
   const args = process.argv.slice(2);
-  const named = configFileOf(args);
-  const file = await readConfigFile(named ?? CONFIG_FILE, named === undefined);
+  const configPath = configFileOf(args);
+  const file = await readConfigFile(configPath ?? CONFIG_FILE, configPath === undefined);
   const commandLine = readCommandLine(args, process.env, file);
   switch (commandLine.kind) {
     case 'help':
@@ -163,15 +160,15 @@ async function main(): Promise<void> {
       process.stdout.write(`swarmd ${PRODUCT_VERSION}\n`);
       return;
     case 'check':
-      check(commandLine);
+      checkConfig(commandLine);
       return;
     case 'run':
-      await run(withInstalledParts(commandLine.config, fileURLToPath(import.meta.url), existsSync));
+      await run(withInstalledPaths(commandLine.config, fileURLToPath(import.meta.url), existsSync));
   }
 }
 
 // Read now, because startup removes the socket activation variables from the environment.
-const given = givenSockets(process.env, process.pid);
+const activatedSockets = getActivatedSockets(process.env, process.pid);
 
 main().catch(async (error: unknown) => {
   const priority = isJournal(process.env['JOURNAL_STREAM'], fstatSync(2)) ? '<3>' : '';
@@ -180,7 +177,9 @@ main().catch(async (error: unknown) => {
   if (!(error instanceof SwarmError) || error.code !== 'invalid_argument') {
     process.exit(1);
   }
-  const places = [...given.values()].map((fd) => ({ fd }));
-  await refuseWaiting(places, `swarmd cannot start: ${errorMessage(error)}`).catch(() => undefined);
+  const addresses = [...activatedSockets.values()].map((fd) => ({ fd }));
+  await rejectPendingConnections(addresses, `swarmd cannot start: ${errorMessage(error)}`).catch(
+    () => undefined,
+  );
   process.exit(USAGE_EXIT_CODE);
 });

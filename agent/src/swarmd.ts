@@ -19,24 +19,24 @@ import { LocalApiServer, type RunningManager } from './local-api/server.ts';
 import { ClusterAttachments } from './network/cluster-attachments.ts';
 import { NetworkManager } from './network/network-manager.ts';
 import { DiskMonitor } from './supervise/disk-monitor.ts';
-import { HeldSocket, listening } from './supervise/held-socket.ts';
-import { shownVersion } from './supervise/manager-build.ts';
+import { HeldSocket, startListening } from './supervise/held-socket.ts';
+import { formatNodeVersion } from './supervise/manager-build.ts';
 import { DetachedLauncher, UnitLauncher } from './supervise/manager-launcher.ts';
 import { ManagerProcess } from './supervise/manager-process.ts';
 import { ManagerUpgrade } from './supervise/manager-upgrade.ts';
-import { makeHostFolders } from './supervise/host-folders.ts';
-import { endWithHost, endingContainers, type EndingContainer } from './supervise/host-shutdown.ts';
+import { createRootDirectories } from './supervise/host-folders.ts';
+import { stopForShutdown, listStopTargets, type StopTarget } from './supervise/host-shutdown.ts';
 import type { HostService } from './supervise/host-service.ts';
 import { ServiceCgroup } from './supervise/service-cgroup.ts';
 import { ensureServiceUser, type ServiceUser } from './supervise/service-user.ts';
 import { socketGroupId } from './supervise/socket-group.ts';
-import { offerSocket, unlinkSocket } from './supervise/socket-link.ts';
+import { linkDockerSocket, unlinkSocket } from './supervise/socket-link.ts';
 import type { WorkerCallbacks } from './supervise/membership-parts.ts';
 import { newNodeData } from './supervise/node-data.ts';
 import { purgeHost } from './supervise/purge-host.ts';
 import { readUserRemapping } from './supervise/user-remapping.ts';
 import { Watchdog } from './supervise/watchdog.ts';
-import { answers } from './supervise/socket-probe.ts';
+import { probeSocket } from './supervise/socket-probe.ts';
 import { SwarmMembership } from './supervise/swarm-membership.ts';
 import { isOrdered } from './upgrade/manager-order.ts';
 import { HostUpgrade } from './upgrade/host-upgrade.ts';
@@ -65,7 +65,7 @@ export class Swarmd {
   #store: WorkerStore | undefined;
   #swarm: ReturnType<typeof connectSwarm> | undefined;
   #docker: DockerApiServer | undefined;
-  #endEvents: (() => void) | undefined;
+  #stopEvents: (() => void) | undefined;
   #local: LocalApiServer | undefined;
   #manager: ManagerProcess | undefined;
   #worker: Worker | undefined;
@@ -86,7 +86,7 @@ export class Swarmd {
     const socket = { gid: this.#socketGroup(), mode: SOCKET_MODE };
     const { dataRoot, runRoot } = this.#config;
     const paths = agentPaths(this.#config);
-    makeHostFolders(this.#config);
+    createRootDirectories(this.#config);
     await this.#disk.start();
     const { usernsRemap } = this.#config;
     const idMap = usernsRemap === undefined ? undefined : readUserRemapping(usernsRemap);
@@ -120,7 +120,7 @@ export class Swarmd {
     );
     this.#engine = engine;
     attachments.serve(engine);
-    this.#leaveService(engine);
+    this.#evacuateServiceCgroup(engine);
     this.#store = new WorkerStore(paths.workerDatabase, this.#log);
     const membership = this.#newMembership({ engine, networks, store: this.#store });
     this.#membership = membership;
@@ -151,7 +151,7 @@ export class Swarmd {
     service.status('Starting: cluster membership');
     await membership.start();
     await this.#listen(socket);
-    this.#endEvents = followSwarmEvents({
+    this.#stopEvents = followSwarmEvents({
       managerSocket: paths.managerSocket,
       events: engine.events,
       log: this.#log.child({ component: 'swarm-events' }),
@@ -177,7 +177,7 @@ export class Swarmd {
   async #listen(socket: { readonly gid: number; readonly mode: number }): Promise<void> {
     const paths = agentPaths(this.#config);
     await this.#docker?.listen(paths.dockerSocket, { ...socket, listen: this.#dockerListener() });
-    const { link, warning } = offerSocket(
+    const { link, warning } = linkDockerSocket(
       this.#config.dockerSocketLink,
       paths.dockerSocket,
       hasDocker(existsSync),
@@ -186,10 +186,10 @@ export class Swarmd {
     if (warning !== undefined) {
       this.#log.warn(warning);
     }
-    const given = this.#host.sockets.get(paths.apiSocket);
+    const activatedFd = this.#host.sockets.get(paths.apiSocket);
     await this.#local?.listen(paths.apiSocket, {
       ...socket,
-      listen: given === undefined ? undefined : (server) => listening(server, { fd: given }),
+      listen: activatedFd === undefined ? undefined : (server) => startListening(server, { fd: activatedFd }),
     });
   }
 
@@ -202,11 +202,11 @@ export class Swarmd {
       return (server) => held.listen(server);
     }
     held.endHolder();
-    return (server) => listening(server, { fd });
+    return (server) => startListening(server, { fd });
   }
 
   /** Moves container monitors out of the service's cgroup, which systemd kills when the service stops. */
-  #leaveService(engine: Engine): void {
+  #evacuateServiceCgroup(engine: Engine): void {
     const cgroup = new ServiceCgroup(this.#host.exits(this.#config.cgroupParent), this.#log);
     this.#cgroup = cgroup;
     void cgroup.clear();
@@ -267,8 +267,8 @@ export class Swarmd {
     return new Watchdog({
       service: this.#host.service,
       parts: [
-        { name: 'Docker API', probe: () => answers(dockerSocket, '/_ping') },
-        { name: 'local API', probe: () => answers(apiSocket, '/local/v1/info') },
+        { name: 'Docker API', probe: () => probeSocket(dockerSocket, '/_ping') },
+        { name: 'local API', probe: () => probeSocket(apiSocket, '/local/v1/info') },
         { name: 'containers', probe: () => engine.containers.list() },
       ],
       describe: async () => {
@@ -294,17 +294,17 @@ export class Swarmd {
    * before their networks and DNS do.
    */
   async stop({ withContainers = false }: { readonly withContainers?: boolean } = {}): Promise<void> {
-    let ending: readonly EndingContainer[] = [];
+    let stopping: readonly StopTarget[] = [];
     this.#disk.stop();
     this.#watchdog?.stop();
     this.#upgrade?.stop();
     this.#hostUpgrade?.stop();
     this.#attachments?.close();
-    this.#endEvents?.();
+    this.#stopEvents?.();
     const steps: readonly (readonly [string, (() => Promise<void> | undefined) | undefined])[] = [
       ['local API', () => this.#local?.close()],
       ['Docker API', () => this.#docker?.close()],
-      ['Docker API socket', () => this.#leaveSocket()],
+      ['Docker API socket', () => this.#releaseSocket()],
       ['manager connection', () => this.#swarm?.close()],
       ['membership', () => this.#membership?.stop({ isBack: !withContainers })],
       ['service cgroup', () => this.#cgroup?.close()],
@@ -313,12 +313,12 @@ export class Swarmd {
         async () => {
           if (withContainers && this.#engine !== undefined) {
             const { exits } = new EnginePaths(this.#config.dataRoot, this.#config.runRoot);
-            ending = await endingContainers(this.#engine.containers, exits);
+            stopping = await listStopTargets(this.#engine.containers, exits);
           }
         },
       ],
       ['engine', () => this.#engine?.close()],
-      ['container shutdown', () => endWithHost(ending, this.#host.service)],
+      ['container shutdown', () => stopForShutdown(stopping, this.#host.service)],
       ['networks', () => this.#networks?.close()],
     ];
     for (const [part, stop] of steps) {
@@ -349,7 +349,7 @@ export class Swarmd {
    * Keeps the Docker API socket for the next swarmd if a container has mounted it. Otherwise removes it, so that
    * clients fail immediately.
    */
-  async #leaveSocket(): Promise<void> {
+  async #releaseSocket(): Promise<void> {
     const { dockerSocket } = agentPaths(this.#config);
     if (this.#host.sockets.has(dockerSocket)) {
       return;
@@ -491,7 +491,7 @@ export class Swarmd {
   #version(): string {
     return this.#manager === undefined
       ? PRODUCT_VERSION
-      : shownVersion(PRODUCT_VERSION, {
+      : formatNodeVersion(PRODUCT_VERSION, {
           running: this.#manager.runningBuild,
           isOutdated: this.#manager.isOutdated,
         });

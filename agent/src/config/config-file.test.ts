@@ -12,8 +12,8 @@ const PACKAGED = new URL('../../../packaging/etc/swarmd.yaml', import.meta.url);
 
 async function effective(text: string | Uint8Array, args: readonly string[] = []): Promise<unknown> {
   const file = await parseConfigFile('/c.yaml', typeof text === 'string' ? Buffer.from(text) : text);
-  const line = readCommandLine(args, {}, file);
-  return line.kind === 'run' ? line.config : line;
+  const commandLine = readCommandLine(args, {}, file);
+  return commandLine.kind === 'run' ? commandLine.config : commandLine;
 }
 
 describe('a configuration file', () => {
@@ -53,8 +53,8 @@ describe('a configuration file', () => {
 
   test('treats a quoted empty string as a value that overrides the proxy from the environment', async () => {
     const file = await parseConfigFile('/c.yaml', Buffer.from('https-proxy: ""'));
-    const line = readCommandLine([], { HTTPS_PROXY: 'http://p:1' }, file);
-    expect(line).toMatchObject({ config: { proxies: { https: '' } } });
+    const commandLine = readCommandLine([], { HTTPS_PROXY: 'http://p:1' }, file);
+    expect(commandLine).toMatchObject({ config: { proxies: { https: '' } } });
   });
 
   test('lets flags override values, entire lists and mutually exclusive settings', async () => {
@@ -98,7 +98,7 @@ describe('--check-config', () => {
   test('reports all errors at once', async () => {
     const text = 'listen-addr: 1\nnonsense-xyz: 1\nlabel: [a, b]\nimage-gc: 1:2';
     const args = ['--check-config', '--log-levl=info', 'word', '--dns=x', '--hostname'];
-    const line = (await effective(text, args)) as { readonly problems: readonly string[] };
+    const commandLine = (await effective(text, args)) as { readonly problems: readonly string[] };
     const expected = [
       '--log-levl: unknown flag; did you mean --log-level?',
       '"word": unexpected argument; swarmd accepts only flags, such as --log-level=info',
@@ -110,20 +110,20 @@ describe('--check-config', () => {
       '/c.yaml:3: label "b": must be KEY=VALUE',
       '/c.yaml:4: image-gc "1:2": must be off or HIGH:LOW, with 0 < LOW < HIGH <= 100',
     ];
-    expect(line.problems).toEqual(expected.map((each): unknown => expect.stringContaining(each)));
+    expect(commandLine.problems).toEqual(expected.map((each): unknown => expect.stringContaining(each)));
   });
 
   test('prints the effective settings as valid YAML, with their source and without passwords', async () => {
     const text = 'database-url: postgres://me:secret@db/skep\nlabel: [a=1]';
     const args = ['--check-config', '--https-proxy=http://me:secret@p:1', '--no-database'];
-    const line = (await effective(text, args.slice(0, 2))) as { readonly settings: string };
-    expect(line.settings).toMatch(/^database-url: "postgres:\/\/db\/skep" +# \/c\.yaml:1$/m);
-    expect(line.settings).toMatch(/^https-proxy: "http:\/\/p:1" +# --https-proxy$/m);
-    expect(line.settings).toMatch(/^data-root: "\/var\/lib\/skep" +# default$/m);
-    expect(line.settings).not.toContain('secret');
-    const again = (await effective(line.settings, ['--check-config'])) as typeof line;
+    const commandLine = (await effective(text, args.slice(0, 2))) as { readonly settings: string };
+    expect(commandLine.settings).toMatch(/^database-url: "postgres:\/\/db\/skep" +# \/c\.yaml:1$/m);
+    expect(commandLine.settings).toMatch(/^https-proxy: "http:\/\/p:1" +# --https-proxy$/m);
+    expect(commandLine.settings).toMatch(/^data-root: "\/var\/lib\/skep" +# default$/m);
+    expect(commandLine.settings).not.toContain('secret');
+    const again = (await effective(commandLine.settings, ['--check-config'])) as typeof commandLine;
     const withoutOrigins = (settings: string): string => settings.replace(/ +# .*$/gm, '');
-    expect(withoutOrigins(again.settings)).toBe(withoutOrigins(line.settings));
+    expect(withoutOrigins(again.settings)).toBe(withoutOrigins(commandLine.settings));
   });
 });
 
@@ -132,16 +132,16 @@ describe('the packaged file', () => {
 
   test('lists every setting with its default', async () => {
     const names = Object.keys(OPTIONS).filter(isSetting);
-    const lines = text.split('\n').flatMap((line) => {
-      const [, mark, name = '', value = ''] = /^(#?)([a-z][a-z-]+):(?: (.*))?$/.exec(line) ?? [];
+    const lines = text.split('\n').flatMap((commandLine) => {
+      const [, mark, name = '', value = ''] = /^(#?)([a-z][a-z-]+):(?: (.*))?$/.exec(commandLine) ?? [];
       return name === '' ? [] : [{ isComment: mark === '#', name, value }];
     });
     expect(lines.map(({ name }) => name).sort()).toEqual([...names].sort());
     const defaults: Readonly<Record<string, unknown>> = Flags.parse({});
-    for (const { name, value, isComment } of lines.filter((line) => line.isComment)) {
-      const known = defaults[name] ?? (name === 'no-database' ? false : '');
+    for (const { name, value, isComment } of lines.filter((commandLine) => commandLine.isComment)) {
+      const fallback = defaults[name] ?? (name === 'no-database' ? false : '');
       expect(`${name}: ${value}`, String(isComment)).toBe(
-        `${name}: ${Array.isArray(known) ? '[]' : (known as string)}`,
+        `${name}: ${Array.isArray(fallback) ? '[]' : (fallback as string)}`,
       );
     }
     expect(await effective(text)).toMatchObject({ dockerSocketLink: 'auto' });

@@ -1,17 +1,17 @@
 import { readFileSync } from 'node:fs';
 
-import type { GivenSettings } from './given.ts';
+import type { RawSettings } from './given.ts';
 
 /** The default configuration file. It is optional. */
 export const CONFIG_FILE = '/etc/skep/swarmd.yaml';
 
-const MARK = '\uFEFF';
+const BYTE_ORDER_MARK = '\uFEFF';
 
 /**
  * Returns the settings of a configuration file, with syntax errors and unknown keys. Values are validated later,
  * together with the flags.
  */
-export async function readConfigFile(path: string, isOptional: boolean): Promise<GivenSettings> {
+export async function readConfigFile(path: string, isOptional: boolean): Promise<RawSettings> {
   let bytes: Uint8Array;
   try {
     bytes = readFileSync(path);
@@ -19,12 +19,12 @@ export async function readConfigFile(path: string, isOptional: boolean): Promise
     const code = (error as NodeJS.ErrnoException).code ?? '';
     return isOptional && (code === 'ENOENT' || code === 'ENOTDIR')
       ? { settings: [], problems: [] }
-      : { settings: [], problems: [`${path}: cannot read the file (${code}): ${remedyOf(code)}`] };
+      : { settings: [], problems: [`${path}: cannot read the file (${code}): ${hintFor(code)}`] };
   }
   return parseConfigFile(path, bytes);
 }
 
-function remedyOf(code: string): string {
+function hintFor(code: string): string {
   switch (code) {
     case 'ENOENT':
     case 'ENOTDIR':
@@ -44,13 +44,13 @@ function decodeText(bytes: Uint8Array): string | undefined {
   try {
     const encoding = isBig ? 'utf-16be' : isLittle ? 'utf-16le' : 'utf-8';
     const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
-    return (text.startsWith(MARK) ? text.slice(1) : text).replace(/\r\n?/g, '\n');
+    return (text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text).replace(/\r\n?/g, '\n');
   } catch {
     return undefined;
   }
 }
 
-export async function parseConfigFile(path: string, bytes: Uint8Array): Promise<GivenSettings> {
+export async function parseConfigFile(path: string, bytes: Uint8Array): Promise<RawSettings> {
   const text = decodeText(bytes);
   if (text === undefined) {
     return { settings: [], problems: [`${path}: not valid UTF-8 or UTF-16: save the file as UTF-8`] };

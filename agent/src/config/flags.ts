@@ -2,11 +2,11 @@ import { parseArgs } from 'node:util';
 
 import { closest } from '@skep/kernel';
 
-import { nameOf, type GivenSetting, type GivenSettings, type OptionName } from './given.ts';
+import { normalizeOptionName, type RawSetting, type RawSettings, type OptionName } from './given.ts';
 import { OPTIONS } from './options.ts';
 
 /** Parses the command line and reports unknown or malformed flags. Values are validated later. */
-export function readFlags(args: readonly string[]): GivenSettings {
+export function readFlags(args: readonly string[]): RawSettings {
   const { tokens } = parseArgs({
     args: [...args],
     options: OPTIONS,
@@ -14,7 +14,7 @@ export function readFlags(args: readonly string[]): GivenSettings {
     allowPositionals: true,
     tokens: true,
   });
-  const settings = new Map<OptionName, GivenSetting>();
+  const settings = new Map<OptionName, RawSetting>();
   const problems: string[] = [];
   for (const token of tokens) {
     if (token.kind === 'positional') {
@@ -22,10 +22,10 @@ export function readFlags(args: readonly string[]): GivenSettings {
         `${JSON.stringify(token.value)}: unexpected argument; swarmd accepts only flags, such as --log-level=info`,
       );
     } else if (token.kind === 'option') {
-      const problem = problemOf(token);
+      const problem = validateFlag(token);
       if (problem === undefined) {
         const name = token.name as OptionName;
-        settings.set(name, together(settings.get(name), token.rawName, token.value));
+        settings.set(name, mergeFlag(settings.get(name), token.rawName, token.value));
       } else {
         problems.push(problem);
       }
@@ -41,9 +41,9 @@ interface FlagToken {
   readonly inlineValue?: boolean | undefined;
 }
 
-function problemOf({ name, rawName, value, inlineValue }: FlagToken): string | undefined {
+function validateFlag({ name, rawName, value, inlineValue }: FlagToken): string | undefined {
   if (!Object.hasOwn(OPTIONS, name)) {
-    return `${rawName}: unknown flag${remedyOf(name)}`;
+    return `${rawName}: unknown flag${suggestFlag(name)}`;
   }
   if (OPTIONS[name as OptionName].type === 'boolean') {
     return value === undefined ? undefined : `${rawName}: does not accept a value`;
@@ -53,7 +53,7 @@ function problemOf({ name, rawName, value, inlineValue }: FlagToken): string | u
 }
 
 /** Appends to a repeatable flag. For other flags, the last value wins. */
-function together(earlier: GivenSetting | undefined, flag: string, value: string | undefined): GivenSetting {
+function mergeFlag(earlier: RawSetting | undefined, flag: string, value: string | undefined): RawSetting {
   const name = flag.slice(2) as OptionName;
   if (!('multiple' in OPTIONS[name]) || value === undefined) {
     return { name, value: value ?? true, places: [flag] };
@@ -62,11 +62,11 @@ function together(earlier: GivenSetting | undefined, flag: string, value: string
   return { name, value: [...before, value], places: [...(earlier?.places ?? []), flag] };
 }
 
-function remedyOf(name: string): string {
-  const near = Object.hasOwn(OPTIONS, nameOf(name))
-    ? [nameOf(name)]
-    : closest(nameOf(name), Object.keys(OPTIONS));
-  return near.length === 0
+function suggestFlag(name: string): string {
+  const similar = Object.hasOwn(OPTIONS, normalizeOptionName(name))
+    ? [normalizeOptionName(name)]
+    : closest(normalizeOptionName(name), Object.keys(OPTIONS));
+  return similar.length === 0
     ? '; see swarmd --help'
-    : `; did you mean ${near.map((each) => `--${each}`).join(' or ')}?`;
+    : `; did you mean ${similar.map((each) => `--${each}`).join(' or ')}?`;
 }

@@ -6,7 +6,7 @@ export type OptionName = keyof typeof OPTIONS;
 const COMMANDS: readonly string[] = ['config', 'check-config', 'help', 'version'];
 
 /** A setting before validation. */
-export interface GivenSetting {
+export interface RawSetting {
   readonly name: OptionName;
   readonly value: string | boolean | readonly string[];
   /** The location for error messages, one for each value of a list. */
@@ -14,8 +14,8 @@ export interface GivenSetting {
 }
 
 /** The settings from one source (flags or file), and its error messages. */
-export interface GivenSettings {
-  readonly settings: readonly GivenSetting[];
+export interface RawSettings {
+  readonly settings: readonly RawSetting[];
   readonly problems: readonly string[];
 }
 
@@ -25,7 +25,7 @@ export function isSetting(name: string): name is OptionName {
 }
 
 /** Converts `data_root`, `dataRoot` and `--data-root` to `data-root`. */
-export function nameOf(written: string): string {
+export function normalizeOptionName(written: string): string {
   return written
     .replace(/^-+/, '')
     .replace(/([a-z])([A-Z])/g, '$1-$2')

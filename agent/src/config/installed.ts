@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import type { AgentConfig } from '../config.ts';
 
 const NONE = 'none';
-const DOCKER: readonly string[] = [
+const DOCKER_PATHS: readonly string[] = [
   ...['/usr/bin/dockerd', '/usr/sbin/dockerd', '/usr/local/bin/dockerd', '/snap/bin/dockerd'],
   ...['/etc', '/usr/lib', '/lib'].map((folder) => `${folder}/systemd/system/docker.socket`),
 ];
@@ -12,17 +12,17 @@ const DOCKER: readonly string[] = [
  * Defaults the manager and console paths to the ones installed next to `program`, the running bundle. There are no
  * defaults when running from source.
  */
-export function withInstalledParts(
+export function withInstalledPaths(
   config: AgentConfig,
   program: string,
   exists: (path: string) => boolean,
 ): AgentConfig {
   const folder = dirname(program);
   const root = folder.endsWith('/agent/dist') ? dirname(dirname(folder)) : undefined;
-  const choose = (named: string | undefined, beside: string): string | undefined => {
-    const found = root === undefined ? undefined : join(root, beside);
-    if (named !== undefined) {
-      return named === NONE ? undefined : named;
+  const choose = (configured: string | undefined, relativePath: string): string | undefined => {
+    const found = root === undefined ? undefined : join(root, relativePath);
+    if (configured !== undefined) {
+      return configured === NONE ? undefined : configured;
     }
     return found !== undefined && exists(found) ? found : undefined;
   };
@@ -35,11 +35,11 @@ export function withInstalledParts(
 
 /** Whether Docker Engine is installed on this host, running or not. */
 export function hasDocker(exists: (path: string) => boolean): boolean {
-  return DOCKER.some(exists);
+  return DOCKER_PATHS.some(exists);
 }
 
 /** Returns an error message for each file or group that the settings name and the host does not have. */
-export function missingOnHost(
+export function findMissingOnHost(
   config: AgentConfig,
   exists: (path: string) => boolean,
   groups: string,

@@ -2,7 +2,7 @@ import type { z } from 'zod';
 
 import { withoutCredentials } from '@skep/io/proxy';
 
-import { isSetting, type GivenSetting, type GivenSettings, type OptionName } from './given.ts';
+import { isSetting, type RawSetting, type RawSettings, type OptionName } from './given.ts';
 import { Flags, OPTIONS } from './options.ts';
 
 export type FlagValues = z.infer<typeof Flags>;
@@ -18,35 +18,35 @@ export interface Settings {
 }
 
 /** Mutually exclusive settings. A flag for one of them overrides the other one in the file. */
-const EITHER: Readonly<Partial<Record<OptionName, OptionName>>> = {
+const EXCLUSIVE: Readonly<Partial<Record<OptionName, OptionName>>> = {
   'database-url': 'no-database',
   'no-database': 'database-url',
 };
 
 /** Merges flags over the configuration file and validates the result. */
-export function joinSettings(flags: GivenSettings, file: GivenSettings): Settings {
-  const flagged = new Set<string>(flags.settings.flatMap(({ name }) => [name, EITHER[name] ?? name]));
-  const given = [...file.settings.filter(({ name }) => !flagged.has(name)), ...flags.settings];
-  const byName = new Map<string, GivenSetting>(given.map((each) => [each.name, each]));
-  const checked = Flags.safeParse(Object.fromEntries(given.map(({ name, value }) => [name, value])));
+export function mergeSettings(flags: RawSettings, file: RawSettings): Settings {
+  const flagged = new Set<string>(flags.settings.flatMap(({ name }) => [name, EXCLUSIVE[name] ?? name]));
+  const merged = [...file.settings.filter(({ name }) => !flagged.has(name)), ...flags.settings];
+  const byName = new Map<string, RawSetting>(merged.map((each) => [each.name, each]));
+  const checked = Flags.safeParse(Object.fromEntries(merged.map(({ name, value }) => [name, value])));
   const problems = [...flags.problems, ...file.problems];
-  const told = new Set<string>();
+  const reported = new Set<string>();
   for (const { path, message } of checked.error?.issues ?? []) {
     const [name = '', index = 0] = path as [string?, number?];
-    const place = byName.get(name)?.places[index] ?? name;
+    const location = byName.get(name)?.places[index] ?? name;
     const value = byName.get(name)?.value;
-    const one = Array.isArray(value) ? (value as readonly string[])[index] : value;
-    const shown = JSON.stringify(typeof one === 'string' ? withoutPasswords(name, one) : one);
+    const item = Array.isArray(value) ? (value as readonly string[])[index] : value;
+    const shown = JSON.stringify(typeof item === 'string' ? withoutPasswords(name, item) : item);
     // Report only the first error for each value.
-    if (!told.has(`${name} ${String(index)}`)) {
-      problems.push(`${place} ${shown}: ${message}`);
+    if (!reported.has(`${name} ${String(index)}`)) {
+      problems.push(`${location} ${shown}: ${message}`);
     }
-    told.add(`${name} ${String(index)}`);
+    reported.add(`${name} ${String(index)}`);
   }
   return {
     values: problems.length === 0 ? checked.data : undefined,
     problems,
-    origins: new Map(given.map(({ name, places }) => [name, (places[0] ?? name).replace(/: [\w-]+$/, '')])),
+    origins: new Map(merged.map(({ name, places }) => [name, (places[0] ?? name).replace(/: [\w-]+$/, '')])),
   };
 }
 

@@ -2,7 +2,13 @@ import { LineCounter, isAlias, isMap, isScalar, isSeq, parseDocument, type Docum
 
 import { closest } from '@skep/kernel';
 
-import { isSetting, nameOf, type GivenSetting, type GivenSettings, type OptionName } from './given.ts';
+import {
+  isSetting,
+  normalizeOptionName,
+  type RawSetting,
+  type RawSettings,
+  type OptionName,
+} from './given.ts';
 import { OPTIONS } from './options.ts';
 
 const TRUE: readonly string[] = ['true', 'yes', 'on', '1'];
@@ -16,7 +22,7 @@ interface Text {
 }
 
 /** Parses YAML settings, and reports syntax errors and unknown keys. */
-export function readSettings(path: string, text: string): GivenSettings {
+export function readSettings(path: string, text: string): RawSettings {
   const lines = new LineCounter();
   const document = parseDocument(text, { schema: 'failsafe', lineCounter: lines, prettyErrors: false });
   const lineAt = (offset: number): number => Math.max(1, lines.linePos(offset).line);
@@ -47,41 +53,41 @@ interface Source {
 }
 
 /** Returns the setting, an error message, or undefined if the value is empty. */
-function readPair(source: Source, { key, value }: Pair): GivenSetting | string | undefined {
+function readPair(source: Source, { key, value }: Pair): RawSetting | string | undefined {
   const { path, document, lineAt } = source;
   const [name, line] = isScalar<string>(key) ? [key.value, lineAt(key.range?.[0] ?? 0)] : ['', 1];
-  const place = `${path}:${String(line)}: ${name}`;
+  const location = `${path}:${String(line)}: ${name}`;
   if (!isSetting(name)) {
-    return `${place}: ${unknownName(name)}`;
+    return `${location}: ${describeUnknownKey(name)}`;
   }
   const node = isAlias(value) ? value.resolve(document) : value;
   const isList = 'multiple' in OPTIONS[name];
   const items = isSeq(node) ? node.items : [value];
   const texts = items.map((item) => textOf(source, item, line));
   if (texts.includes(undefined) || (isSeq(node) && !isList)) {
-    return `${place}: must be ${isList ? 'a list of strings' : 'a single value'}`;
+    return `${location}: must be ${isList ? 'a list of strings' : 'a single value'}`;
   }
-  const given = texts.filter((each) => typeof each === 'object');
+  const values = texts.filter((each) => typeof each === 'object');
   if (isList) {
-    const places = given.map((each) => `${path}:${String(each.line)}: ${name}`);
-    return { name, value: given.map((each) => each.text), places };
+    const places = values.map((each) => `${path}:${String(each.line)}: ${name}`);
+    return { name, value: values.map((each) => each.text), places };
   }
-  return given[0] === undefined ? undefined : oneValue(name, given[0].text, place);
+  return values[0] === undefined ? undefined : parseScalar(name, values[0].text, location);
 }
 
-function oneValue(name: OptionName, text: string, place: string): GivenSetting | string {
+function parseScalar(name: OptionName, text: string, location: string): RawSetting | string {
   if (OPTIONS[name].type === 'string') {
-    return { name, value: text, places: [place] };
+    return { name, value: text, places: [location] };
   }
   const isTrue = TRUE.includes(text.toLowerCase());
   return isTrue || FALSE.includes(text.toLowerCase())
-    ? { name, value: isTrue, places: [place] }
-    : `${place} ${JSON.stringify(text)}: must be true or false`;
+    ? { name, value: isTrue, places: [location] }
+    : `${location} ${JSON.stringify(text)}: must be true or false`;
 }
 
 /** Returns undefined if the node is not a scalar. */
-function textOf({ document, lineAt }: Source, given: unknown, line: number): Text | 'empty' | undefined {
-  const node = isAlias(given) ? given.resolve(document) : given;
+function textOf({ document, lineAt }: Source, value: unknown, line: number): Text | 'empty' | undefined {
+  const node = isAlias(value) ? value.resolve(document) : value;
   if (node === null || node === undefined) {
     return 'empty';
   }
@@ -95,15 +101,15 @@ function textOf({ document, lineAt }: Source, given: unknown, line: number): Tex
     : { text, line: start === undefined ? line : lineAt(start) };
 }
 
-function unknownName(name: string): string {
-  const meant = nameOf(name);
-  if (Object.hasOwn(OPTIONS, meant)) {
-    return isSetting(meant)
-      ? `unknown setting; did you mean ${meant}?`
+function describeUnknownKey(name: string): string {
+  const normalized = normalizeOptionName(name);
+  if (Object.hasOwn(OPTIONS, normalized)) {
+    return isSetting(normalized)
+      ? `unknown setting; did you mean ${normalized}?`
       : 'only valid on the command line; remove this line';
   }
-  const near = closest(meant, Object.keys(OPTIONS).filter(isSetting));
-  return near.length === 0
+  const similar = closest(normalized, Object.keys(OPTIONS).filter(isSetting));
+  return similar.length === 0
     ? 'unknown setting; see swarmd --help'
-    : `unknown setting; did you mean ${near.join(' or ')}?`;
+    : `unknown setting; did you mean ${similar.join(' or ')}?`;
 }

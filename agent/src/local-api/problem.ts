@@ -11,9 +11,9 @@ export function sendProblem(response: ServerResponse, code: ErrorCode, detail: s
 
 /** Sends an error as a problem response. Errors other than SwarmError become `internal`. */
 export function sendError(response: ServerResponse, error: unknown): void {
-  const known =
+  const swarmError =
     error instanceof SwarmError ? error : new SwarmError('internal', errorMessage(error), { cause: error });
-  const problem = toProblem(known, { requestId: randomUUID(), instance: response.req.url ?? '' });
-  response.writeHead(ERROR_MAPPINGS[known.code].httpStatus, { 'content-type': PROBLEM_MEDIA_TYPE });
+  const problem = toProblem(swarmError, { requestId: randomUUID(), instance: response.req.url ?? '' });
+  response.writeHead(ERROR_MAPPINGS[swarmError.code].httpStatus, { 'content-type': PROBLEM_MEDIA_TYPE });
   response.end(JSON.stringify(problem));
 }

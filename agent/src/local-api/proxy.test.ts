@@ -10,7 +10,7 @@ import { proxyRequest, proxyUpgrade } from './proxy.ts';
 
 let dir: string;
 let manager: Server;
-let door: Server;
+let proxy: Server;
 let seen: IncomingHttpHeaders;
 
 beforeEach(async () => {
@@ -24,16 +24,16 @@ beforeEach(async () => {
     seen = incoming.headers;
     client.end('HTTP/1.1 400 No\r\nconnection: close\r\ncontent-length: 0\r\n\r\n');
   });
-  door = createServer((incoming, response) => proxyRequest(incoming, response, socket));
-  door.on('upgrade', (incoming, client, head) => proxyUpgrade(incoming, client, head, socket));
+  proxy = createServer((incoming, response) => proxyRequest(incoming, response, socket));
+  proxy.on('upgrade', (incoming, client, head) => proxyUpgrade(incoming, client, head, socket));
   await Promise.all([
     once(manager.listen(socket), 'listening'),
-    once(door.listen(join(dir, 'door')), 'listening'),
+    once(proxy.listen(join(dir, 'door')), 'listening'),
   ]);
 });
 
 afterEach(() => {
-  door.close();
+  proxy.close();
   manager.close();
   rmSync(dir, { recursive: true, force: true });
 });
@@ -50,8 +50,8 @@ test.each([
     'x-skep-via': 'cli',
     ...more,
   };
-  const asked = request({ socketPath: join(dir, 'door'), path: '/api/v1/me', headers }).end();
-  const [answer] = (await once(asked, 'response')) as [{ resume: () => void }];
-  answer.resume();
+  const outgoing = request({ socketPath: join(dir, 'door'), path: '/api/v1/me', headers }).end();
+  const [reply] = (await once(outgoing, 'response')) as [{ resume: () => void }];
+  reply.resume();
   expect(Object.keys(seen).filter((name) => name.startsWith('x-skep-'))).toEqual(['x-skep-via']);
 });

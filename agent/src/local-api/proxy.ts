@@ -36,10 +36,10 @@ export function proxyRequest(
     { socketPath: managerSocket, path: incoming.url ?? '/' },
     { method: incoming.method, headers, keepAlive: true },
   );
-  upstream.once('response', (answer) => {
-    outgoing.writeHead(answer.statusCode ?? 502, answer.headers);
-    answer.on('error', (error) => outgoing.destroy(error));
-    answer.pipe(outgoing);
+  upstream.once('response', (response) => {
+    outgoing.writeHead(response.statusCode ?? 502, response.headers);
+    response.on('error', (error) => outgoing.destroy(error));
+    response.pipe(outgoing);
   });
   upstream.on('error', (error) => {
     if (outgoing.headersSent) {
@@ -84,7 +84,7 @@ export function proxyUpgrade(
   };
   upstream.on('error', () => {
     if (!isConnected) {
-      refuseUpgrade(client, 503, 'the manager on this host is not responding');
+      rejectUpgrade(client, 503, 'the manager on this host is not responding');
     }
   });
   // A slow client still gets the bytes that are queued for it.
@@ -94,10 +94,10 @@ export function proxyUpgrade(
 }
 
 /** Rejects an upgrade request with an HTTP error response. */
-export function refuseUpgrade(client: Duplex, status: number, sentence: string): void {
+export function rejectUpgrade(client: Duplex, status: number, message: string): void {
   if (client.writable) {
     client.end(
-      `HTTP/1.1 ${String(status)} Refused\r\nconnection: close\r\ncontent-type: text/plain\r\ncontent-length: ${String(Buffer.byteLength(sentence))}\r\n\r\n${sentence}`,
+      `HTTP/1.1 ${String(status)} Refused\r\nconnection: close\r\ncontent-type: text/plain\r\ncontent-length: ${String(Buffer.byteLength(message))}\r\n\r\n${message}`,
     );
   }
 }

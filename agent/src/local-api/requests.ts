@@ -43,7 +43,7 @@ const RestoreQuery = InitRequest.pick({ advertiseAddr: true, listenAddr: true, d
  * Parses a restore request: addresses in the query, the passphrase (base64) in a header. The body is the backup.
  * @throws SwarmError `invalid_argument` naming the missing field.
  */
-export function restoreRequest(request: IncomingMessage): {
+export function parseRestoreRequest(request: IncomingMessage): {
   readonly options: z.infer<typeof RestoreQuery>;
   readonly passphrase: string;
 } {
@@ -56,7 +56,7 @@ export function restoreRequest(request: IncomingMessage): {
     );
   }
   return {
-    options: validated(RestoreQuery, Object.fromEntries(searchParams)),
+    options: validate(RestoreQuery, Object.fromEntries(searchParams)),
     passphrase: Buffer.from(passphrase, 'base64').toString(),
   };
 }
@@ -69,10 +69,10 @@ export async function readBody<S extends z.ZodType>(
   request: IncomingMessage,
   schema: S,
 ): Promise<z.infer<S>> {
-  return validated(schema, parseJson(await readText(request)));
+  return validate(schema, parseJson(await readText(request)));
 }
 
-function validated<S extends z.ZodType>(schema: S, value: unknown): z.infer<S> {
+function validate<S extends z.ZodType>(schema: S, value: unknown): z.infer<S> {
   const result = schema.safeParse(value, PLAIN_LIMITS);
   if (!result.success) {
     const fields = result.error.issues.map((issue) => ({

@@ -9,14 +9,14 @@ import type { Logger } from 'pino';
 
 import type { NodeControl } from '../supervise/node-control.ts';
 import { sendError, sendProblem } from './problem.ts';
-import { proxyRequest, proxyUpgrade, refuseUpgrade } from './proxy.ts';
+import { proxyRequest, proxyUpgrade, rejectUpgrade } from './proxy.ts';
 import {
   InitRequest,
   JoinRequest,
   LeaveRequest,
   UnlockRequest,
   readBody,
-  restoreRequest,
+  parseRestoreRequest,
 } from './requests.ts';
 import { assertTokenMayUseHost } from './token-check.ts';
 
@@ -59,7 +59,7 @@ export class LocalApiServer {
   constructor(options: LocalApiOptions) {
     this.#options = options;
     this.#server = createServer((request, response) => {
-      this.#answer(request, response).catch((error: unknown) => {
+      this.#handle(request, response).catch((error: unknown) => {
         if (response.headersSent) {
           response.destroy();
         } else {
@@ -93,12 +93,12 @@ export class LocalApiServer {
       readonly listen?: ((server: Server) => Promise<void>) | undefined;
     },
   ): Promise<void> {
-    await (listen === undefined ? this.#listenAnew(path) : listen(this.#server));
+    await (listen === undefined ? this.#listenOnNewSocket(path) : listen(this.#server));
     chownSync(path, 0, gid);
     chmodSync(path, mode);
   }
 
-  async #listenAnew(path: string): Promise<void> {
+  async #listenOnNewSocket(path: string): Promise<void> {
     mkdirSync(dirname(path), { recursive: true });
     rmSync(path, { force: true });
     await new Promise<void>((resolve, reject) => {
@@ -115,10 +115,10 @@ export class LocalApiServer {
     await new Promise<void>((resolve) => this.#server.close(() => resolve()));
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = (request.url ?? '').split('?')[0] ?? '';
     if (path.startsWith('/local/v1/')) {
-      await this.#answerLocal(`${request.method ?? ''} ${path.slice('/local/v1'.length)}`, request, response);
+      await this.#handleLocal(`${request.method ?? ''} ${path.slice('/local/v1'.length)}`, request, response);
       return;
     }
     const { isManager } = await this.#options.node.info();
@@ -134,11 +134,11 @@ export class LocalApiServer {
     if (isManager) {
       proxyUpgrade(request, socket, head, this.#options.managerSocket);
     } else {
-      refuseUpgrade(socket, 503, NOT_MANAGER);
+      rejectUpgrade(socket, 503, NOT_MANAGER);
     }
   }
 
-  async #answerLocal(route: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handleLocal(route: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     await assertTokenMayUseHost(route, request.headers.authorization, this.#options.managerSocket);
     const { node, log } = this.#options;
     switch (route) {
@@ -152,7 +152,7 @@ export class LocalApiServer {
         return;
       }
       case 'POST /restore': {
-        const { options, passphrase } = restoreRequest(request);
+        const { options, passphrase } = parseRestoreRequest(request);
         const nodeId = await node.restore(options, { file: request, passphrase });
         log.info({ nodeId }, 'cluster restored');
         sendJson(response, { nodeId });

@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { containsIp, defined, parseIp, parsePrefix } from '@skep/kernel';
 import { z } from 'zod';
 
-import { OWN_INTERFACE, type HostAddress } from './address.ts';
+import { ENGINE_INTERFACE, type HostAddress } from './address.ts';
 
 /** Where an address of this node was last seen on the host. An address that was never local (NAT) has no binding. */
 export const AddressBinding = z.object({
@@ -38,7 +38,7 @@ export function bindingOf(address: string, host: readonly HostAddress[]): Addres
   }
   const { iface, cidr } = own;
   const siblings = host.filter((each) => each.iface === iface && each !== own).map((each) => each.address);
-  const interfaces = host.map((each) => each.iface).filter((name) => !OWN_INTERFACE.test(name));
+  const interfaces = host.map((each) => each.iface).filter((name) => !ENGINE_INTERFACE.test(name));
   return defined({
     address,
     iface,
@@ -67,7 +67,7 @@ export function successorsOf(lost: AddressBinding, host: readonly HostAddress[])
   // Single-address prefixes are usually floating IPs, which move between hosts.
   const stable = usable.filter(({ cidr }) => !isSingleAddress(cidr) || isSingleAddress(lost.cidr));
   const sameInterface = stable.filter(({ iface }) => iface === lost.iface);
-  const elsewhere = stable.filter(({ iface }) => iface !== lost.iface && !OWN_INTERFACE.test(iface));
+  const elsewhere = stable.filter(({ iface }) => iface !== lost.iface && !ENGINE_INTERFACE.test(iface));
   const isInSubnet = ({ address }: HostAddress): boolean => isWithin(lost.cidr, address);
   const tiers = [
     sameInterface.filter(({ address }) => !lost.siblings.includes(address)),

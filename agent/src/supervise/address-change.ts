@@ -9,7 +9,7 @@ import { AddressAnnouncer } from './address-announcer.ts';
 import { AddressFollower } from './address-follower.ts';
 import { hostAddresses, type NodeAddresses } from './address.ts';
 import { originOf, ownManagerAddress } from './manager-state.ts';
-import type { MembershipParts } from './membership-parts.ts';
+import type { MembershipOptions } from './membership-parts.ts';
 
 const MANAGER_RESTART_TIMEOUT_MS = 60_000;
 
@@ -23,12 +23,12 @@ interface Member {
 
 /** Keeps the worker, the manager and the other nodes up to date with this node's addresses, for one membership. */
 export class AddressChange {
-  readonly #parts: MembershipParts;
+  readonly #parts: MembershipOptions;
   readonly #member: Member;
   readonly #follower: AddressFollower;
   readonly #announcer: AddressAnnouncer;
 
-  constructor(parts: MembershipParts, member: Member) {
+  constructor(parts: MembershipOptions, member: Member) {
     const { identity, log, defaultAdvertiseAddr, defaultDataPathAddr } = parts;
     this.#parts = parts;
     this.#member = member;

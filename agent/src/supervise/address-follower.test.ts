@@ -45,7 +45,7 @@ class Host {
       settings: { advertiseAddr, dataPathAddr: undefined },
       current: () => this.node,
       hostAddresses: () => this.#addresses,
-      isAssigned: (wanted) => this.#addresses.some(({ address }) => address === wanted),
+      isAssigned: (candidate) => this.#addresses.some(({ address }) => address === candidate),
       move: (changed) => {
         this.node = { ...this.node, ...changed };
       },
@@ -64,7 +64,7 @@ class Host {
   }
 }
 
-const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1000);
+const advanceSeconds = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1000);
 
 beforeEach(() => {
   vi.useFakeTimers();
@@ -84,7 +84,7 @@ describe('address follower', () => {
   ])('handles a change with %s', async (_title, after, expected) => {
     const host = await new Host('eth0=10.0.0.1/24 eth1=203.0.113.1/24').boot();
     host.set(after);
-    await pass(20);
+    await advanceSeconds(20);
     expect(host.node.advertiseAddr).toBe(expected ?? '10.0.0.1');
     expect(host.lost?.address).toBe(expected === undefined ? '10.0.0.1' : undefined);
   });
@@ -94,18 +94,18 @@ describe('address follower', () => {
     host.set('eth0=10.0.0.2/24');
     host.canRenew = false;
     await host.boot();
-    await pass(5);
+    await advanceSeconds(5);
     expect(host.node.advertiseAddr).toBe('10.0.0.2');
     host.canRenew = true;
     await host.boot();
-    await pass(60);
+    await advanceSeconds(60);
     expect(host.renewals).toBe(1);
   });
 
   test('follows a separate data path address', async () => {
     const host = await new Host('eth0=10.0.0.1/24 eth1=10.1.0.1/24', { dataPathAddr: '10.1.0.1' }).boot();
     host.set('eth0=10.0.0.1/24 eth1=10.1.0.2/24');
-    await pass(3);
+    await advanceSeconds(3);
     expect(host.node).toMatchObject({ advertiseAddr: '10.0.0.1', dataPathAddr: '10.1.0.2' });
   });
 
@@ -113,23 +113,23 @@ describe('address follower', () => {
     const host = await new Host('eth0=10.0.0.1/24', { advertiseAddr: '203.0.113.7' }).boot('eth0');
     host.set('eth0=10.0.0.2/24');
     await host.boot('eth0');
-    await pass(100);
+    await advanceSeconds(100);
     expect(host).toMatchObject({ node: { advertiseAddr: '203.0.113.7' }, lost: undefined, writes: 1 });
   });
 
   test('keeps an address that returns after a short outage', async () => {
     const host = await new Host('eth0=10.0.0.1/24 eth0=10.0.0.50/24').boot();
     host.set('eth0=10.0.0.50/24');
-    await pass(10);
+    await advanceSeconds(10);
     host.set('eth0=10.0.0.1/24 eth0=10.0.0.50/24');
-    await pass(30);
+    await advanceSeconds(30);
     expect(host).toMatchObject({ node: { advertiseAddr: '10.0.0.1' }, lost: undefined });
   });
 
   test('lets a changed setting resolve an ambiguous change', async () => {
     const host = await new Host('eth0=10.0.0.1/24').boot();
     host.set('eth0=10.0.0.8/24 eth0=10.0.0.9/24');
-    await pass(5);
+    await advanceSeconds(5);
     await host.boot('10.0.0.9');
     expect(host).toMatchObject({ node: { advertiseAddr: '10.0.0.9' }, lost: undefined });
   });

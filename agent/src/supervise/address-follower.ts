@@ -151,7 +151,8 @@ export class AddressFollower {
 
   /** Returns the address to switch to, if there is one. */
   #replacement(field: Field, address: string | undefined, host: readonly HostAddress[]): string | undefined {
-    const isLocal = (wanted: string | undefined): boolean => host.some((each) => each.address === wanted);
+    const isLocal = (candidate: string | undefined): boolean =>
+      host.some((each) => each.address === candidate);
     if (address === undefined || isLocal(address)) {
       this.#bind(field, address, host);
       return undefined;

@@ -35,8 +35,8 @@ describe('addresses', () => {
     ['lo', '127.0.0.1'],
     ['127.0.0.1', '127.0.0.1'],
     ['FD00:0:0::5', 'fd00::5'],
-  ])('resolves %s to %s', (given, address) => {
-    expect(resolveAddress(given, '--advertise-addr', HOST)).toBe(address);
+  ])('resolves %s to %s', (input, address) => {
+    expect(resolveAddress(input, '--advertise-addr', HOST)).toBe(address);
   });
 
   test('uses the IPv6 address on an IPv6-only host', () => {
@@ -48,8 +48,8 @@ describe('addresses', () => {
     ['::', 'must be a non-zero IP address'],
     ['nosuchif0', 'no interface nosuchif0 with an IP address'],
     ['[fd00::1', 'use HOST, HOST:PORT or [IPV6]:PORT'],
-  ])('rejects %s', (given, message) => {
-    expect(() => resolveAddress(given, '--advertise-addr', HOST)).toThrow(message);
+  ])('rejects %s', (input, message) => {
+    expect(() => resolveAddress(input, '--advertise-addr', HOST)).toThrow(message);
   });
 
   test('requires an explicit address if the host has several', () => {
@@ -65,11 +65,11 @@ describe('addresses', () => {
     expect(dataPathFor('fd00::5', undefined, HOST)).toBe('10.0.0.5');
     expect(dataPathFor('fd00::5', '10.9.9.9', HOST)).toBe('10.9.9.9');
     expect(dataPathFor('10.0.0.5', undefined, HOST)).toBeUndefined();
-    for (const [advertised, given] of [
+    for (const [advertised, input] of [
       ['fd00::6', undefined],
       ['10.0.0.5', 'fd00::5'],
     ] as const) {
-      expect(() => dataPathFor(advertised, given, HOST)).toThrow(
+      expect(() => dataPathFor(advertised, input, HOST)).toThrow(
         'specify an IPv4 address of this host with --data-path-addr',
       );
     }

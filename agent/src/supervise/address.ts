@@ -23,7 +23,7 @@ export interface HostAddress {
 }
 
 /** Bridges and tunnels of container engines. Other hosts cannot reach their addresses. */
-export const OWN_INTERFACE = /^(docker|br-|veth|skep|vx|sk)/;
+export const ENGINE_INTERFACE = /^(docker|br-|veth|skep|vx|sk)/;
 
 /** Returns the host's addresses, without IPv6 link-local ones. */
 export function hostAddresses(): HostAddress[] {
@@ -37,12 +37,12 @@ export function hostAddresses(): HostAddress[] {
 }
 
 /** Prefers IPv4 addresses, as Swarm does. */
-function preferred(addresses: readonly HostAddress[]): readonly HostAddress[] {
+function preferIpv4(addresses: readonly HostAddress[]): readonly HostAddress[] {
   const ipv4 = addresses.filter(({ family }) => family === 'IPv4');
   return ipv4.length > 0 ? ipv4 : addresses;
 }
 
-function parsed(text: string): HostPort {
+function mustParseHostPort(text: string): HostPort {
   const result = parseHostPort(text);
   if (!result.ok) {
     throw result.error;
@@ -63,16 +63,16 @@ type AddressFlag = '--advertise-addr' | '--data-path-addr' | '--listen-addr';
  * @throws SwarmError `invalid_argument` with Swarm's message if there is no address or more than one.
  */
 export function resolveAddress(
-  given: string | undefined,
+  input: string | undefined,
   flag: AddressFlag,
   addresses: readonly HostAddress[] = hostAddresses(),
 ): string {
-  if (given === undefined || given === '') {
+  if (input === undefined || input === '') {
     return onlyAddress(addresses, flag);
   }
   // Interface names can contain characters that are invalid in an address (`eth0@if3`, `eth0.100`).
-  const own = preferred(addresses.filter(({ iface }) => iface === given));
-  const host = own.length > 0 ? given : parsed(given).host;
+  const matching = preferIpv4(addresses.filter(({ iface }) => iface === input));
+  const host = matching.length > 0 ? input : mustParseHostPort(input).host;
   if (isIP(host) !== 0) {
     const ip = canonicalIp(host);
     if (ip === '0.0.0.0' || ip === '::') {
@@ -87,8 +87,8 @@ export function resolveAddress(
 }
 
 function onlyAddress(addresses: readonly HostAddress[], flag: AddressFlag): string {
-  const [first, second] = preferred(
-    addresses.filter(({ iface, internal }) => !internal && !OWN_INTERFACE.test(iface)),
+  const [first, second] = preferIpv4(
+    addresses.filter(({ iface, internal }) => !internal && !ENGINE_INTERFACE.test(iface)),
   );
   if (first === undefined) {
     throw new SwarmError(
@@ -111,13 +111,13 @@ function onlyAddress(addresses: readonly HostAddress[], flag: AddressFlag): stri
 }
 
 function addressOfInterface(name: string, addresses: readonly HostAddress[], flag: AddressFlag): string {
-  const own = preferred(addresses.filter(({ iface }) => iface === name));
-  const [first, second] = own;
+  const matching = preferIpv4(addresses.filter(({ iface }) => iface === name));
+  const [first, second] = matching;
   if (first === undefined || second !== undefined) {
     const reason =
       first === undefined
         ? `no interface ${name} with an IP address found on this host`
-        : `interface ${name} has several addresses (${own.map(({ address }) => address).join(', ')})`;
+        : `interface ${name} has several addresses (${matching.map(({ address }) => address).join(', ')})`;
     throw new SwarmError('invalid_argument', `${flag}: ${reason}; specify an IP address`);
   }
   return first.address;
@@ -125,20 +125,20 @@ function addressOfInterface(name: string, addresses: readonly HostAddress[], fla
 
 /** Returns `host:port` of a manager. The port defaults to 2377. @throws SwarmError `invalid_argument`. */
 export function managerAddress(text: string): string {
-  const { host, port = MANAGER_PORT } = parsed(text);
+  const { host, port = MANAGER_PORT } = mustParseHostPort(text);
   return formatHostPort(host, port);
 }
 
 /** Returns a listen address that covers `advertised`: for IPv6, the IPv4 wildcard becomes the dual-stack one. */
 export function listenFor(advertised: string, listen: string): string {
-  const { host, port } = parsed(listen);
+  const { host, port } = mustParseHostPort(listen);
   return isIP(advertised) === 6 && host === '0.0.0.0' && port !== undefined
     ? formatHostPort('::', port)
     : listen;
 }
 
 /** Address options of init and join. An empty string counts as unset. */
-export interface WantedAddresses {
+export interface AddressOptions {
   readonly advertiseAddr?: string;
   readonly dataPathAddr?: string;
   readonly listenAddr?: string;
@@ -153,22 +153,22 @@ export interface NodeAddresses {
 
 /** Selects each address from the request, then from the configuration, then from the host's interfaces. */
 export function chooseAddresses(
-  wanted: WantedAddresses,
+  options: AddressOptions,
   defaults: {
     readonly defaultAdvertiseAddr: string | undefined;
     readonly defaultDataPathAddr: string | undefined;
     readonly listenAddr: string;
   },
 ): NodeAddresses {
-  const given = (text: string | undefined): string | undefined => (text === '' ? undefined : text);
-  const listen = given(wanted.listenAddr);
+  const nonEmpty = (text: string | undefined): string | undefined => (text === '' ? undefined : text);
+  const listen = nonEmpty(options.listenAddr);
   const advertiseAddr = resolveAddress(
-    given(wanted.advertiseAddr) ?? defaults.defaultAdvertiseAddr,
+    nonEmpty(options.advertiseAddr) ?? defaults.defaultAdvertiseAddr,
     '--advertise-addr',
   );
   const dataPathAddr = dataPathFor(
     advertiseAddr,
-    given(wanted.dataPathAddr) ?? given(defaults.defaultDataPathAddr),
+    nonEmpty(options.dataPathAddr) ?? nonEmpty(defaults.defaultDataPathAddr),
   );
   return defined({
     advertiseAddr,
@@ -184,28 +184,29 @@ export function chooseAddresses(
  */
 export function dataPathFor(
   advertised: string,
-  given: string | undefined,
+  requested: string | undefined,
   addresses: readonly HostAddress[] = hostAddresses(),
 ): string | undefined {
-  const named = given === undefined ? undefined : resolveAddress(given, '--data-path-addr', addresses);
-  if (isIP(named ?? advertised) !== 6) {
-    return named;
+  const resolved =
+    requested === undefined ? undefined : resolveAddress(requested, '--data-path-addr', addresses);
+  if (isIP(resolved ?? advertised) !== 6) {
+    return resolved;
   }
   const iface = addresses.find(({ address }) => address === advertised)?.iface;
-  const beside = addresses.find((one) => one.iface === iface && one.family === 'IPv4');
-  if (named !== undefined || beside === undefined) {
+  const ipv4 = addresses.find((one) => one.iface === iface && one.family === 'IPv4');
+  if (resolved !== undefined || ipv4 === undefined) {
     throw new SwarmError(
       'invalid_argument',
-      `overlay networks require an IPv4 data path address, but ${named ?? advertised} is IPv6 - ` +
+      `overlay networks require an IPv4 data path address, but ${resolved ?? advertised} is IPv6 - ` +
         'specify an IPv4 address of this host with --data-path-addr',
     );
   }
-  return beside.address;
+  return ipv4.address;
 }
 
 /** Accepts an interface name, an IP address or a hostname, with an optional port. */
 function listenAddress(text: string): string {
-  const { host, port = MANAGER_PORT } = parsed(text);
+  const { host, port = MANAGER_PORT } = mustParseHostPort(text);
   const isInterface = isIP(host) === 0 && hostAddresses().some(({ iface }) => iface === host);
   return formatHostPort(
     isInterface ? addressOfInterface(host, hostAddresses(), '--listen-addr') : host,

@@ -6,7 +6,7 @@ import type { SwarmInitOptions } from './node-control.ts';
 /** Returns the settings that the first manager reads to create a cluster. */
 export function bootstrapSettings(
   options: SwarmInitOptions,
-  facts: {
+  host: {
     readonly hostname: string;
     readonly dataPathAddr: string | undefined;
     readonly hostNetworks: readonly string[];
@@ -17,9 +17,9 @@ export function bootstrapSettings(
   const addressPools = options.addressPools?.length === 0 ? undefined : options.addressPools;
   return defined({
     clusterName: 'default',
-    ...facts,
+    ...host,
     addressPools: addressPools === undefined ? undefined : [...addressPools],
-    hostNetworks: [...facts.hostNetworks],
+    hostNetworks: [...host.hostNetworks],
     subnetPrefixLength,
     dataPathPort,
     availability,

@@ -10,7 +10,7 @@ const CHECK_MS = 60_000;
 /** Shorter interval for an expired certificate, which cuts this host off from the cluster. */
 const EXPIRED_CHECK_MS = 5_000;
 
-export interface CertificateKeeperOptions {
+export interface CertificateRenewerOptions {
   readonly identity: IdentityStore;
   readonly hostname: string;
   /** Returns the current manager addresses. */
@@ -19,12 +19,12 @@ export interface CertificateKeeperOptions {
 }
 
 /** Renews this node's certificate at half its lifetime, with a new key each time. */
-export class CertificateKeeper {
-  readonly #options: CertificateKeeperOptions;
+export class CertificateRenewer {
+  readonly #options: CertificateRenewerOptions;
   #timer: NodeJS.Timeout | undefined;
   #isRunning = false;
 
-  constructor(options: CertificateKeeperOptions) {
+  constructor(options: CertificateRenewerOptions) {
     this.#options = options;
   }
 

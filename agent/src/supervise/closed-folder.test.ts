@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 
-import { closedFolder, type FolderRights } from './closed-folder.ts';
+import { findInaccessibleDirectory, type DirectoryPermissions } from './closed-folder.ts';
 
 const manager = { uid: 900, gid: 901 };
-const open: FolderRights = { uid: 0, gid: 0, mode: 0o40755 };
+const open: DirectoryPermissions = { uid: 0, gid: 0, mode: 0o40755 };
 
 test.each([
   ['all open', {}, undefined],
@@ -16,14 +16,14 @@ test.each([
   ['open to the group', { '/srv': { uid: 0, gid: 901, mode: 0o40710 } }, undefined],
   ['closed to the group, though open to others', { '/srv': { uid: 0, gid: 901, mode: 0o40705 } }, '/srv'],
   ['its own', { '/srv/skep/data': { uid: 900, gid: 0, mode: 0o40700 } }, undefined],
-] as [string, Record<string, FolderRights>, string | undefined][])(
+] as [string, Record<string, DirectoryPermissions>, string | undefined][])(
   'finds the first inaccessible directory: %s',
   (_, special, expected) => {
-    const rightsOf = (folder: string): FolderRights => special[folder] ?? open;
-    expect(closedFolder('/srv/skep/data', manager, rightsOf)).toBe(expected);
+    const statDirectory = (folder: string): DirectoryPermissions => special[folder] ?? open;
+    expect(findInaccessibleDirectory('/srv/skep/data', manager, statDirectory)).toBe(expected);
   },
 );
 
 test('ignores directories that do not exist', () => {
-  expect(closedFolder('/not/there/yet', manager)).toBeUndefined();
+  expect(findInaccessibleDirectory('/not/there/yet', manager)).toBeUndefined();
 });

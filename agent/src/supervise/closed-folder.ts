@@ -1,33 +1,34 @@
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-export interface FolderRights {
+export interface DirectoryPermissions {
   readonly uid: number;
   readonly gid: number;
   readonly mode: number;
 }
 
-export interface FolderUser {
+export interface UserIds {
   readonly uid: number;
   readonly gid: number;
 }
 
 /** Returns the first directory along `path` that `user` cannot traverse, if any. */
-export function closedFolder(
+export function findInaccessibleDirectory(
   path: string,
-  user: FolderUser,
-  rightsOf: (folder: string) => FolderRights | undefined = readRights,
+  user: UserIds,
+  statDirectory: (folder: string) => DirectoryPermissions | undefined = readPermissions,
 ): string | undefined {
-  const above = dirname(path) === path ? undefined : closedFolder(dirname(path), user, rightsOf);
-  const rights = rightsOf(path);
-  return above ?? (rights === undefined || mayEnter(rights, user) ? undefined : path);
+  const ancestor =
+    dirname(path) === path ? undefined : findInaccessibleDirectory(dirname(path), user, statDirectory);
+  const permissions = statDirectory(path);
+  return ancestor ?? (permissions === undefined || canTraverse(permissions, user) ? undefined : path);
 }
 
-function mayEnter({ uid, gid, mode }: FolderRights, user: FolderUser): boolean {
+function canTraverse({ uid, gid, mode }: DirectoryPermissions, user: UserIds): boolean {
   const bit = user.uid === uid ? 0o100 : user.gid === gid ? 0o010 : 0o001;
   return (mode & bit) !== 0;
 }
 
-function readRights(folder: string): FolderRights | undefined {
+function readPermissions(folder: string): DirectoryPermissions | undefined {
   return statSync(folder, { throwIfNoEntry: false });
 }

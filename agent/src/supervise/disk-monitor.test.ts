@@ -19,7 +19,7 @@ async function follow(samples: readonly DiskSample[], highPercent = 90, path = '
     imageGc: { highPercent },
     conditions,
     log: pino({ level: 'silent' }),
-    measure: (asked) => Promise.resolve(asked === path ? samples[seen.length]! : sample(1)),
+    measure: (measured) => Promise.resolve(measured === path ? samples[seen.length]! : sample(1)),
   });
   while (seen.length < samples.length) {
     await monitor.check();

@@ -5,15 +5,15 @@ import { join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
-import { givenSockets, listeningPaths } from './given-sockets.ts';
-import { listening } from './held-socket.ts';
+import { getActivatedSockets, listeningPaths } from './given-sockets.ts';
+import { startListening } from './held-socket.ts';
 
 test('finds a listening socket in /proc/net/unix by its inode', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep given-'));
   const path = join(folder, 'docker.sock');
   const server = createServer();
   try {
-    await listening(server, { path });
+    await startListening(server, { path });
     const { fd } = (server as unknown as { readonly _handle: { readonly fd: number } })._handle;
     const inode = String(statSync(`/proc/self/fd/${String(fd)}`).ino);
     expect(listeningPaths(readFileSync('/proc/self/net/unix', 'utf8')).get(inode)).toBe(path);
@@ -24,10 +24,10 @@ test('finds a listening socket in /proc/net/unix by its inode', async () => {
 });
 
 test('ignores sockets that were passed to another process', () => {
-  expect(givenSockets({ LISTEN_PID: '7', LISTEN_FDS: '2' }, 8)).toEqual(new Map());
-  expect(givenSockets({}, 8)).toEqual(new Map());
+  expect(getActivatedSockets({ LISTEN_PID: '7', LISTEN_FDS: '2' }, 8)).toEqual(new Map());
+  expect(getActivatedSockets({}, 8)).toEqual(new Map());
 });
 
 test('skips a descriptor that is not a listening socket', () => {
-  expect(givenSockets({ LISTEN_PID: '7', LISTEN_FDS: '1' }, 7)).toEqual(new Map());
+  expect(getActivatedSockets({ LISTEN_PID: '7', LISTEN_FDS: '1' }, 7)).toEqual(new Map());
 });

@@ -21,14 +21,14 @@ export function listeningPaths(table: string): ReadonlyMap<string, string> {
   return found;
 }
 
-function givenDescriptors(environment: Environment, pid: number): readonly number[] {
+function activatedDescriptors(environment: Environment, pid: number): readonly number[] {
   const count = environment['LISTEN_PID'] === String(pid) ? Number(environment['LISTEN_FDS'] ?? 0) : 0;
   return Array.from({ length: count }, (_, index) => FIRST_FD + index);
 }
 
 /** Clears close-on-exec on the activated sockets while `action` runs, so that they survive an execve(2) in it. */
-export function keepingGivenSockets(environment: Environment, pid: number, action: () => void): void {
-  const descriptors = givenDescriptors(environment, pid);
+export function withInheritableSockets(environment: Environment, pid: number, action: () => void): void {
+  const descriptors = activatedDescriptors(environment, pid);
   descriptors.forEach((fd) => fcntl(fd, F_SETFD, 0));
   action();
   descriptors.forEach((fd) => fcntl(fd, F_SETFD, FD_CLOEXEC));
@@ -38,8 +38,8 @@ export function keepingGivenSockets(environment: Environment, pid: number, actio
  * Returns the descriptors from systemd socket activation by path (sd_listen_fds(3)). The sockets stay open while swarmd
  * restarts, so new connections wait in the backlog.
  */
-export function givenSockets(environment: Environment, pid: number): ReadonlyMap<string, number> {
-  const descriptors = givenDescriptors(environment, pid);
+export function getActivatedSockets(environment: Environment, pid: number): ReadonlyMap<string, number> {
+  const descriptors = activatedDescriptors(environment, pid);
   const table = descriptors.length === 0 ? '' : readFileSync('/proc/self/net/unix', 'utf8');
   const paths = listeningPaths(table);
   return new Map(

@@ -23,10 +23,10 @@ afterEach(() => {
 
 const serving = (text: string): Server => createServer((_, response) => response.end(text));
 
-function ask(): Promise<string> {
+function get(): Promise<string> {
   return new Promise((resolve, reject) => {
-    request({ socketPath: path, agent: false }, (answer) => {
-      answer.setEncoding('utf8').once('data', resolve);
+    request({ socketPath: path, agent: false }, (response) => {
+      response.setEncoding('utf8').once('data', resolve);
     })
       .once('error', reject)
       .end();
@@ -39,10 +39,10 @@ test('hands the same socket to the next server, and queues connections in betwee
   const first = serving('first');
   await new HeldSocket(path).listen(first);
   const { ino } = statSync(path);
-  expect(await ask()).toBe('first');
+  expect(await get()).toBe('first');
   for (const name of ['second', 'third']) {
     await closed(name === 'second' ? first : previous);
-    const early = ask();
+    const early = get();
     const next = serving(name);
     await new HeldSocket(path).listen(next);
     expect(await early).toBe(name);
@@ -52,7 +52,7 @@ test('hands the same socket to the next server, and queues connections in betwee
   await closed(previous);
   new HeldSocket(path).release();
   expect(existsSync(path)).toBe(false);
-  await expect(ask()).rejects.toThrow('ENOENT');
+  await expect(get()).rejects.toThrow('ENOENT');
 });
 
 test('creates a new socket if there is no holder', async () => {
@@ -60,7 +60,7 @@ test('creates a new socket if there is no holder', async () => {
   const dead = serving('dead');
   await new Promise<void>((resolve) => dead.listen(`${path}.old`, resolve));
   await new HeldSocket(path).listen(server);
-  expect(await ask()).toBe('new');
+  expect(await get()).toBe('new');
   await closed(server);
   await closed(dead);
 });
@@ -74,7 +74,7 @@ test('replaces a socket that an older version created at the path', async () => 
   await new Promise<void>((resolve) => earlier.listen(path, resolve));
   const next = serving('next');
   await new HeldSocket(path).listen(next);
-  expect(await ask()).toBe('next');
+  expect(await get()).toBe('next');
   await closed(next);
   await closed(earlier);
 });

@@ -28,24 +28,24 @@ export class HeldSocket {
     this.#path = path;
   }
 
-  get #record(): string {
+  get #recordPath(): string {
     return `${this.#path}.holder`;
   }
 
   /** Listens on the previous server's socket, or on a new one. */
   async listen(server: Server): Promise<void> {
-    const fd = this.#take();
+    const fd = this.#takeOver();
     if (fd !== undefined) {
-      await listening(server, { fd });
+      await startListening(server, { fd });
       return;
     }
     this.release();
     // Node.js unlinks the listen path when the server closes, so listen on a temporary path and rename it.
-    const fresh = `${this.#path}.new`;
-    rmSync(fresh, { force: true });
-    await listening(server, { path: fresh });
-    renameSync(fresh, this.#path);
-    this.#hold(server);
+    const temporaryPath = `${this.#path}.new`;
+    rmSync(temporaryPath, { force: true });
+    await startListening(server, { path: temporaryPath });
+    renameSync(temporaryPath, this.#path);
+    this.#startHolder(server);
   }
 
   /** Kills the holder and removes the socket. */
@@ -60,18 +60,18 @@ export class HeldSocket {
     if (holder !== undefined) {
       process.kill(holder.pid, 'SIGKILL');
     }
-    rmSync(this.#record, { force: true });
+    rmSync(this.#recordPath, { force: true });
   }
 
   #holder(): ProcessRecord | undefined {
-    const record = parseRecord(this.#recorded()[0]);
+    const record = parseRecord(this.#readRecord()[0]);
     return record !== undefined && isProcessAlive(record) ? record : undefined;
   }
 
   /** Returns the holder's process record and the inode of its socket. */
-  #recorded(): readonly [string, string] {
-    const [process = '', inode = ''] = existsSync(this.#record)
-      ? readFileSync(this.#record, 'utf8').split('\n')
+  #readRecord(): readonly [string, string] {
+    const [process = '', inode = ''] = existsSync(this.#recordPath)
+      ? readFileSync(this.#recordPath, 'utf8').split('\n')
       : [];
     return [process, inode];
   }
@@ -80,10 +80,10 @@ export class HeldSocket {
     return String(statSync(this.#path, { throwIfNoEntry: false })?.ino);
   }
 
-  #take(): number | undefined {
+  #takeOver(): number | undefined {
     const holder = this.#holder();
     // An older version may have replaced the socket in the meantime.
-    if (holder === undefined || this.#recorded()[1] !== this.#inode) {
+    if (holder === undefined || this.#readRecord()[1] !== this.#inode) {
       return undefined;
     }
     const process = pidfdOpen(holder.pid, 0);
@@ -94,7 +94,7 @@ export class HeldSocket {
     return fd < 0 ? undefined : fd;
   }
 
-  #hold(server: Server): void {
+  #startHolder(server: Server): void {
     const { fd } = (server as unknown as { readonly _handle: { readonly fd: number } })._handle;
     const pid = startProgram({
       command: 'sleep',
@@ -105,18 +105,18 @@ export class HeldSocket {
       environment: { PATH: process.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin' },
     });
     reapLater(pid);
-    writeFileSync(this.#record, `${formatRecord(recordProcess(pid))}${this.#inode}\n`, { mode: 0o600 });
+    writeFileSync(this.#recordPath, `${formatRecord(recordProcess(pid))}${this.#inode}\n`, { mode: 0o600 });
   }
 }
 
 /** Starts listening and resolves when the server is ready. */
-export function listening(
+export function startListening(
   server: Server,
-  where: { readonly fd: number } | { readonly path: string },
+  address: { readonly fd: number } | { readonly path: string },
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
-    server.listen(where, () => {
+    server.listen(address, () => {
       server.off('error', reject);
       resolve();
     });

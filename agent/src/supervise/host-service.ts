@@ -1,26 +1,26 @@
 import { readFileSync } from 'node:fs';
 
 import { observeCgroups } from '../engine/runtime/cgroup-host.ts';
-import { givenSockets } from './given-sockets.ts';
-import { exitsOf, type Exit } from './service-cgroup.ts';
-import { ServiceManager, isMainProcess } from './service-manager.ts';
+import { getActivatedSockets } from './given-sockets.ts';
+import { planCgroupMoves, type CgroupMove } from './service-cgroup.ts';
+import { SystemdNotifier, isMainProcess } from './service-manager.ts';
 
 /** The systemd features available to swarmd. All are empty if systemd did not start it. */
 export interface HostService {
-  readonly service: ServiceManager;
+  readonly service: SystemdNotifier;
   /** Descriptors of the activated sockets, by path. */
   readonly sockets: ReadonlyMap<string, number>;
   /** The manager's unit. If undefined, swarmd spawns the manager itself. */
   readonly managerUnit: string | undefined;
   /** Returns the cgroup moves for processes that must outlive the service. */
-  readonly exits: (cgroupParent: string) => readonly Exit[];
+  readonly exits: (cgroupParent: string) => readonly CgroupMove[];
 }
 
 /**
  * Variables that child processes must not inherit. An OCI runtime would act on them and wait for its container to
  * notify.
  */
-const FOR_US_ONLY: readonly string[] = [
+const SYSTEMD_VARIABLES: readonly string[] = [
   ...['NOTIFY_SOCKET', 'WATCHDOG_USEC', 'WATCHDOG_PID', 'SYSTEMD_EXEC_PID', 'INVOCATION_ID'],
   ...['LISTEN_PID', 'LISTEN_FDS', 'LISTEN_FDNAMES', 'LISTEN_PIDFDID'],
 ];
@@ -28,7 +28,7 @@ const FOR_US_ONLY: readonly string[] = [
 /** Reads the systemd variables and removes them from the environment. */
 export function takeHostService(environment: Record<string, string | undefined>, pid: number): HostService {
   const host = findHostService({ ...environment }, pid);
-  for (const name of FOR_US_ONLY) {
+  for (const name of SYSTEMD_VARIABLES) {
     Reflect.deleteProperty(environment, name);
   }
   return host;
@@ -40,10 +40,12 @@ function findHostService(
 ): HostService {
   const isService = isMainProcess(environment, pid);
   return {
-    service: ServiceManager.of(environment, pid),
-    sockets: givenSockets(environment, pid),
+    service: SystemdNotifier.of(environment, pid),
+    sockets: getActivatedSockets(environment, pid),
     managerUnit: isService ? environment['SKEP_MANAGER_UNIT'] : undefined,
     exits: (cgroupParent) =>
-      isService ? exitsOf(observeCgroups(), readFileSync('/proc/self/cgroup', 'utf8'), cgroupParent) : [],
+      isService
+        ? planCgroupMoves(observeCgroups(), readFileSync('/proc/self/cgroup', 'utf8'), cgroupParent)
+        : [],
   };
 }

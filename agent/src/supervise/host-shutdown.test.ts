@@ -6,10 +6,10 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { endWithHost, goesDown, type EndingContainer } from './host-shutdown.ts';
+import { stopForShutdown, isShutdownPending, type StopTarget } from './host-shutdown.ts';
 import { isProcessAlive, recordProcess } from './process-record.ts';
 
-const NOBODY = { pid: 0, startTicks: '' };
+const NO_PROCESS = { pid: 0, startTicks: '' };
 const children: ChildProcess[] = [];
 let folder = '';
 beforeEach(() => {
@@ -21,17 +21,17 @@ afterEach(() => {
 });
 
 /** Starts a shell with a USR1 handler and waits until the handler is installed. */
-async function container(name: string, onSignal: string, graceMs: number): Promise<EndingContainer> {
+async function container(name: string, onSignal: string, graceMs: number): Promise<StopTarget> {
   const script = `trap '${onSignal}' USR1; trap 'exit 9' TERM; echo; while :; do sleep 0.02; done`;
   const child = spawn('sh', ['-c', script], { stdio: ['ignore', 'pipe', 'ignore'] });
   children.push(child);
   await once(child.stdout, 'data');
   const exitFile = join(folder, name);
   writeFileSync(exitFile, '0');
-  return { name, process: recordProcess(child.pid ?? 0), monitor: NOBODY, exitFile, signal: 10, graceMs };
+  return { name, process: recordProcess(child.pid ?? 0), monitor: NO_PROCESS, exitFile, signal: 10, graceMs };
 }
 
-function listener(): Parameters<typeof endWithHost>[1] & { readonly told: string[] } {
+function fakeNotifier(): Parameters<typeof stopForShutdown>[1] & { readonly told: string[] } {
   const told: string[] = [];
   return {
     told,
@@ -46,8 +46,8 @@ test('stops each container with its stop signal, and kills it after its grace pe
   const patient = await container('patient', 'exit 4', -1);
   const stubborn = await container('stubborn', ':', 200);
   const codes = children.map(async (child) => (await once(child, 'exit')) as [number | null, string | null]);
-  const service = listener();
-  await endWithHost([good, patient, stubborn], service);
+  const service = fakeNotifier();
+  await stopForShutdown([good, patient, stubborn], service);
   expect([good, patient, stubborn].some((each) => isProcessAlive(each.process))).toBe(false);
   expect(await Promise.all(codes)).toEqual([
     [3, null],
@@ -59,12 +59,12 @@ test('stops each container with its stop signal, and kills it after its grace pe
 });
 
 test('returns immediately without containers, and does not signal a reused PID', async () => {
-  const service = listener();
-  await endWithHost([], service);
+  const service = fakeNotifier();
+  await stopForShutdown([], service);
   expect(service.told).toEqual([]);
   const other = { pid: process.pid, startTicks: '1' };
   const gone = { name: 'gone', process: other, monitor: other, exitFile: join(folder, 'gone') };
-  await endWithHost([{ ...gone, signal: 9, graceMs: 0 }], service);
+  await stopForShutdown([{ ...gone, signal: 9, graceMs: 0 }], service);
 });
 
 test.each([
@@ -73,6 +73,6 @@ test.each([
   ['ActiveState=inactive\n', false],
   ['Job=0\nActiveState=inactive\n', false],
   ['', false],
-])('interprets the shutdown.target properties %j as %s', (properties, answer) => {
-  expect(goesDown(properties)).toBe(answer);
+])('interprets the shutdown.target properties %j as %s', (properties, expected) => {
+  expect(isShutdownPending(properties)).toBe(expected);
 });

@@ -7,37 +7,40 @@ import { runChecked } from '@skep/io/process';
 import type { ContainerApi } from '../engine/api/container-api.ts';
 import { parseSignal } from '../engine/state/signals.ts';
 import { isProcessAlive, recordProcess, type ProcessRecord } from './process-record.ts';
-import type { ServiceManager } from './service-manager.ts';
+import type { SystemdNotifier } from './service-manager.ts';
 
-const ASK_TIMEOUT_MS = 5_000;
-const LOOK_MS = 50;
+const SYSTEMCTL_TIMEOUT_MS = 5_000;
+const POLL_MS = 50;
 const SIGTERM = 15;
 const SIGKILL = 9;
 /** A process in uninterruptible sleep survives SIGKILL. The shutdown waits only this long for it. */
-const KILL_PATIENCE_MS = 10_000;
-const MONITOR_PATIENCE_MS = 2_000;
+const KILL_TIMEOUT_MS = 10_000;
+const MONITOR_TIMEOUT_MS = 2_000;
 /** Docker's default stop timeout. */
 const GRACE_SECONDS_DEFAULT = 10;
 /** Each extension of systemd's stop timeout, and the interval between extensions. */
-const MORE_TIME_MS = 30_000;
-const ASK_FOR_TIME_MS = 5_000;
+const EXTENSION_MS = 30_000;
+const EXTEND_INTERVAL_MS = 5_000;
 
 /** Whether the properties of shutdown.target show a shutdown or reboot in progress. */
-export function goesDown(properties: string): boolean {
+export function isShutdownPending(properties: string): boolean {
   return /^(Job=[1-9]|ActiveState=active$)/m.test(properties);
 }
 
 /** Whether this service is stopping because the host is shutting down. */
-export async function isHostGoingDown(service: Pick<ServiceManager, 'isThere'>): Promise<boolean> {
+export async function isHostShuttingDown(service: Pick<SystemdNotifier, 'isThere'>): Promise<boolean> {
   if (!service.isThere) {
     return false;
   }
   const args = ['show', '--property', 'Job,ActiveState', 'shutdown.target'];
-  return runChecked('systemctl', args, { timeoutMs: ASK_TIMEOUT_MS }).then(goesDown, () => false);
+  return runChecked('systemctl', args, { timeoutMs: SYSTEMCTL_TIMEOUT_MS }).then(
+    isShutdownPending,
+    () => false,
+  );
 }
 
 /** A running container and its stop settings. */
-export interface EndingContainer {
+export interface StopTarget {
   readonly name: string;
   readonly process: ProcessRecord;
   /** The conmon process, which writes the exit file. */
@@ -49,10 +52,10 @@ export interface EndingContainer {
 }
 
 /** Returns all running containers. Unpauses paused ones, so that they can handle a signal. */
-export async function endingContainers(
+export async function listStopTargets(
   containers: Pick<ContainerApi, 'list' | 'inspect' | 'unpause'>,
   exitDirectory: string,
-): Promise<readonly EndingContainer[]> {
+): Promise<readonly StopTarget[]> {
   const running = (await containers.list()).filter(({ state }) => state.pid > 0);
   return Promise.all(
     running.map(async ({ id, name, state }) => {
@@ -83,26 +86,26 @@ function parentOf(pid: number): number {
  * it would restart some of them. The exits are not recorded, so the next boot restarts the containers as after a power
  * failure.
  */
-export async function endWithHost(
-  containers: readonly EndingContainer[],
-  service: Pick<ServiceManager, 'status' | 'alive' | 'extendTimeout'>,
+export async function stopForShutdown(
+  containers: readonly StopTarget[],
+  service: Pick<SystemdNotifier, 'status' | 'alive' | 'extendTimeout'>,
 ): Promise<void> {
-  const left = new Set(containers);
-  const askForTime = (): void => {
-    service.extendTimeout(MORE_TIME_MS);
+  const remaining = new Set(containers);
+  const extendTimeout = (): void => {
+    service.extendTimeout(EXTENSION_MS);
     service.alive();
-    service.status(`Host is shutting down: waiting for ${[...left].map(({ name }) => name).join(', ')}`);
+    service.status(`Host is shutting down: waiting for ${[...remaining].map(({ name }) => name).join(', ')}`);
   };
-  if (left.size === 0) {
+  if (remaining.size === 0) {
     return;
   }
-  askForTime();
-  const timer = setInterval(askForTime, ASK_FOR_TIME_MS);
+  extendTimeout();
+  const timer = setInterval(extendTimeout, EXTEND_INTERVAL_MS);
   try {
     await Promise.all(
       containers.map(async (container) => {
-        await end(container);
-        left.delete(container);
+        await stopContainer(container);
+        remaining.delete(container);
       }),
     );
   } finally {
@@ -110,30 +113,30 @@ export async function endWithHost(
   }
 }
 
-async function end(container: EndingContainer): Promise<void> {
+async function stopContainer(container: StopTarget): Promise<void> {
   const { process: record, monitor, exitFile, signal, graceMs } = container;
-  send(record, signal);
-  if (!(await endsWithin(record, graceMs < 0 ? Infinity : graceMs))) {
-    send(record, SIGKILL);
-    await endsWithin(record, KILL_PATIENCE_MS);
+  sendSignal(record, signal);
+  if (!(await exitsWithin(record, graceMs < 0 ? Infinity : graceMs))) {
+    sendSignal(record, SIGKILL);
+    await exitsWithin(record, KILL_TIMEOUT_MS);
   }
   // /run survives a soft reboot.
-  await endsWithin(monitor, MONITOR_PATIENCE_MS);
+  await exitsWithin(monitor, MONITOR_TIMEOUT_MS);
   rmSync(exitFile, { force: true });
 }
 
-async function endsWithin(record: ProcessRecord, ms: number): Promise<boolean> {
+async function exitsWithin(record: ProcessRecord, ms: number): Promise<boolean> {
   const deadlineMs = performance.now() + ms;
   while (isProcessAlive(record)) {
     if (performance.now() >= deadlineMs) {
       return false;
     }
-    await delay(LOOK_MS);
+    await delay(POLL_MS);
   }
   return true;
 }
 
-function send(record: ProcessRecord, signal: number): void {
+function sendSignal(record: ProcessRecord, signal: number): void {
   try {
     if (isProcessAlive(record)) {
       process.kill(record.pid, signal);

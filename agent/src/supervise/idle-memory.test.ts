@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 
-import { giveBackWhenIdle } from './idle-memory.ts';
+import { releaseMemoryWhenIdle } from './idle-memory.ts';
 
 const MB = 1024 * 1024;
 
 /** A fake process with a manual timer. Releasing memory reduces its usage to 70 MB. */
-function quietProcess(): {
+function fakeProcess(): {
   readonly state: { usedMb: number; busyShare: number; givenBack: number };
   readonly stop: () => void;
   /** Runs one check and returns the number of releases so far. */
@@ -13,7 +13,7 @@ function quietProcess(): {
 } {
   const state = { usedMb: 100, busyShare: 0.01, givenBack: 0 };
   let look: () => void = () => undefined;
-  const stop = giveBackWhenIdle({
+  const stop = releaseMemoryWhenIdle({
     timers: {
       after: (_, run) => {
         look = run;
@@ -38,7 +38,7 @@ function quietProcess(): {
 }
 
 test('releases memory once after a burst', () => {
-  const { state, look } = quietProcess();
+  const { state, look } = fakeProcess();
   // Startup counts as a burst.
   expect([look(), look()]).toEqual([1, 1]);
   state.usedMb = 120;
@@ -49,7 +49,7 @@ test('releases memory once after a burst', () => {
 });
 
 test('does not collect after little growth, or after growth without a burst', () => {
-  const { state, look } = quietProcess();
+  const { state, look } = fakeProcess();
   look();
   state.usedMb = 100;
   expect(look()).toBe(1);
@@ -61,7 +61,7 @@ test('does not collect after little growth, or after growth without a burst', ()
 });
 
 test('releases nothing after it is stopped', () => {
-  const { stop, look } = quietProcess();
+  const { stop, look } = fakeProcess();
   stop();
   expect(look()).toBe(0);
 });

@@ -2,7 +2,7 @@ import { every, type Timers } from '@skep/kernel';
 
 import { limitFreeMemory, ownMemoryBytes, trimFreeMemory } from '../process/native-memory.ts';
 
-const LOOK_MS = 30_000;
+const CHECK_MS = 30_000;
 /** Event loop utilization that counts as busy. An idle daemon with 100 containers is at 1 to 2%. */
 const BUSY_SHARE_MIN = 0.05;
 /** Less growth does not justify a full GC, which pauses the process for 100 to 200 ms. */
@@ -20,19 +20,19 @@ export interface MemoryPorts {
  * Releases memory after a burst of work, including startup. V8 collects garbage only on allocation, and an idle daemon
  * allocates almost nothing. Returns a function that stops the checks.
  */
-export function giveBackWhenIdle(ports: MemoryPorts): () => void {
-  let hasWorked = true;
-  let keptBytes = 0;
-  return every(ports.timers, LOOK_MS, () => {
+export function releaseMemoryWhenIdle(ports: MemoryPorts): () => void {
+  let wasBusy = true;
+  let baselineBytes = 0;
+  return every(ports.timers, CHECK_MS, () => {
     if (ports.busyShare() >= BUSY_SHARE_MIN) {
-      hasWorked = true;
+      wasBusy = true;
       return;
     }
-    if (hasWorked && ports.usedBytes() - keptBytes >= GROWN_BYTES_MIN) {
+    if (wasBusy && ports.usedBytes() - baselineBytes >= GROWN_BYTES_MIN) {
       ports.giveBack();
-      keptBytes = ports.usedBytes();
+      baselineBytes = ports.usedBytes();
     }
-    hasWorked = false;
+    wasBusy = false;
   });
 }
 

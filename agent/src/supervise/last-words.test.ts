@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { lastWords } from './last-words.ts';
+import { findExitReason } from './last-words.ts';
 
 const UNCAUGHT = `node:fs:441
     return binding.open(path);
@@ -27,6 +27,6 @@ test.each([
     /^manager not started: port 2377 is taken$/,
   ],
   ['', /^no log output$/],
-])('extracts the exit reason from a log', (log, wanted) => {
-  expect(lastWords(log)).toMatch(wanted);
+])('extracts the exit reason from a log', (log, expected) => {
+  expect(findExitReason(log)).toMatch(expected);
 });

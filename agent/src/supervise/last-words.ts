@@ -5,7 +5,7 @@ const NOISE = /^(\s+at |Node\.js v\d|\s*\^+\s*$|\s*[{}\]]+,?\s*$|\s+\w+: )/;
 const ERROR = /^(\w*Error\b|Error: |\w+: cannot |[\w./-]+: .*(denied|not found|No such file))/;
 
 /** Returns the log line that explains why a program exited: its last error, or else its last line. */
-export function lastWords(log: string): string {
+export function findExitReason(log: string): string {
   const lines = log
     .trimEnd()
     .split('\n')

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
-import { installedBuild, readBuild, shownVersion, writeBuild } from './manager-build.ts';
+import { installedBuild, readBuild, formatNodeVersion, writeBuild } from './manager-build.ts';
 import { startScript } from './manager-launcher.ts';
 
 test('derives the build from the program files, and ties its record to one process', () => {
@@ -30,7 +30,7 @@ test.each([
   [{ version: '1.0.0', digest: 'x' }, true, '2.0.0 (manager: 1.0.0)'],
   [{ version: '2.0.0', digest: 'x' }, true, '2.0.0 (manager: an older build)'],
 ])('formats the node version for manager %j, outdated %j, as %s', (running, isOutdated, shown) => {
-  expect(shownVersion('2.0.0', { running, isOutdated })).toBe(shown);
+  expect(formatNodeVersion('2.0.0', { running, isOutdated })).toBe(shown);
 });
 
 test('quotes every argument in the start script', () => {

@@ -40,7 +40,7 @@ export function readBuild(path: string, manager: ProcessRecord): ManagerBuild | 
 }
 
 /** Returns swarmd's version, followed by the manager's if it differs. */
-export function shownVersion(
+export function formatNodeVersion(
   version: string,
   manager: { readonly running: ManagerBuild | undefined; readonly isOutdated: boolean },
 ): string {

@@ -9,7 +9,7 @@ import { SwarmError, errorMessage } from '@skep/kernel';
  * Sends the unlock key or a backup to a manager that is waiting for it on its socket.
  * @throws SwarmError from the manager's response, or `unavailable` if it does not respond.
  */
-export async function giveToManager(
+export async function postToManager(
   socketPath: string,
   path: '/unlock' | '/restore',
   content: { readonly body: string | Readable; readonly headers?: Readonly<Record<string, string>> },

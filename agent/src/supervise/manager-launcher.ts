@@ -19,8 +19,8 @@ import { runChecked, spawn } from '@skep/io/process';
 import { SwarmError, defined, shellQuote } from '@skep/kernel';
 import { isDiskFull } from '@skep/oci';
 
-import { NEW_SPACE } from './frugal-heap.ts';
-import { lastWords } from './last-words.ts';
+import { SEMI_SPACE_FLAG } from './frugal-heap.ts';
+import { findExitReason } from './last-words.ts';
 import { recordProcess, type ProcessRecord } from './process-record.ts';
 import type { ServiceUser } from './service-user.ts';
 
@@ -47,19 +47,19 @@ const LOG_BYTES_MAX = 16 * 1024 * 1024;
  * world-accessible path.
  */
 export class DetachedLauncher implements ManagerLauncher {
-  readonly #view: string;
+  readonly #mountPoint: string;
   readonly #logFile: string;
   readonly #log: Pick<Logger, 'error'>;
 
-  constructor(places: { readonly runDir: string; readonly logFile: string }, log: Pick<Logger, 'error'>) {
-    this.#view = join(places.runDir, 'program');
-    this.#logFile = places.logFile;
+  constructor(paths: { readonly runDir: string; readonly logFile: string }, log: Pick<Logger, 'error'>) {
+    this.#mountPoint = join(paths.runDir, 'program');
+    this.#logFile = paths.logFile;
     this.#log = log;
   }
 
   launch({ program, flags, user, environment }: ManagerCommand): Promise<ProcessRecord> {
-    const view = this.#view;
-    mkdirSync(view, { recursive: true });
+    const mountPoint = this.#mountPoint;
+    mkdirSync(mountPoint, { recursive: true });
     mkdirSync(dirname(this.#logFile), { recursive: true });
     if (existsSync(this.#logFile) && statSync(this.#logFile).size > LOG_BYTES_MAX) {
       renameSync(this.#logFile, `${this.#logFile}.1`);
@@ -72,12 +72,12 @@ export class DetachedLauncher implements ManagerLauncher {
       `exec setpriv --reuid=${String(user.uid)} --regid=${String(user.gid)} --init-groups -- "$@"`,
     ].join(' && ');
     const within = (path: string): string =>
-      path.startsWith(`${root}/`) ? join(view, path.slice(root.length)) : path;
+      path.startsWith(`${root}/`) ? join(mountPoint, path.slice(root.length)) : path;
     const log = openLog(this.#logFile);
     const child = spawn(
       'unshare',
       [
-        ...['--mount', '--propagation', 'private', 'sh', '-c', script, 'skep-manager', root, view],
+        ...['--mount', '--propagation', 'private', 'sh', '-c', script, 'skep-manager', root, mountPoint],
         ...[within(process.execPath), within(program), ...flags(within)],
       ],
       {
@@ -94,7 +94,9 @@ export class DetachedLauncher implements ManagerLauncher {
   }
 
   lastWords(): Promise<string> {
-    return Promise.resolve(lastWords(existsSync(this.#logFile) ? readFileSync(this.#logFile, 'utf8') : ''));
+    return Promise.resolve(
+      findExitReason(existsSync(this.#logFile) ? readFileSync(this.#logFile, 'utf8') : ''),
+    );
   }
 }
 
@@ -123,7 +125,7 @@ function managerEnvironment(): Record<string, string> {
   return {
     PATH: PATH ?? '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
     NODE_ENV: 'production',
-    NODE_OPTIONS: NEW_SPACE,
+    NODE_OPTIONS: SEMI_SPACE_FLAG,
     ...defined<Partial<Record<Inherited, string>>>({
       TZ,
       LANG,
@@ -153,7 +155,7 @@ export class UnitLauncher implements ManagerLauncher {
   async launch({ program, flags, user, environment }: ManagerCommand): Promise<ProcessRecord> {
     this.#failure = undefined;
     try {
-      const runsAs = await this.#ask('User');
+      const runsAs = await this.#property('User');
       if (runsAs !== user.name) {
         throw new SwarmError(
           'failed_precondition',
@@ -167,7 +169,7 @@ export class UnitLauncher implements ManagerLauncher {
       chownSync(START_SCRIPT, 0, user.gid);
       // Restart, because a manager that swarmd has no record of may be running with other flags.
       await run('systemctl', ['restart', this.#unit]);
-      const pid = Number(await this.#ask('MainPID'));
+      const pid = Number(await this.#property('MainPID'));
       await waitForProgram(pid);
       return recordProcess(pid);
     } catch (error) {
@@ -180,10 +182,10 @@ export class UnitLauncher implements ManagerLauncher {
   }
 
   async lastWords(): Promise<string> {
-    return this.#failure ?? lastWords(await this.#journal());
+    return this.#failure ?? findExitReason(await this.#journal());
   }
 
-  async #ask(property: string): Promise<string> {
+  async #property(property: string): Promise<string> {
     return (await run('systemctl', ['show', '--property', property, '--value', this.#unit])).trim();
   }
 
@@ -206,13 +208,13 @@ export class UnitLauncher implements ManagerLauncher {
 
 /** Waits until the shell has read its script and executed the program. */
 async function waitForProgram(pid: number): Promise<void> {
-  const end = performance.now() + SCRIPT_TIMEOUT_MS;
-  while (nameOf(pid) === 'sh' && performance.now() < end) {
+  const deadlineMs = performance.now() + SCRIPT_TIMEOUT_MS;
+  while (processName(pid) === 'sh' && performance.now() < deadlineMs) {
     await delay(2);
   }
 }
 
-function nameOf(pid: number): string {
+function processName(pid: number): string {
   try {
     return readFileSync(`/proc/${String(pid)}/comm`, 'utf8').trim();
   } catch {
@@ -233,6 +235,6 @@ function run(command: string, args: readonly string[]): Promise<string> {
 /** Returns the stderr of a failed command, or else the error message. */
 function reasonOf(error: unknown): string {
   const { stderr, message } = error as { readonly stderr?: string; readonly message: string };
-  const said = stderr?.trim() ?? '';
-  return said === '' ? message : said;
+  const output = stderr?.trim() ?? '';
+  return output === '' ? message : output;
 }

@@ -10,7 +10,7 @@ import type { ManagerCommand, ManagerLauncher } from './manager-launcher.ts';
 import { ManagerProcess, type ManagerProcessOptions } from './manager-process.ts';
 import { isProcessAlive, recordProcess, type ProcessRecord } from './process-record.ts';
 
-const PLACE = { advertiseAddr: '10.0.0.1', listenAddr: '0.0.0.0:2377' };
+const ADDRESSES = { advertiseAddr: '10.0.0.1', listenAddr: '0.0.0.0:2377' };
 
 let root = '';
 const started: ProcessRecord[] = [];
@@ -65,20 +65,20 @@ afterEach(() => {
 
 test('adopts a running manager, and replaces it only if the installed build differs', async () => {
   const first = newManager();
-  first.start(PLACE, { kind: 'run' });
+  first.start(ADDRESSES, { kind: 'run' });
   await first.waitReady(20_000);
   expect(first.isOutdated).toBe(false);
   await first.detach();
 
   const second = newManager();
-  second.start(PLACE, { kind: 'run' });
+  second.start(ADDRESSES, { kind: 'run' });
   expect(started).toHaveLength(1);
   expect(second.isOutdated).toBe(false);
   await second.detach();
 
   writeFileSync(join(root, 'program/manager.mjs'), 'another build');
   const third = newManager();
-  third.start(PLACE, { kind: 'run' });
+  third.start(ADDRESSES, { kind: 'run' });
   expect(third.isOutdated).toBe(true);
   expect(third.runningBuild?.version).toBe('1.0.0');
   await third.replace(20_000);
@@ -95,18 +95,18 @@ test('completes a launch in progress before it detaches or stops', async () => {
   };
   hold();
   const first = newManager();
-  first.start(PLACE, { kind: 'run' });
+  first.start(ADDRESSES, { kind: 'run' });
   const detached = first.detach();
   proceed();
   await detached;
   const second = newManager();
-  second.start(PLACE, { kind: 'run' });
+  second.start(ADDRESSES, { kind: 'run' });
   expect(started).toHaveLength(1);
   await second.stop();
 
   hold();
   const third = newManager();
-  third.start(PLACE, { kind: 'run' });
+  third.start(ADDRESSES, { kind: 'run' });
   const stopped = third.stop();
   proceed();
   await stopped;
@@ -121,7 +121,7 @@ test('passes the database URL in the environment, not in the arguments', async (
     return launcher.launch(command);
   };
   const manager = newManager({ databaseUrl, hasDatabase: true, launcher: { ...launcher, launch } });
-  manager.start(PLACE, { kind: 'run' });
+  manager.start(ADDRESSES, { kind: 'run' });
   await manager.stop();
   expect(commands[0]?.environment).toEqual({ DATABASE_URL: databaseUrl });
   expect(commands[0]?.flags((path) => path).join(' ')).not.toContain('MARKER');

@@ -8,7 +8,7 @@ import type { Logger } from 'pino';
 import { SwarmError, backoffMs } from '@skep/kernel';
 
 import { listenFor } from './address.ts';
-import { closedFolder } from './closed-folder.ts';
+import { findInaccessibleDirectory } from './closed-folder.ts';
 import { installedBuild, readBuild, writeBuild, type ManagerBuild } from './manager-build.ts';
 import type { ManagerLauncher } from './manager-launcher.ts';
 import { formatRecord, isProcessAlive, parseRecord, type ProcessRecord } from './process-record.ts';
@@ -41,13 +41,13 @@ export interface ManagerProcessOptions {
   readonly log: Logger;
 }
 
-export interface ManagerPlace {
+export interface ManagerAddresses {
   readonly advertiseAddr: string;
   readonly listenAddr: string;
 }
 
-interface Wanted {
-  readonly place: ManagerPlace;
+interface DesiredManager {
+  readonly place: ManagerAddresses;
   origin: ManagerOrigin;
 }
 
@@ -74,7 +74,7 @@ const WATCH_MS = 250;
  */
 export class ManagerProcess {
   readonly #options: ManagerProcessOptions;
-  #wanted: Wanted | undefined;
+  #desired: DesiredManager | undefined;
   #loop: Promise<void> | undefined;
   #record: ProcessRecord | undefined;
   /** The launch in progress, which can be slow under systemd. */
@@ -89,10 +89,10 @@ export class ManagerProcess {
   }
 
   get socketPath(): string {
-    return join(this.#folder, 'manager.sock');
+    return join(this.#runDir, 'manager.sock');
   }
 
-  get #folder(): string {
+  get #runDir(): string {
     return join(this.#options.runRoot, 'manager');
   }
 
@@ -101,11 +101,11 @@ export class ManagerProcess {
    * restart.
    */
   get isLocked(): boolean {
-    return existsSync(join(this.#folder, 'locked'));
+    return existsSync(join(this.#runDir, 'locked'));
   }
 
   get #pidFile(): string {
-    return join(this.#folder, 'manager.pid');
+    return join(this.#runDir, 'manager.pid');
   }
 
   /** Outside the manager's directory, which the manager can write to. */
@@ -135,34 +135,34 @@ export class ManagerProcess {
     const record = this.#record;
     if (record !== undefined && this.isWanted) {
       this.#isReplaced = true;
-      await this.#end(record);
-      await this.#followed(record);
+      await this.#terminate(record);
+      await this.#waitForSuccessor(record);
       await this.waitReady(readyTimeoutMs);
     }
   }
 
   /** Waits until the exited process has been replaced. */
-  async #followed(record: ProcessRecord): Promise<void> {
+  async #waitForSuccessor(record: ProcessRecord): Promise<void> {
     while (this.isWanted && this.#record === record) {
       await delay(25);
     }
   }
 
   get isWanted(): boolean {
-    return this.#wanted !== undefined;
+    return this.#desired !== undefined;
   }
 
   /** Starts or adopts the manager, and restarts it whenever it exits. */
-  start(place: ManagerPlace, origin: ManagerOrigin): void {
-    this.#wanted = { place, origin };
+  start(addresses: ManagerAddresses, origin: ManagerOrigin): void {
+    this.#desired = { place: addresses, origin };
     this.#failedStarts = 0;
-    this.#loop ??= this.#keepRunning();
+    this.#loop ??= this.#supervise();
   }
 
   /** Makes later restarts resume from the state on disk. */
   settled(): void {
-    if (this.#wanted !== undefined) {
-      this.#wanted.origin = { kind: 'run' };
+    if (this.#desired !== undefined) {
+      this.#desired.origin = { kind: 'run' };
     }
   }
 
@@ -172,10 +172,10 @@ export class ManagerProcess {
    * timeout.
    */
   async waitReady(timeoutMs: number): Promise<void> {
-    const end = performance.now() + timeoutMs;
-    while (!(await accepts(this.socketPath))) {
+    const deadlineMs = performance.now() + timeoutMs;
+    while (!(await acceptsConnections(this.socketPath))) {
       await this.assertStarts();
-      if (performance.now() > end) {
+      if (performance.now() > deadlineMs) {
         throw new SwarmError(
           'deadline_exceeded',
           `the manager did not start within ${String(timeoutMs / 1000)} s: ${await this.lastLogLine()}`,
@@ -189,11 +189,12 @@ export class ManagerProcess {
   async assertStarts(): Promise<void> {
     if (this.#failedStarts >= FAILED_STARTS_MAX) {
       const { dataRoot, runRoot, user } = this.#options;
-      const closed = closedFolder(dataRoot, user) ?? closedFolder(runRoot, user);
+      const inaccessible =
+        findInaccessibleDirectory(dataRoot, user) ?? findInaccessibleDirectory(runRoot, user);
       const reason =
-        closed === undefined
+        inaccessible === undefined
           ? await this.lastLogLine()
-          : `user ${user.name} cannot access ${closed}; run chmod o+x ${closed}`;
+          : `user ${user.name} cannot access ${inaccessible}; run chmod o+x ${inaccessible}`;
       throw new SwarmError('failed_precondition', `the manager cannot start: ${reason}`);
     }
   }
@@ -205,10 +206,10 @@ export class ManagerProcess {
 
   /** Stops the manager and its supervision. */
   async stop(): Promise<void> {
-    this.#wanted = undefined;
+    this.#desired = undefined;
     const record = (await this.#launching) ?? this.#record ?? this.#adopt();
     if (record !== undefined) {
-      await this.#end(record);
+      await this.#terminate(record);
     }
     await this.#loop;
     this.#loop = undefined;
@@ -221,20 +222,20 @@ export class ManagerProcess {
    * it.
    */
   async detach(): Promise<void> {
-    this.#wanted = undefined;
+    this.#desired = undefined;
     await this.#launching;
   }
 
-  async #end(record: ProcessRecord): Promise<void> {
+  async #terminate(record: ProcessRecord): Promise<void> {
     const signal = (name: NodeJS.Signals): void => {
       if (isProcessAlive(record)) {
         process.kill(record.pid, name);
       }
     };
     signal('SIGTERM');
-    const end = performance.now() + STOP_GRACE_MS;
+    const deadlineMs = performance.now() + STOP_GRACE_MS;
     while (isProcessAlive(record)) {
-      if (performance.now() > end) {
+      if (performance.now() > deadlineMs) {
         this.#options.log.warn({ pid: record.pid }, 'manager did not stop in time; killing it');
         signal('SIGKILL');
       }
@@ -247,12 +248,12 @@ export class ManagerProcess {
     return record !== undefined && isProcessAlive(record) ? record : undefined;
   }
 
-  async #keepRunning(): Promise<void> {
+  async #supervise(): Promise<void> {
     let delayMs = RESTART_DELAY_MIN_MS;
-    while (this.#wanted !== undefined) {
+    while (this.#desired !== undefined) {
       const adopted = this.#adopt();
       const startedMs = performance.now();
-      this.#record = adopted ?? (await this.#launch(this.#wanted));
+      this.#record = adopted ?? (await this.#launch(this.#desired));
       const { pid } = this.#record;
       this.#options.log.info(
         { pid, adopted: adopted !== undefined },
@@ -286,8 +287,8 @@ export class ManagerProcess {
     }
   }
 
-  async #launch(wanted: Wanted): Promise<ProcessRecord> {
-    this.#launching = this.#launchNow(wanted);
+  async #launch(desired: DesiredManager): Promise<ProcessRecord> {
+    this.#launching = this.#launchNow(desired);
     try {
       return await this.#launching;
     } finally {
@@ -295,14 +296,14 @@ export class ManagerProcess {
     }
   }
 
-  async #launchNow({ place, origin }: Wanted): Promise<ProcessRecord> {
+  async #launchNow({ place: addresses, origin }: DesiredManager): Promise<ProcessRecord> {
     const { launcher, program, user, version, databaseUrl } = this.#options;
-    this.#makeFolders();
+    this.#createDirectories();
     const record = await launcher.launch({
       program,
       user,
       environment: databaseUrl === undefined ? {} : { DATABASE_URL: databaseUrl },
-      flags: (within) => this.#flags(place, origin, within),
+      flags: (within) => this.#flags(addresses, origin, within),
     });
     writeFileSync(`${this.#pidFile}.new`, formatRecord(record));
     renameSync(`${this.#pidFile}.new`, this.#pidFile);
@@ -312,15 +313,15 @@ export class ManagerProcess {
     return record;
   }
 
-  #flags(place: ManagerPlace, origin: ManagerOrigin, within: (path: string) => string): string[] {
+  #flags(addresses: ManagerAddresses, origin: ManagerOrigin, within: (path: string) => string): string[] {
     const { dataRoot, runRoot, hostname, apiAddr, consoleDir, hasDatabase, logLevel } = this.#options;
     return [
       `--data-root=${dataRoot}`,
       `--run-root=${runRoot}`,
       `--hostname=${hostname}`,
-      `--advertise-addr=${place.advertiseAddr}`,
-      `--listen-addr=${place.listenAddr}`,
-      `--api-addr=${listenFor(place.advertiseAddr, apiAddr)}`,
+      `--advertise-addr=${addresses.advertiseAddr}`,
+      `--listen-addr=${addresses.listenAddr}`,
+      `--api-addr=${listenFor(addresses.advertiseAddr, apiAddr)}`,
       `--log-level=${logLevel}`,
       ...(consoleDir === undefined ? [] : [`--console-dir=${within(consoleDir)}`]),
       ...(hasDatabase ? [] : ['--no-database']),
@@ -329,9 +330,9 @@ export class ManagerProcess {
     ];
   }
 
-  #makeFolders(): void {
+  #createDirectories(): void {
     const { dataRoot, user } = this.#options;
-    for (const folder of [this.#folder, join(dataRoot, 'raft'), join(dataRoot, 'postgres')]) {
+    for (const folder of [this.#runDir, join(dataRoot, 'raft'), join(dataRoot, 'postgres')]) {
       mkdirSync(folder, { recursive: true, mode: 0o700 });
       chownSync(folder, user.uid, user.gid);
     }
@@ -339,7 +340,7 @@ export class ManagerProcess {
   }
 }
 
-function accepts(socketPath: string): Promise<boolean> {
+function acceptsConnections(socketPath: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(socketPath);
     socket.once('connect', () => {

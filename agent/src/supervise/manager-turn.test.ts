@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 
-import { TURN_MS, turnOf, type KnownManager } from './manager-turn.ts';
+import { SLOT_MS, decideRestart, type ManagerStatus } from './manager-turn.ts';
 
-const manager = (nodeId: string, isReachable = true): KnownManager => ({
+const manager = (nodeId: string, isReachable = true): ManagerStatus => ({
   nodeId,
   hostname: `host-${nodeId}`,
   isReachable,
@@ -11,21 +11,25 @@ const THREE = [manager('b'), manager('a'), manager('c')];
 
 describe('decideRestart', () => {
   test('restarts a single manager immediately', () => {
-    expect(turnOf({ self: 'a', managers: [manager('a')], isLocked: false }, 12_345)).toEqual({ kind: 'now' });
+    expect(decideRestart({ self: 'a', managers: [manager('a')], isLocked: false }, 12_345)).toEqual({
+      kind: 'now',
+    });
   });
 
   test('gives each manager an exclusive slot in every round, and waits until that slot', () => {
     for (const self of ['a', 'b', 'c']) {
       let chances = 0;
-      for (let nowMs = 0; nowMs < 3 * TURN_MS; nowMs += 1000) {
-        const turns = ['a', 'b', 'c'].filter(
-          (each) => turnOf({ self: each, managers: THREE, isLocked: false }, nowMs).kind === 'now',
+      for (let nowMs = 0; nowMs < 3 * SLOT_MS; nowMs += 1000) {
+        const allowed = ['a', 'b', 'c'].filter(
+          (each) => decideRestart({ self: each, managers: THREE, isLocked: false }, nowMs).kind === 'now',
         );
-        expect(turns.length).toBeLessThanOrEqual(1);
-        const turn = turnOf({ self, managers: THREE, isLocked: false }, nowMs);
-        chances += turn.kind === 'now' ? 1 : 0;
-        if (turn.kind === 'wait') {
-          expect(turnOf({ self, managers: THREE, isLocked: false }, nowMs + turn.waitMs).kind).toBe('now');
+        expect(allowed.length).toBeLessThanOrEqual(1);
+        const decision = decideRestart({ self, managers: THREE, isLocked: false }, nowMs);
+        chances += decision.kind === 'now' ? 1 : 0;
+        if (decision.kind === 'wait') {
+          expect(
+            decideRestart({ self, managers: THREE, isLocked: false }, nowMs + decision.waitMs).kind,
+          ).toBe('now');
         }
       }
       expect(chances).toBeGreaterThan(0);
@@ -34,22 +38,22 @@ describe('decideRestart', () => {
 
   test('waits while another manager is unreachable or autolock is enabled', () => {
     const managers = [manager('a'), manager('b', false), manager('c')];
-    expect(turnOf({ self: 'a', managers, isLocked: false }, 0)).toMatchObject({
+    expect(decideRestart({ self: 'a', managers, isLocked: false }, 0)).toMatchObject({
       kind: 'wait',
       reason: 'manager host-b to be reachable again',
     });
-    expect(turnOf({ self: 'a', managers: THREE, isLocked: true }, 0)).toMatchObject({ kind: 'wait' });
+    expect(decideRestart({ self: 'a', managers: THREE, isLocked: true }, 0)).toMatchObject({ kind: 'wait' });
   });
 
   test('follows the leader instead of the clock during a cluster upgrade', () => {
-    for (let nowMs = 0; nowMs < 3 * TURN_MS; nowMs += 5_000) {
+    for (let nowMs = 0; nowMs < 3 * SLOT_MS; nowMs += 5_000) {
       const cluster = { self: 'a', managers: THREE, isLocked: false };
-      expect(turnOf({ ...cluster, isOrdered: true }, nowMs)).toEqual({ kind: 'now' });
-      expect(turnOf({ ...cluster, isOrdered: false }, nowMs)).toMatchObject({ kind: 'wait' });
+      expect(decideRestart({ ...cluster, isOrdered: true }, nowMs)).toEqual({ kind: 'now' });
+      expect(decideRestart({ ...cluster, isOrdered: false }, nowMs)).toMatchObject({ kind: 'wait' });
     }
   });
 
   test('waits until the cluster lists this manager', () => {
-    expect(turnOf({ self: 'x', managers: THREE, isLocked: false }, 0).kind).toBe('wait');
+    expect(decideRestart({ self: 'x', managers: THREE, isLocked: false }, 0).kind).toBe('wait');
   });
 });

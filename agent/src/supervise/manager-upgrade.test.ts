@@ -10,28 +10,28 @@ const ALONE: Cluster = {
 };
 
 test('replaces an outdated manager, and leaves a current one alone', async () => {
-  const told: string[] = [];
+  const events: string[] = [];
   let isOutdated = true;
   const upgrade = new ManagerUpgrade({
     isOutdated: () => isOutdated,
     cluster: () => Promise.resolve(ALONE),
     replace: () => {
-      told.push('replaced');
+      events.push('replaced');
       isOutdated = false;
       return Promise.resolve();
     },
     nowMs: () => 0,
-    log: { info: (_facts: object, text?: string) => told.push(text ?? ''), warn: () => undefined },
+    log: { info: (_facts: object, text?: string) => events.push(text ?? ''), warn: () => undefined },
   });
   await upgrade.run();
-  expect(told).toEqual([
+  expect(events).toEqual([
     'the manager is running an older version; waiting to restart it',
     'replaced',
     'the manager is running the installed version',
   ]);
   expect(upgrade.waitsFor).toBe('');
   await upgrade.run();
-  expect(told).toHaveLength(3);
+  expect(events).toHaveLength(3);
 });
 
 test('waits and reports the reason while there is no leader', async () => {
@@ -42,9 +42,9 @@ test('waits and reports the reason while there is no leader', async () => {
     nowMs: () => 0,
     log: { info: () => undefined, warn: () => undefined },
   });
-  const ended = upgrade.run();
+  const finished = upgrade.run();
   await new Promise((resolve) => setImmediate(resolve));
   expect(upgrade.waitsFor).toBe('a response from the cluster (no leader)');
   upgrade.stop();
-  await ended;
+  await finished;
 });

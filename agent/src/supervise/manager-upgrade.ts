@@ -3,9 +3,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import { turnOf, type Cluster } from './manager-turn.ts';
+import { decideRestart, type Cluster } from './manager-turn.ts';
 
-const ASK_AGAIN_MS = 5_000;
+const RETRY_MS = 5_000;
 
 export interface ManagerUpgradePorts {
   /** Whether the running manager differs from the installed build. */
@@ -44,7 +44,7 @@ export class ManagerUpgrade {
     while (!signal.aborted && isOutdated()) {
       const waitMs = await this.#step().catch((error: unknown) => {
         this.#waitFor(`a response from the cluster (${errorMessage(error)})`);
-        return ASK_AGAIN_MS;
+        return RETRY_MS;
       });
       await delay(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
     }
@@ -56,12 +56,12 @@ export class ManagerUpgrade {
 
   async #step(): Promise<number> {
     const { cluster, nowMs, replace } = this.#ports;
-    const known = await cluster();
+    const state = await cluster();
     // Read the clock after the response, so that a slow response cannot start a restart outside its slot.
-    const turn = turnOf(known, nowMs());
-    if (turn.kind === 'wait') {
-      this.#waitFor(turn.reason);
-      return turn.waitMs;
+    const decision = decideRestart(state, nowMs());
+    if (decision.kind === 'wait') {
+      this.#waitFor(decision.reason);
+      return decision.waitMs;
     }
     this.#waitFor('the new manager to start');
     await replace();

@@ -10,7 +10,7 @@ import type { AnnouncementTargets } from './address-announcer.ts';
 import type { ManagerProcess } from './manager-process.ts';
 
 /** Dependencies of `SwarmMembership`. */
-export interface MembershipParts {
+export interface MembershipOptions {
   readonly identity: IdentityStore;
   /** Undefined if no manager is installed. The host can then only be a worker. */
   readonly manager: ManagerProcess | undefined;

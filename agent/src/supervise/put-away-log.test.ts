@@ -4,15 +4,15 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { putAwayLog } from './put-away-log.ts';
+import { retireRaftLog } from './put-away-log.ts';
 
-const told: unknown[] = [];
-const log = { warn: (facts: unknown) => told.push(facts) };
+const warnings: unknown[] = [];
+const log = { warn: (fields: unknown) => warnings.push(fields) };
 let root = '';
 let raftDir = '';
 
 beforeEach(() => {
-  told.length = 0;
+  warnings.length = 0;
   root = mkdtempSync(join(tmpdir(), 'skep-log-'));
   raftDir = join(root, 'raft');
   mkdirSync(raftDir);
@@ -29,8 +29,8 @@ test.each([undefined, 'no JSON', '{"version":1,"isLastLeader":false}'])(
     if (mark !== undefined) {
       writeFileSync(join(raftDir, 'removed.json'), mark);
     }
-    await putAwayLog(raftDir, log);
-    expect(told).toEqual([]);
+    await retireRaftLog(raftDir, log);
+    expect(warnings).toEqual([]);
     expect(existsSync(raftDir)).toBe(false);
     expect(existsSync(`${raftDir}.left-behind`)).toBe(false);
   },
@@ -39,8 +39,8 @@ test.each([undefined, 'no JSON', '{"version":1,"isLastLeader":false}'])(
 test('archives the Raft log of a last leader, replacing an earlier archive', async () => {
   mkdirSync(`${raftDir}.left-behind`);
   writeFileSync(join(raftDir, 'removed.json'), '{"version":1,"isLastLeader":true}');
-  await putAwayLog(raftDir, log);
-  expect(told).toEqual([{ kept: `${raftDir}.left-behind` }]);
+  await retireRaftLog(raftDir, log);
+  expect(warnings).toEqual([{ kept: `${raftDir}.left-behind` }]);
   expect(readFileSync(join(`${raftDir}.left-behind`, 'wal'), 'utf8')).toBe('entries');
   expect(existsSync(raftDir)).toBe(false);
 });

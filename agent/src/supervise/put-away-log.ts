@@ -8,13 +8,13 @@ import type { Logger } from 'pino';
  * Removes the Raft log of a demoted manager. If the cluster continued without this manager while it was the last
  * leader, its log may hold unreplicated changes, so it is renamed instead.
  */
-export async function putAwayLog(raftDir: string, log: Pick<Logger, 'warn'>): Promise<void> {
-  const kept = `${raftDir}.left-behind`;
-  if (await mayBeUnheard(raftDir)) {
-    await rm(kept, { recursive: true, force: true });
-    await rename(raftDir, kept);
+export async function retireRaftLog(raftDir: string, log: Pick<Logger, 'warn'>): Promise<void> {
+  const archive = `${raftDir}.left-behind`;
+  if (await mayHaveUnreplicatedEntries(raftDir)) {
+    await rm(archive, { recursive: true, force: true });
+    await rename(raftDir, archive);
     log.warn(
-      { kept },
+      { kept: archive },
       'the cluster continued without this manager; kept its Raft log, which may contain unreplicated changes',
     );
   } else {
@@ -22,7 +22,7 @@ export async function putAwayLog(raftDir: string, log: Pick<Logger, 'warn'>): Pr
   }
 }
 
-async function mayBeUnheard(raftDir: string): Promise<boolean> {
+async function mayHaveUnreplicatedEntries(raftDir: string): Promise<boolean> {
   try {
     const text = await readFile(join(raftDir, RAFT_FILE.removed), 'utf8');
     return RemovalMark.parse(JSON.parse(text)).isLastLeader;

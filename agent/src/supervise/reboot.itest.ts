@@ -10,7 +10,7 @@ import {
   docker,
   install,
   journalOf,
-  obstacleToInstall,
+  installSkipReason,
   property,
   systemctl,
   uninstall,
@@ -23,9 +23,9 @@ const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const LEFT_AT = '/var/lib/skep-test-left-at';
 const PORT = 8080;
 
-const obstacle = afterReboot === undefined ? 'only npm run vm reboots its machine' : obstacleToInstall();
-if (obstacle !== undefined && boot !== '2') {
-  process.stderr.write(`reboot.itest.ts is not run: ${obstacle}\n`);
+const skipReason = afterReboot === undefined ? 'only npm run vm reboots its machine' : installSkipReason();
+if (skipReason !== undefined && boot !== '2') {
+  process.stderr.write(`reboot.itest.ts is not run: ${skipReason}\n`);
 }
 
 /** Returns the names of the running standalone containers. */
@@ -37,7 +37,7 @@ async function running(): Promise<readonly string[]> {
     .sort();
 }
 
-async function answers(): Promise<boolean> {
+async function isPortServed(): Promise<boolean> {
   const response = await fetch(`http://${ADDRESS}:${String(PORT)}/hello`, {
     signal: AbortSignal.timeout(10_000),
   });
@@ -47,7 +47,7 @@ async function answers(): Promise<boolean> {
 /** A workload that needs 12 s after its stop signal to write a file to its volume. */
 const DATABASE = 'trap "sleep 12; echo flushed > /data/goodbye; exit" USR1; while :; do sleep 0.2; done';
 
-describe.skipIf(obstacle !== undefined || boot !== '1')('before a reboot', () => {
+describe.skipIf(skipReason !== undefined || boot !== '1')('before a reboot', () => {
   test('starts containers with each restart policy, and a swarm service', async () => {
     // A persistent journal, for the tests after the reboot.
     mkdirSync('/var/log/journal', { recursive: true });
@@ -78,7 +78,7 @@ describe.skipIf(obstacle !== undefined || boot !== '1')('before a reboot', () =>
       ...['--restart-condition', 'on-failure', '--publish', `${String(PORT)}:80`, 'busybox:latest'],
       ...['sh', '-c', 'mkdir /www && echo hello > /www/hello && exec httpd -f -p 80 -h /www'],
     );
-    await until('the published port', answers);
+    await until('the published port', isPortServed);
     writeFileSync(LEFT_AT, String(Date.now()));
     appendFileSync(afterReboot ?? '', `${relative(ROOT, fileURLToPath(import.meta.url))}\n`);
   });
@@ -95,7 +95,7 @@ describe.skipIf(!existsSync(LEFT_AT) || boot !== '2')('after a reboot', () => {
 
   test('elects the manager and serves the published port', async () => {
     await until('the leader', async () => (await docker('node', 'ls')).includes('Leader'));
-    await until('the published port', answers);
+    await until('the published port', isPortServed);
     const downSeconds = (Date.now() - Number(readFileSync(LEFT_AT, 'utf8'))) / 1000 - uptime();
     const figures = [downSeconds, uptime()].map((seconds) => String(Math.round(seconds)));
     process.stdout.write(`down within ${figures.join(' s; the port answers after ')} s\n`);
@@ -107,8 +107,8 @@ describe.skipIf(!existsSync(LEFT_AT) || boot !== '2')('after a reboot', () => {
 
   test('stopped the containers with their stop signal and grace period', async () => {
     expect(await docker('exec', 'database', 'cat', '/data/goodbye')).toBe('flushed');
-    const said = await journalOf('skep', -1);
-    expect(said).toContain('the host is shutting down; stopping containers');
-    expect(said).not.toMatch(/did not stop (cleanly|in time)|timed out/);
+    const journal = await journalOf('skep', -1);
+    expect(journal).toContain('the host is shutting down; stopping containers');
+    expect(journal).not.toMatch(/did not stop (cleanly|in time)|timed out/);
   });
 });

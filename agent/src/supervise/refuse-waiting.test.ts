@@ -6,23 +6,23 @@ import { text } from 'node:stream/consumers';
 
 import { expect, test } from 'vitest';
 
-import { refuseWaiting } from './refuse-waiting.ts';
+import { rejectPendingConnections } from './refuse-waiting.ts';
 
 test("responds with 503 and the reason in Docker's error format", async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-refuse-'));
   try {
     const path = join(folder, 'docker.sock');
-    const refusing = refuseWaiting([{ path }], 'listen-adr: unknown setting', 2000);
+    const rejecting = rejectPendingConnections([{ path }], 'listen-adr: unknown setting', 2000);
     await new Promise((resolve) => setTimeout(resolve, 50));
-    const answer = await new Promise<string>((resolve, reject) => {
-      const asked = request({ socketPath: path, path: '/_ping', agent: false }, (response) => {
+    const result = await new Promise<string>((resolve, reject) => {
+      const outgoing = request({ socketPath: path, path: '/_ping', agent: false }, (response) => {
         resolve(text(response).then((body) => `${String(response.statusCode)} ${body}`));
       });
-      asked.on('error', reject);
-      asked.end();
+      outgoing.on('error', reject);
+      outgoing.end();
     });
-    expect(answer).toMatch(/^503 .*"message":"listen-adr: unknown setting"/);
-    await refusing;
+    expect(result).toMatch(/^503 .*"message":"listen-adr: unknown setting"/);
+    await rejecting;
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -1,21 +1,21 @@
 import { createServer } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { listening } from './held-socket.ts';
+import { startListening } from './held-socket.ts';
 
 /** Long enough to drain the backlog. A later connection activates swarmd again. */
-const REFUSE_MS = 300;
+const DRAIN_MS = 300;
 
 /**
  * Responds with 503 to the connections queued on activated sockets. Otherwise they would hang, and systemd would keep
  * restarting swarmd for them.
  */
-export async function refuseWaiting(
-  places: readonly ({ readonly fd: number } | { readonly path: string })[],
+export async function rejectPendingConnections(
+  addresses: readonly ({ readonly fd: number } | { readonly path: string })[],
   reason: string,
-  refuseMs: number = REFUSE_MS,
+  drainMs: number = DRAIN_MS,
 ): Promise<void> {
-  const servers = places.map(() =>
+  const servers = addresses.map(() =>
     createServer((request, response) => {
       request.resume();
       response.writeHead(503, { 'content-type': 'application/json', connection: 'close' });
@@ -25,8 +25,8 @@ export async function refuseWaiting(
       );
     }),
   );
-  await Promise.all(servers.map((server, index) => listening(server, places[index] ?? { path: '' })));
-  await delay(refuseMs);
+  await Promise.all(servers.map((server, index) => startListening(server, addresses[index] ?? { path: '' })));
+  await delay(drainMs);
   servers.forEach((server) => {
     server.close();
   });

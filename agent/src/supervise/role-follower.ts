@@ -18,7 +18,7 @@ export interface RoleFollowerPorts {
 /** Reconciles this node's role with the desired role, and retries until they match. */
 export class RoleFollower {
   readonly #ports: RoleFollowerPorts;
-  #wanted: NodeRole | undefined;
+  #desired: NodeRole | undefined;
   #isFollowing = false;
 
   constructor(ports: RoleFollowerPorts) {
@@ -26,7 +26,7 @@ export class RoleFollower {
   }
 
   follow(role: NodeRole): void {
-    this.#wanted = role;
+    this.#desired = role;
     if (this.#isFollowing) {
       return;
     }
@@ -39,14 +39,14 @@ export class RoleFollower {
   async #run(): Promise<void> {
     const { log } = this.#ports;
     const role = (): NodeRole | undefined => this.#ports.role();
-    while (this.#wanted !== undefined && role() !== undefined && this.#wanted !== role()) {
+    while (this.#desired !== undefined && role() !== undefined && this.#desired !== role()) {
       try {
-        if ((await this.#ports.take()) !== this.#wanted) {
+        if ((await this.#ports.take()) !== this.#desired) {
           await delay(ROLE_RETRY_MS);
         }
       } catch (error) {
         log.warn(
-          { role: this.#wanted, err: errorMessage(error) },
+          { role: this.#desired, err: errorMessage(error) },
           'failed to switch to the desired role; retrying',
         );
         await delay(ROLE_RETRY_MS);

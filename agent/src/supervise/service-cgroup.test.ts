@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { exitsOf, monitorsAmong } from './service-cgroup.ts';
+import { planCgroupMoves, selectMonitors } from './service-cgroup.ts';
 
 const V2 = { version: 2, hierarchies: { unified: '/sys/fs/cgroup' }, hasMixedControllers: false } as const;
 const V1 = {
@@ -10,7 +10,7 @@ const V1 = {
 } as const;
 
 test('returns one move under the container cgroup parent on cgroup v2', () => {
-  expect(exitsOf(V2, '0::/system.slice/skep.service\n', '/skep')).toEqual([
+  expect(planCgroupMoves(V2, '0::/system.slice/skep.service\n', '/skep')).toEqual([
     { from: '/sys/fs/cgroup/system.slice/skep.service', to: '/sys/fs/cgroup/skep/monitors' },
   ]);
 });
@@ -22,7 +22,7 @@ test('returns one move for each hierarchy with a service cgroup on cgroup v1', (
     '1:name=systemd:/system.slice/skep.service',
     '0::/system.slice/skep.service',
   ].join('\n');
-  expect(exitsOf(V1, membership, '/skep').map(({ to }) => to)).toEqual([
+  expect(planCgroupMoves(V1, membership, '/skep').map(({ to }) => to)).toEqual([
     '/c/memory/skep/monitors',
     '/c/systemd/skep/monitors',
     '/sys/fs/cgroup/unified/skep/monitors',
@@ -30,7 +30,7 @@ test('returns one move for each hierarchy with a service cgroup on cgroup v1', (
 });
 
 test('returns no moves outside a service', () => {
-  expect(exitsOf(V2, '0::/user.slice/session-1.scope', '/skep')).toEqual([]);
+  expect(planCgroupMoves(V2, '0::/user.slice/session-1.scope', '/skep')).toEqual([]);
 });
 
 test('selects conmon processes, but not swarmd or the children of conmon', () => {
@@ -41,5 +41,5 @@ test('selects conmon processes, but not swarmd or the children of conmon', () =>
     [22, { name: 'crun', parent: 20 }],
     [30, { name: 'conmon', parent: 10 }],
   ]);
-  expect(monitorsAmong([10, 20, 21, 22, 30, 40], (pid) => table.get(pid))).toEqual([20, 30]);
+  expect(selectMonitors([10, 20, 21, 22, 30, 40], (pid) => table.get(pid))).toEqual([20, 30]);
 });

@@ -13,18 +13,18 @@ import { parseMemberships, type CgroupHost } from '../engine/runtime/cgroup-host
  * The target cgroup, under the container cgroup parent. It must stay a leaf: on cgroup v2 only leaves can hold
  * processes.
  */
-const NAME = 'monitors';
+const MONITOR_CGROUP = 'monitors';
 const MONITOR = 'conmon';
 /** Debounce delay. Containers often start together, and moving many processes costs about as much as moving one. */
-const PAUSE_MS = 200;
+const DEBOUNCE_MS = 200;
 
 /** A cgroup of the service, and the target for processes that must outlive the service. */
-export interface Exit {
+export interface CgroupMove {
   readonly from: string;
   readonly to: string;
 }
 
-export interface ProcessFacts {
+export interface ProcessInfo {
   readonly name: string;
   readonly parent: number;
 }
@@ -33,14 +33,18 @@ export interface ProcessFacts {
  * Returns a move for each hierarchy in which this process is in a service cgroup. `membership` is the content of
  * /proc/self/cgroup.
  */
-export function exitsOf(host: CgroupHost, membership: string, cgroupParent: string): readonly Exit[] {
+export function planCgroupMoves(
+  host: CgroupHost,
+  membership: string,
+  cgroupParent: string,
+): readonly CgroupMove[] {
   return parseMemberships(membership).flatMap(({ controllers, path }) => {
     const name = controllers[0]?.replace(/^name=/, '') ?? '';
     const unified = host.version === 2 ? host.hierarchies['unified'] : '/sys/fs/cgroup/unified';
     const root = name === '' ? unified : host.hierarchies[name];
     return root === undefined || !path.endsWith('.service')
       ? []
-      : [{ from: join(root, path), to: join(root, cgroupParent, NAME) }];
+      : [{ from: join(root, path), to: join(root, cgroupParent, MONITOR_CGROUP) }];
   });
 }
 
@@ -48,13 +52,13 @@ export function exitsOf(host: CgroupHost, membership: string, cgroupParent: stri
  * Returns the conmon processes among `pids`. Their children are skipped, because the runtime is about to move them to
  * the container's cgroup.
  */
-export function monitorsAmong(
+export function selectMonitors(
   pids: readonly number[],
-  factsOf: (pid: number) => ProcessFacts | undefined,
+  infoOf: (pid: number) => ProcessInfo | undefined,
 ): readonly number[] {
   return pids.filter((pid) => {
-    const facts = factsOf(pid);
-    return facts?.name === MONITOR && factsOf(facts.parent)?.name !== MONITOR;
+    const info = infoOf(pid);
+    return info?.name === MONITOR && infoOf(info.parent)?.name !== MONITOR;
   });
 }
 
@@ -63,23 +67,23 @@ export function monitorsAmong(
  * on the host for milliseconds, so it runs after a container start, not during it.
  */
 export class ServiceCgroup {
-  readonly #exits: readonly Exit[];
+  readonly #moves: readonly CgroupMove[];
   readonly #log: Pick<Logger, 'warn'>;
   #timer: NodeJS.Timeout | undefined;
   readonly #moving = new Mutex();
 
-  constructor(exits: readonly Exit[], log: Pick<Logger, 'warn'>) {
-    this.#exits = exits;
+  constructor(moves: readonly CgroupMove[], log: Pick<Logger, 'warn'>) {
+    this.#moves = moves;
     this.#log = log;
   }
 
   /** Schedules a move after a container has started. */
   noticeStart(): void {
-    if (this.#exits.length > 0 && this.#timer === undefined) {
+    if (this.#moves.length > 0 && this.#timer === undefined) {
       this.#timer = setTimeout(() => {
         this.#timer = undefined;
         void this.clear();
-      }, PAUSE_MS).unref();
+      }, DEBOUNCE_MS).unref();
     }
   }
 
@@ -92,7 +96,7 @@ export class ServiceCgroup {
   async close(): Promise<void> {
     clearTimeout(this.#timer);
     await this.clear();
-    for (const { to } of this.#exits) {
+    for (const { to } of this.#moves) {
       try {
         rmdirSync(to);
       } catch {
@@ -102,18 +106,18 @@ export class ServiceCgroup {
   }
 
   async #clear(): Promise<void> {
-    for (const { from, to } of this.#exits) {
+    for (const { from, to } of this.#moves) {
       try {
         const pids = readFileSync(join(from, 'cgroup.procs'), 'utf8').split('\n').map(Number);
-        const monitors = monitorsAmong(
+        const monitors = selectMonitors(
           pids.filter((pid) => pid > 0),
-          readFacts,
+          readProcessInfo,
         );
         if (monitors.length > 0) {
-          makeGroup(to);
+          createCgroup(to);
         }
         for (const pid of monitors) {
-          await writeFile(join(to, 'cgroup.procs'), String(pid)).catch(ignoreEnded);
+          await writeFile(join(to, 'cgroup.procs'), String(pid)).catch(ignoreExited);
         }
       } catch (error) {
         this.#log.warn(
@@ -125,17 +129,17 @@ export class ServiceCgroup {
   }
 }
 
-function makeGroup(directory: string): void {
+function createCgroup(directory: string): void {
   mkdirSync(directory, { recursive: true });
   // On cgroup v1 a new cpuset is empty, and accepts no processes until it has CPUs and memory nodes.
   for (const file of ['cpuset.cpus', 'cpuset.mems']) {
     for (const group of [join(directory, '..'), directory]) {
-      copyFromAbove(group, file);
+      inheritFromParent(group, file);
     }
   }
 }
 
-function copyFromAbove(group: string, file: string): void {
+function inheritFromParent(group: string, file: string): void {
   try {
     if (readFileSync(join(group, file), 'utf8').trim() === '') {
       writeFileSync(join(group, file), readFileSync(join(group, '..', file), 'utf8'));
@@ -145,13 +149,13 @@ function copyFromAbove(group: string, file: string): void {
   }
 }
 
-function ignoreEnded(error: NodeJS.ErrnoException): void {
+function ignoreExited(error: NodeJS.ErrnoException): void {
   if (error.code !== 'ESRCH') {
     throw error;
   }
 }
 
-function readFacts(pid: number): ProcessFacts | undefined {
+function readProcessInfo(pid: number): ProcessInfo | undefined {
   try {
     const text = readFileSync(`/proc/${String(pid)}/stat`, 'utf8');
     const end = text.lastIndexOf(')');

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 
 import { sendDatagram } from './notify-socket.ts';
-import { ServiceManager, isMainProcess } from './service-manager.ts';
+import { SystemdNotifier, isMainProcess } from './service-manager.ts';
 import { DatagramListener } from './testing/datagram-listener.ts';
 
 const cleanups: (() => void)[] = [];
@@ -26,7 +26,7 @@ describe('SystemdNotifier', () => {
     cleanups.push(() => {
       systemd.close();
     });
-    const service = ServiceManager.of(
+    const service = SystemdNotifier.of(
       { NOTIFY_SOCKET: name, WATCHDOG_USEC: '60000000', WATCHDOG_PID: '7' },
       7,
     );
@@ -44,7 +44,7 @@ describe('SystemdNotifier', () => {
   });
 
   test('does nothing without systemd', () => {
-    const service = ServiceManager.of({}, 7);
+    const service = SystemdNotifier.of({}, 7);
     service.ready();
     expect(service.isThere).toBe(false);
     expect(service.watchdogMs).toBeUndefined();
@@ -53,7 +53,7 @@ describe('SystemdNotifier', () => {
 
   test('ignores the watchdog of another process', () => {
     const environment = { NOTIFY_SOCKET: '/x', WATCHDOG_USEC: '60000000', WATCHDOG_PID: '8' };
-    expect(ServiceManager.of(environment, 7).watchdogMs).toBeUndefined();
+    expect(SystemdNotifier.of(environment, 7).watchdogMs).toBeUndefined();
   });
 
   test('does not treat a child of the service as its main process', () => {

@@ -6,7 +6,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const oneLine = (text: string): string => text.replace(/\s*\n\s*/g, ' ');
 
 /** Reports readiness, status and watchdog keep-alives to systemd (sd_notify(3)). Does nothing without systemd. */
-export class ServiceManager {
+export class SystemdNotifier {
   readonly #send: ((text: string) => void) | undefined;
   #status = '';
   /** The watchdog timeout, or undefined if the watchdog is disabled. */
@@ -17,12 +17,12 @@ export class ServiceManager {
     this.watchdogMs = watchdogMs;
   }
 
-  static of(environment: Environment, pid: number): ServiceManager {
+  static of(environment: Environment, pid: number): SystemdNotifier {
     const socket = environment['NOTIFY_SOCKET'] ?? '';
     if (socket === '') {
-      return new ServiceManager();
+      return new SystemdNotifier();
     }
-    return new ServiceManager((text) => sendDatagram(socket, text), watchdogOf(environment, pid));
+    return new SystemdNotifier((text) => sendDatagram(socket, text), watchdogOf(environment, pid));
   }
 
   /** Whether systemd receives the notifications. */

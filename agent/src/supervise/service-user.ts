@@ -39,11 +39,11 @@ export function ensureServiceUser(name: string, purpose: string): ServiceUser {
       { cause: error },
     );
   }
-  const made = findUser(name);
-  if (made === undefined) {
+  const created = findUser(name);
+  if (created === undefined) {
     throw new SwarmError('failed_precondition', `user ${name} was created, but is not in /etc/passwd`);
   }
-  return made;
+  return created;
 }
 
 function findUser(name: string): ServiceUser | undefined {

@@ -21,7 +21,7 @@ import { SwarmdFixture } from '../docker-api/testing/swarmd-fixture.ts';
 import { observeCgroups } from '../engine/runtime/cgroup-host.ts';
 import { ServiceCgroup } from './service-cgroup.ts';
 import { isProcessAlive, recordProcess } from './process-record.ts';
-import { answers } from './socket-probe.ts';
+import { probeSocket } from './socket-probe.ts';
 import { DatagramListener } from './testing/datagram-listener.ts';
 
 const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url));
@@ -35,9 +35,9 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
   const end = performance.now() + 30_000;
-  while (!(await holds())) {
+  while (!(await condition())) {
     if (performance.now() > end) {
       throw new Error(`${what} did not come to be`);
     }
@@ -64,29 +64,29 @@ test.skipIf(!existsSync(ACTIVATE))(
       ],
       { stdio: ['ignore', 'ignore', 'pipe'] },
     );
-    let said = '';
-    swarmd.stderr.on('data', (chunk: Buffer) => (said += chunk.toString()));
-    const told: string[] = [];
+    let stderr = '';
+    swarmd.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
+    const notifications: string[] = [];
     try {
       await until('the sockets', () => existsSync(local));
       const { ino } = statSync(docker);
       // The first request activates swarmd and waits for it.
-      await answers(docker, '/_ping');
-      await answers(local, '/local/v1/info');
+      await probeSocket(docker, '/_ping');
+      await probeSocket(local, '/local/v1/info');
       await until('its status', () => {
-        told.push(...systemd.take());
-        return told.some((each) => each.startsWith('STATUS=Running'));
+        notifications.push(...systemd.take());
+        return notifications.some((each) => each.startsWith('STATUS=Running'));
       });
-      expect(told).toContain('READY=1');
-      expect(told.at(-1)).toBe('STATUS=Running 0 containers; not in a cluster');
-      const ended = new Promise((resolve) => swarmd.once('close', resolve));
+      expect(notifications).toContain('READY=1');
+      expect(notifications.at(-1)).toBe('STATUS=Running 0 containers; not in a cluster');
+      const exited = new Promise((resolve) => swarmd.once('close', resolve));
       swarmd.kill('SIGTERM');
-      await ended;
+      await exited;
       expect(systemd.take()).toContain('STOPPING=1');
       expect(statSync(docker).ino).toBe(ino);
       expect(existsSync(local)).toBe(true);
     } catch (error) {
-      throw new Error(`swarmd said: ${said.slice(-2000)}`, { cause: error });
+      throw new Error(`swarmd said: ${stderr.slice(-2000)}`, { cause: error });
     } finally {
       swarmd.kill('SIGKILL');
       systemd.close();
@@ -99,8 +99,8 @@ const DATABASE = 'trap "sleep 0.5; echo flushed > /data/goodbye; exit" USR1; whi
 
 test('stops containers gracefully on host shutdown, and restarts them at the next start', async () => {
   const systemd = new DatagramListener(join(folder, 'notify'));
-  const answer = join(folder, 'systemctl');
-  writeFileSync(answer, '#!/bin/sh\necho Job=7\necho ActiveState=inactive\n', { mode: 0o755 });
+  const fakeSystemctl = join(folder, 'systemctl');
+  writeFileSync(fakeSystemctl, '#!/bin/sh\necho Job=7\necho ActiveState=inactive\n', { mode: 0o755 });
   vi.stubEnv('NOTIFY_SOCKET', join(folder, 'notify'));
   vi.stubEnv('PATH', `${folder}:${process.env['PATH'] ?? ''}`);
   const host = await SwarmdFixture.start();

@@ -24,13 +24,13 @@ function isLinkTo(link: string, socket: string): boolean {
   );
 }
 
-const USUAL_SOCKET = '/var/run/docker.sock';
+const DEFAULT_DOCKER_SOCKET = '/var/run/docker.sock';
 
 /**
  * Applies the `docker-socket` setting. `auto` uses Docker's default path unless Docker is installed. Returns the link,
  * or a warning if an explicit path is taken.
  */
-export function offerSocket(
+export function linkDockerSocket(
   setting: string | undefined,
   socket: string,
   hasDocker: boolean,
@@ -44,8 +44,8 @@ export function offerSocket(
       : { warning: `docker-socket: ${setting} already exists; remove it if Docker does not use it` };
   }
   if (hasDocker) {
-    unlinkSocket(USUAL_SOCKET, socket);
+    unlinkSocket(DEFAULT_DOCKER_SOCKET, socket);
     return {};
   }
-  return linkSocket(USUAL_SOCKET, socket) ? { link: USUAL_SOCKET } : {};
+  return linkSocket(DEFAULT_DOCKER_SOCKET, socket) ? { link: DEFAULT_DOCKER_SOCKET } : {};
 }

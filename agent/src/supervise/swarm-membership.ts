@@ -10,16 +10,16 @@ import { newKeyAndRequest } from '../worker/certificate-request.ts';
 import type { IdentityStore, MembershipState } from '../worker/identity-store.ts';
 import type { Worker } from '../worker/worker.ts';
 import { AddressChange, withAnnounced, withOwnManager } from './address-change.ts';
-import { chooseAddresses, managerAddress, type NodeAddresses, type WantedAddresses } from './address.ts';
+import { chooseAddresses, managerAddress, type NodeAddresses, type AddressOptions } from './address.ts';
 import { bootstrapSettings } from './bootstrap-settings.ts';
-import { CertificateKeeper } from './certificate-keeper.ts';
+import { CertificateRenewer } from './certificate-keeper.ts';
 import { readIssuedIdentity, waitForIssuedIdentity } from './issued-identity.ts';
 import { leaveWarning } from './leave-warning.ts';
-import { giveToManager } from './manager-door.ts';
+import { postToManager } from './manager-door.ts';
 import type { ManagerProcess } from './manager-process.ts';
 import { formerManagerState, originOf, ownManagerAddress, soleManagerState } from './manager-state.ts';
 import { MEMBERSHIP_ERRORS } from './membership-errors.ts';
-import type { MembershipParts } from './membership-parts.ts';
+import type { MembershipOptions } from './membership-parts.ts';
 import type {
   BackupSource,
   NodeControl,
@@ -27,7 +27,7 @@ import type {
   SwarmInitOptions,
   SwarmJoinOptions,
 } from './node-control.ts';
-import { putAwayLog } from './put-away-log.ts';
+import { retireRaftLog } from './put-away-log.ts';
 import { RoleFollower } from './role-follower.ts';
 import { waitForSession } from './wait-for-session.ts';
 
@@ -36,7 +36,7 @@ const LEAVE_TIMEOUT_MS = 3_000;
 
 /** Manages the cluster membership of this host: init, join, leave, promotion and demotion, and certificate renewal. */
 export class SwarmMembership implements NodeControl {
-  readonly #parts: MembershipParts;
+  readonly #options: MembershipOptions;
   readonly #log: Logger;
   #state: MembershipState | undefined;
   #worker: Worker | undefined;
@@ -44,18 +44,18 @@ export class SwarmMembership implements NodeControl {
   /** Only one membership change runs at a time. */
   #isChanging = false;
   #error = '';
-  readonly #certificate: CertificateKeeper;
+  readonly #certificate: CertificateRenewer;
   readonly #roles: RoleFollower;
 
-  constructor(parts: MembershipParts) {
-    this.#parts = parts;
+  constructor(parts: MembershipOptions) {
+    this.#options = parts;
     this.#log = parts.log;
     this.#roles = new RoleFollower({
       log: parts.log,
       role: () => this.#state?.role,
-      take: () => this.#takeRole(),
+      take: () => this.#switchRole(),
     });
-    this.#certificate = new CertificateKeeper({
+    this.#certificate = new CertificateRenewer({
       identity: parts.identity,
       hostname: parts.hostname,
       managers: () => this.#current().managers.map(({ addr }) => addr),
@@ -65,7 +65,7 @@ export class SwarmMembership implements NodeControl {
 
   /** Resumes from the stored state. */
   async start(): Promise<void> {
-    const { identity } = this.#parts;
+    const { identity } = this.#options;
     await identity.finishTls();
     this.#state = await identity.readState();
     if (this.#state === undefined) {
@@ -73,10 +73,10 @@ export class SwarmMembership implements NodeControl {
     }
     if (
       this.#state.managerOrigin?.kind === 'restore' &&
-      readIssuedIdentity(this.#parts.raftDir) === undefined
+      readIssuedIdentity(this.#options.raftDir) === undefined
     ) {
       this.#log.warn({}, 'rolling back an interrupted restore: no cluster state had been written');
-      await this.#undo();
+      await this.#reset();
       return;
     }
     if (this.#state.nodeId === '') {
@@ -99,7 +99,7 @@ export class SwarmMembership implements NodeControl {
   async stop(options: { readonly isBack?: boolean } = {}): Promise<void> {
     this.#certificate.stop();
     this.#addressChange?.stop();
-    await this.#parts.manager?.detach();
+    await this.#options.manager?.detach();
     await this.#worker?.stop(options);
   }
 
@@ -129,15 +129,15 @@ export class SwarmMembership implements NodeControl {
     // Outside a swarm, `forceNewCluster` is a normal init, as in Docker.
     return options.forceNewCluster === true && this.#state !== undefined
       ? this.#exclusively(() => this.#forceNewCluster(options, this.#current()))
-      : this.#change(() => this.#begin(options, undefined));
+      : this.#enterCluster(() => this.#createCluster(options, undefined));
   }
 
   async restore(options: SwarmInitOptions, backup: BackupSource): Promise<string> {
-    return this.#change(() => this.#begin(options, backup));
+    return this.#enterCluster(() => this.#createCluster(options, backup));
   }
 
   /** Creates a cluster, or restores one from a backup, with this host as its first manager. */
-  async #begin(options: SwarmInitOptions, backup: BackupSource | undefined): Promise<string> {
+  async #createCluster(options: SwarmInitOptions, backup: BackupSource | undefined): Promise<string> {
     this.#requireManager();
     const addresses = this.#addresses(options);
     const { dataPathAddr } = addresses;
@@ -152,28 +152,28 @@ export class SwarmMembership implements NodeControl {
       ...(options.availability === undefined ? {} : { availability: options.availability }),
       managerOrigin: { kind: backup === undefined ? 'bootstrap' : 'restore' },
     };
-    const { identity, hostname } = this.#parts;
-    const hostNetworks = this.#parts.hostNetworks();
-    await this.#forgetLeftovers();
+    const { identity, hostname } = this.#options;
+    const hostNetworks = this.#options.hostNetworks();
+    await this.#deleteClusterState();
     await identity.writeKey(newKeyAndRequest().keyPem);
     await identity.writeBootstrap(bootstrapSettings(options, { hostname, dataPathAddr, hostNetworks }));
     await identity.writeState(state);
     try {
       if (backup !== undefined) {
-        await this.#giveBackup(state, backup);
+        await this.#sendBackup(state, backup);
       }
       return await this.#finishInit(state);
     } catch (error) {
-      await this.#undo();
+      await this.#reset();
       throw error;
     }
   }
 
-  async #giveBackup(state: MembershipState, { file, passphrase }: BackupSource): Promise<void> {
+  async #sendBackup(state: MembershipState, { file, passphrase }: BackupSource): Promise<void> {
     const manager = this.#requireManager();
     this.#startManager(state);
     await manager.waitReady(MANAGER_READY_TIMEOUT_MS);
-    await giveToManager(manager.socketPath, '/restore', {
+    await postToManager(manager.socketPath, '/restore', {
       body: file,
       headers: { 'x-skep-passphrase': Buffer.from(passphrase).toString('base64') },
     });
@@ -182,7 +182,7 @@ export class SwarmMembership implements NodeControl {
   /** Disaster recovery: continues as the only manager after the others are permanently lost. */
   async #forceNewCluster(options: SwarmInitOptions, state: MembershipState): Promise<string> {
     const manager = this.#requireManager();
-    const { identity } = this.#parts;
+    const { identity } = this.#options;
     const next = soleManagerState(state, options.advertiseAddr === undefined ? {} : this.#addresses(options));
     this.#assertUnlocked();
     await identity.writeState(next);
@@ -191,7 +191,7 @@ export class SwarmMembership implements NodeControl {
     this.#startManager(next);
     await manager.waitReady(MANAGER_READY_TIMEOUT_MS);
     this.#assertUnlocked();
-    await this.#managerSettled(identity);
+    await this.#markManagerInitialized(identity);
     this.#worker?.reconnect();
     await this.#waitConnected();
     this.#log.warn({ nodeId: next.nodeId }, 'this node is now the only manager');
@@ -199,11 +199,11 @@ export class SwarmMembership implements NodeControl {
   }
 
   async join(options: SwarmJoinOptions): Promise<void> {
-    await this.#change(async () => {
+    await this.#enterCluster(async () => {
       const addrs = options.remoteAddrs.map(managerAddress);
       const addresses = this.#addresses(options);
-      const { hostname, identity } = this.#parts;
-      await this.#forgetLeftovers();
+      const { hostname, identity } = this.#options;
+      await this.#deleteClusterState();
       const { keyPem, csrPem } = newKeyAndRequest();
       const issued = await joinWithToken(addrs, {
         token: options.joinToken,
@@ -214,18 +214,18 @@ export class SwarmMembership implements NodeControl {
       if (issued.role === 'manager') {
         this.#requireManager();
       }
-      const known =
+      const managers =
         issued.managers.length > 0 ? issued.managers : addrs.map((addr) => ({ nodeId: '', addr }));
       const state: MembershipState = {
         v: 1,
         nodeId: issued.nodeId,
         clusterId: issued.clusterId,
         role: issued.role,
-        managers: [...known],
+        managers: [...managers],
         dataPathPort: 4789,
         ...addresses,
         ...(issued.role === 'manager'
-          ? { managerOrigin: { kind: 'join' as const, addrs: known.map(({ addr }) => addr) } }
+          ? { managerOrigin: { kind: 'join' as const, addrs: managers.map(({ addr }) => addr) } }
           : {}),
       };
       await identity.writeTls({ certificatePem: issued.certificatePem, caPem: issued.caPem, keyPem });
@@ -247,26 +247,26 @@ export class SwarmMembership implements NodeControl {
     }
     await this.#exclusively(async () => {
       await this.#worker?.leave(LEAVE_TIMEOUT_MS);
-      await this.#undo();
+      await this.#reset();
       this.#log.info({ nodeId: state.nodeId }, 'node left the cluster');
     });
   }
 
   async unlock(key: string): Promise<void> {
-    const { manager } = this.#parts;
+    const { manager } = this.#options;
     if (this.#state === undefined) {
       throw MEMBERSHIP_ERRORS.outside();
     }
     if (manager === undefined || !this.#isLocked) {
       throw MEMBERSHIP_ERRORS.notLocked();
     }
-    await giveToManager(manager.socketPath, '/unlock', { body: JSON.stringify({ key }) });
+    await postToManager(manager.socketPath, '/unlock', { body: JSON.stringify({ key }) });
     await manager.waitReady(MANAGER_READY_TIMEOUT_MS);
-    await this.#managerSettled(this.#parts.identity);
+    await this.#markManagerInitialized(this.#options.identity);
   }
 
   get #isLocked(): boolean {
-    return this.#state?.role === 'manager' && this.#parts.manager?.isLocked === true;
+    return this.#state?.role === 'manager' && this.#options.manager?.isLocked === true;
   }
 
   #assertUnlocked(): void {
@@ -276,7 +276,7 @@ export class SwarmMembership implements NodeControl {
   }
 
   /** Runs a change that requires the host to be outside a swarm. */
-  async #change<T>(action: () => Promise<T>): Promise<T> {
+  async #enterCluster<T>(action: () => Promise<T>): Promise<T> {
     if (this.#state !== undefined) {
       throw MEMBERSHIP_ERRORS.inside();
     }
@@ -300,7 +300,7 @@ export class SwarmMembership implements NodeControl {
   }
 
   #requireManager(): ManagerProcess {
-    const { manager } = this.#parts;
+    const { manager } = this.#options;
     if (manager === undefined) {
       throw new SwarmError(
         'failed_precondition',
@@ -310,8 +310,8 @@ export class SwarmMembership implements NodeControl {
     return manager;
   }
 
-  #addresses(options: WantedAddresses): NodeAddresses {
-    const { defaultAdvertiseAddr, defaultDataPathAddr, listenAddr } = this.#parts;
+  #addresses(options: AddressOptions): NodeAddresses {
+    const { defaultAdvertiseAddr, defaultDataPathAddr, listenAddr } = this.#options;
     return chooseAddresses(options, { defaultAdvertiseAddr, defaultDataPathAddr, listenAddr });
   }
 
@@ -321,7 +321,7 @@ export class SwarmMembership implements NodeControl {
 
   /** Waits for the manager to issue the first node identity, then starts the worker with it. */
   async #finishInit(state: MembershipState): Promise<string> {
-    const { identity, raftDir } = this.#parts;
+    const { identity, raftDir } = this.#options;
     const manager = this.#requireManager();
     this.#startManager(state);
     const issued = await waitForIssuedIdentity(raftDir, manager);
@@ -343,21 +343,21 @@ export class SwarmMembership implements NodeControl {
   }
 
   async #finishJoin(state: MembershipState): Promise<void> {
-    const { identity } = this.#parts;
+    const { identity } = this.#options;
     if (state.role === 'manager') {
       this.#startManager(state);
     }
     await this.#startWorker();
     if (state.role === 'manager') {
       await this.#requireManager().waitReady(MANAGER_READY_TIMEOUT_MS);
-      await this.#managerSettled(identity);
+      await this.#markManagerInitialized(identity);
     }
     await this.#waitConnected();
   }
 
   /** Makes later manager restarts resume from the state on disk. */
-  async #managerSettled(identity: IdentityStore): Promise<void> {
-    this.#parts.manager?.settled();
+  async #markManagerInitialized(identity: IdentityStore): Promise<void> {
+    this.#options.manager?.settled();
     if (this.#state?.managerOrigin !== undefined) {
       const { managerOrigin: _done, ...rest } = this.#state;
       this.#state = rest;
@@ -370,7 +370,7 @@ export class SwarmMembership implements NodeControl {
   }
 
   async #startWorker(): Promise<void> {
-    const worker = this.#parts.newWorker({
+    const worker = this.#options.newWorker({
       state: () => this.#current(),
       welcomed: ({ dataPathPort }) => {
         this.#patchState({ dataPathPort });
@@ -387,13 +387,13 @@ export class SwarmMembership implements NodeControl {
         this.#roles.follow(role);
       },
       removed: () => {
-        this.#removed();
+        this.#handleRemoval();
       },
     });
     this.#worker = worker;
     await worker.start();
     this.#certificate.start();
-    this.#addressChange = new AddressChange(this.#parts, {
+    this.#addressChange = new AddressChange(this.#options, {
       state: () => this.#current(),
       patch: this.#patchState.bind(this),
       worker,
@@ -415,13 +415,13 @@ export class SwarmMembership implements NodeControl {
       return;
     }
     this.#state = { ...state, ...patch };
-    this.#parts.identity.writeState(this.#state).catch((error: unknown) => {
+    this.#options.identity.writeState(this.#state).catch((error: unknown) => {
       this.#log.error({ err: errorMessage(error) }, 'failed to write the node state');
     });
   }
 
   /** Handles a promotion or demotion: renews the certificate, then starts or stops the manager. */
-  async #takeRole(): Promise<NodeRole> {
+  async #switchRole(): Promise<NodeRole> {
     const { role } = await this.#certificate.renew();
     await (role === 'manager' ? this.#becomeManager() : this.#becomeWorker());
     this.#worker?.reconnect();
@@ -434,17 +434,17 @@ export class SwarmMembership implements NodeControl {
       return;
     }
     const manager = this.#requireManager();
-    await rm(this.#parts.raftDir, { recursive: true, force: true });
+    await rm(this.#options.raftDir, { recursive: true, force: true });
     const next: MembershipState = {
       ...state,
       role: 'manager',
       managerOrigin: { kind: 'join', addrs: state.managers.map(({ addr }) => addr) },
     };
     this.#state = next;
-    await this.#parts.identity.writeState(next);
+    await this.#options.identity.writeState(next);
     this.#startManager(next);
     await manager.waitReady(MANAGER_READY_TIMEOUT_MS);
-    await this.#managerSettled(this.#parts.identity);
+    await this.#markManagerInitialized(this.#options.identity);
     this.#log.info({}, 'this node is now a manager');
   }
 
@@ -453,38 +453,38 @@ export class SwarmMembership implements NodeControl {
     if (state.role === 'worker') {
       return;
     }
-    await this.#parts.manager?.stop();
-    await putAwayLog(this.#parts.raftDir, this.#log);
+    await this.#options.manager?.stop();
+    await retireRaftLog(this.#options.raftDir, this.#log);
     this.#state = formerManagerState(state);
-    await this.#parts.identity.writeState(this.#state);
+    await this.#options.identity.writeState(this.#state);
     this.#log.info({}, 'this node is now a worker');
   }
 
-  #removed(): void {
+  #handleRemoval(): void {
     void this.#exclusively(async () => {
       this.#log.warn({}, 'this node was removed from the cluster');
       await this.#worker?.erase();
-      await this.#undo();
+      await this.#reset();
     }).catch((error: unknown) => {
       this.#log.error({ err: errorMessage(error) }, 'failed to clean up after removal from the cluster');
     });
   }
 
   /** Stops the worker and the manager, and deletes the identity and the cluster state. */
-  async #undo(): Promise<void> {
+  async #reset(): Promise<void> {
     this.#certificate.stop();
     this.#addressChange?.stop();
     const worker = this.#worker;
     this.#worker = undefined;
     this.#state = undefined;
     await worker?.stop();
-    await this.#parts.manager?.stop();
-    await this.#forgetLeftovers();
+    await this.#options.manager?.stop();
+    await this.#deleteClusterState();
   }
 
-  async #forgetLeftovers(): Promise<void> {
-    await this.#parts.identity.clear();
-    await rm(this.#parts.raftDir, { recursive: true, force: true });
-    await rm(join(this.#parts.dataRoot, 'postgres'), { recursive: true, force: true });
+  async #deleteClusterState(): Promise<void> {
+    await this.#options.identity.clear();
+    await rm(this.#options.raftDir, { recursive: true, force: true });
+    await rm(join(this.#options.dataRoot, 'postgres'), { recursive: true, force: true });
   }
 }

@@ -12,28 +12,28 @@ import {
   docker,
   install,
   journalOf,
-  obstacleToInstall,
+  installSkipReason,
   property,
   systemctl,
   uninstall,
   until,
 } from './testing/installed-host.ts';
 
-const obstacle = obstacleToInstall();
-if (obstacle !== undefined) {
-  process.stderr.write(`systemd.itest.ts is not run: ${obstacle}\n`);
+const skipReason = installSkipReason();
+if (skipReason !== undefined) {
+  process.stderr.write(`systemd.itest.ts is not run: ${skipReason}\n`);
 }
 
 const pidOf = async (container: string): Promise<string> =>
   docker('inspect', '--format', '{{.State.Pid}}', container);
 
-interface Found {
+interface ProcessInfo {
   readonly pid: string;
   readonly parent: string;
   readonly cgroup: string;
 }
 
-function processes(name: string): Found[] {
+function processes(name: string): ProcessInfo[] {
   return readdirSync('/proc')
     .filter((each) => /^\d+$/.test(each))
     .flatMap((pid) => {
@@ -48,7 +48,7 @@ function processes(name: string): Found[] {
     });
 }
 
-describe.skipIf(obstacle !== undefined)('under systemd', () => {
+describe.skipIf(skipReason !== undefined)('under systemd', () => {
   beforeAll(() => install('label: [from=file]\n'));
   afterAll(uninstall);
 
@@ -100,10 +100,10 @@ describe.skipIf(obstacle !== undefined)('under systemd', () => {
     await until('the swarm again', async () => (await docker('node', 'ls')).includes('Leader'));
     expect(await property('skep-manager', 'MainPID')).toBe(manager);
     expect(database()).toBe(postgres);
-    const said = await journalOf('skep-manager');
-    expect(said).toContain('manager: manager started');
-    expect(said).toContain('raft: ');
-    expect(said).not.toContain('{"level"');
+    const journal = await journalOf('skep-manager');
+    expect(journal).toContain('manager: manager started');
+    expect(journal).toContain('raft: ');
+    expect(journal).not.toContain('{"level"');
 
     appendFileSync(join(LIBRARY, 'apps/manager/dist/manager.mjs'), '// another build\n');
     await systemctl('restart', 'skep.service');

@@ -1,28 +1,28 @@
 import { expect, test } from 'vitest';
 
-import { Watchdog, type EssentialPart } from './watchdog.ts';
+import { Watchdog, type LivenessProbe } from './watchdog.ts';
 
-function watch(parts: readonly EssentialPart[], watchdogMs = 60_000): { dog: Watchdog; told: string[] } {
-  const told: string[] = [];
-  const dog = new Watchdog({
-    service: { watchdogMs, alive: () => told.push('alive'), status: (text) => told.push(text) },
+function watch(parts: readonly LivenessProbe[], watchdogMs = 60_000): { dog: Watchdog; told: string[] } {
+  const events: string[] = [];
+  const watchdog = new Watchdog({
+    service: { watchdogMs, alive: () => events.push('alive'), status: (text) => events.push(text) },
     parts,
     describe: () => Promise.resolve('Runs 2 containers'),
-    log: { error: () => told.push('error'), info: () => told.push('info') },
+    log: { error: () => events.push('error'), info: () => events.push('info') },
   });
-  return { dog, told };
+  return { dog: watchdog, told: events };
 }
 
 test('sends keep-alives while all probes succeed', async () => {
-  const { dog, told } = watch([{ name: 'Docker API', probe: () => Promise.resolve() }]);
-  await dog.look();
-  expect(told).toEqual(['alive', 'Runs 2 containers']);
+  const { dog: watchdog, told: events } = watch([{ name: 'Docker API', probe: () => Promise.resolve() }]);
+  await watchdog.look();
+  expect(events).toEqual(['alive', 'Runs 2 containers']);
 });
 
 test('withholds keep-alives and names the component while a probe fails or hangs', async () => {
   let isBroken = true;
   const never = new Promise<void>(() => undefined);
-  const { dog, told } = watch(
+  const { dog: watchdog, told: events } = watch(
     [
       { name: 'Docker API', probe: () => (isBroken ? never : Promise.resolve()) },
       {
@@ -32,17 +32,17 @@ test('withholds keep-alives and names the component while a probe fails or hangs
     ],
     60,
   );
-  await dog.look();
-  await dog.look();
+  await watchdog.look();
+  await watchdog.look();
   isBroken = false;
-  await dog.look();
+  await watchdog.look();
   const broken = 'Unhealthy: Docker API: no response within 0 s; containers: disk full';
-  expect(told).toEqual([broken, 'error', broken, 'alive', 'Runs 2 containers', 'info']);
+  expect(events).toEqual([broken, 'error', broken, 'alive', 'Runs 2 containers', 'info']);
 });
 
 test('sends nothing after it is stopped', async () => {
-  const { dog, told } = watch([{ name: 'Docker API', probe: () => Promise.resolve() }]);
-  dog.stop();
-  await dog.look();
-  expect(told).toEqual([]);
+  const { dog: watchdog, told: events } = watch([{ name: 'Docker API', probe: () => Promise.resolve() }]);
+  watchdog.stop();
+  await watchdog.look();
+  expect(events).toEqual([]);
 });

@@ -4,18 +4,18 @@ import { withTimeout } from '@skep/io/timers';
 import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import type { ServiceManager } from './service-manager.ts';
+import type { SystemdNotifier } from './service-manager.ts';
 
 /** A liveness probe for a component that swarmd cannot work without. */
-export interface EssentialPart {
+export interface LivenessProbe {
   readonly name: string;
   /** Rejects or hangs if the component is unhealthy. */
   readonly probe: () => Promise<unknown>;
 }
 
 export interface WatchdogOptions {
-  readonly service: Pick<ServiceManager, 'alive' | 'status' | 'watchdogMs'>;
-  readonly parts: readonly EssentialPart[];
+  readonly service: Pick<SystemdNotifier, 'alive' | 'status' | 'watchdogMs'>;
+  readonly parts: readonly LivenessProbe[];
   /** Returns the status line for a healthy service. */
   readonly describe: () => Promise<string>;
   readonly log: Pick<Logger, 'error' | 'info'>;
@@ -88,7 +88,7 @@ export class Watchdog {
     }
   }
 
-  async #failureOf({ name, probe }: EssentialPart): Promise<string | undefined> {
+  async #failureOf({ name, probe }: LivenessProbe): Promise<string | undefined> {
     try {
       const ms = this.#periodMs / 2;
       await withTimeout(probe(), ms, `no response within ${String(Math.round(ms / 1000))} s`);

@@ -5,7 +5,7 @@ import type { RpcClient } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import { Installer } from './installer.ts';
-import { meansOfUpgrade } from './means.ts';
+import { detectInstallMethod } from './means.ts';
 import { UpgradeFollower } from './upgrade-follower.ts';
 
 export interface HostUpgradeOptions {
@@ -22,13 +22,13 @@ export interface HostUpgradeOptions {
 
 /** This host's part in a cluster upgrade. Inactive if the host has no supported installation method. */
 export class HostUpgrade {
-  readonly #means: UpgradeMeans | undefined;
+  readonly #method: UpgradeMeans | undefined;
   readonly #follower: UpgradeFollower | undefined;
 
   constructor(options: HostUpgradeOptions) {
     const { folder, client, log } = options;
-    const means = meansOfUpgrade(options, existsSync);
-    this.#means = means;
+    const means = detectInstallMethod(options, existsSync);
+    this.#method = means;
     this.#follower =
       means === undefined
         ? undefined
@@ -42,7 +42,7 @@ export class HostUpgrade {
 
   /** Node labels that report the installation method to the managers. */
   get labels(): Readonly<Record<string, string>> {
-    return this.#means === undefined ? {} : { [UPGRADE_LABEL]: this.#means };
+    return this.#method === undefined ? {} : { [UPGRADE_LABEL]: this.#method };
   }
 
   call(): void {

@@ -9,14 +9,14 @@ import { z } from 'zod';
 import type { Installation } from './means.ts';
 
 /** Limits for the installer output that is reported to users. */
-const WORDS_LINES = 6;
-const WORDS_LENGTH_MAX = 1_500;
+const OUTPUT_LINES = 6;
+const OUTPUT_LENGTH_MAX = 1_500;
 /** Unpacked next to the installed version, a package needs several times its size. */
-const ROOM_FACTOR = 5;
+const SPACE_FACTOR = 5;
 const CHECK_TIMEOUT_MS = 120_000;
 
 /** Wrapper script that stores the output and exit code for the next swarmd. */
-const KEEP_RESULT =
+const RECORD_RESULT =
   'folder=$1; shift; "$@" >"$folder/log" 2>&1 </dev/null; echo $? >"$folder/result.new"; mv "$folder/result.new" "$folder/result"';
 
 /** Non-interactive, keeps modified configuration files, and allows downgrades. */
@@ -62,19 +62,19 @@ export class Installer {
     if (means === 'command') {
       return;
     }
-    assertRoom('/usr', sizeBytes * ROOM_FACTOR);
+    assertFreeSpace('/usr', sizeBytes * SPACE_FACTOR);
     if (means === 'deb') {
-      await succeed(['sh', '-c', CHECK_DEB, 'skep-upgrade', file], 'the package cannot be installed');
+      await runOrThrow(['sh', '-c', CHECK_DEB, 'skep-upgrade', file], 'the package cannot be installed');
       return;
     }
     const unpacked = unpackedFolder(file);
     rmSync(unpacked, { recursive: true, force: true });
     mkdirSync(unpacked, { recursive: true });
-    await succeed(
+    await runOrThrow(
       ['tar', '--extract', '--file', file, '--directory', unpacked, '--strip-components=1'],
       'the tarball cannot be unpacked',
     );
-    await succeed(['sh', join(unpacked, 'install.sh'), '--check'], 'the package cannot be installed');
+    await runOrThrow(['sh', join(unpacked, 'install.sh'), '--check'], 'the package cannot be installed');
   }
 
   /** Starts an installation. Idempotent for the same run and attempt. */
@@ -88,7 +88,7 @@ export class Installer {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     // Record the order first, so that it runs at most once even after a crash.
     writeFileSync(join(folder, 'order.json'), JSON.stringify({ run: order.run, attempt: order.attempt }));
-    const command = ['/bin/sh', '-c', KEEP_RESULT, 'skep-upgrade', folder, ...this.#command(file)];
+    const command = ['/bin/sh', '-c', RECORD_RESULT, 'skep-upgrade', folder, ...this.#command(file)];
     const [program = '', ...args] = this.#options.isService
       ? ['systemd-run', '--quiet', '--collect', '--description=Skep upgrade', '--', ...command]
       : command;
@@ -138,10 +138,10 @@ function lastLines(log: string): string {
     .split('\n')
     .map((line) => line.trimEnd().split('\r').at(-1) ?? '')
     .filter((line) => line.trim() !== '');
-  return lines.slice(-WORDS_LINES).join('\n').slice(-WORDS_LENGTH_MAX);
+  return lines.slice(-OUTPUT_LINES).join('\n').slice(-OUTPUT_LENGTH_MAX);
 }
 
-export function assertRoom(folder: string, bytes: number): void {
+export function assertFreeSpace(folder: string, bytes: number): void {
   const { bavail, bsize } = statfsSync(folder);
   if (bavail * bsize < bytes) {
     const free = formatBytes(bavail * bsize);
@@ -153,7 +153,7 @@ export function assertRoom(folder: string, bytes: number): void {
 }
 
 /** @throws SwarmError with the tail of the output if the command fails. */
-function succeed([program = '', ...args]: readonly string[], failure: string): Promise<void> {
+function runOrThrow([program = '', ...args]: readonly string[], failure: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {
       cwd: '/',
@@ -161,12 +161,12 @@ function succeed([program = '', ...args]: readonly string[], failure: string): P
       timeout: CHECK_TIMEOUT_MS,
       killSignal: 'SIGKILL',
     });
-    let said = '';
-    const listen = (chunk: Buffer): void => {
-      said = (said + chunk.toString()).slice(-16_384);
+    let output = '';
+    const append = (chunk: Buffer): void => {
+      output = (output + chunk.toString()).slice(-16_384);
     };
-    child.stdout.on('data', listen);
-    child.stderr.on('data', listen);
+    child.stdout.on('data', append);
+    child.stderr.on('data', append);
     child.on('error', (error) => {
       reject(new SwarmError('failed_precondition', `${failure}: ${error.message}`));
     });
@@ -174,7 +174,7 @@ function succeed([program = '', ...args]: readonly string[], failure: string): P
       if (code === 0) {
         resolve();
       } else {
-        reject(new SwarmError('failed_precondition', `${failure}: ${lastLines(said)}`));
+        reject(new SwarmError('failed_precondition', `${failure}: ${lastLines(output)}`));
       }
     });
   });

@@ -7,7 +7,7 @@ const TARBALL_LIST = '/usr/lib/skep/installed-files';
 const DPKG_LIST = '/var/lib/dpkg/info/skep.list';
 
 /** Returns how this host installs upgrades, or undefined if it cannot. */
-export function meansOfUpgrade(
+export function detectInstallMethod(
   { command, program }: { readonly command: string | undefined; readonly program: string },
   exists: (path: string) => boolean,
 ): UpgradeMeans | undefined {

@@ -20,7 +20,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { Installer } from './installer.ts';
 import { UpgradeFollower } from './upgrade-follower.ts';
-import { meansOfUpgrade } from './means.ts';
+import { detectInstallMethod } from './means.ts';
 
 const FILE = Buffer.from('a package that arrives in several parts');
 const DEB: UpgradePackage = {
@@ -36,14 +36,14 @@ let order: UpgradeOrder;
 let reports: UpgradeReport[];
 let sent: Buffer;
 /** The connection is lost after this many chunks. */
-let partsLeft: number;
+let chunksLeft: number;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'skep-follower-'));
   order = { do: 'fetch', package: DEB };
   reports = [];
   sent = FILE;
-  partsLeft = 1_000;
+  chunksLeft = 1_000;
 });
 
 afterEach(() => {
@@ -59,13 +59,13 @@ function anInstaller(script: string): Installer {
 }
 
 function aFollower(installer: Pick<Installer, 'check' | 'start' | 'last'>): UpgradeFollower {
-  const hear = (report: UpgradeReport): Promise<UpgradeOrder> => {
+  const recordReport = (report: UpgradeReport): Promise<UpgradeOrder> => {
     reports.push(report);
     return Promise.resolve(order);
   };
   const read = (offset: number): Promise<Uint8Array> => {
-    partsLeft -= 1;
-    return partsLeft < 0
+    chunksLeft -= 1;
+    return chunksLeft < 0
       ? Promise.reject(new SwarmError('unavailable', 'lost'))
       : Promise.resolve(sent.subarray(offset, offset + 10));
   };
@@ -77,7 +77,7 @@ function aFollower(installer: Pick<Installer, 'check' | 'start' | 'last'>): Upgr
     connect: () => ({
       call: (async (name: string, request: { report: UpgradeReport; offset: number }) =>
         name === 'reportUpgrade'
-          ? { order: await hear(request.report) }
+          ? { order: await recordReport(request.report) }
           : { data: await read(request.offset) }) as RpcConnection['call'],
       close: () => undefined,
     }),
@@ -92,10 +92,10 @@ describe('UpgradeFollower', () => {
       `cp "$1" ${folder}/installed; echo again >>${folder}/count; echo "all is well"`,
     );
     const follower = aFollower(installer);
-    partsLeft = 2;
+    chunksLeft = 2;
     follower.call();
-    await until(() => partsLeft < 0);
-    partsLeft = 1_000;
+    await until(() => chunksLeft < 0);
+    chunksLeft = 1_000;
     await until(() => {
       follower.call();
       return last()?.holds.includes(DEB.digest) === true;
@@ -181,5 +181,5 @@ test.each([
     undefined,
   ],
 ])('detects the installation method of %s', (_what, program, command, files: readonly string[], means) => {
-  expect(meansOfUpgrade({ program, command }, (path) => files.includes(path))).toBe(means);
+  expect(detectInstallMethod({ program, command }, (path) => files.includes(path))).toBe(means);
 });

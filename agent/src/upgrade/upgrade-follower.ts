@@ -18,11 +18,11 @@ import type { UpgradeOrder, UpgradePackage, UpgradeReport } from '@skep/model';
 import type { RpcConnection } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import { assertRoom, type Installer } from './installer.ts';
+import { assertFreeSpace, type Installer } from './installer.ts';
 
-const ASK_AGAIN_MS = 1_500;
+const POLL_MS = 1_500;
 /** Errors caused by a failover or a withdrawn order, not by the package. */
-const GONE: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'permission_denied']);
+const TRANSIENT_CODES: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'permission_denied']);
 /** Suffix of the marker for a complete package that passed the check. */
 const READY = '.ready';
 
@@ -66,7 +66,7 @@ export class UpgradeFollower {
   }
 
   async #run(): Promise<void> {
-    const { connect, log, askAgainMs = ASK_AGAIN_MS } = this.#ports;
+    const { connect, log, askAgainMs = POLL_MS } = this.#ports;
     const { signal } = this.#stopped;
     const leader = connect();
     const nextOrder = async (): Promise<UpgradeOrder> =>
@@ -74,12 +74,12 @@ export class UpgradeFollower {
     try {
       let order = await nextOrder();
       while (!signal.aborted && order.do !== 'end') {
-        await this.#obey(order, leader);
+        await this.#execute(order, leader);
         await delay(askAgainMs, undefined, { signal });
         order = await nextOrder();
       }
       if (order.do === 'end') {
-        this.#end();
+        this.#cleanUp();
       }
     } catch (error) {
       if (!signal.aborted) {
@@ -91,7 +91,7 @@ export class UpgradeFollower {
   }
 
   /** Keeps the packages while an installation is still running, for example after a cancellation. */
-  #end(): void {
+  #cleanUp(): void {
     this.#problem = undefined;
     const last = this.#ports.installer.last();
     if (last === undefined || last.exitCode !== undefined) {
@@ -118,7 +118,7 @@ export class UpgradeFollower {
     };
   }
 
-  async #obey(order: UpgradeOrder, leader: LeaderConnection): Promise<void> {
+  async #execute(order: UpgradeOrder, leader: LeaderConnection): Promise<void> {
     const { installer, log } = this.#ports;
     if (order.do === 'fetch') {
       await this.#fetch(order.package, leader);
@@ -136,26 +136,26 @@ export class UpgradeFollower {
   }
 
   /** Downloads and checks a package. Package errors go into the next report, and connection errors are rethrown. */
-  async #fetch(wanted: UpgradePackage, leader: LeaderConnection): Promise<void> {
-    const ready = join(this.#packages, `${wanted.digest}${READY}`);
-    if (existsSync(ready) || this.#problem?.digest === wanted.digest) {
+  async #fetch(requested: UpgradePackage, leader: LeaderConnection): Promise<void> {
+    const ready = join(this.#packages, `${requested.digest}${READY}`);
+    if (existsSync(ready) || this.#problem?.digest === requested.digest) {
       return;
     }
-    const path = this.#pathOf(wanted);
-    const part = `${path}.part`;
+    const path = this.#pathOf(requested);
+    const partialPath = `${path}.part`;
     try {
       mkdirSync(this.#packages, { recursive: true, mode: 0o700 });
-      assertRoom(this.#packages, wanted.sizeBytes);
-      await this.#download(wanted, part, leader);
-      renameSync(part, path);
-      await this.#ports.installer.check(path, wanted);
+      assertFreeSpace(this.#packages, requested.sizeBytes);
+      await this.#download(requested, partialPath, leader);
+      renameSync(partialPath, path);
+      await this.#ports.installer.check(path, requested);
       writeFileSync(ready, '');
     } catch (error) {
-      if (error instanceof SwarmError && GONE.has(error.code)) {
+      if (error instanceof SwarmError && TRANSIENT_CODES.has(error.code)) {
         throw error;
       }
       rmSync(path, { force: true });
-      this.#problem = { digest: wanted.digest, message: errorMessage(error).slice(0, 2_000) };
+      this.#problem = { digest: requested.digest, message: errorMessage(error).slice(0, 2_000) };
       this.#ports.log.warn(
         { err: errorMessage(error) },
         'the upgrade package cannot be installed on this node',
@@ -166,24 +166,24 @@ export class UpgradeFollower {
   /** Resumes a partial download. */
   async #download(
     { digest, sizeBytes }: UpgradePackage,
-    part: string,
+    partialPath: string,
     leader: LeaderConnection,
   ): Promise<void> {
     for (;;) {
-      const offset = statSync(part, { throwIfNoEntry: false })?.size ?? 0;
+      const offset = statSync(partialPath, { throwIfNoEntry: false })?.size ?? 0;
       const data =
         offset < sizeBytes ? (await leader.call('readPackage', { digest, offset })).data : new Uint8Array();
       if (data.byteLength === 0) {
         break;
       }
-      appendFileSync(part, data);
+      appendFileSync(partialPath, data);
     }
     const hash = createHash('sha256');
-    for await (const chunk of createReadStream(part)) {
+    for await (const chunk of createReadStream(partialPath)) {
       hash.update(chunk as Buffer);
     }
     if (hash.digest('hex') !== digest) {
-      rmSync(part, { force: true });
+      rmSync(partialPath, { force: true });
       throw new SwarmError('data_loss', 'the downloaded package is corrupt');
     }
   }

@@ -26,14 +26,14 @@ export class DatagramListener {
 
   /** Returns the messages received since the previous call. */
   take(): readonly string[] {
-    const taken: string[] = [];
+    const messages: string[] = [];
     for (;;) {
       const buffer = Buffer.alloc(4096);
       const length = Number(receive(this.#fd, buffer, buffer.length, MSG_DONTWAIT));
       if (length < 0) {
-        return taken;
+        return messages;
       }
-      taken.push(buffer.toString('utf8', 0, length));
+      messages.push(buffer.toString('utf8', 0, length));
     }
   }
 

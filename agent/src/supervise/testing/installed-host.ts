@@ -19,7 +19,7 @@ import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 const UNITS = join(ROOT, 'packaging/systemd');
 const ARCHIVE = '/run/busybox.tar';
-const PATIENCE_MS = 90_000;
+const TIMEOUT_MS = 90_000;
 
 export const LIBRARY = '/usr/lib/skep';
 export const UNIT_FOLDER = '/etc/systemd/system';
@@ -47,7 +47,7 @@ WantedBy=sysinit.target
 `;
 
 /** Returns why Skep cannot be installed on this machine for a test, or undefined if it can. */
-export function obstacleToInstall(): string | undefined {
+export function installSkipReason(): string | undefined {
   if (readFileSync('/proc/1/comm', 'utf8').trim() !== 'systemd') {
     return 'no systemd runs this machine; npm run vm has one that does';
   }
@@ -81,14 +81,14 @@ export async function journalOf(unit: string, boot = 0): Promise<string> {
   return (await run('journalctl', [...which, '--no-pager', '--output', 'cat'])).stdout;
 }
 
-export async function until(what: string, holds: () => Promise<boolean> | boolean): Promise<void> {
-  const end = performance.now() + PATIENCE_MS;
-  while (!(await Promise.resolve(holds()).catch(() => false))) {
+export async function until(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
+  const end = performance.now() + TIMEOUT_MS;
+  while (!(await Promise.resolve(condition()).catch(() => false))) {
     if (performance.now() > end) {
-      const said = await journalOf('skep');
+      const journal = await journalOf('skep');
       const manager = await journalOf('skep-manager');
       throw new Error(
-        `${what} did not come to be; swarmd said:\n${said.slice(-5000)}\nand the manager:\n${manager.slice(-3000)}`,
+        `${what} did not come to be; swarmd said:\n${journal.slice(-5000)}\nand the manager:\n${manager.slice(-3000)}`,
       );
     }
     await delay(250);
