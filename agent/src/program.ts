@@ -30,11 +30,11 @@ import {
   type AgentConfig,
   type CommandLine,
 } from './config.ts';
-import { getActivatedSockets, withInheritableSockets } from './supervise/given-sockets.ts';
+import { getActivatedSockets, withInheritableSockets } from './supervise/socket-activation.ts';
 import { takeHostService } from './supervise/host-service.ts';
 import { isHostShuttingDown } from './supervise/host-shutdown.ts';
 import { releaseMemoryWhenIdle, processMemory } from './supervise/idle-memory.ts';
-import { rejectPendingConnections } from './supervise/refuse-waiting.ts';
+import { rejectPendingConnections } from './supervise/reject-pending.ts';
 import { Swarmd } from './swarmd.ts';
 import { formatRecord, isProcessAlive, parseRecord, recordProcess } from './supervise/process-record.ts';
 

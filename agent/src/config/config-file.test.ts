@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 
 import { readCommandLine } from '../config.ts';
 import { parseConfigFile, readConfigFile } from './config-file.ts';
-import { isSetting } from './given.ts';
+import { isSetting } from './raw-settings.ts';
 import { formatUsage } from './help.ts';
 import { Flags, OPTIONS } from './options.ts';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-import type { RawSettings } from './given.ts';
+import type { RawSettings } from './raw-settings.ts';
 
 /** The default configuration file. It is optional. */
 export const CONFIG_FILE = '/etc/skep/swarmd.yaml';

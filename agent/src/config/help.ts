@@ -1,4 +1,4 @@
-import type { OptionName } from './given.ts';
+import type { OptionName } from './raw-settings.ts';
 import { Flags, OPTIONS } from './options.ts';
 
 /** The documentation of one option, for `swarmd --help` and docs/reference/swarmd.md. Backticks mark literal text. */

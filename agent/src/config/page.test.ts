@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 
 import { expect, test } from 'vitest';
 
-import { isSetting, type OptionName } from './given.ts';
+import { isSetting, type OptionName } from './raw-settings.ts';
 import { OPTION_HELP, describeDefault } from './help.ts';
 import { OPTIONS } from './options.ts';
 

@@ -2,7 +2,7 @@ import type { z } from 'zod';
 
 import { withoutCredentials } from '@skep/io/proxy';
 
-import { isSetting, type RawSetting, type RawSettings, type OptionName } from './given.ts';
+import { isSetting, type RawSetting, type RawSettings, type OptionName } from './raw-settings.ts';
 import { Flags, OPTIONS } from './options.ts';
 
 export type FlagValues = z.infer<typeof Flags>;

@@ -8,7 +8,7 @@ import {
   type RawSetting,
   type RawSettings,
   type OptionName,
-} from './given.ts';
+} from './raw-settings.ts';
 import { OPTIONS } from './options.ts';
 
 const TRUE: readonly string[] = ['true', 'yes', 'on', '1'];

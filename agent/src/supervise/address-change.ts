@@ -9,7 +9,7 @@ import { AddressAnnouncer } from './address-announcer.ts';
 import { AddressFollower } from './address-follower.ts';
 import { hostAddresses, type NodeAddresses } from './address.ts';
 import { originOf, ownManagerAddress } from './manager-state.ts';
-import type { MembershipOptions } from './membership-parts.ts';
+import type { MembershipOptions } from './membership-options.ts';
 
 const MANAGER_RESTART_TIMEOUT_MS = 60_000;
 

@@ -7,7 +7,7 @@ import { runChecked } from '@skep/io/process';
 import type { ContainerApi } from '../engine/api/container-api.ts';
 import { parseSignal } from '../engine/state/signals.ts';
 import { isProcessAlive, recordProcess, type ProcessRecord } from './process-record.ts';
-import type { SystemdNotifier } from './service-manager.ts';
+import type { SystemdNotifier } from './notifier.ts';
 
 const SYSTEMCTL_TIMEOUT_MS = 5_000;
 const POLL_MS = 50;

@@ -19,8 +19,8 @@ import { runChecked, spawn } from '@skep/io/process';
 import { SwarmError, defined, shellQuote } from '@skep/kernel';
 import { isDiskFull } from '@skep/oci';
 
-import { SEMI_SPACE_FLAG } from './frugal-heap.ts';
-import { findExitReason } from './last-words.ts';
+import { SEMI_SPACE_FLAG } from './heap-flags.ts';
+import { findExitReason } from './exit-reason.ts';
 import { recordProcess, type ProcessRecord } from './process-record.ts';
 import type { ServiceUser } from './service-user.ts';
 

@@ -8,7 +8,7 @@ import type { Logger } from 'pino';
 import { SwarmError, backoffMs } from '@skep/kernel';
 
 import { listenFor } from './address.ts';
-import { findInaccessibleDirectory } from './closed-folder.ts';
+import { findInaccessibleDirectory } from './directory-access.ts';
 import { installedBuild, readBuild, writeBuild, type ManagerBuild } from './manager-build.ts';
 import type { ManagerLauncher } from './manager-launcher.ts';
 import { formatRecord, isProcessAlive, parseRecord, type ProcessRecord } from './process-record.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import type { Cluster } from './manager-turn.ts';
+import type { Cluster } from './restart-schedule.ts';
 import { ManagerUpgrade } from './manager-upgrade.ts';
 
 const ALONE: Cluster = {

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import { decideRestart, type Cluster } from './manager-turn.ts';
+import { decideRestart, type Cluster } from './restart-schedule.ts';
 
 const RETRY_MS = 5_000;
 

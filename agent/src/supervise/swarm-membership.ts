@@ -12,14 +12,14 @@ import type { Worker } from '../worker/worker.ts';
 import { AddressChange, withAnnounced, withOwnManager } from './address-change.ts';
 import { chooseAddresses, managerAddress, type NodeAddresses, type AddressOptions } from './address.ts';
 import { bootstrapSettings } from './bootstrap-settings.ts';
-import { CertificateRenewer } from './certificate-keeper.ts';
+import { CertificateRenewer } from './certificate-renewer.ts';
 import { readIssuedIdentity, waitForIssuedIdentity } from './issued-identity.ts';
 import { leaveWarning } from './leave-warning.ts';
-import { postToManager } from './manager-door.ts';
+import { postToManager } from './manager-socket.ts';
 import type { ManagerProcess } from './manager-process.ts';
 import { formerManagerState, originOf, ownManagerAddress, soleManagerState } from './manager-state.ts';
 import { MEMBERSHIP_ERRORS } from './membership-errors.ts';
-import type { MembershipOptions } from './membership-parts.ts';
+import type { MembershipOptions } from './membership-options.ts';
 import type {
   BackupSource,
   NodeControl,
@@ -27,7 +27,7 @@ import type {
   SwarmInitOptions,
   SwarmJoinOptions,
 } from './node-control.ts';
-import { retireRaftLog } from './put-away-log.ts';
+import { retireRaftLog } from './retire-raft-log.ts';
 import { RoleFollower } from './role-follower.ts';
 import { waitForSession } from './wait-for-session.ts';
 

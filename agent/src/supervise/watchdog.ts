@@ -4,7 +4,7 @@ import { withTimeout } from '@skep/io/timers';
 import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import type { SystemdNotifier } from './service-manager.ts';
+import type { SystemdNotifier } from './notifier.ts';
 
 /** A liveness probe for a component that swarmd cannot work without. */
 export interface LivenessProbe {

@@ -5,7 +5,7 @@ import type { RpcClient } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import { Installer } from './installer.ts';
-import { detectInstallMethod } from './means.ts';
+import { detectInstallMethod } from './install-method.ts';
 import { UpgradeFollower } from './upgrade-follower.ts';
 
 export interface HostUpgradeOptions {

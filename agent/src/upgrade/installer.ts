@@ -6,7 +6,7 @@ import { SwarmError, formatBytes } from '@skep/kernel';
 import type { UpgradeMeans, UpgradePackage } from '@skep/model';
 import { z } from 'zod';
 
-import type { Installation } from './means.ts';
+import type { Installation } from './install-method.ts';
 
 /** Limits for the installer output that is reported to users. */
 const OUTPUT_LINES = 6;

@@ -20,7 +20,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { Installer } from './installer.ts';
 import { UpgradeFollower } from './upgrade-follower.ts';
-import { detectInstallMethod } from './means.ts';
+import { detectInstallMethod } from './install-method.ts';
 
 const FILE = Buffer.from('a package that arrives in several parts');
 const DEB: UpgradePackage = {

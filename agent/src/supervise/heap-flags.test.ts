@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 import { expect, test } from 'vitest';
 
-import { EXPOSE_GC_FLAG, SEMI_SPACE_FLAG } from './frugal-heap.ts';
+import { EXPOSE_GC_FLAG, SEMI_SPACE_FLAG } from './heap-flags.ts';
 
 test.each(['bin/swarmd', 'npm/start.sh', 'systemd/skep.service'])(
   'packaging/%s passes the heap flags, so swarmd does not re-execute',

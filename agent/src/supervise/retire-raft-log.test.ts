@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { retireRaftLog } from './put-away-log.ts';
+import { retireRaftLog } from './retire-raft-log.ts';
 
 const warnings: unknown[] = [];
 const log = { warn: (fields: unknown) => warnings.push(fields) };

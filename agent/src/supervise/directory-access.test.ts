@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { findInaccessibleDirectory, type DirectoryPermissions } from './closed-folder.ts';
+import { findInaccessibleDirectory, type DirectoryPermissions } from './directory-access.ts';
 
 const manager = { uid: 900, gid: 901 };
 const open: DirectoryPermissions = { uid: 0, gid: 0, mode: 0o40755 };

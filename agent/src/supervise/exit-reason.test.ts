@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { findExitReason } from './last-words.ts';
+import { findExitReason } from './exit-reason.ts';
 
 const UNCAUGHT = `node:fs:441
     return binding.open(path);

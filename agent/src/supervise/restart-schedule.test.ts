@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { SLOT_MS, decideRestart, type ManagerStatus } from './manager-turn.ts';
+import { SLOT_MS, decideRestart, type ManagerStatus } from './restart-schedule.ts';
 
 const manager = (nodeId: string, isReachable = true): ManagerStatus => ({
   nodeId,

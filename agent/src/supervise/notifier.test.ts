@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 
 import { sendDatagram } from './notify-socket.ts';
-import { SystemdNotifier, isMainProcess } from './service-manager.ts';
+import { SystemdNotifier, isMainProcess } from './notifier.ts';
 import { DatagramListener } from './testing/datagram-listener.ts';
 
 const cleanups: (() => void)[] = [];

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
-import { getActivatedSockets, listeningPaths } from './given-sockets.ts';
+import { getActivatedSockets, listeningPaths } from './socket-activation.ts';
 import { startListening } from './held-socket.ts';
 
 test('finds a listening socket in /proc/net/unix by its inode', async () => {

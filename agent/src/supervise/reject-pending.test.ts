@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 
 import { expect, test } from 'vitest';
 
-import { rejectPendingConnections } from './refuse-waiting.ts';
+import { rejectPendingConnections } from './reject-pending.ts';
 
 test("responds with 503 and the reason in Docker's error format", async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-refuse-'));
