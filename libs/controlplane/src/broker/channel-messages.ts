@@ -4,19 +4,19 @@ import { ErrorRecordSchema } from '@skep/wire';
 
 import { Bytes, StreamInputMessage, StreamItem, StreamRequest } from '../stream-api.ts';
 
-/** Largest body of a forwarded request or of its answer. */
+/** The maximum body size of a forwarded request or its response. */
 export const FORWARD_BODY_BYTES_MAX = 10 * 1024 * 1024;
 
 const Headers = z.record(z.string(), z.string());
 
 /** On `/channel?kind=forward`, from a follower to the leader. */
 export const FollowerMessage = z.discriminatedUnion('t', [
-  /** Said once at the beginning and whenever it changes. */
+  /** Sent after connecting and after each change. */
   z.strictObject({ t: z.literal('announce'), apiUrl: z.string().max(2048).optional() }),
   z.strictObject({
     t: z.literal('request'),
     id: z.int().positive(),
-    /** Term of the leader as the sender knows it: in another one the request must not be carried out. */
+    /** The leader's term as the sender knows it. The request must not be executed in any other term. */
     term: z.int().nonnegative(),
     method: z.string().max(16),
     path: z.string().max(65_536),
@@ -29,7 +29,7 @@ export const FollowerMessage = z.discriminatedUnion('t', [
 ]);
 export type FollowerMessage = z.infer<typeof FollowerMessage>;
 
-/** The leader's side of `/channel?kind=forward`. */
+/** On `/channel?kind=forward`, from the leader to a follower. */
 export const LeaderMessage = z.discriminatedUnion('t', [
   z.strictObject({
     t: z.literal('answer'),
@@ -39,7 +39,7 @@ export const LeaderMessage = z.discriminatedUnion('t', [
     body: Bytes,
   }),
   z.strictObject({ t: z.literal('error'), id: z.int().positive(), error: ErrorRecordSchema }),
-  /** The state of the follower is not that of the others: it has to stop. */
+  /** The follower's state has diverged, so it must stop. */
   z.strictObject({ t: z.literal('diverged'), logIndex: z.int().positive(), digest: z.string().max(128) }),
 ]);
 export type LeaderMessage = z.infer<typeof LeaderMessage>;
@@ -50,7 +50,7 @@ export const StreamClientMessage = z.discriminatedUnion('t', [
   StreamInputMessage,
 ]);
 
-/** The leader's side of `/channel?kind=stream`; after `end` or `error` it closes. */
+/** On `/channel?kind=stream`, from the leader to a follower. The leader closes after `end` or `error`. */
 export const StreamServerMessage = z.discriminatedUnion('t', [
   z.strictObject({ t: z.literal('opened') }),
   z.strictObject({ t: z.literal('item'), item: StreamItem }),

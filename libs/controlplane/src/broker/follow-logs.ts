@@ -9,11 +9,11 @@ import type { LeaderStreamPorts } from './stream-ports.ts';
 
 export type LogRequest = Extract<StreamRequest, { kind: 'logs' }>;
 
-/** Which tasks a log stream covers, and when no more can come. */
+/** Selects the tasks of a log stream, and decides when no more tasks can appear. */
 export interface LogSelection {
   tasks(tx: ReadTx): Task[];
   isComplete(tx: ReadTx): boolean;
-  /** Whether a change is of one of its tasks, or of what they belong to. */
+  /** Whether an event concerns a selected task or its service. */
   covers(event: StoreEvent): boolean;
 }
 
@@ -22,7 +22,10 @@ export function hasContainer(task: Task): boolean {
   return task.nodeId !== undefined && compareTaskStates(task.status.state, 'starting') >= 0;
 }
 
-/** The output of tasks as one stream. A followed one goes on with tasks that start later, and with hosts that were away. */
+/**
+ * Merges the logs of tasks into one stream. With `follow`, it includes tasks that start later, and resumes when a node
+ * reconnects.
+ */
 export function readLogs(
   ports: LeaderStreamPorts,
   request: LogRequest,
@@ -38,9 +41,9 @@ class LogReading {
   readonly #ports: LeaderStreamPorts;
   readonly #request: LogRequest;
   readonly #selection: LogSelection;
-  /** One for each task that has been read from. */
+  /** By task ID. */
   readonly #bookmarks = new Map<string, LogBookmark>();
-  /** Tasks whose host is to be asked again once it is back. */
+  /** Tasks whose stream is reopened when their node reconnects. */
   readonly #away = new Set<string>();
   #stops: (() => void)[] = [];
 
@@ -80,7 +83,7 @@ class LogReading {
     return this.#ports.view((tx) => this.#selection.tasks(tx));
   }
 
-  /** Looks only at what changed: a service may have thousands of tasks, and each of them its readers. */
+  /** Examines only the changed tasks, because a service may have thousands of tasks and many readers. */
   #follow(events: readonly StoreEvent[]): void {
     for (const event of events) {
       if (event.kind === 'task' && event.new !== undefined) {
@@ -103,7 +106,7 @@ class LogReading {
     this.merged.endsWithSources = !this.#request.follow || (isComplete && this.#away.size === 0);
   }
 
-  /** A host is there again. */
+  /** Reopens the streams of a node that has reconnected. */
   #goOn(nodeId: string): void {
     for (const task of this.#away.size === 0 ? [] : this.#tasks()) {
       if (task.nodeId === nodeId && this.#away.delete(task.id)) {

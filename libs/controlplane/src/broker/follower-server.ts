@@ -13,7 +13,7 @@ import { serveStream } from './stream-relay.ts';
 export interface FollowerServerPorts {
   readonly log: Logger;
   isLeader(): boolean;
-  /** Raft's term here and now. */
+  /** The current Raft term. */
   term(): number;
   handler(): ForwardedRequestHandler | undefined;
   openStream(request: StreamRequest): StreamChannel;
@@ -21,16 +21,16 @@ export interface FollowerServerPorts {
   digest(nodeId: string, logIndex: number, digest: string): void;
 }
 
-/** In the connection's address, where leaders of version 0.1.0 do not look. */
+/** The level is sent in the query string, which 0.1.0 leaders ignore. */
 function levelOf({ query }: Channel): number | undefined {
   return /^[0-9]{1,6}$/.test(query['level'] ?? '') ? Number(query['level']) : undefined;
 }
 
-/** The leader's side of `/channel`: requests and streams that other managers forward. */
+/** Serves `/channel` on the leader: the requests and streams that followers forward. */
 export class FollowerServer {
   readonly #ports: FollowerServerPorts;
   readonly #channels = new Map<string, Channel>();
-  /** By id of a forwarded request that is being carried out. */
+  /** The term of each forwarded request in flight, by request ID. */
   readonly #terms = new Map<string, number>();
 
   constructor(ports: FollowerServerPorts) {
@@ -57,7 +57,7 @@ export class FollowerServer {
     });
   }
 
-  /** Tells a manager that its state is not that of the others. */
+  /** Notifies a manager that its state has diverged. */
   sendDiverged(nodeId: string, logIndex: number, digest: string): void {
     this.#channels
       .get(nodeId)
@@ -65,8 +65,8 @@ export class FollowerServer {
   }
 
   /**
-   * The term in which a forwarded request may make changes, or not at all: the manager that sent it takes it for not
-   * made once a later term has begun, and may send it again. Undefined for requests of this manager's own clients.
+   * Returns the only term in which a forwarded request may make changes. Once a later term begins, the follower
+   * considers the request not applied and may retry it. Undefined for requests from this manager's clients.
    */
   termOf(requestId: string): number | undefined {
     return this.#terms.get(requestId);

@@ -8,7 +8,9 @@ import { RequestFates } from './request-fates.ts';
 
 const LOST = new SwarmError('unavailable', 'the leader changed', { details: { isSent: true } });
 
-/** A forwarder whose leader is lost right after it got the request; time passes when `expire` is called. */
+/**
+ * Returns a forwarder that loses the leader right after sending a request. Its timers fire only when a test calls them.
+ */
 function aForwarder(): {
   readonly forwarder: Forwarder;
   readonly fates: RequestFates;
@@ -38,7 +40,7 @@ function aForwarder(): {
 
 const REQUEST: ForwardedRequest = { method: 'POST', path: '/api/v1/configs', headers: { a: 'b' } };
 
-/** Lets what waits for nothing but promises go on. */
+/** Flushes pending promise callbacks. */
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 test('the leader is sent the id by which the log is watched, also when the caller gave none', async () => {

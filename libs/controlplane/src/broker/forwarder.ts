@@ -5,18 +5,21 @@ import type { ForwardedResponse, ForwardedRequest } from '../control-plane-api.t
 import type { LeaderLink } from './leader-link.ts';
 import type { RequestFate, RequestFates, WatchedRequest } from './request-fates.ts';
 
-/** How long the log is asked what became of a request; without a majority it would never tell. */
+/** How long to wait for the outcome of an in-doubt request. Without a quorum it would never be known. */
 export const FATE_WAIT_MS = 5000;
 
 export interface ForwarderPorts {
   readonly link: Pick<LeaderLink, 'forward'>;
   readonly fates: RequestFates;
-  /** Raft's term as this manager knows it. */
+  /** The current Raft term. */
   term(): number;
   newId(): string;
 }
 
-/** Sends requests to the leader, and finds out what became of one whose leader was lost before it answered. */
+/**
+ * Forwards requests to the leader. If the leader is lost before it responds, resolves the in-doubt request from the
+ * Raft log.
+ */
 export class Forwarder {
   readonly #ports: ForwarderPorts;
   readonly #timers: Timers;
@@ -26,11 +29,11 @@ export class Forwarder {
     this.#timers = timers;
   }
 
-  /** @throws SwarmError as {@link LeaderLink.forward}; `details.isSent` is false when it may be sent again. */
+  /** @throws SwarmError as {@link LeaderLink.forward}. `details.isSent` is false if a retry is safe. */
   async forward(request: ForwardedRequest): Promise<ForwardedResponse> {
     const term = this.#ports.term();
     const requestId = request.headers['x-request-id'] ?? this.#ports.newId();
-    // The leader writes the id that it is sent into the log; without it the log would say that nothing was made.
+    // The leader records this ID in the log. Without it, an applied request would look as if it had not been applied.
     const sent = { ...request, headers: { ...request.headers, 'x-request-id': requestId } };
     const watched = this.#ports.fates.watch(requestId, term);
     try {
@@ -57,7 +60,7 @@ export class Forwarder {
   }
 }
 
-/** What the caller is told; `details.isSent` is false when the request may be sent again. */
+/** Returns the error for an in-doubt request. `details.isSent` is false if a retry is safe. */
 function lostAnswerError(fate: RequestFate, cause: SwarmError): SwarmError {
   switch (fate) {
     case 'notMade':

@@ -6,13 +6,13 @@ import { expect, test } from 'vitest';
 import type { StreamChannel } from '../stream-api.ts';
 import { HostClient } from './host-client.ts';
 
-/** A stream from a node that says nothing by itself. */
+/** A node stream that never produces output. */
 class SilentStream implements StreamChannel {
   isClosed = false;
   end: (error?: SwarmError) => void = () => undefined;
 
   onItem(): void {
-    // Nothing comes.
+    // No output.
   }
 
   onClose(callback: (error?: SwarmError) => void): void {
@@ -28,11 +28,11 @@ class SilentStream implements StreamChannel {
   }
 
   pause(): void {
-    // Nothing comes.
+    // No output.
   }
 
   resume(): void {
-    // Nothing comes.
+    // No output.
   }
 
   close(): void {
@@ -62,7 +62,7 @@ test('a node that goes while nobody reads ends no more than its stream', async (
   const client = new HostClient({ openStream: () => Promise.resolve(stream) });
   const content = await client.read('n1', { kind: 'readFile', volume: 'data', path: '/a', asTar: false });
   stream.end(new SwarmError('unavailable', 'the node is gone'));
-  // An error that nobody listened for would end the manager here.
+  // An unhandled error event would crash the manager here.
   await nextTurn();
   expect(content.errored).toMatchObject({ message: 'the node is gone' });
 });

@@ -12,14 +12,16 @@ import {
 import type { StreamChannel, StreamRequest } from '../stream-api.ts';
 import { asToldBy, readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
 
-/** A node's list of all it has; what is longer is no list that a person reads. */
+/** The maximum size of a node's response, such as a container list. */
 const ANSWER_BYTES_MAX = 32 * 1024 * 1024;
 
 interface Streams {
   openStream(request: StreamRequest): Promise<StreamChannel>;
 }
 
-/** What is on the hosts of the cluster, from any manager. Errors are the node's own. */
+/**
+ * Client for the containers, images and volumes of any node. It works on every manager, and passes node errors through.
+ */
 export class HostClient {
   readonly #streams: Streams;
 
@@ -27,7 +29,10 @@ export class HostClient {
     this.#streams = streams;
   }
 
-  /** @throws SwarmError `deadline_exceeded` when the node does not answer in time; it may have done it all the same. */
+  /**
+   * @throws SwarmError `deadline_exceeded` if the node does not respond in time. The operation may still have
+   * succeeded.
+   */
   async ask<Q extends HostRequest>(
     nodeId: string,
     question: Q,
@@ -72,17 +77,17 @@ export class HostClient {
     }
   }
 
-  /** Bytes from a node, no faster than they are read. Destroying them ends the work there. */
+  /** Reads from a node with backpressure. Destroying the stream cancels the operation on the node. */
   async read(nodeId: string, open: HostStreamOpen): Promise<Readable> {
     return readPipe(pipeOf(await this.open(nodeId, open)));
   }
 
-  /** Sends bytes to a node, no faster than it takes them; resolves when it has done with them what it should. */
+  /** Writes to a node with backpressure. Resolves when the node has processed the data. */
   async write(nodeId: string, open: HostStreamOpen, source: AsyncIterable<Uint8Array>): Promise<void> {
     await writePipe(pipeOf(await this.open(nodeId, open)), source);
   }
 
-  /** The node's own words for the end of a stream that {@link open} gave. */
+  /** Restores the node's original error from the close error of a stream that {@link open} returned. */
   toldBy(error: SwarmError): SwarmError {
     return asToldBy(error);
   }
@@ -92,7 +97,7 @@ export class HostClient {
     try {
       return await this.#streams.openStream({ kind: 'host', nodeId, open });
     } catch (error) {
-      // A leader of an earlier version does not know the request.
+      // An older leader does not support the request.
       if (isFrameRejected(error)) {
         throw new SwarmError(
           'unimplemented',

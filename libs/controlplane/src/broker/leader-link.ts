@@ -7,11 +7,10 @@ import type { Channel } from '../transport/channel.ts';
 import { FORWARD_BODY_BYTES_MAX, LeaderMessage, type FollowerMessage } from './channel-messages.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000;
-/** Requests on their way to the leader at one time. */
+/** The maximum number of forwarded requests in flight. */
 const REQUESTS_MAX = 2_000;
 const RETRY_MS = 250;
 
-/** Where the leader is, as this follower knows it. */
 export interface LeaderAddress {
   readonly nodeId: string;
   readonly addr: string;
@@ -20,9 +19,9 @@ export interface LeaderAddress {
 export interface LeaderLinkPorts {
   readonly log: Logger;
   dial(leader: LeaderAddress): Promise<Channel>;
-  /** Address of this manager's API, which the leader is told. */
+  /** The API URL of this manager, announced to the leader. */
   readonly apiUrl: string | undefined;
-  /** The leader says that this manager's state is not that of the others. */
+  /** Called when the leader reports that this manager's state has diverged. */
   diverged(logIndex: number, digest: string): void;
 }
 
@@ -32,7 +31,9 @@ interface PendingRequest {
   readonly timer: NodeJS.Timeout;
 }
 
-/** A follower's standing connection to the leader: forwarded API requests, and what the leader must know of it. */
+/**
+ * A follower's persistent connection to the leader. It carries forwarded API requests, announcements and state digests.
+ */
 export class LeaderLink {
   readonly #ports: LeaderLinkPorts;
   readonly #pending = new Map<number, PendingRequest>();
@@ -49,7 +50,7 @@ export class LeaderLink {
     this.#apiUrl = ports.apiUrl;
   }
 
-  /** After an address change. Reconnects, because the connection from the old address is dead. */
+  /** Called after an address change. Reconnects, because the connection from the old address is dead. */
   setApiUrl(apiUrl: string | undefined): void {
     this.#apiUrl = apiUrl;
     this.#drop('the address of this manager changed');
@@ -58,7 +59,7 @@ export class LeaderLink {
     }
   }
 
-  /** Follows the leader; undefined while there is none or this manager is it. */
+  /** Connects to the given leader. Undefined if there is none, or if this manager is the leader. */
   setLeader(leader: LeaderAddress | undefined): void {
     if (leader?.nodeId === this.#leader?.nodeId && leader?.addr === this.#leader?.addr) {
       return;
@@ -75,9 +76,9 @@ export class LeaderLink {
   }
 
   /**
-   * Sends a request to the leader of `term`, which carries it out in that term or not at all.
-   * @throws SwarmError `unavailable` (`details.isSent` is false when the leader cannot have seen the request, so that it
-   *   may be sent again, and true when its outcome is unknown), `deadline_exceeded`, `too_large`, `resource_exhausted`.
+   * Sends a request to the leader, which executes it only in `term`.
+   * @throws SwarmError `unavailable` (`details.isSent` is false if the leader cannot have received the request, so a
+   * retry is safe, and true if the outcome is unknown), `deadline_exceeded`, `too_large`, `resource_exhausted`.
    */
   async forward(request: ForwardedRequest, term: number): Promise<ForwardedResponse> {
     if ((request.body?.byteLength ?? 0) > FORWARD_BODY_BYTES_MAX) {

@@ -19,7 +19,7 @@ test('whoever reads a large service costs a look at each task that changes, not 
   const opened: StreamOpen[] = [];
   const tx = cluster.store.view();
   const { calls } = vi.spyOn(tx, 'tasksByService').mock;
-  /** How often the streams went through all tasks of a service. */
+  /** The number of scans over all tasks of a service. */
   let looks = 0;
   const streams = new LeaderStreams({
     view: (fn) => {

@@ -10,7 +10,7 @@ import type { LeaderStreamPorts } from './stream-ports.ts';
 
 type StatsRequest = Extract<StreamRequest, { kind: 'stats' }>;
 
-/** Opens streams on agents from the leader, where all their sessions are. */
+/** Opens streams to agents over their sessions. Runs on the leader. */
 export class LeaderStreams {
   readonly #ports: LeaderStreamPorts;
 
@@ -32,7 +32,7 @@ export class LeaderStreams {
     }
   }
 
-  /** An agent that does not know a kind of stream would end its session, so it is not asked. */
+  /** Checks the agent's version first, because an unknown stream kind would end its session. */
   #openHost({ nodeId, open }: Extract<StreamRequest, { kind: 'host' }>): StreamChannel {
     const { node, title } = this.#ports.view((tx) => ({
       node: tx.get('node', nodeId),
@@ -62,7 +62,7 @@ export class LeaderStreams {
 
   #openExec(request: Extract<StreamRequest, { kind: 'exec' }>): StreamChannel {
     const task = this.#task(request.taskId);
-    // Who comes back to a shell hears its last words, also when the task ended with it.
+    // A client that resumes an exec session gets its remaining output, even if the task has ended.
     const mayHaveEnded = request.shell?.resume !== undefined;
     if (task.nodeId === undefined || (task.status.state !== 'running' && !mayHaveEnded)) {
       throw new SwarmError(
@@ -91,7 +91,7 @@ export class LeaderStreams {
         `task ${task.id} is ${task.status.state} and has no logs yet`,
       );
     }
-    // Ends with the task's output; a task that has not started yet is waited for.
+    // Waits for the task to start, and ends with its output.
     return readLogs(this.#ports, request, {
       tasks: (tx) => [tx.get('task', request.taskId)].filter((found) => found !== undefined),
       isComplete: (tx) => {
@@ -160,7 +160,7 @@ export class LeaderStreams {
         }
       }),
       this.#ports.onSession((nodeId) => {
-        // What was open on it ended with its last session.
+        // The node's streams ended with its previous session.
         sources.delete(nodeId);
         follow();
       }),
@@ -173,7 +173,7 @@ export class LeaderStreams {
     return merged;
   }
 
-  /** Ids of the running tasks that are asked for, by node. */
+  /** Returns the IDs of the selected running tasks, by node. */
   #statsTasks(request: StatsRequest): Map<string, string[]> {
     const tasks = this.#ports.view((tx) => {
       if (request.taskIds !== undefined) {
@@ -199,12 +199,12 @@ export class LeaderStreams {
   }
 }
 
-/** The node on which a task runs; undefined when it does not. */
+/** Returns the node of a running task, or undefined if the task is not running. */
 function runsOn(task: Task | undefined): string | undefined {
   return task?.status.state === 'running' ? task.nodeId : undefined;
 }
 
-/** Whether a task of which samples are wanted has started or ended. */
+/** Whether a selected task has started or stopped. */
 function isStartOrEnd({ taskIds, serviceId, nodeId }: StatsRequest, event: StoreEvent): boolean {
   if (event.kind !== 'task' || runsOn(event.old) === runsOn(event.new)) {
     return false;

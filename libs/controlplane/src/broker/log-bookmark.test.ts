@@ -5,7 +5,7 @@ import type { LogLine } from '@skep/wire';
 
 import { LogBookmark } from './log-bookmark.ts';
 
-/** A log in which several lines may have one time, as those of one write do. */
+/** A log in which several lines may share a timestamp, as the lines of one write do. */
 const log = fc.array(fc.nat(2), { minLength: 1, maxLength: 40 }).map((steps) => {
   let ns = 5_000_000;
   return steps.map((step, index): LogLine => {

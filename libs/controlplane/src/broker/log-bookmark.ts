@@ -2,27 +2,27 @@ import type { LogLine } from '@skep/wire';
 
 const NS_PER_MS = 1_000_000n;
 
-/** How far the log of one task was read: what comes again after a break is left out, what came meanwhile is not. */
+/** The read position in a task's log. After a reconnect it drops duplicates without losing new lines. */
 export class LogBookmark {
   #lastNs = -1n;
-  /** Lines with that time which were read; a program may write several at once. */
+  /** The number of lines read with that timestamp. A program may write several at once. */
   #countAtLast = 0;
-  /** Of those, how many have come again. */
+  /** How many of those lines have been replayed. */
   #repeated = 0;
   #isRepeating = false;
 
-  /** Where to read on from; undefined when nothing was read. */
+  /** The time to resume from. Undefined if nothing was read. */
   get sinceMs(): number | undefined {
     return this.#lastNs < 0n ? undefined : Number(this.#lastNs / NS_PER_MS);
   }
 
-  /** The log is read anew, from `sinceMs`. */
+  /** Called when the log is reopened at `sinceMs`. */
   beginAgain(): void {
     this.#isRepeating = this.#lastNs >= 0n;
     this.#repeated = 0;
   }
 
-  /** Those of the lines that are new. */
+  /** Returns the lines that were not read before, and advances the position. */
   take(lines: readonly LogLine[]): readonly LogLine[] {
     const fresh = this.#isRepeating ? lines.slice(this.#skip(lines)) : lines;
     for (const { tsNs } of fresh) {
@@ -33,7 +33,7 @@ export class LogBookmark {
     return fresh;
   }
 
-  /** How many of the first lines have been read before. */
+  /** Returns the number of leading duplicates. */
   #skip(lines: readonly LogLine[]): number {
     for (const [index, { tsNs }] of lines.entries()) {
       const ns = BigInt(tsNs);

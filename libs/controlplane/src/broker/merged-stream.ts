@@ -5,24 +5,23 @@ import type { LogLine, StreamPart } from '@skep/wire';
 import type { AgentStream } from '../dispatcher/session-streams.ts';
 import type { StreamChannel, StreamInput, StreamItem } from '../stream-api.ts';
 
-/** What one agent stream contributes. */
+/** One input of a {@link MergedStream}. */
 export interface StreamSource {
   readonly stream: AgentStream;
   readonly nodeId: string;
-  /** Task of a log stream. */
+  /** The task of a log stream. */
   readonly taskId?: string;
-  /** Which of some lines are to be passed on. */
+  /** Filters out lines that were already delivered. */
   readonly fresh?: (lines: readonly LogLine[]) => readonly LogLine[];
-  /** It broke off. */
+  /** Called when the stream fails. */
   readonly onLost?: () => void;
 }
 
-/** Items kept for a consumer that has not begun to listen, from sources that do not flow-control (notices). */
+/** The maximum number of notices buffered for a paused consumer. Notices have no flow control. */
 const NOTICES_MAX = 1_000;
 
 /**
- * Several agent streams as one {@link StreamChannel}. Buffers nothing but notices: while its consumer pauses, so do
- * the agents.
+ * Merges agent streams into one {@link StreamChannel}. It buffers only notices: pausing the consumer pauses the agents.
  */
 export class MergedStream implements StreamChannel {
   readonly #sources = new Set<StreamSource>();
@@ -34,7 +33,7 @@ export class MergedStream implements StreamChannel {
   #isPaused = false;
   #isOpen = true;
   #closeError: SwarmError | undefined;
-  /** Whether the stream ends with its last source; a followed service's does not. */
+  /** Whether the stream ends with its last source. False while following a service. */
   #endsWithSources: boolean;
 
   constructor(options: { readonly endsWithSources: boolean; readonly onEnd?: () => void }) {

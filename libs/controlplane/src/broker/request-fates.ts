@@ -1,26 +1,26 @@
 import type { AppliedEntry } from '@skep/store';
 
-/** What became of a request: `made` in whole or in part, certainly not made, or unknown. */
+/** `made`: applied at least in part. `notMade`: certainly not applied. */
 export type RequestFate = 'made' | 'notMade' | 'unknown';
 
 interface Watched {
   readonly requestId: string;
-  /** Term of the leader that the request was sent to; it carries the request out in this term or not at all. */
+  /** The term in which the request was sent. The leader executes it only in this term. */
   readonly term: number;
   fate: RequestFate | undefined;
   resolve: ((fate: RequestFate) => void) | undefined;
 }
 
-/** A request under watch, from before it is sent. */
+/** A request that is tracked from before it is sent. */
 export interface WatchedRequest {
-  /** Resolves when the log tells what became of the request. */
+  /** Resolves when the Raft log determines the outcome. */
   fate(): Promise<RequestFate>;
   end(): void;
 }
 
 /**
- * Tells what became of requests whose leader was lost before it answered. The log knows: once an entry of a later term
- * is applied, no entry of the lost leader's term can follow, so a request that has left none by then was not made.
+ * Resolves in-doubt requests, whose leader was lost before it responded. Once an entry of a later term is applied, no
+ * entry of the lost leader's term can follow. A request without an entry by then was not applied.
  */
 export class RequestFates {
   readonly #watched = new Set<Watched>();
@@ -42,7 +42,7 @@ export class RequestFates {
     };
   }
 
-  /** An entry was applied here. */
+  /** Called for each applied entry. */
   applied({ requestId, error }: Pick<AppliedEntry, 'requestId' | 'error'>): void {
     for (const watched of this.#watched) {
       if (watched.requestId === requestId && error === undefined) {
@@ -51,7 +51,7 @@ export class RequestFates {
     }
   }
 
-  /** All entries up to one of this term were applied here. */
+  /** Called when an entry of this term has been applied. */
   reachedTerm(term: number): void {
     for (const watched of this.#watched) {
       if (term > watched.term) {
@@ -60,7 +60,7 @@ export class RequestFates {
     }
   }
 
-  /** A snapshot took the place of entries that were not seen here. */
+  /** Called when a snapshot replaces entries that this manager has not seen. */
   restored(): void {
     for (const watched of this.#watched) {
       settle(watched, 'unknown');
@@ -68,7 +68,7 @@ export class RequestFates {
   }
 }
 
-/** The first verdict stands. */
+/** The first outcome wins. */
 function settle(watched: Watched, fate: RequestFate): void {
   watched.fate ??= fate;
   watched.resolve?.(watched.fate);

@@ -5,7 +5,10 @@ import type { StreamChannel, StreamInput, StreamItem, StreamRequest } from '../s
 import { HIGH_WATER_BYTES, type Channel } from '../transport/channel.ts';
 import { StreamClientMessage, StreamServerMessage } from './channel-messages.ts';
 
-/** Input that a kept terminal may queue. Its output needs acknowledgements, which would wait behind paused input. */
+/**
+ * Input that a resumable exec session may queue. Its output needs acknowledgements, which would wait behind paused
+ * input.
+ */
 const TERMINAL_BACKLOG_BYTES = 16 * 1024 * 1024;
 
 /** How long a slow follower may take to read the end of a stream. Followers before 0.3.0 never close a stream themselves. */
@@ -94,7 +97,7 @@ function closeLater(channel: Channel): void {
   });
 }
 
-/** A stream that the leader serves over a connection of ours. */
+/** The follower's end of a stream that the leader relays. */
 class RemoteStream implements StreamChannel {
   readonly #channel: Channel;
   #onItem: ((item: StreamItem) => void) | undefined;
@@ -179,8 +182,8 @@ class RemoteStream implements StreamChannel {
 }
 
 /**
- * Opens a stream over a fresh connection to the leader; resolves when the leader has opened it.
- * @throws SwarmError what the leader answered, or `unavailable`.
+ * Opens a stream over a new connection to the leader, and resolves when the leader has opened it.
+ * @throws SwarmError the leader's error, or `unavailable`.
  */
 export function openRemoteStream(channel: Channel, request: StreamRequest): Promise<StreamChannel> {
   return new Promise((resolve, reject) => {

@@ -35,7 +35,7 @@ function newTask(id: string, nodeId: string): Omit<Task, 'version' | 'createdAtM
   };
 }
 
-/** Two managers (the first leads), a worker, and the running task `t1`. */
+/** Starts a leader, a follower, a worker, and the running task `t1`. */
 async function start(): Promise<{ readonly leader: ControlPlane; readonly follower: ControlPlane }> {
   cluster = new TestCluster();
   const leader = await cluster.bootstrap();

@@ -23,13 +23,13 @@ import { toPem } from '@skep/wire';
 
 const KEY_ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256' } as const;
 const SIGNING = { name: 'ECDSA', hash: 'SHA-256' } as const;
-/** Clocks of joining nodes may be behind by this much (Swarm backdates by as much). */
+/** Tolerated clock skew of joining nodes. Docker Swarm backdates by the same amount. */
 const BACKDATE_MS = 3_600_000;
 const ROOT_VALID_MS = 20 * 365 * 86_400_000;
-/** Part of the validity that is taken off at random, so that a cluster does not renew all at once. */
+/** The maximum random reduction of the validity period, so that nodes do not all renew at once. */
 const EXPIRY_JITTER = 0.05;
 
-/** Organisational unit of a certificate, by role (Swarm's names). */
+/** The organizational unit (OU) of each role, as in Docker Swarm. */
 export const ROLE_UNITS = { manager: 'swarm-manager', worker: 'swarm-worker' } as const;
 
 /** A root certificate with its key, both PEM. */
@@ -44,7 +44,7 @@ export interface NodeCertificateTerms {
   readonly clusterId: string;
   readonly nowMs: number;
   readonly validMs: number;
-  /** Further names and addresses of a manager's HTTPS port. A worker gets none whatever it asks for. */
+  /** Additional SANs for a manager's HTTPS port. Ignored for a worker. */
   readonly hosts: readonly string[];
 }
 
@@ -60,7 +60,7 @@ export interface IssuedCertificate {
   readonly fingerprint: string;
 }
 
-/** What a peer's certificate says. */
+/** The identity in a node certificate. */
 export interface CertificateIdentity {
   readonly nodeId: string;
   readonly role: NodeRole;
@@ -85,7 +85,7 @@ function serialNumber(): string {
   return bytes.toString('hex');
 }
 
-/** Makes the root certificate of a new cluster (P-256, 20 years). */
+/** Creates the root CA of a new cluster (P-256, valid for 20 years). */
 export async function createRootCa(nowMs: number): Promise<RootCa> {
   const keys = await webcrypto.subtle.generateKey(KEY_ALGORITHM, true, ['sign', 'verify']);
   const certificate = await X509CertificateGenerator.createSelfSigned({
@@ -140,9 +140,9 @@ async function checkedRequest(csrPem: string): Promise<Pkcs10CertificateRequest>
 }
 
 /**
- * Signs a node's request. Subject and extensions are the authority's choice; of the request only the key is taken.
- * A manager's certificate serves and connects, a worker's only connects.
- * @throws SwarmError `invalid_argument` when the request is malformed or signed by another key.
+ * Signs a node's CSR. Only its key is used; the CA sets the subject and extensions. A manager certificate is valid for
+ * server and client authentication, a worker certificate only for client authentication.
+ * @throws SwarmError `invalid_argument` if the CSR is malformed or signed by another key.
  */
 export async function issueNodeCertificate(
   root: RootCa,
@@ -152,7 +152,7 @@ export async function issueNodeCertificate(
   return issue(root, csr.publicKey, request);
 }
 
-/** Signs a certificate for a public key (DER, SubjectPublicKeyInfo) that is known to be the node's own. */
+/** Signs a certificate for a public key (DER, SubjectPublicKeyInfo) that is known to belong to the node. */
 export async function issueCertificateFor(
   root: RootCa,
   publicKeyDer: Uint8Array,
@@ -198,13 +198,13 @@ async function issue(
   };
 }
 
-/** Who answered for longer than this after a certificate was issued to it has that one: it would have asked again. */
+/** A node that stayed up this long after a certificate was issued has received it, or it would have retried. */
 const HANDOVER_MS = 120_000;
 
 /**
- * Whether a node may renew a certificate that has expired. Who holds an old one, from a disk that was given away, is not
- * taken for the node for ever; but the newest one counts only once the node was there with it, because the answer that
- * carried it may have been lost. A newer one than the cluster knows is good too: a backup may have been restored.
+ * Whether a node may renew an expired certificate. A superseded certificate, such as one from a discarded disk, must
+ * not stay valid forever. It counts as superseded only once the node was up with the newer one, because the response
+ * may have been lost. A certificate newer than the stored one is accepted, because a backup may have been restored.
  */
 export function mayRenewExpired(
   { certificate, status }: Pick<Node, 'certificate' | 'status'>,
@@ -225,8 +225,8 @@ function subjectField(subject: string, field: string): string {
 }
 
 /**
- * Reads the identity out of a node certificate. Does not verify it: TLS has done so, or the caller does.
- * @throws SwarmError `unauthenticated` when it is not a node certificate.
+ * Reads the identity from a node certificate without verifying it. That is up to TLS or the caller.
+ * @throws SwarmError `unauthenticated` if it is not a node certificate.
  */
 export function readIdentity(certificatePem: string): CertificateIdentity {
   let certificate: NodeCertificate;

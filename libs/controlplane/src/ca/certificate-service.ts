@@ -12,7 +12,6 @@ import { roleOfToken } from './role-of-token.ts';
 
 const NS_PER_MS = 1_000_000;
 
-/** What the certificate service needs of the control plane. */
 export interface CertificatePorts extends ChangesState {
   readonly clock: Clock;
   readonly log: Logger;
@@ -33,7 +32,9 @@ function notFitting(message: string): SwarmError {
   return new SwarmError('permission_denied', message);
 }
 
-/** Signs certificates on the leader: with a join token for new nodes, with the old certificate for renewals. */
+/**
+ * Issues certificates on the leader. A new node authenticates with a join token, a renewal with the old certificate.
+ */
 export class CertificateService {
   readonly #ports: CertificatePorts;
 
@@ -103,7 +104,7 @@ export class CertificateService {
           'If the host has lost the newer certificate, run "swarm leave --force" on it and join again',
       );
     }
-    // The role is what the store says, whatever the old certificate was.
+    // The role comes from the store, not from the old certificate.
     const role = wantedRole(node);
     const issued = await this.#issue(cluster, request, { nodeId, role }, remoteAddress);
     await this.#ports.update(
@@ -145,7 +146,7 @@ export class CertificateService {
   }
 }
 
-/** Names and addresses by which browsers may reach a manager's HTTPS port. */
+/** Returns the SANs under which browsers may reach a manager's HTTPS port. */
 export function managerHosts(address: string, hostname: string | undefined): string[] {
   const hosts = [address.replace(/^::ffff:/, ''), 'localhost', '127.0.0.1', '::1'];
   if (hostname !== undefined && /^[a-zA-Z0-9]([a-zA-Z0-9.-]{0,250}[a-zA-Z0-9])?$/.test(hostname)) {

@@ -8,7 +8,7 @@ import type { z } from 'zod';
 import type { TlsMaterial } from '../driver/raft-handle.ts';
 import { readIdentity } from './authority.ts';
 
-/** A node's identity as the manager uses it. */
+/** The IDs and TLS material of this node. */
 export interface NodeIdentity {
   readonly nodeId: string;
   readonly clusterId: string;
@@ -29,7 +29,7 @@ async function readOptional(path: string): Promise<string | undefined> {
   }
 }
 
-/** @throws SwarmError `failed_precondition` when the key is not there. */
+/** @throws SwarmError `failed_precondition` if the key is missing. */
 export async function readNodeKey(nodeDir: string): Promise<string> {
   const key = await readOptional(join(nodeDir, NODE_FILE.key));
   if (key === undefined) {
@@ -41,7 +41,7 @@ export async function readNodeKey(nodeDir: string): Promise<string> {
   return key;
 }
 
-/** The identity in `<data root>/node`; undefined while there is no certificate. */
+/** Reads the identity in `<data root>/node`. Undefined if there is no certificate yet. */
 export async function readNodeIdentity(nodeDir: string): Promise<NodeIdentity | undefined> {
   const certificatePem = await readOptional(join(nodeDir, NODE_FILE.certificate));
   const caPem = await readOptional(join(nodeDir, NODE_FILE.ca));
@@ -51,7 +51,7 @@ export async function readNodeIdentity(nodeDir: string): Promise<NodeIdentity | 
   return toNodeIdentity({ certificatePem, caPem, keyPem: await readNodeKey(nodeDir) });
 }
 
-/** The root goes with the certificate, so that a node that joins can compare its digest with its token. */
+/** Appends the root CA to the chain, so that a joining node can compare its digest with the join token. */
 export function toNodeIdentity(tls: TlsMaterial): NodeIdentity {
   const { nodeId, clusterId, expiresAtMs } = readIdentity(tls.certificatePem);
   const leaf = tls.certificatePem.split('-----END CERTIFICATE-----')[0] ?? '';
@@ -83,7 +83,7 @@ export async function readBootstrapIdentity(raftDir: string): Promise<BootstrapI
   return readJson(identityPath(raftDir), BootstrapIdentity);
 }
 
-/** Writes durably: temporary file, fsync, rename. */
+/** Writes atomically: temporary file, fsync, rename. */
 export async function writeBootstrapIdentity(raftDir: string, identity: BootstrapIdentity): Promise<void> {
   const path = identityPath(raftDir);
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });

@@ -9,8 +9,8 @@ function isSameToken(given: string, wanted: string): boolean {
 }
 
 /**
- * The role that a presented token gives, compared in constant time.
- * @throws SwarmError `permission_denied` when it is neither.
+ * Returns the role that a join token grants. Compares in constant time.
+ * @throws SwarmError `permission_denied` if the token is invalid.
  */
 export function roleOfToken(
   given: string,

@@ -5,10 +5,10 @@ import type { Logger } from 'pino';
 import type { Channel } from '../transport/channel.ts';
 
 const HEARTBEAT = { t: 'heartbeat' } as const satisfies AgentMessage;
-/** What is heard from every node all the time is known by its bytes. */
+/** Heartbeats are the most frequent frames, so they are matched without decoding. */
 const HEARTBEAT_FRAME = Buffer.from(encodeFrame(HEARTBEAT));
 
-/** What an agent says; undefined when it cannot be understood, and then its connection is closed with the reason. */
+/** Decodes a frame from an agent. For an invalid frame, closes the connection and returns undefined. */
 export function readAgentFrame(channel: Channel, frame: Uint8Array, log: Logger): AgentMessage | undefined {
   if (HEARTBEAT_FRAME.equals(frame)) {
     return HEARTBEAT;

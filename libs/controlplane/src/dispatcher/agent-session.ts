@@ -13,20 +13,20 @@ import type { ChangedObject, AssignmentView } from './assignment-view.ts';
 import { SessionStreams } from './session-streams.ts';
 import type { SharedChanges } from './shared-changes.ts';
 
-/** Changes that wait for a slow agent before they are dropped for a complete set. */
+/** The maximum number of changes queued for a slow agent. Beyond it, the agent gets a complete assignment set. */
 const CHANGED_MAX = 50_000;
-/** Bytes of secrets and configs in one step; a frame may have 16 MiB in all. */
+/** The maximum secret and config bytes per message. A frame is limited to 16 MiB. */
 const STEP_PAYLOAD_BYTES_MAX = 8 * 1024 * 1024;
 
-/** Said again and again to every node: encoded once. */
+/** Encoded once, because it is sent for every heartbeat. */
 const HEARTBEAT_ACK = encodeFrame({ t: 'heartbeatAck' } satisfies ManagerMessage);
 
-/** A registered session of one agent on the leader: what it was told, and what it must still be told. */
+/** An agent's session on the leader. Tracks what was sent to the agent and what is pending. */
 export class AgentSession {
   readonly nodeId: string;
   readonly sessionId: string;
   readonly epoch: number;
-  /** Role that the certificate of this connection carries. */
+  /** The role in the certificate of this connection. */
   readonly certificateRole: NodeRole;
   readonly streams: SessionStreams;
   readonly #channel: Channel;
@@ -38,7 +38,7 @@ export class AgentSession {
   #saidRole: NodeRole;
   #saidManagers = '';
   #saidPaceMs = 0;
-  /** What its agent understands; see `sessionLevelOf`. */
+  /** The agent's protocol level. See `sessionLevelOf`. */
   readonly level: number;
 
   constructor(options: {
@@ -47,7 +47,6 @@ export class AgentSession {
     readonly sessionId: string;
     readonly epoch: number;
     readonly certificateRole: NodeRole;
-    /** What its agent understands; see `sessionLevelOf`. */
     readonly level: number;
   }) {
     this.#channel = options.channel;
@@ -63,12 +62,11 @@ export class AgentSession {
     });
   }
 
-  /** The IP address that the connection comes from. */
   get remoteAddress(): string {
     return this.#channel.remoteAddress;
   }
 
-  /** Networks that the node takes part in, as it was told last. */
+  /** The node's networks, as of the last assignments sent. */
   get networkIds(): ReadonlySet<string> {
     return this.#assignments.networkIds;
   }
@@ -87,7 +85,7 @@ export class AgentSession {
     this.#postFrame(HEARTBEAT_ACK);
   }
 
-  /** Notes a change; {@link flush} tells it. */
+  /** Queues a change for the next {@link flush}. */
   note(changed: ChangedObject): void {
     if (this.#needsComplete) {
       return;
@@ -98,18 +96,18 @@ export class AgentSession {
     }
   }
 
-  /** The next flush tells everything anew. */
+  /** Makes the next flush send the complete assignment set. */
   requestComplete(): void {
     this.#needsComplete = true;
     this.#changed = [];
   }
 
-  /** The agent has taken what was queued. */
+  /** Called when the send buffer has drained. */
   unblock(): void {
     this.#isBlocked = false;
   }
 
-  /** Tells the agent what it does not know yet, unless it is behind with taking it. */
+  /** Sends the pending assignments, unless the connection is under backpressure. */
   flush(view: AssignmentView): void {
     if (this.#isBlocked || !this.#channel.isOpen) {
       return;
@@ -130,7 +128,7 @@ export class AgentSession {
     }
   }
 
-  /** Tells the wanted role when it differs from what was said last. */
+  /** Sends the desired role if it has changed. */
   sayRole(role: NodeRole): void {
     if (role !== this.#saidRole) {
       this.#saidRole = role;
@@ -146,7 +144,7 @@ export class AgentSession {
     }
   }
 
-  /** Has the node tell of its use at this pace, if its agent can. */
+  /** Sets the usage reporting interval, if the agent supports it. */
   measure(everyMs: number): void {
     if (sessionSupports(this.level, 'usageInterval') && everyMs !== this.#saidPaceMs) {
       this.#saidPaceMs = everyMs;
@@ -154,14 +152,14 @@ export class AgentSession {
     }
   }
 
-  /** Has the node ask what an upgrade of the cluster wants of it, if its agent can. */
+  /** Notifies the agent to poll for upgrade instructions, if it supports them. */
   callToUpgrade(): void {
     if (sessionSupports(this.level, 'selfUpgrade')) {
       this.post({ t: 'upgrade' });
     }
   }
 
-  /** Notes that the welcome carried these managers. */
+  /** Records the manager list that the welcome message contained. */
   noteManagers(managers: readonly ManagerAddress[]): void {
     this.#saidManagers = JSON.stringify(managers);
   }
@@ -171,12 +169,12 @@ export class AgentSession {
     this.#channel.close(1000, reason);
   }
 
-  /** The connection is gone. */
+  /** Called when the connection is lost. */
   lost(): void {
     this.streams.closeAll('the connection to the node was lost');
   }
 
-  /** Contents of secrets and configs go in steps of their own where all in one would not fit into a frame. */
+  /** Sends secrets and configs in separate messages if they would not fit into one frame. */
   #send({ shared }: AssignmentView, mode: Assignments['mode'], changes: Assignments['changes']): void {
     const { head, payloads } = splitPayloads(changes, STEP_PAYLOAD_BYTES_MAX);
     this.#sendStep(shared, mode, head);
@@ -203,8 +201,8 @@ export class AgentSession {
 }
 
 /**
- * Takes contents of secrets and configs out of a step when they are too many for one frame: what is left, and the
- * contents in parts that fit. A task waits for what has not arrived.
+ * Splits off secrets and configs that exceed `bytesMax`. Returns the other changes, and the payloads in parts that fit.
+ * The agent holds a task until its payloads arrive.
  */
 export function splitPayloads(
   changes: Assignments['changes'],

@@ -9,9 +9,9 @@ import { NetworkIndex, assignmentView } from './network-index.ts';
 import { SharedChanges } from './shared-changes.ts';
 import { reachOf, networkIdsOf } from './wire-objects.ts';
 
-/** Under load assignments are sent at most this often. */
+/** The minimum interval between flushes under load. */
 const FLUSH_GAP_MS = 8;
-/** Nodes are told for so long at a stretch; then others have their turn, and the rest of the nodes after them. */
+/** A flush yields to the event loop after this time, and then continues with the remaining sessions. */
 const FLUSH_TURN_MS = 10;
 
 interface Ports extends ReadsState {
@@ -19,13 +19,13 @@ interface Ports extends ReadsState {
   readonly timers: Timers;
 }
 
-/** Brings what changed in the state to the nodes that it concerns. */
+/** Sends state changes to the affected nodes as assignments. */
 export class AssignmentFlow {
   readonly #ports: Ports;
   readonly #indexes = { members: new NetworkIndex(), services: new NetworkIndex() };
   readonly #audience = new Audience<AgentSession>();
   readonly #shared = new SharedChanges();
-  /** Sessions with something to be told, the longest waiting first. */
+  /** Sessions with pending changes, oldest first. */
   readonly #untold = new Set<AgentSession>();
   #cancelFlush: (() => void) | undefined;
   #lastFlushMs = 0;
@@ -34,7 +34,7 @@ export class AssignmentFlow {
     this.#ports = ports;
   }
 
-  /** Takes everything from the state: on becoming leader, and after a snapshot. */
+  /** Rebuilds the indexes from the store, after an election or a snapshot restore. */
   rebuild(): void {
     const { members, services } = this.#indexes;
     members.clear();
@@ -47,7 +47,7 @@ export class AssignmentFlow {
     });
   }
 
-  /** Tells a session everything, as soon as it is its turn. */
+  /** Queues the complete assignment set for a session. */
   tellAll(session: AgentSession): void {
     session.requestComplete();
     this.#audience.follow(session);
@@ -59,13 +59,13 @@ export class AssignmentFlow {
     this.#untold.delete(session);
   }
 
-  /** Its agent has taken what was queued. */
+  /** Called when the send buffer of a session has drained. */
   unblocked(session: AgentSession): void {
     session.unblock();
     this.#await(session);
   }
 
-  /** Notes what an applied entry changed, for those whom it concerns. */
+  /** Queues the changes of an applied entry for the affected sessions. */
   applied(tx: ReadTx, events: readonly StoreEvent[]): void {
     for (const event of events) {
       const changed = this.#changeOf(event);

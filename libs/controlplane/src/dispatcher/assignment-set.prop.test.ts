@@ -26,7 +26,7 @@ const step: fc.Arbitrary<Step> = fc.record({
   isGone: fc.boolean(),
 });
 
-/** What an agent would know after applying changes; tasks are compared by what the agent acts on. */
+/** Applies changes as an agent would. Tasks are reduced to the fields that an agent acts on. */
 function applyTo(known: Map<string, unknown>, changes: readonly AssignmentChange[]): void {
   for (const change of changes) {
     const key = `${change.kind}:${change.id}`;
@@ -117,7 +117,7 @@ test.each(['shutdown', 'remove'] as const)(
           told.op === 'put' && told.kind === 'endpoint' && told.value.isServing,
         ]);
     };
-    // Nobody new is sent to it, and it still reaches others.
+    // It receives no new traffic, but can still reach other tasks.
     expect(change({})).toEqual([
       ['put', 'endpoint', false],
       ['put', 'task', false],

@@ -17,7 +17,7 @@ import {
   toWireTask,
 } from './wire-objects.ts';
 
-/** Order in which changes are sent: what a task needs comes before it, and goes after it. */
+/** The order of puts: dependencies come before tasks. Removals use the reverse order. */
 const PUT_ORDER: readonly AssignmentKind[] = [
   'secret',
   'config',
@@ -28,7 +28,7 @@ const PUT_ORDER: readonly AssignmentKind[] = [
   'task',
 ];
 
-/** What the tasks and other containers of a node make it take part in. */
+/** The networks, secrets and configs that a node's tasks and standalone containers use. */
 interface NodeScope {
   readonly networkIds: ReadonlySet<string>;
   readonly secretIds: ReadonlySet<string>;
@@ -37,7 +37,7 @@ interface NodeScope {
 
 type Wanted = Extract<AssignmentChange, { op: 'put' }>;
 
-/** Ids by kind. Not one text for both: each node knows all others, and a text of its own for each would be most of what they cost. */
+/** IDs by kind. Every node has every peer, so composite string keys would dominate memory. */
 class Keys {
   readonly #ids = new Map<AssignmentKind, Set<string>>();
 
@@ -80,7 +80,7 @@ function scopeOf(view: AssignmentView, nodeId: string): NodeScope {
   return { networkIds, secretIds, configIds };
 }
 
-/** An agent's own reports come back in `status`; only what the control plane decides makes it news. */
+/** Excludes `status`, which the agent reports itself. Only control plane decisions cause a resend. */
 function taskFingerprint(task: Task): string {
   const networks = task.networks.map(({ networkId, addresses }) => `${networkId}=${addresses.join(',')}`);
   const ending = JSON.stringify(endingOf(task.spec.container));
@@ -88,13 +88,13 @@ function taskFingerprint(task: Task): string {
 }
 
 /**
- * What one node has been told, and how that differs from what it should know. Pure: the state is the view it is given.
- * `complete` starts anew; `incremental` looks only at what changed, and gives what `complete` would have added.
+ * Tracks the assignments sent to one node, and computes their difference from the desired set. It does no I/O.
+ * `complete` starts from scratch. `incremental` examines only the changed objects and reaches the same result.
  */
 export class AssignmentSet {
   readonly nodeId: string;
   readonly #sessionLevel: number;
-  /** Of what the node was told, by kind and id; but for {@link #peers}. */
+  /** Fingerprints of the sent objects, by kind and ID. Peers are in {@link #peers}. */
   readonly #fingerprints = new Map(PUT_ORDER.map((kind) => [kind, new Map<string, string>()]));
   readonly #peers: ToldPeers;
   #scope: NodeScope = { networkIds: new Set(), secretIds: new Set(), configIds: new Set() };
@@ -105,12 +105,12 @@ export class AssignmentSet {
     this.#peers = new ToldPeers(nodeId);
   }
 
-  /** Networks that the node takes part in, as it was told last. */
+  /** The node's networks, as of the last computed changes. */
   get networkIds(): ReadonlySet<string> {
     return this.#scope.networkIds;
   }
 
-  /** Everything the node must know, as puts. */
+  /** Returns all assignments of the node, as puts. */
   complete(view: AssignmentView): AssignmentChange[] {
     this.#fingerprints.forEach((known) => {
       known.clear();
@@ -133,7 +133,7 @@ export class AssignmentSet {
     );
   }
 
-  /** What has to be told after the given objects changed. */
+  /** Returns the changes to send after the given objects changed. */
   incremental(view: AssignmentView, changed: readonly ChangedObject[]): AssignmentChange[] {
     const keys = new Keys();
     let isScopeStale = false;
@@ -150,7 +150,7 @@ export class AssignmentSet {
     return changes;
   }
 
-  /** Adds the keys that depend on an object; true when the node's scope may have changed. */
+  /** Adds the keys that depend on an object. Returns true if the node's scope may have changed. */
   #addKeysOf(view: AssignmentView, object: ChangedObject, keys: Keys): boolean {
     switch (object.kind) {
       case 'task':
@@ -158,7 +158,7 @@ export class AssignmentSet {
       case 'attachment': {
         const attachment = view.attachments.get(object.id);
         this.#addEndpointKeys(attachment, object, keys);
-        // Whose it was is not known any more.
+        // The node of a removed attachment is unknown.
         return attachment === undefined || attachment.nodeId === this.nodeId;
       }
       case 'network':
@@ -193,7 +193,10 @@ export class AssignmentSet {
     return isOwn && this.#mayMoveScope(task, object);
   }
 
-  /** A task without networks, secrets and configs moves nothing: the others of its node need not be looked at. */
+  /**
+   * Fast path: a task without networks, secrets or configs cannot change the scope, so the node's other tasks are not
+   * scanned.
+   */
   #mayMoveScope(task: Task | undefined, { formerNetworkIds = [] }: ChangedObject): boolean {
     const { secretIds, configIds } = this.#scope;
     const { secrets = [], configs = [] } = task?.spec.container ?? {};
@@ -247,7 +250,7 @@ export class AssignmentSet {
       for (const id of view.idsOnNetwork(networkId)) {
         keys.add('endpoint', endpointId(id, networkId));
       }
-      // Endpoints of tasks that are gone from the view are known only by what was sent.
+      // The endpoints of removed tasks exist only in the sent set.
       for (const id of this.#known('endpoint').keys()) {
         if (id.endsWith(`/${networkId}`)) {
           keys.add('endpoint', id);
@@ -260,7 +263,7 @@ export class AssignmentSet {
     return this.#fingerprints.get(kind) ?? new Map<string, string>();
   }
 
-  /** `peers` are told as they are, in their place. */
+  /** Diffs the given keys against the sent set. `peers` are included unchanged, at their position in the put order. */
   #changes(view: AssignmentView, keys: Keys, peers: readonly AssignmentChange[]): AssignmentChange[] {
     const puts: AssignmentChange[] = [];
     const removals: AssignmentChange[][] = [];

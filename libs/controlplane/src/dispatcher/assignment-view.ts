@@ -3,29 +3,29 @@ import type { Attachment, Config, Network, Node, Secret, Service, Task } from '@
 import type { SharedChanges } from './shared-changes.ts';
 import type { PeerList } from './told-peers.ts';
 
-/** The part of the applied state that decides what nodes must know. */
+/** The part of the applied state from which assignments are computed. */
 export interface AssignmentView {
   readonly tasks: { get(id: string): Task | undefined; onNode(nodeId: string): Iterable<Task> };
-  /** Containers that are no tasks. */
+  /** Standalone containers. */
   readonly attachments: { get(id: string): Attachment | undefined; all(): Iterable<Attachment> };
   /** Ids of the tasks and attachments that have an address on a network. */
   readonly idsOnNetwork: (networkId: string) => Iterable<string>;
   readonly services: { get(id: string): Service | undefined };
-  /** Ids of the services that can be reached on a network, or with `EVERYWHERE` on each node; see `reachOf`. */
+  /** IDs of the services that are reachable on a network, or on every node for `EVERYWHERE`. See `reachOf`. */
   readonly servicesOn: (networkId: string) => Iterable<string>;
   readonly networks: { get(id: string): Network | undefined; all(): Iterable<Network> };
   readonly nodes: { get(id: string): Node | undefined };
   readonly peers: () => PeerList;
   readonly secrets: { get(id: string): Secret | undefined };
   readonly configs: { get(id: string): Config | undefined };
-  /** What was made for other nodes already. */
+  /** Changes already computed for other nodes. */
   readonly shared: SharedChanges;
 }
 
-/** One changed object, by kind and id; what it changed to is read from the view. */
+/** Identifies a changed object. Its new value is read from the view. */
 export interface ChangedObject {
   readonly kind: 'task' | 'service' | 'network' | 'node' | 'secret' | 'config' | 'attachment';
   readonly id: string;
-  /** Networks a task or an attachment had an address on before the change, when it had. */
+  /** The networks on which a task or attachment had an address before the change. */
   readonly formerNetworkIds?: readonly string[];
 }

@@ -8,7 +8,7 @@ const HUNDRED = Array.from({ length: 100 }, (_, index) => ({
   networkIds: new Set(index < 10 ? ['net1'] : []),
 }));
 
-/** How many nodes hear of the last of some steps. */
+/** Returns the number of nodes that the last step affects. */
 function heardBy(...steps: Step[]): number {
   const audience = new Audience();
   HUNDRED.forEach((node) => {

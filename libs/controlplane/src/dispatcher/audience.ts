@@ -5,7 +5,7 @@ import type { ReadTx, StoreEvent } from '@skep/store';
 import { defaultHostnameOf } from './task-hostnames.ts';
 import { EVERYWHERE, isAssigned, isLive, reachOf } from './wire-objects.ts';
 
-/** A node that is told of changes, with the networks it takes part in by what it was told last. */
+/** A node that receives changes, with its networks as of the last assignments sent. */
 export interface Listening {
   readonly nodeId: string;
   readonly networkIds: ReadonlySet<string>;
@@ -18,15 +18,15 @@ interface Placed {
 }
 
 /**
- * Who has to hear of a change, so that a change costs as many nodes as it concerns and not as many as there are. Whoever
- * is left out here would find nothing new in it.
+ * Finds the nodes that a change affects, so that its cost does not grow with the size of the cluster. A node that is
+ * omitted would compute an empty diff.
  */
 export class Audience<L extends Listening> {
   readonly #byNode = new Map<string, L>();
   readonly #byNetwork = new Map<string, Set<L>>();
   readonly #networkIdsOf = new Map<L, ReadonlySet<string>>();
 
-  /** Takes a listener in, or follows it to other networks. */
+  /** Adds a subscriber, or updates its networks. */
   follow(listener: L): void {
     const former = this.#networkIdsOf.get(listener);
     const { nodeId, networkIds } = listener;
@@ -64,7 +64,7 @@ export class Audience<L extends Listening> {
     }
   }
 
-  /** Those whom a change concerns; `networkIds` are those that its task or container is on now, or was. */
+  /** Returns the affected subscribers. `networkIds` are the current and former networks of the task or container. */
   of(tx: TasksOfServices, event: StoreEvent, networkIds: Iterable<string>): Iterable<L> {
     switch (event.kind) {
       case 'task':
@@ -80,7 +80,7 @@ export class Audience<L extends Listening> {
     }
   }
 
-  /** The node of a task or container, and all others on its networks. */
+  /** Returns the node of a task or container, and all nodes on its networks. */
   #around(
     { old: before, new: after }: { readonly old?: Placed; readonly new?: Placed },
     networkIds: Iterable<string>,
@@ -93,7 +93,10 @@ export class Audience<L extends Listening> {
     return concerned;
   }
 
-  /** A service is known where its networks are, its ports everywhere, and how it ends to the nodes of its tasks. */
+  /**
+   * A service affects the nodes on its networks. Its ingress ports affect all nodes, and its stop settings the nodes of
+   * its tasks.
+   */
   #ofService(
     tx: TasksOfServices,
     { id, old: before, new: after }: { readonly id: string; readonly old?: Service; readonly new?: Service },
@@ -127,7 +130,10 @@ export class Audience<L extends Listening> {
   }
 }
 
-/** Whether a node is the same to others: all come back at once to a new leader, each to its next session. */
+/**
+ * Whether a node is unchanged for its peers. That is the common case after a failover, when every node opens a new
+ * session.
+ */
 function isSeenAlike(before: Node | undefined, after: Node | undefined): boolean {
   return (
     before !== undefined &&
@@ -139,7 +145,7 @@ function isSeenAlike(before: Node | undefined, after: Node | undefined): boolean
   );
 }
 
-/** Whether a node can have something to hear of a task's change: most changes are what the nodes themselves report. */
+/** Whether a task change can alter any assignment. Most changes are status reports, which cannot. */
 function isNews(before: Task | undefined, after: Task | undefined): boolean {
   return (
     before === undefined ||

@@ -12,8 +12,8 @@ import { silenceMs, systemContext } from './node-status.ts';
 /** How long the current session has to prove that it is alive. A dead one delays its successor by at most this. */
 const PROBE_MS = 2_000;
 /**
- * A clone is reported when it is still trying after this long: one late hello can come from a connection that the real
- * agent has given up. From the session's own address that is far more likely than a clone.
+ * A clone is reported only if it is still trying after this time, because a late hello can come from a connection that
+ * the real agent has abandoned. From the session's own address, that is far more likely than a clone.
  */
 const CONFIRM_MS = { otherAddress: 2_000, sameAddress: 10_000 };
 /** The condition ends when no clone has tried for this long. An agent retries at least every 15 seconds. */
@@ -43,8 +43,9 @@ interface Applicant {
 }
 
 /**
- * Keeps two hosts with one identity from taking the session from each other. An agent closes its connection before it opens
- * another, so a session that still responds after a new hello belongs to another process. That session stays.
+ * Prevents two hosts with the same identity from stealing the session from each other. An agent closes its connection
+ * before it opens another, so a session that still responds after a new hello belongs to another process. That session
+ * is kept.
  */
 export class CloneGuard {
   readonly #ports: Ports;

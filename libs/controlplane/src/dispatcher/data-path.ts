@@ -13,14 +13,14 @@ import type { AgentSession } from './agent-session.ts';
 import { replaceConditions } from './node-conditions.ts';
 import { systemContext } from './node-status.ts';
 
-/** A condition names so many peers, and lists the ids of so many. The rest is counted. */
+/** The maximum number of peer names and IDs in a condition. The remaining peers are only counted. */
 const NAMES_MAX = 4;
 const IDS_MAX = 30;
 
 const isDataPathKind = (kind: string): boolean => DATA_PATH_CONDITIONS.includes(kind);
 const addressOf = (node: Node): string => node.dataPathAddr ?? hostOf(node.status.addr);
 
-/** The conditions that follow from a node's probe result. A peer that does not probe is silent, and is no failure. */
+/** Returns the conditions for a node's probe result. Silence from a peer that does not probe is not a failure. */
 function conditionsOf(tx: ReadTx, node: Node, { silent, limited }: DataPathResult): ObservedCondition[] {
   const readyPeers = (ids: readonly string[]): Node[] =>
     ids.flatMap((id) => tx.get('node', id) ?? []).filter(({ status }) => status.state === 'ready');

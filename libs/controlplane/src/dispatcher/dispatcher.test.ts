@@ -17,7 +17,7 @@ const descriptionOf = (level: number) => ({
   engine: { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(level) } },
 });
 
-/** A leader with one node; changes are applied at once, and told to the caller when {@link tell} is called. */
+/** A leader with one node. Updates are applied immediately, but resolve only when the test releases them. */
 class Leader {
   readonly #cluster = new MiniCluster();
   readonly #untold: (() => void)[] = [];
@@ -50,7 +50,7 @@ class Leader {
     });
   }
 
-  /** Lets those know who wait for a change. */
+  /** Resolves the pending updates. */
   async tell(): Promise<void> {
     this.#untold.splice(0).forEach((tell) => {
       tell();
@@ -67,7 +67,7 @@ class Leader {
   }
 }
 
-/** Connects an agent that sends its hello, and collects the messages to it in `told`. */
+/** Connects an agent that sends its hello, and collects the messages to it in `received`. */
 function greet(leader: Leader, level = 0, told: ManagerMessage[] = []): { isOpen: boolean } {
   return connect(
     leader,
@@ -155,7 +155,7 @@ describe('after an election', () => {
 });
 
 test.each([
-  // It would refuse a welcome with a field that it does not know.
+  // An older agent would reject a welcome message with an unknown field.
   [levelOf('resumableExec') - 1, undefined],
   [levelOf('resumableExec'), SESSION_LEVEL],
 ])('an agent of level %i hears that its manager is of level %s', async (level, ofManager) => {

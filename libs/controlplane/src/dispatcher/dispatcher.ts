@@ -37,12 +37,11 @@ import { UsageBook, type UsageView } from './usage-book.ts';
 
 const SWEEP_MS = 200;
 
-/** What the dispatcher needs of the control plane. */
 export interface DispatcherPorts extends ChangesStateInBatches {
-  /** The manager's own. */
+  /** The node ID of this manager. */
   readonly nodeId: string;
   readonly clock: Clock;
-  /** Those of the process when absent. */
+  /** Defaults to the process timers. */
   readonly timers?: Timers;
   readonly log: Logger;
   readonly newId: () => string;
@@ -51,8 +50,8 @@ export interface DispatcherPorts extends ChangesStateInBatches {
 }
 
 /**
- * The leader's side of agent sessions: who is there, what each node must run and know, and what the nodes report.
- * On other managers it only answers who the leader is.
+ * Manages agent sessions on the leader: tracks liveness, sends assignments, and stores status reports. On a follower,
+ * it only redirects agents to the leader.
  */
 export class Dispatcher {
   readonly #ports: DispatcherPorts;
@@ -64,7 +63,7 @@ export class Dispatcher {
   readonly #conditions: ConditionReports;
   readonly #timers: Timers;
   readonly #greetings: ShortTurns;
-  /** What images the nodes have told of; nothing on managers that do not lead. */
+  /** The image inventories that nodes have reported. Empty on a follower. */
   readonly images = new ImageBook();
   readonly volumes = new VolumeReports();
   readonly clones: CloneGuard;
@@ -94,12 +93,11 @@ export class Dispatcher {
     });
   }
 
-  /** Nodes with a session here. */
   connectedNodeIds(): string[] {
     return [...this.#sessions.keys()];
   }
 
-  /** What nodes and tasks use; nothing on managers that do not lead. */
+  /** The resource usage of nodes and tasks. Empty on a follower. */
   get usage(): UsageView {
     return this.#usage;
   }
@@ -108,12 +106,12 @@ export class Dispatcher {
     this.#sessions.get(nodeId)?.callToUpgrade();
   }
 
-  /** Told of each node that has opened a session here. */
+  /** Subscribes to new sessions. */
   onSession(callback: (nodeId: string) => void): () => void {
     return this.#onSession.add(callback);
   }
 
-  /** This manager leads and its state is up to date: sessions are taken from now on. */
+  /** Starts accepting sessions. Called once this manager is the leader and its state is current. */
   leadershipGained(): void {
     if (this.#isLeading) {
       return;
@@ -124,7 +122,7 @@ export class Dispatcher {
     this.#ports.view((tx) => {
       this.clones.start(tx.list('node'));
       for (const node of tx.list('node')) {
-        // A node that never had a session has nothing to lose yet.
+        // A node that never had a session has no tasks to fail over.
         if (node.status.state === 'ready' || node.status.state === 'disconnected') {
           this.#liveness.awaitReturn(node.id, nowMs, timeToReturn(heartbeatMs(tx)), node.sessionEpoch);
           this.images.expect(node.id, sessionLevelOf(node.description), nowMs);
@@ -134,7 +132,7 @@ export class Dispatcher {
     this.#stopSweep = every(this.#timers, SWEEP_MS, () => this.#markSilentNodes());
   }
 
-  /** Tells the agents to look for the new leader. */
+  /** Closes all sessions and redirects the agents to the new leader. */
   leadershipLost(): void {
     if (!this.#isLeading) {
       return;
@@ -155,7 +153,7 @@ export class Dispatcher {
     this.#sessions.clear();
   }
 
-  /** Builds everything anew from the state (a snapshot was restored). */
+  /** Rebuilds the indexes and resends all assignments, such as after a snapshot restore. */
   resync(): void {
     if (!this.#isLeading) {
       return;
@@ -166,7 +164,6 @@ export class Dispatcher {
     });
   }
 
-  /** An entry was applied. */
   onApplied(applied: AppliedEntry): void {
     if (!this.#isLeading || applied.events.length === 0) {
       return;
@@ -181,7 +178,7 @@ export class Dispatcher {
     }
   }
 
-  /** The managers or their addresses changed. */
+  /** Sends the manager list to the agents if it has changed. */
   managersChanged(): void {
     const managers = this.#ports.managers();
     this.#sessions.forEach((session) => {
@@ -189,7 +186,7 @@ export class Dispatcher {
     });
   }
 
-  /** Takes a connection to `/session`. */
+  /** Accepts a connection to `/session`. */
   accept(channel: Channel): void {
     const peer = channel.peer;
     if (peer === undefined) {
@@ -241,8 +238,8 @@ export class Dispatcher {
   }
 
   /**
-   * Opens a stream on the node of a session.
-   * @throws SwarmError `unavailable` when the node has no session here.
+   * Opens a stream to a node over its session.
+   * @throws SwarmError `unavailable` if the node has no session with this manager.
    */
   openStream(nodeId: string, open: StreamOpen): AgentStream {
     const session = this.#sessions.get(nodeId);
@@ -300,7 +297,7 @@ export class Dispatcher {
       channel.close(1000, 'not the leader');
       return undefined;
     }
-    // Also when its agent is gone again: the state calls it ready now.
+    // Track the node even if its agent has disconnected again, because the store has it as ready.
     const graceMs = this.#ports.view(silenceMs);
     this.#liveness.seen(peer.nodeId, this.#ports.clock.monotonicMs(), graceMs, greeted.epoch);
     if (!channel.isOpen) {
@@ -392,7 +389,7 @@ export class Dispatcher {
         if (error === undefined) {
           session.post({ t: 'statusAck', batch: message.batch });
         } else {
-          // The agent keeps the report and sends it again to whoever leads then.
+          // The agent retains the report and resends it to the next leader.
           this.#ports.log.warn(
             { nodeId: session.nodeId, err: errorMessage(error) },
             'failed to commit a status report',
@@ -437,7 +434,7 @@ export class Dispatcher {
 
   #closed(session: AgentSession, code: number): void {
     session.lost();
-    // The node may come back at once: only its silence makes it count as down.
+    // The node may reconnect immediately. Only a heartbeat timeout marks it down.
     if (this.#sessions.get(session.nodeId) === session) {
       this.#forget(session);
       this.#liveness.closed(session.nodeId, code === CLOSE_RESTART);
@@ -445,7 +442,7 @@ export class Dispatcher {
     }
   }
 
-  /** Ends a session from here, and forgets it. */
+  /** Closes and removes a session. */
   #end(session: AgentSession | undefined, reason: string): void {
     if (session !== undefined) {
       session.close(reason);

@@ -4,7 +4,7 @@ import type { AssignmentView } from './assignment-view.ts';
 import type { SharedChanges } from './shared-changes.ts';
 import { peerList } from './told-peers.ts';
 
-/** What is on which network: the questions of {@link AssignmentView} that the store has no index for. */
+/** Indexes object IDs by network, for the {@link AssignmentView} queries that the store has no index for. */
 export class NetworkIndex {
   readonly #idsByNetwork = new Map<string, Set<string>>();
   readonly #networkIdsOf = new Map<string, readonly string[]>();
@@ -14,7 +14,7 @@ export class NetworkIndex {
     this.#networkIdsOf.clear();
   }
 
-  /** Follows one to the networks that it is on now; answers those that it was on. */
+  /** Sets the networks of an object and returns its previous networks. */
   set(id: string, networkIds: readonly string[]): readonly string[] {
     const former = this.networksOf(id);
     const isSame =
@@ -49,13 +49,13 @@ export class NetworkIndex {
 }
 
 export interface NetworkIndexes {
-  /** Tasks, and containers by themselves. */
+  /** Tasks and standalone containers. */
   readonly members: NetworkIndex;
   /** See `reachOf`. */
   readonly services: NetworkIndex;
 }
 
-/** The store's state as the assignment sets want to see it. Good for as long as `tx` is. */
+/** Returns an {@link AssignmentView} of the store. It is valid as long as `tx` is. */
 export function assignmentView(
   tx: ReadTx,
   { members, services }: NetworkIndexes,

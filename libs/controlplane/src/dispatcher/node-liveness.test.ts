@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { NodeLiveness } from './node-liveness.ts';
 
-/** Looks every 200 ms, as the dispatcher does; answers when each node was called silent. */
+/** Sweeps every 200 ms, as the dispatcher does. Returns the time at which each node expired. */
 function watch(
   liveness: NodeLiveness,
   fromMs: number,
@@ -62,7 +62,7 @@ describe('NodeLiveness', () => {
       liveness.seen(nodeId, index * 400, 3_000);
     }
     expect(watch(liveness, 0, 20_000, { own: 'own' })).toEqual({});
-    // Two are heard again: the third is missing.
+    // Two nodes send heartbeats again. The third stays silent.
     liveness.beat('own', 20_000);
     liveness.beat('n2', 20_000);
     expect(watch(liveness, 20_200, 22_000, { own: 'own' })).toEqual({ n3: 20_200 });
@@ -89,7 +89,7 @@ describe('NodeLiveness', () => {
       liveness.awaitReturn(id, 0, 2_000);
     }
     const silent: Record<string, number> = {};
-    // All but the last come back, one every 400 ms.
+    // All nodes but the last reconnect, one every 400 ms.
     for (const [i, id] of ids.slice(0, -1).entries()) {
       Object.assign(silent, watch(liveness, i * 400, i * 400 + 200));
       liveness.seen(id, i * 400 + 200, 60_000);

@@ -1,13 +1,13 @@
-/** How a node is watched: by its last sign of life, and from when silence counts. */
+/** The heartbeat state of a node. */
 interface Watched {
   lastSeenMs: number;
   graceMs: number;
-  /** It has not come to this leader yet. */
+  /** The node has not reconnected to this leader yet. */
   isAwaited: boolean;
   readonly epoch: number | undefined;
 }
 
-/** A node that was heard too long ago, and the session that ended so: it may have opened another one meanwhile. */
+/** A node whose heartbeat timed out, with the epoch of that session. It may have opened a newer one since. */
 export interface SilentNode {
   readonly nodeId: string;
   readonly epoch: number | undefined;
@@ -16,43 +16,44 @@ export interface SilentNode {
 /** Heartbeats that may be missed before a node counts as down. */
 const MISSED_MAX = 3;
 /**
- * How long nodes may take to come back to a new leader: half a period after a heartbeat without an answer they look for
- * it, and then they need a moment. Longer while others are coming.
+ * The time for nodes to reconnect after a failover. An agent looks for the new leader half a period after an
+ * unacknowledged heartbeat, and then needs time to connect. It is extended while other nodes are reconnecting.
  */
 const RETURN_PERIODS = 1.5;
 const RETURN_EXTRA_MS = 1_000;
-/** Looks at the nodes further apart than this mean that this process itself stood still in between. */
+/** A longer gap between sweeps means that this process was stalled. */
 const STALL_MS = 500;
-/** After a change of leader the nodes still missing get at least this much after each one that came. */
+/** After a failover, each reconnect gives the missing nodes at least this much more time. */
 const NEXT_RETURN_MS = 1_000;
-/** But no longer than this in all. */
+/** The upper limit of those extensions. */
 const AWAIT_MAX_MS = 15_000;
-/** What a host needs to exchange its swarmd, with room for a slow one. */
+/** The time for a slow host to replace and restart swarmd. */
 const RESTART_MS = 60_000;
 
 export const timeInSilence = (heartbeatMs: number): number => heartbeatMs * MISSED_MAX;
 export const timeToReturn = (heartbeatMs: number): number => heartbeatMs * RETURN_PERIODS + RETURN_EXTRA_MS;
 
 interface Judging {
-  /** The node of this very host. */
+  /** The local node. */
   readonly own?: string;
   readonly isRestarting?: (nodeId: string) => boolean;
-  /** What every node has by now that has come to this leader, though its session began with less. */
+  /** The current grace period. It also applies to sessions that started with a shorter one. */
   readonly graceMs?: number;
 }
 
 /**
- * Judges which nodes have fallen silent, by the monotonic time it is given. Three things are not a node's silence: that
- * this process did not run for a while (what the nodes said meanwhile still waits to be read), that a new leader is
- * busy taking many nodes back, one after another, and that nobody is heard at all, not even the agent of this very host: then
- * this host is too busy, and there would be no other node for the tasks anyway.
+ * Heartbeat failure detector, driven by the monotonic time that callers pass in. It avoids three false positives:
+ * - This process was stalled, so heartbeats are still waiting to be read.
+ * - A new leader is busy registering many nodes.
+ * - All nodes are silent, including the local agent. Then this host is overloaded, and no node could take over tasks
+ * anyway.
  */
 export class NodeLiveness {
   readonly #nodes = new Map<string, Watched>();
   #lastLookMs: number | undefined;
   #awaitEndMs = 0;
 
-  /** Begins or renews the watch of a node, in the session of this epoch. */
+  /** Starts or renews tracking of a node, for the session with this epoch. */
   seen(nodeId: string, nowMs: number, graceMs: number, epoch?: number): void {
     if (this.#nodes.get(nodeId)?.isAwaited === true) {
       this.#extendAwaited(nowMs);
@@ -60,7 +61,7 @@ export class NodeLiveness {
     this.#nodes.set(nodeId, { lastSeenMs: nowMs, graceMs, isAwaited: false, epoch });
   }
 
-  /** Begins the watch of a node that had its session with the leader before. */
+  /** Starts tracking a node that had a session with the previous leader. */
   awaitReturn(nodeId: string, nowMs: number, graceMs: number, epoch?: number): void {
     this.#awaitEndMs = nowMs + AWAIT_MAX_MS;
     this.#nodes.set(nodeId, { lastSeenMs: nowMs, graceMs, isAwaited: true, epoch });
@@ -89,7 +90,7 @@ export class NodeLiveness {
     }
   }
 
-  /** A heartbeat of a node that is watched. */
+  /** Records a heartbeat of a tracked node. */
   beat(nodeId: string, nowMs: number): void {
     const watched = this.#nodes.get(nodeId);
     if (watched !== undefined) {
@@ -97,7 +98,7 @@ export class NodeLiveness {
     }
   }
 
-  /** Its session is over; an agent that is restarted has said that it is back in a moment. */
+  /** Records the end of a session. An agent that announced a restart gets a longer grace period. */
   closed(nodeId: string, isRestarted: boolean): void {
     const watched = this.#nodes.get(nodeId);
     if (watched !== undefined && isRestarted) {
@@ -114,10 +115,7 @@ export class NodeLiveness {
     this.#lastLookMs = undefined;
   }
 
-  /**
-   * The nodes whose grace is over; they are not watched any more. To be called several times a second. Those that restart
-   * have longer.
-   */
+  /** Returns the nodes whose grace period has expired, and stops tracking them. Call it several times per second. */
   takeSilent(nowMs: number, { own, isRestarting, graceMs = 0 }: Judging = {}): SilentNode[] {
     const sinceMs = nowMs - (this.#lastLookMs ?? nowMs);
     this.#lastLookMs = nowMs;

@@ -13,7 +13,7 @@ interface Ports extends ChangesState {
   readonly newId: () => string;
 }
 
-/** Keeps what a node says of itself while its session goes on. */
+/** Stores a node description that changed during a session. */
 export function storeDescription(
   ports: Ports,
   nodeId: string,
@@ -26,7 +26,7 @@ export function storeDescription(
     });
 }
 
-/** In the node's own name: what a node says of a person is no more than that. */
+/** Audits the end of an exec session. The actor is the node, because the user name is only the node's claim. */
 export function recordShellEnd(
   ports: Ports,
   nodeId: string,

@@ -20,6 +20,6 @@ test.each([
   } as unknown as WriteTx;
   expect(markNodeDown(tx, 'n1', { message: 'heartbeat failure', epoch })).toBe(isDown);
   const status = { state: 'down', addr: '', message: 'heartbeat failure', sinceMs: 7 };
-  // The other session may also come between the plan and its entry in the log.
+  // The condition guards against a new session that is committed between the plan and its entry.
   expect(written).toEqual(isDown ? [{ status }, { when: { sessionEpoch: 3 } }] : []);
 });

@@ -13,10 +13,10 @@ export function heartbeatMs(tx: ReadTx): number {
   return Math.max(100, Math.round((tx.cluster()?.spec.dispatcher.heartbeatPeriodNs ?? 1e9) / 1e6));
 }
 
-/** How long a node that has come to this leader may be silent. */
+/** The heartbeat timeout of a node that has connected to this leader. */
 export const silenceMs = (tx: ReadTx): number => timeInSilence(heartbeatMs(tx));
 
-/** Longest text of a report that is kept: many reports must fit into one entry. */
+/** Messages in status reports are truncated to this length, so that many reports fit into one entry. */
 const TEXT_LENGTH_MAX = 2_000;
 
 function shortened(status: TaskStatus): TaskStatus {
@@ -29,7 +29,7 @@ function shortened(status: TaskStatus): TaskStatus {
   };
 }
 
-/** Takes what nodes report of their tasks. A node may only speak for tasks that are its own, and in its last session. */
+/** Applies task status reports. A node can only report its own tasks, and only in its latest session. */
 export function applyReports(tx: WriteTx, reports: readonly PendingReport[]): void {
   for (const { nodeId, epoch, updates } of reports) {
     if (tx.get('node', nodeId)?.sessionEpoch !== epoch) {
@@ -44,8 +44,8 @@ export function applyReports(tx: WriteTx, reports: readonly PendingReport[]): vo
 }
 
 /**
- * Calls a node down that was silent in the session of this epoch. True when it was not down before; false also when it has
- * come back meanwhile, in another session, of which the caller may not know yet.
+ * Marks a node down after the session with this epoch ended. Returns false if the node is already down or has opened a
+ * newer session, which the caller may not have seen yet.
  */
 export function markNodeDown(
   tx: WriteTx,
@@ -67,7 +67,7 @@ interface Ports extends ChangesState {
   readonly newId: () => string;
 }
 
-/** The epoch is that of the session which ended: the state may know of the next one before the dispatcher does. */
+/** `epoch` identifies the session that ended, because the store may have a newer one before the dispatcher does. */
 export async function markDown(ports: Ports, { nodeId, epoch }: SilentNode, message: string): Promise<void> {
   try {
     await ports.update(
@@ -91,7 +91,7 @@ function downEvent(nodeId: string, message: string): Omit<EventRecord, 'type' | 
   };
 }
 
-/** Context of what the control plane does by itself, or (with an actor) for a node. */
+/** Returns the context of an update by the dispatcher or, with `actor`, on behalf of a node. */
 export function systemContext<T>(
   ports: { readonly newId: () => string },
   actor: { readonly name: string; readonly from: string } = { name: 'system', from: 'dispatcher' },

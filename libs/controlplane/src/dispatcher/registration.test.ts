@@ -17,7 +17,7 @@ function register(tx: WriteTx): number {
   });
 }
 
-/** A node in its first session, while the leader calls it down and it opens another one: both planned on the same state. */
+/** A race between marking a node down and registering its next session. Both are planned on the same state. */
 class Race {
   readonly #cluster = new MiniCluster();
   readonly down: Planned<boolean>;
@@ -34,7 +34,7 @@ class Race {
     return this.#cluster.store.plan(fn, { nowMs: this.#cluster.nowMs });
   }
 
-  /** False when another change has made it impossible. */
+  /** Returns false on a conflict. */
   apply(planned: Planned<unknown>): boolean {
     const { store, newId } = this.#cluster;
     return store.apply(toEntry(planned, { newId }), store.logIndex + 1).error === undefined;
@@ -48,7 +48,7 @@ class Race {
 test('a node is ready that comes back while it is being called down', () => {
   const race = new Race();
   expect(race.apply(race.down)).toBe(true);
-  // Its plan found the node ready. Whoever is refused plans anew.
+  // The registration was planned on a ready node. After a conflict it is retried.
   if (!race.apply(race.back)) {
     expect(race.apply(race.plan(register))).toBe(true);
   }

@@ -8,10 +8,10 @@ import { LEADER_KINDS } from './node-conditions.ts';
 export type Hello = Extract<AgentMessage, { t: 'hello' }>;
 
 /**
- * Writes what a node says of itself when it opens a session, and raises its epoch, so that reports of an earlier
- * session are known as such. Answers the new epoch. Refused when the node changes meanwhile: a node that is called down just
- * then would stay so, for a state that was "ready" in the plan is not written again.
- * @throws SwarmError `not_found` when the node was removed from the cluster.
+ * Stores the description of a node that opens a session. Increments and returns its session epoch, which fences reports
+ * from earlier sessions. The update conflicts with any concurrent change of the node. Otherwise a node that is marked
+ * down at the same time would stay down, because an unchanged "ready" state is not written.
+ * @throws SwarmError `not_found` if the node was removed from the cluster.
  */
 export function registerNode(
   tx: WriteTx,
@@ -52,7 +52,10 @@ export function registerNode(
   return sessionEpoch;
 }
 
-/** A probe result outlives a session, so that a new leader causes no writes. It does not outlive an outage or an address. */
+/**
+ * A probe result outlives a session, so that a failover causes no writes. An outage or an address change invalidates
+ * it.
+ */
 function isProbeResultValid({ status, dataPathAddr }: Node, hello: Hello, addr: string): boolean {
   return (
     status.state === 'ready' &&
@@ -69,8 +72,8 @@ function keptConditions({ status }: Node, { description }: Hello): Node['status'
 }
 
 /**
- * The role a node's certificate should carry now. A demoted manager keeps its certificate until it is out of the Raft
- * group, so that it can be taken out in good order.
+ * Returns the role for a node's certificate. A demoted manager keeps the manager role until it has left the Raft group,
+ * so that it can be removed cleanly.
  */
 export function wantedRole(node: Node): NodeRole {
   return node.spec.role === 'worker' && node.manager !== undefined ? 'manager' : node.spec.role;

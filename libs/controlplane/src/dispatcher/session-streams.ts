@@ -1,14 +1,14 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { ManagerMessage, StreamOpen, StreamPart } from '@skep/wire';
 
-/** Bytes that an agent may send on a stream before the manager has said that it took them; both sides know it. */
+/** The flow control window: the unacknowledged bytes that either side may send on a stream. */
 export const STREAM_WINDOW_BYTES = 1024 * 1024;
-/** What a log line counts for, besides its text. */
+/** The flow control cost of a log line, in addition to its text. */
 const LINE_OVERHEAD_BYTES = 100;
-/** Credit is given back in pieces of this size, not for every part. */
+/** Credit is returned in steps of this size, not for every part. */
 const CREDIT_STEP_BYTES = STREAM_WINDOW_BYTES / 4;
 
-/** What a part counts for in flow control. */
+/** Returns the flow control cost of a part. */
 export function partBytes(part: StreamPart): number {
   let bytes = part.data?.byteLength ?? 0;
   for (const line of part.lines ?? []) {
@@ -62,7 +62,7 @@ export class AgentStream {
     this.#deliver();
   }
 
-  /** False when the agent is behind: go on after {@link onDrain}. */
+  /** Returns false if the window is full. Continue after {@link onDrain}. */
   send(part: Omit<StreamPart, 't' | 'streamId'>): boolean {
     if (this.#isClosed) {
       return false;
@@ -73,7 +73,7 @@ export class AgentStream {
     return this.#unacknowledgedBytes < STREAM_WINDOW_BYTES;
   }
 
-  /** Ends the stream from this side; what has not been delivered is dropped. */
+  /** Closes the stream from this side and drops undelivered parts. */
   close(): void {
     if (!this.#isClosed) {
       this.#isClosed = true;
@@ -83,7 +83,7 @@ export class AgentStream {
     }
   }
 
-  /** A part from the agent. */
+  /** Handles a part from the agent. */
   receive(part: StreamPart): void {
     if (this.#isClosed) {
       return;
@@ -107,7 +107,7 @@ export class AgentStream {
     this.#deliver();
   }
 
-  /** The agent's side is over. */
+  /** Called when the agent's side has ended. */
   finish(error?: SwarmError): void {
     if (!this.#isClosed) {
       this.#isClosed = true;
@@ -145,7 +145,7 @@ export class AgentStream {
   }
 }
 
-/** All streams that managers have open on one agent, over its session. */
+/** Multiplexes the streams to one agent over its session. */
 export class SessionStreams {
   readonly #post: (message: ManagerMessage) => void;
   readonly #streams = new Map<number, AgentStream>();
@@ -177,7 +177,7 @@ export class SessionStreams {
     this.#streams.get(part.streamId)?.receive(part);
   }
 
-  /** The session is gone. */
+  /** Fails all streams when the session ends. */
   closeAll(reason: string): void {
     const error = new SwarmError('unavailable', errorMessage(reason));
     for (const stream of [...this.#streams.values()]) {

@@ -5,7 +5,7 @@ import type { AssignmentChange } from '@skep/wire';
 import { hostnamesOf } from './task-hostnames.ts';
 import { toWireEndpoint, toWirePeer } from './wire-objects.ts';
 
-/** A put together with a short text that differs when a node has to be told anew. */
+/** A put with a fingerprint that changes whenever the object must be resent. */
 export interface WantedObject {
   readonly change: Extract<AssignmentChange, { op: 'put' }>;
   readonly fingerprint: string;
@@ -23,11 +23,11 @@ interface Made {
 }
 
 /**
- * What many nodes are told in the same words: made and encoded once, while the news goes round. Holds nothing that could
- * not be made anew: {@link forget} it when all have been told.
+ * Caches the changes that many nodes receive, so that each is built and encoded once. Clear it after all sessions are
+ * flushed.
  */
 export class SharedChanges {
-  /** By id of what is told; good while its source is the same object. */
+  /** By object ID. An entry is valid while its source is the same object. */
   readonly #peers = new Map<string, Made>();
   readonly #endpoints = new Map<string, Made>();
   /** The same for agents that do not accept `aliases`. */

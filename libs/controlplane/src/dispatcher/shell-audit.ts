@@ -3,14 +3,14 @@ import type { ExecEnded } from '@skep/wire';
 
 import type { AuditDraft } from '../control-plane-api.ts';
 
-/** Who tells of it, and the task that it names, if there is one. */
+/** The reporting node, and the task in its report, if any. */
 interface Teller {
   readonly nodeId: string;
   readonly node: string;
   readonly task: Pick<Task, 'id' | 'nodeId' | 'serviceName' | 'slot'> | undefined;
 }
 
-/** The end of a shell as the audit tells it; undefined for a task that is not the node's: it has nothing to say of it. */
+/** Returns the audit entry for the end of an exec session. Undefined if the task belongs to another node. */
 export function shellEndAudit(ended: ExecEnded, { nodeId, node, task }: Teller): AuditDraft | undefined {
   const how = {
     exit: `exit code ${String(ended.exitCode ?? 0)}`,

@@ -1,17 +1,17 @@
 import type { Clock, Timers } from '@skep/kernel';
 
-/** So long at a stretch; then others have their turn. */
+/** The queue yields to the event loop after this time. */
 const TURN_MS = 10;
 
 /**
- * Runs what comes at once as long as it is little. Of what comes in a flood (all nodes, to a new leader) the rest waits for
- * the next turns of the event loop, in the order in which it came.
+ * Runs jobs in order, immediately if the current time slice allows it. A burst, such as all nodes connecting to a new
+ * leader, is spread over several event loop iterations.
  */
 export class ShortTurns {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #timers: Timers;
   readonly #waiting: (() => void)[] = [];
-  /** Undefined between two turns. */
+  /** Undefined between time slices. */
   #startMs: number | undefined;
 
   constructor({ clock, timers }: { readonly clock: Pick<Clock, 'monotonicMs'>; readonly timers: Timers }) {

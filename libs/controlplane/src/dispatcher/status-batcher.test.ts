@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { StatusBatcher, type PendingReport } from './status-batcher.ts';
 
-/** Reports come at these times; answers how many updates each commit had, when a commit takes `commitMs`. */
+/** Sends reports at the given times and returns the number of updates in each commit. A commit takes `commitMs`. */
 async function commitsOf(comeAtMs: readonly number[], updates = 1, commitMs = 5): Promise<number[]> {
   const clock = new ManualClock(1_000);
   let due: { readonly atMs: number; readonly run: () => void }[] = [];
@@ -46,7 +46,7 @@ async function commitsOf(comeAtMs: readonly number[], updates = 1, commitMs = 5)
     due = due.filter((timer) => timer !== next);
     clock.advance(Math.max(0, (next?.atMs ?? 0) - clock.nowMs()));
     next?.run();
-    // The answers to a commit.
+    // Lets the commit's callbacks run.
     await new Promise((resolve) => setImmediate(resolve));
   }
   expect(answered).toBe(comeAtMs.length);

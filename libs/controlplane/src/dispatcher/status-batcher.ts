@@ -1,27 +1,26 @@
 import type { Clock, Timers } from '@skep/kernel';
 import type { TaskStatus } from '@skep/model';
 
-/** Most task updates that are committed together: more would hold up everything else for too long. */
+/** The maximum number of task updates per commit. More would block the event loop for too long. */
 const UPDATES_MAX = 400;
-/** Under load reports are committed at most this often: each commit costs every manager, whatever is in it. */
+/** The minimum interval between commits under load. Each commit has a fixed cost on every manager. */
 const COMMIT_GAP_MS = 30;
-/** So many may follow the first at once: the steps of one start are no load. */
+/** The number of commits that may follow the first without delay, such as the steps of one task start. */
 const QUICK_MAX = 2;
 
-/** One report of a node, as it waits for its Raft entry. */
+/** A node's status report that is waiting to be committed. */
 export interface PendingReport {
   readonly nodeId: string;
-  /** Session the report came by; reports of an older one are dropped when they are applied. */
+  /** The session epoch. Reports from an older session are dropped when they are applied. */
   readonly epoch: number;
   readonly updates: readonly { readonly taskId: string; readonly status: TaskStatus }[];
-  /** Called when the entry is committed (without an error) or refused. */
+  /** Called when the entry is committed or has failed. */
   readonly done: (error?: unknown) => void;
 }
 
 /**
- * Gathers reports of all nodes into one commit at a time: the first few go at once, and what arrives while one is on its way
- * or, once there are many, shortly after goes together with the next. So an idle cluster waits for nothing and a busy one writes few, large
- * entries.
+ * Batches the status reports of all nodes, with one commit in flight. The first few commits are immediate, and later
+ * ones are rate-limited. An idle cluster thus has no added latency, and a busy one writes few, large entries.
  */
 export class StatusBatcher {
   readonly #commit: (reports: readonly PendingReport[]) => Promise<void>;
@@ -29,11 +28,11 @@ export class StatusBatcher {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   #waiting: PendingReport[] = [];
   #waitingUpdates = 0;
-  /** A commit is on its way, and looks for more when it is done. */
+  /** A commit is in flight. It schedules the next one when it finishes. */
   #isBusy = false;
   #cancel: (() => void) | undefined;
   #lastMs = Number.NEGATIVE_INFINITY;
-  /** Commits that followed one another without a pause. */
+  /** The number of consecutive commits without a pause. */
   #quickCount = 0;
 
   constructor(
@@ -59,7 +58,7 @@ export class StatusBatcher {
     this.#cancel?.();
     const isFree = isFull || this.#quickCount < QUICK_MAX;
     const gapMs = isFree ? 0 : this.#lastMs + COMMIT_GAP_MS - this.#clock.monotonicMs();
-    // What arrives in the same turn of the event loop goes along in any case.
+    // Even a zero delay batches the reports of one event loop iteration.
     this.#cancel = this.#timers.after(Math.max(0, gapMs), () => {
       this.#cancel = undefined;
       void this.#run();

@@ -2,13 +2,13 @@ import type { Node } from '@skep/model';
 
 import type { SharedChanges, WantedObject } from './shared-changes.ts';
 
-/** All nodes that others know, as they are told of them. */
+/** The puts and fingerprints of all peers. */
 export interface PeerList {
   readonly changes: readonly WantedObject['change'][];
   readonly fingerprints: ReadonlyMap<string, string>;
 }
 
-/** Made when it is first asked for, and good for as long as the nodes are the same. */
+/** Returns a function that builds the list lazily. The list is valid while the nodes are unchanged. */
 export function peerList(shared: SharedChanges, nodes: () => Iterable<Node>): () => PeerList {
   let list: PeerList | undefined;
   return () => {
@@ -28,17 +28,17 @@ export function peerList(shared: SharedChanges, nodes: () => Iterable<Node>): ()
   };
 }
 
-/** One in so many nodes may be known otherwise than the shared list says, before another list is shared. */
+/** The shared list is replaced when the overlay exceeds this fraction (1/n) of its size. */
 const DIFFERENCE = 16;
 
 /**
- * Fingerprints of what one node was told of all others. Each knows all, so a list for each would grow with the square of the nodes:
- * they share one, and have of their own only what came after it.
+ * Fingerprints of the peers sent to one node. A separate map per node would need quadratic memory, so nodes share a
+ * base list and store only later changes in an overlay.
  */
 export class ToldPeers {
   readonly #nodeId: string;
   #shared: ReadonlyMap<string, string> = new Map();
-  /** Undefined: it was told that this one is gone. */
+  /** Undefined marks a removed peer. */
   readonly #own = new Map<string, string | undefined>();
 
   constructor(nodeId: string) {
@@ -53,7 +53,7 @@ export class ToldPeers {
     this.#own.set(id, fingerprint);
   }
 
-  /** False when it was not known; a node is never told of itself. */
+  /** Returns false if the peer was never sent. A node is not its own peer. */
   delete(id: string): boolean {
     if (id === this.#nodeId || this.get(id) === undefined) {
       return false;
@@ -62,7 +62,7 @@ export class ToldPeers {
     return true;
   }
 
-  /** It knows all of this list now. */
+  /** Replaces the base list and clears the overlay. */
   share({ fingerprints }: PeerList): void {
     this.#shared = fingerprints;
     this.#own.clear();

@@ -36,7 +36,7 @@ test('growth is taken by the clock of the node, from the second report on', () =
     figures: { cpuSecondsTotal: 10, pids: 3 },
     perSecond: {},
   });
-  // The report took its time on the way.
+  // The report is delayed in transit.
   nowMs += 13_000;
   book.take(
     'n1',

@@ -8,30 +8,30 @@ import {
   type UsageReport,
 } from '@skep/wire';
 
-/** Nodes are asked no more often than this, and no more seldom than the last. */
+/** The bounds of the reporting interval. */
 const PACE_MIN_MS = 10_000;
 const PACE_MAX_MS = 60_000;
-/** What the tasks add: measuring one costs its node about 0.2 ms, and taking its figures costs the leader far less. */
+/** The interval grows with the task count. A sample costs the node about 0.2 ms per task, and the leader far less. */
 const PACE_PER_TASK_OF_NODE_MS = 20;
 const PACE_PER_TASK_OF_CLUSTER_MS = 0.2;
-/** After so many paces without a report nobody knows any more. */
+/** A sample expires after this many intervals. */
 const FRESH_PACES = 3;
 
-/** Those that grow, by the name of their growth per second. */
+/** The per-second rates of the counters in `F`. */
 type PerSecond<F> = { readonly [Name in keyof F as Name extends `${string}Total` ? Name : never]?: number };
 
-/** What was measured last. */
+/** The latest sample. */
 export interface Measured<F> {
-  /** When it came, in the leader's time. */
+  /** The arrival time, by the leader's clock. */
   readonly atMs: number;
-  /** When the next one can be expected. */
+  /** The reporting interval. */
   readonly everyMs: number;
   readonly figures: F;
-  /** Growth of each `...Total` since the measurement before; left out where there is none to compare with. */
+  /** The rate of each `...Total` counter since the previous sample. Absent without a previous value. */
   readonly perSecond: PerSecond<F>;
 }
 
-/** The latest use of nodes and tasks. What is missing is not known. */
+/** The latest resource usage of nodes and tasks. Undefined means unknown. */
 export interface UsageView {
   node(nodeId: string): Measured<HostMetrics> | undefined;
   task(nodeId: string, taskId: string): Measured<TaskMetrics> | undefined;
@@ -39,18 +39,18 @@ export interface UsageView {
 
 interface Page {
   readonly atMs: number;
-  /** The same by the steady clock, for the age. */
+  /** The arrival time by the monotonic clock, for expiry. */
   readonly cameMs: number;
   readonly everyMs: number;
   readonly host: HostMetrics;
   readonly report: UsageReport;
-  /** Made when it is first asked for. */
+  /** The row of each task ID, built lazily. */
   rows: ReadonlyMap<string, number> | undefined;
 }
 
 /**
- * The leader's book of what nodes have told of their use: the last two reports of each, packed as they came, and nothing
- * on disk. A new leader begins an empty one.
+ * The leader's in-memory cache of usage reports. It holds the last two of each node, still packed. A new leader starts
+ * empty.
  */
 export class UsageBook implements UsageView {
   readonly #pages = new Map<string, { readonly last: Page; readonly before: Page | undefined }>();
@@ -61,17 +61,17 @@ export class UsageBook implements UsageView {
     this.#clock = clock;
   }
 
-  /** The pace for a node with so many tasks: what it costs grows no faster than the work. */
+  /** Returns the reporting interval for a node with this many tasks. It bounds the CPU cost of sampling. */
   paceMs(nodeTasks = 0): number {
     const wishMs = Math.max(
       nodeTasks * PACE_PER_TASK_OF_NODE_MS,
       this.#taskCount * PACE_PER_TASK_OF_CLUSTER_MS,
     );
-    // In whole steps, so that a task more or less changes nothing.
+    // Rounded up to a step, so that small changes in the task count have no effect.
     return Math.min(PACE_MAX_MS, Math.max(1, Math.ceil(wishMs / PACE_MIN_MS)) * PACE_MIN_MS);
   }
 
-  /** Takes a report, and answers the pace that the node should go on with. */
+  /** Stores a report and returns the node's next reporting interval. */
   take(nodeId: string, report: UsageReport): number {
     const before = this.#pages.get(nodeId)?.last;
     this.#taskCount += report.taskIds.length - (before?.report.taskIds.length ?? 0);
@@ -134,11 +134,11 @@ export class UsageBook implements UsageView {
   }
 }
 
-/** A counter that has become smaller began anew: its growth is not known. */
+/** Returns the counter rates. A counter that has decreased was reset, so it has no rate. */
 function growth<F extends object>(now: F, earlier: F | undefined, seconds: number): PerSecond<F> {
   const grown: Record<string, number> = {};
   if (earlier !== undefined) {
-    // Every task of the cluster comes by here every few seconds: no lists on the way.
+    // Hot path: runs for every task every few seconds, so it allocates no arrays.
     for (const name in now) {
       const value: unknown = now[name];
       const last: unknown = earlier[name];

@@ -2,9 +2,9 @@ import type { Logger } from 'pino';
 
 import { judge, type Verdict } from './verdict.ts';
 
-/** Log indexes at which managers compare their state. */
+/** The number of log entries between state comparisons. */
 const DIGEST_EVERY_ENTRIES = 1_000;
-/** Comparisons kept while somebody's digest is not there yet. */
+/** The maximum number of comparisons that wait for missing digests. */
 const KEPT_MAX = 32;
 
 export interface DigestCheckPorts {
@@ -12,13 +12,13 @@ export interface DigestCheckPorts {
   readonly nodeId: string;
   isLeading(): boolean;
   votersCount(): number;
-  /** A manager has left the common state at a log index. */
+  /** Called when a manager's state has diverged at a log index. */
   diverged(nodeId: string, logIndex: number, verdict: Verdict): void;
 }
 
 /**
- * Compares the state of all managers at the same log index, on the leader. A difference is a bug, or memory or disk
- * that lies: who differs from the others must stop before anybody believes it.
+ * Compares the state digests of all managers at the same log index, on the leader. A mismatch means a bug or corrupt
+ * memory or disk, so the diverged manager must stop serving.
  */
 export class DigestCheck {
   readonly #ports: DigestCheckPorts;
@@ -31,12 +31,11 @@ export class DigestCheck {
     this.#everyEntries = everyEntries;
   }
 
-  /** Whether a digest is wanted at a log index. */
   isDue(logIndex: number): boolean {
     return logIndex % this.#everyEntries === 0;
   }
 
-  /** Notes what a manager (this one too) says of its state. */
+  /** Records the digest of a manager, including this one. */
   note(nodeId: string, logIndex: number, digest: string): void {
     const byNode = this.#told.get(logIndex) ?? new Map<string, string>();
     byNode.set(nodeId, digest);
@@ -50,7 +49,7 @@ export class DigestCheck {
     }
   }
 
-  /** What this manager said of its own state at a log index, if that is not long ago. */
+  /** Returns this manager's digest at a recent log index. */
   own(logIndex: number): string | undefined {
     return this.#told.get(logIndex)?.get(this.#ports.nodeId);
   }

@@ -45,7 +45,7 @@ describe('who has left the common state', () => {
   });
 });
 
-/** On whoever leads, again when the leadership was just lost. */
+/** Creates a config on the leader, and retries after a leader change. */
 async function addConfig(made: TestCluster, id: string): Promise<void> {
   for (;;) {
     const manager = await made.leader();

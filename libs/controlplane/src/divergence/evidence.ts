@@ -16,7 +16,7 @@ export interface Divergence {
   readonly raftDir: string;
   readonly keyEncryptionKey: Uint8Array | undefined;
   readonly nodeId: string;
-  /** Where the difference was seen. */
+  /** The log index of the mismatch. */
   readonly logIndex: number;
   readonly ownDigest: string | undefined;
   readonly digestOfOthers: string;
@@ -24,8 +24,8 @@ export interface Divergence {
 }
 
 /**
- * Keeps what is needed to find out why this manager's state differs: a report with a digest of each table, the whole
- * state (sealed like any snapshot), and the log as it is, for a manager that has such a report does not start.
+ * Saves a report with the digest of each table, and the complete state as an encrypted snapshot. The report prevents a
+ * restart, which also preserves the Raft log.
  */
 export async function keepEvidence(divergence: Divergence, store: Store): Promise<SwarmError> {
   const folder = join(divergence.raftDir, FOLDER);
@@ -48,7 +48,7 @@ export async function keepEvidence(divergence: Divergence, store: Store): Promis
   return refusal(report.message);
 }
 
-/** @throws SwarmError `data_loss` when this manager was stopped because its state differs. */
+/** @throws SwarmError `data_loss` if this manager was stopped because its state diverged. */
 export function assertNotDiverged(raftDir: string): void {
   const path = join(raftDir, FOLDER, REPORT);
   if (existsSync(path)) {

@@ -25,7 +25,7 @@ export interface StateGuardPorts {
   onFatal(error: unknown): void;
 }
 
-/** Watches that this manager's state stays that of the others, and ends the manager when it does not. */
+/** Checks that this manager's state matches the others', and stops the manager if it diverges. */
 export class StateGuard {
   readonly #ports: StateGuardPorts;
   readonly #check: DigestCheck;
@@ -52,7 +52,7 @@ export class StateGuard {
     );
   }
 
-  /** Takes the digest where one is due. */
+  /** Computes and reports the digest if one is due. */
   applied({ logIndex }: Pick<AppliedEntry, 'logIndex'>): void {
     if (this.#check.isDue(logIndex)) {
       const digest = this.#ports.store.digest();
@@ -61,12 +61,12 @@ export class StateGuard {
     }
   }
 
-  /** What another manager says of its state. */
+  /** Records the digest of another manager. */
   note(nodeId: string, logIndex: number, digest: string): void {
     this.#check.note(nodeId, logIndex, digest);
   }
 
-  /** Keeps the evidence and ends this manager: what it says can no longer be believed. */
+  /** Saves diagnostics and stops this manager, because its state cannot be trusted. */
   diverged(logIndex: number, digestOfOthers: string): void {
     if (this.#isDiverged) {
       return;
@@ -76,7 +76,7 @@ export class StateGuard {
     const end = (error: unknown): void => {
       this.#ports.onFatal(error);
     };
-    // It must decide nothing more from now on.
+    // It must make no further decisions.
     this.#ports.leadership.stop();
     keepEvidence(
       {

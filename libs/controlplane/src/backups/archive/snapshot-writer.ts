@@ -136,7 +136,7 @@ export class SnapshotWriter {
     if (missing !== undefined) {
       throw new SwarmError('data_loss', `${missing} was deleted during the backup`);
     }
-    // A write that fails may have succeeded all the same, so from here on only a prune deletes these files.
+    // A failed write may still have succeeded, so from here on only a prune deletes these files.
     for (const file of needed) {
       this.#packs.uncommitted.delete(file);
     }

@@ -96,7 +96,9 @@ export async function isTarCopyComplete(files: ArchiveFiles, { copy, pieces }: T
   }
 }
 
-/** Cuts a stream into pieces of one size; the last may be smaller, and is there even when nothing came. */
+/**
+ * Splits a stream into pieces of a fixed size. The last piece may be smaller, and is yielded even for an empty stream.
+ */
 export async function* inPieces(
   source: AsyncIterable<Uint8Array>,
   size: number,

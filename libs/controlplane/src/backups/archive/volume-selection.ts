@@ -30,7 +30,7 @@ export interface VolumeGroup {
   readonly containers: readonly HostContainer[];
 }
 
-/** Of several nodes with one name, the only ready one keeps the name. The others are known by their IDs. */
+/** If several nodes share a name, the only ready one keeps it. The others are identified by their IDs. */
 export function backupNodes(tx: ReadTx): BackupNode[] {
   const nodes = tx
     .list('node')
@@ -50,7 +50,7 @@ export function supportsSnapshots(tx: ReadTx, nodeId: string): boolean {
   return canTransfer(tx.get('node', nodeId));
 }
 
-/** Whether a backup includes a volume, going by its name and its record. */
+/** Whether a backup includes a volume, based on its name and its record. */
 export function isSelected(tx: ReadTx, nodeId: string, name: string, wanted: BackupVolumes): boolean {
   const record = tx.get('volume', volumeIdOf(nodeId, name));
   if (record?.stale?.reason === 'moved' || record?.stale?.reason === 'incomplete') {
@@ -68,7 +68,10 @@ function isDisposable(tx: ReadTx, record: Volume | undefined): boolean {
   );
 }
 
-/** The volumes that a backup misses when a node does not respond; undefined when the store knows none of the node. */
+/**
+ * Returns the volumes that a backup misses if a node does not respond. Undefined if the store has no volume records for
+ * the node.
+ */
 export function expectedVolumes(tx: ReadTx, nodeId: string, wanted: BackupVolumes): string[] | undefined {
   const records = tx
     .list('volume')

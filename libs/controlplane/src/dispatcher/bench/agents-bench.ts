@@ -5,8 +5,8 @@ import { updateService } from '@skep/orchestrator';
 import { BenchRun, until, type Step } from './bench-run.ts';
 
 /**
- * What one manager spends on many agents: processor time of its main thread and bytes sent, at the size asked for and at a
- * tenth of it. The agents are pretended, in a thread of their own.
+ * Measures the main-thread CPU time and bytes sent of one manager with many agents, at the requested size and at a
+ * tenth of it. The agents are simulated in a worker thread.
  */
 const flags = benchOptions() as {
   readonly json: boolean;
@@ -33,7 +33,7 @@ function specOf(name: string, replicas: number, forceUpdate = 0): ServiceSpec {
   };
 }
 
-/** Heartbeats and figures of all agents; and a task ends by itself now and then, and is followed by another. */
+/** The steady state: heartbeats and usage reports from all agents, and one task failure and replacement per second. */
 async function stayAwhile(run: BenchRun, seconds: number): Promise<void> {
   for (let second = 1; second <= seconds; second += 1) {
     run.order({ op: 'fail', node: (second * 7) % run.nodeIds.length });
@@ -54,7 +54,7 @@ async function loseAgents(run: BenchRun, count: number, big: string, replicas: n
   await until(() => lost.every(isLeft) && run.runningOf(big) >= replicas, 'their tasks run elsewhere');
 }
 
-/** One manager with its agents, taken through all steps. */
+/** Runs all steps with one manager and its agents. */
 async function measure(size: Size, steadySeconds: number): Promise<Step[]> {
   const run = new BenchRun(size.agents);
   const { core } = run;
@@ -68,7 +68,7 @@ async function measure(size: Size, steadySeconds: number): Promise<Step[]> {
   await run.step(`${String(size.replicas)} replicas run`, async () => {
     big = await run.run(specOf('big', size.replicas), size.replicas);
   });
-  // The last reports of starts, and the first paces of measuring.
+  // Waits for the last start reports and the first usage reports.
   await pause(3000);
   const steady = await run.step('steady state', () => stayAwhile(run, steadySeconds));
   run.steadyShare = steady.cpuMs / steady.wallMs;

@@ -14,10 +14,10 @@ import { BridgedChannels } from '../../transport/bridged-channel.ts';
 import { Dispatcher } from '../dispatcher.ts';
 import { TurnMeter } from './turn-meter.ts';
 
-/** What a commit takes: one write to a disk, for all that was proposed meanwhile. */
+/** The commit latency: one disk write for all pending proposals. */
 const COMMIT_MS = 2;
 
-/** Stands for the Raft thread: what is proposed is committed a moment later. */
+/** A fake Raft thread that commits proposals after {@link COMMIT_MS}. */
 class InstantLog implements ReplicationPort {
   readonly #timers: Timers;
   #waiting: { readonly data: Uint8Array; readonly resolve: (at: { logIndex: number }) => void }[] = [];
@@ -53,11 +53,11 @@ class InstantLog implements ReplicationPort {
   }
 
   applied(): void {
-    // Nothing is held back here.
+    // There is no flow control.
   }
 
   snapshotNeeded(): void {
-    // The log is kept nowhere.
+    // The log is not stored.
   }
 
   status(): never {
@@ -67,7 +67,7 @@ class InstantLog implements ReplicationPort {
 
 const clock: Clock = { nowMs: () => Date.now(), monotonicMs: () => performance.now() };
 
-/** The control plane of a manager that leads, on one thread: replica, loops, dispatcher and channels; its log is no disk. */
+/** A leader's control plane on one thread, without a disk: replica, loops, dispatcher and channels. */
 export class BenchCore {
   readonly meter = new TurnMeter();
   readonly replica: Replica;
@@ -141,7 +141,7 @@ export class BenchCore {
     this.#channels.detach();
   }
 
-  /** As a user's request would. */
+  /** Runs an update as an API request would. */
   async change<T>(fn: (tx: WriteTx) => T): Promise<T> {
     this.meter.touch();
     const context = {

@@ -9,17 +9,17 @@ import { threadCpuMs } from './turn-meter.ts';
 
 export interface Step {
   readonly step: string;
-  /** Without what the steady state takes in the same time. */
+  /** Excludes the steady-state CPU time for the same duration. */
   readonly cpuMs: number;
   readonly wallMs: number;
   readonly sentBytes: number;
   readonly sentFrames: number;
-  /** Most processor time that one turn of the event loop took. */
+  /** The longest event loop iteration, in CPU time. */
   readonly longestTurnMs: number;
   readonly entries: number;
 }
 
-/** Looks again and again; looking costs the manager's thread nothing that grows. */
+/** Polls until a condition holds. The condition must be cheap, because it runs on the measured thread. */
 export async function until(isSo: () => boolean, what: string): Promise<void> {
   const endMs = performance.now() + 300_000;
   while (!isSo()) {
@@ -30,7 +30,7 @@ export async function until(isSo: () => boolean, what: string): Promise<void> {
   }
 }
 
-/** Tasks that run, by service and version of its spec, counted as they change. */
+/** Counts running tasks incrementally, by service and spec version. */
 class RunningCount {
   readonly #counts = new Map<string, number>();
 
@@ -57,12 +57,12 @@ class RunningCount {
   }
 }
 
-/** One manager with its agents, and what each step took. */
+/** One benchmark run: a manager, its agents, and the measurements of each step. */
 export class BenchRun {
   readonly core: BenchCore;
   readonly nodeIds: readonly string[];
   readonly steps: Step[] = [];
-  /** Processor time of the steady state per time on the clock. */
+  /** The steady-state CPU utilization. */
   steadyShare = 0;
   readonly #tally = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT * 4));
   readonly #fleet: Worker;
@@ -88,7 +88,7 @@ export class BenchRun {
     return this.#tally[TALLY.welcomed] ?? 0;
   }
 
-  /** The cluster and its nodes, before any of them has come. */
+  /** Creates the cluster and its nodes. No agent is connected yet. */
   async begin(): Promise<void> {
     const { core, nodeIds } = this;
     await core.change((tx) =>
@@ -153,7 +153,7 @@ export class BenchRun {
     return done;
   }
 
-  /** How many tasks of the version that a service wants now run. */
+  /** Returns the number of running tasks with the service's current spec version. */
   runningOf(serviceId: string): number {
     return this.#running.of(serviceId, this.core.view.get('service', serviceId)?.specVersion);
   }

@@ -8,10 +8,10 @@ export interface FleetData {
   readonly tally: Float64Array;
 }
 
-/** Places in the tally. */
+/** Indexes into the tally. */
 export const TALLY = { frames: 0, bytes: 1, welcomed: 2, reports: 3 } as const;
 
 export type FleetOrder =
   | { readonly op: 'connect' | 'lose'; readonly from: number; readonly to: number }
-  /** The program of a task that runs somewhere ends by itself. */
+  /** Makes one running task on the node exit. */
   | { readonly op: 'fail'; readonly node: number };

@@ -7,9 +7,9 @@ import { Receipts } from '../../transport/receipts.ts';
 import { TALLY, type FleetData, type FleetOrder } from './fleet-protocol.ts';
 import { PretendedAgent } from './pretended-agent.ts';
 
-/** A thread with many agents that have no containers, at the other end of the manager's channels. */
+/** A worker thread that runs many fake agents, connected to the manager's channels. */
 const { channels, nodeIds, tally } = workerData as FleetData;
-/** When an agent whose session was ended by the manager comes again. */
+/** The reconnect delay after the manager closes a session. */
 const RETURN_MS = 500;
 const byChannel = new Map<number, { readonly agent: PretendedAgent; readonly sent: Receipts }>();
 let lastChannel = 0;
@@ -23,7 +23,7 @@ const agents = nodeIds.map(
     new PretendedAgent(nodeId, {
       index,
       send: (channel, message) => {
-        // A copy of its own, as the Raft thread makes one: the encoder's buffer has 64 KiB, and all of it would go along.
+        // Copy the frame, as the Raft thread does. Otherwise the encoder's 64 KiB buffer would be transferred.
         const data = new Uint8Array(encodeCbor(message));
         channels.postMessage({ op: 'frame', id: channel, data } satisfies ChannelEvent, [data.buffer]);
       },
@@ -77,7 +77,7 @@ parentPort?.on('message', (order: FleetOrder) => {
     if (order.op === 'connect') {
       connect(agent);
     } else {
-      // Its host is off: nobody closes the connection.
+      // Simulates a power failure, which does not close the connection.
       agent.turnOff();
     }
   }

@@ -9,10 +9,10 @@ import {
   type ManagerMessage,
 } from '@skep/wire';
 
-/** What real agents need for a start of many at once, and for an end. */
+/** The start latency of a real agent with many concurrent starts, and its stop latency. */
 const START_MS = [100, 500] as const;
 const STOP_MS = 50;
-/** As the agents' reporter: what nobody waits for is held back a little. */
+/** Like the real status reporter, it delays reports that are not urgent. */
 const HOLD_MS = 40;
 
 const ASSIGNMENTS = Buffer.from(encodeCbor('assignments'));
@@ -26,7 +26,7 @@ export interface AgentOutside {
   readonly count: (what: 'welcomed' | 'reports') => void;
 }
 
-/** An agent without containers that speaks the session's protocol as the real one does, at the same pace. */
+/** An agent without containers. It follows the session protocol and timing of a real agent. */
 export class PretendedAgent {
   readonly nodeId: string;
   readonly address: string;
@@ -63,7 +63,7 @@ export class PretendedAgent {
     });
   }
 
-  /** Whether it was its session that ended. */
+  /** Handles a closed channel. Returns true if it was the current session. */
   lost(channel: number): boolean {
     if (channel !== this.#channel) {
       return false;
@@ -83,7 +83,7 @@ export class PretendedAgent {
     this.#tasks.clear();
   }
 
-  /** A program ends by itself. */
+  /** Fails one running task. */
   failOne(): void {
     const [running] = [...this.#tasks].filter(([, { state }]) => state === 'running');
     if (running !== undefined) {
@@ -101,7 +101,7 @@ export class PretendedAgent {
     const message = decodeCbor(frame) as ManagerMessage;
     switch (message.t) {
       case 'welcome':
-        // Real agents do not beat as one.
+        // Jitter, because real agents are not synchronized.
         setTimeout(() => {
           clearInterval(this.#heartbeat);
           if (this.#channel === channel) {
@@ -131,8 +131,8 @@ export class PretendedAgent {
   }
 
   /**
-   * Whether a frame tells only of other hosts. A real agent reads it as well, but here all of them share one thread: a
-   * thousand lists of a thousand hosts would keep it from its heartbeats.
+   * Whether a frame has no task assignments. Such frames are not decoded: all agents share one thread, and 1,000 lists
+   * of 1,000 peers would delay their heartbeats.
    */
   #isOfOthers(frame: Uint8Array): boolean {
     const bytes = Buffer.from(frame.buffer, frame.byteOffset, frame.byteLength);

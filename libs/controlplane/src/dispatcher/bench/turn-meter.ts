@@ -1,34 +1,31 @@
 import type { Timers } from '@skep/kernel';
 
-/** Processor time of this thread in milliseconds. */
+/** Returns the CPU time of this thread in milliseconds. */
 export function threadCpuMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;
 }
 
-/**
- * Measures how long this thread is held at a stretch: between two looks of the event loop at what has arrived. In processor time,
- * so that other work on the machine does not show.
- */
+/** Measures the longest event loop iteration. It uses CPU time, so other load on the machine has no effect. */
 export class TurnMeter {
   #turn = 0;
   #startMs = 0;
   #longestMs = 0;
 
-  /** Called at the beginning of whatever the event loop calls. */
+  /** Call this at the start of every event loop callback. */
   touch(): void {
     const { loopCount } = performance.nodeTiming.uvMetricsInfo;
     if (loopCount === this.#turn) {
       return;
     }
-    // Waiting takes no processor time, so the last turn took all that was used since it began.
+    // Idle time uses no CPU, so all CPU time since the last mark belongs to the previous iteration.
     const nowMs = threadCpuMs();
     this.#longestMs = Math.max(this.#longestMs, nowMs - this.#startMs);
     this.#turn = loopCount;
     this.#startMs = nowMs;
   }
 
-  /** The longest turn since the last call. */
+  /** Returns the longest iteration since the last call. */
   take(): number {
     this.touch();
     const longestMs = this.#longestMs;

@@ -12,7 +12,7 @@ export const NODES = ['n1', 'n2', 'n3'];
 const NETWORKS = ['ingress', 'net1', 'net2'];
 const STATES: TaskState[] = ['pending', 'assigned', 'running', 'shutdown', 'failed'];
 
-/** A small cluster in memory that remembers what changed since it was last asked. */
+/** A small in-memory cluster that records its changes. */
 export class MemoryCluster {
   readonly tasks = new Map<string, Task>();
   readonly services = new Map<string, Service>();
@@ -169,7 +169,7 @@ export class MemoryCluster {
           ],
         },
       },
-      // A task's spec never changes: this stands for another task.
+      // A task's spec is immutable, so a new version represents another task.
       specVersion: step.value,
       status: { state: STATES[step.value % STATES.length] ?? 'running', atMs: 0, message: '' },
       desiredState: step.value % 7 === 0 ? 'shutdown' : 'running',
