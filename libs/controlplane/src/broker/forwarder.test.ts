@@ -43,7 +43,7 @@ const REQUEST: ForwardedRequest = { method: 'POST', path: '/api/v1/configs', hea
 /** Flushes pending promise callbacks. */
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
-test('the leader is sent the id by which the log is watched, also when the caller gave none', async () => {
+test('generates a request ID if the caller has none, and sends it to the leader', async () => {
   const { forwarder, fates, sent, waits } = aForwarder();
   const outcome = expect(forwarder.forward(REQUEST)).rejects.toMatchObject({
     message:
@@ -58,7 +58,7 @@ test('the leader is sent the id by which the log is watched, also when the calle
   expect(waits.size).toBe(0);
 });
 
-test('an id of the caller is kept', async () => {
+test("preserves the caller's request ID", async () => {
   const { forwarder, fates, sent } = aForwarder();
   const outcome = expect(
     forwarder.forward({ ...REQUEST, headers: { 'x-request-id': 'r1' } }),
@@ -69,7 +69,7 @@ test('an id of the caller is kept', async () => {
   expect(sent[0]?.headers).toEqual({ 'x-request-id': 'r1' });
 });
 
-test('the log is not asked for ever', async () => {
+test('times out while waiting for the outcome of an in-doubt request', async () => {
   const { forwarder, waits } = aForwarder();
   const outcome = expect(forwarder.forward(REQUEST)).rejects.toMatchObject({
     code: 'unavailable',

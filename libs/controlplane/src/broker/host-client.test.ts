@@ -40,7 +40,7 @@ class SilentStream implements StreamChannel {
   }
 }
 
-test('a stream that opens when its asker has given up is closed', async () => {
+test('closes a stream that opens after the request has timed out', async () => {
   const stream = new SilentStream();
   let open: (channel: StreamChannel) => void = () => undefined;
   const client = new HostClient({
@@ -57,7 +57,7 @@ test('a stream that opens when its asker has given up is closed', async () => {
   expect(stream.isClosed).toBe(true);
 });
 
-test('a node that goes while nobody reads ends no more than its stream', async () => {
+test('fails only the stream when its node disconnects before it has a reader', async () => {
   const stream = new SilentStream();
   const client = new HostClient({ openStream: () => Promise.resolve(stream) });
   const content = await client.read('n1', { kind: 'readFile', volume: 'data', path: '/a', asTar: false });

@@ -8,7 +8,7 @@ import { LeaderStreams } from './leader-streams.ts';
 
 const LOGS = { kind: 'logs', follow: true, tail: -1, stdout: true, stderr: true } as const;
 
-test('whoever reads a large service costs a look at each task that changes, not at all of them', () => {
+test('following service logs scans the task list once, and then handles only changed tasks', () => {
   const cluster = new MiniCluster();
   cluster.addNode('n1');
   const serviceOf = (name: string): string =>

@@ -14,7 +14,7 @@ const log = fc.array(fc.nat(2), { minLength: 1, maxLength: 40 }).map((steps) => 
   });
 });
 
-test('each line is read once, wherever the reading breaks off', () => {
+test('delivers each line exactly once, wherever the stream is interrupted', () => {
   fc.assert(
     fc.property(
       log,

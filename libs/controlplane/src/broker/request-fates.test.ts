@@ -4,8 +4,8 @@ import { SwarmError } from '@skep/kernel';
 
 import { RequestFates } from './request-fates.ts';
 
-describe('RequestFates', () => {
-  test('an entry of a later term proves that what has left no entry was not made', async () => {
+describe('RequestOutcomes', () => {
+  test('reports a request without an entry as not applied once a later term begins', async () => {
     const fates = new RequestFates();
     const request = fates.watch('r1', 4);
     fates.applied({ requestId: 'r2' });
@@ -18,7 +18,7 @@ describe('RequestFates', () => {
     expect(await fate).toBe('notMade');
   });
 
-  test('an entry of the request proves that it was made, also when it comes before the question', async () => {
+  test('reports a request as applied even if its entry precedes the query', async () => {
     const fates = new RequestFates();
     const request = fates.watch('r1', 4);
     fates.applied({ requestId: 'r1' });
@@ -26,7 +26,7 @@ describe('RequestFates', () => {
     expect(await request.fate()).toBe('made');
   });
 
-  test('an entry that was refused when it was applied made nothing', async () => {
+  test('reports a request whose entry was rejected as not applied', async () => {
     const fates = new RequestFates();
     const request = fates.watch('r1', 4);
     fates.applied({ requestId: 'r1', error: new SwarmError('version_conflict', 'overtaken') });
@@ -34,7 +34,7 @@ describe('RequestFates', () => {
     expect(await request.fate()).toBe('notMade');
   });
 
-  test('a snapshot in the place of entries leaves it open', async () => {
+  test('reports an unknown outcome after a snapshot is restored', async () => {
     const fates = new RequestFates();
     const request = fates.watch('r1', 4);
     fates.restored();
@@ -42,7 +42,7 @@ describe('RequestFates', () => {
     expect(await request.fate()).toBe('unknown');
   });
 
-  test('ending the watch lets nobody wait', async () => {
+  test('resolves waiters with an unknown outcome when the watch ends', async () => {
     const fates = new RequestFates();
     const request = fates.watch('r1', 4);
     const fate = request.fate();

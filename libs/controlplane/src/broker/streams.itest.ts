@@ -99,7 +99,7 @@ describe('streams', () => {
     }
   });
 
-  test('the logs of a service take in tasks that appear later, and closing ends them on the agent', async () => {
+  test('service logs include tasks that start later, and closing the stream closes it on the agent', async () => {
     const { leader, follower } = await start();
     const stream = await follower.openStream({ ...logs, serviceId: 'service', follow: true });
     const { items } = collect(stream);
@@ -112,7 +112,7 @@ describe('streams', () => {
     await eventually('both streams are closed on the agent', () => agent.closedStreams.length === 2);
   });
 
-  test('a followed task ends its stream with its output, a followed service when it is removed', async () => {
+  test("followed task logs end with the task's output, and service logs when the service is removed", async () => {
     const { leader } = await start();
     await leader.update(context(), (tx) =>
       tx.create('task', { ...newTask('t3', ''), nodeId: agent.node.nodeId }),
@@ -126,7 +126,7 @@ describe('streams', () => {
     expect(await ofService.closed).toBe('end');
   });
 
-  test('a followed log and statistics go on when the host has been away, and repeat nothing', async () => {
+  test('followed logs and stats resume without duplicates after the node reconnects', async () => {
     const { leader, follower } = await start();
     const stats = collect(await leader.openStream({ kind: 'stats', serviceId: 'service', everyMs: 500 }));
     const logsOf = [
@@ -158,7 +158,7 @@ describe('streams', () => {
     expect(await closed).toContain('lost');
   });
 
-  test('stats are asked of the nodes that run the tasks', async () => {
+  test('stats are requested from the nodes that run the tasks', async () => {
     const { follower } = await start();
     const stream = await follower.openStream({ kind: 'stats', serviceId: 'service', everyMs: 500 });
     const { items } = collect(stream);

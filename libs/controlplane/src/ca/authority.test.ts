@@ -60,7 +60,7 @@ describe('issueNodeCertificate', () => {
     expect(issued.fingerprint).toBe(`sha256:${createHash('sha256').update(certificate.raw).digest('hex')}`);
   });
 
-  test('takes nothing but the key from the request: a worker cannot ask for the manager unit or names', async () => {
+  test('uses only the key of the CSR, so a worker cannot request the manager OU or SANs', async () => {
     const root = await createRootCa(NOW);
     const issued = await issueNodeCertificate(root, {
       ...request,
@@ -74,7 +74,7 @@ describe('issueNodeCertificate', () => {
     expect(certificate.keyUsage).toEqual(['1.3.6.1.5.5.7.3.2']);
   });
 
-  test('refuses a request that is not one', async () => {
+  test('rejects a malformed CSR', async () => {
     const root = await createRootCa(NOW);
     const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const csrPem = publicKey.export({ type: 'spki', format: 'pem' }).toString();
@@ -115,7 +115,7 @@ describe('an expired certificate', () => {
 describe('join tokens', () => {
   const bytes = (count: number): Uint8Array => randomBytes(count);
 
-  test('give the role of the token, and nothing to any other', async () => {
+  test('map a valid token to its role, and reject any other', async () => {
     const root = await createRootCa(NOW);
     const tokens = {
       worker: newJoinToken(root.certificatePem, bytes),

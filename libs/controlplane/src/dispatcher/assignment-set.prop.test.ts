@@ -42,7 +42,7 @@ function applyTo(known: Map<string, unknown>, changes: readonly AssignmentChange
   }
 }
 
-test('any series of increments, told to whom they concern, leaves a node with what a complete set would say', () => {
+test('incremental changes sent to the affected nodes converge on the complete assignment set', () => {
   fc.assert(
     fc.property(fc.array(fc.array(step, { minLength: 1, maxLength: 6 }), { maxLength: 12 }), (rounds) => {
       const cluster = new MemoryCluster();
@@ -98,7 +98,7 @@ test('a node gets secrets only of its own live tasks', () => {
 });
 
 test.each(['shutdown', 'remove'] as const)(
-  'a task wanted %s keeps its network until it has ended',
+  'a task with desired state %s keeps its network until it has ended',
   (desiredState) => {
     const cluster = new MemoryCluster();
     cluster.apply({ kind: 'network', index: 1, value: 1, isGone: false });
@@ -129,7 +129,7 @@ test.each(['shutdown', 'remove'] as const)(
   },
 );
 
-test('reports of a task itself are no news for its own node', () => {
+test("a task's status report is not sent back to its node", () => {
   const cluster = new MemoryCluster();
   cluster.apply({ kind: 'task', index: 1, value: 1, isGone: false });
   const set = new AssignmentSet('n2', SESSION_LEVEL);
@@ -146,7 +146,7 @@ test('reports of a task itself are no news for its own node', () => {
   expect(set.incremental(cluster.view, [{ kind: 'task', id: 'task1' }])).toEqual([]);
 });
 
-test('a container by itself brings its node onto the network, and is known to all others there', () => {
+test('a standalone container attaches its node to the network, and its endpoint is sent to all members', () => {
   const cluster = new MemoryCluster();
   cluster.apply({ kind: 'network', index: 1, value: 1, isGone: false });
   // value 2: on n3, running, on net1; the container is on n2, running, on net1.

@@ -24,7 +24,7 @@ function heardBy(...steps: Step[]): number {
     : [...audience.of(cluster, last.event, last.object.formerNetworkIds ?? [])].length;
 }
 
-describe('of a hundred nodes, ten of them on a network', () => {
+describe('with 100 nodes, 10 of them on a network', () => {
   // Value 31 of a task: assigned to n2, on all networks; 56: assigned to n3, on none.
   const onNetwork = { kind: 'task', index: 1, value: 31, isGone: false } as const;
   const alone = { kind: 'task', index: 1, value: 56, isGone: false } as const;
@@ -43,7 +43,7 @@ describe('of a hundred nodes, ten of them on a network', () => {
         { kind: 'node', index: 1, value: 2, isGone: false },
       ],
     ],
-  ] as const)('%s concerns %i', (_what, count, steps) => {
+  ] as const)('%s affects %i', (_what, count, steps) => {
     expect(heardBy(...steps)).toBe(count);
   });
 });

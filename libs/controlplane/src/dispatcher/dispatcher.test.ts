@@ -106,7 +106,7 @@ function connect(
 }
 
 describe('a node whose agent was restarted', () => {
-  test('is ready when its time runs out just as its new session is written', async () => {
+  test('stays ready if its grace period expires while its new session is being committed', async () => {
     const leader = new Leader();
     greet(leader);
     leader.pass(10_000);
@@ -115,7 +115,7 @@ describe('a node whose agent was restarted', () => {
     expect(leader.state).toBe('ready');
   });
 
-  test('is down when it has gone again before its session began', async () => {
+  test('is marked down if it disconnects again before its session starts', async () => {
     const leader = new Leader();
     greet(leader).isOpen = false;
     leader.pass(10_000);
@@ -158,7 +158,7 @@ test.each([
   // An older agent would reject a welcome message with an unknown field.
   [levelOf('resumableExec') - 1, undefined],
   [levelOf('resumableExec'), SESSION_LEVEL],
-])('an agent of level %i hears that its manager is of level %s', async (level, ofManager) => {
+])('an agent of level %i receives manager level %s in the welcome message', async (level, ofManager) => {
   const leader = new Leader();
   const told: ManagerMessage[] = [];
   greet(leader, level, told);

@@ -19,7 +19,7 @@ function watch(
 }
 
 describe('NodeLiveness', () => {
-  test('a node is silent when its grace is over, and told once', () => {
+  test('reports a node once when its grace period expires', () => {
     const liveness = new NodeLiveness();
     liveness.seen('n1', 0, 3_000);
     liveness.seen('n2', 0, 3_000);
@@ -27,7 +27,7 @@ describe('NodeLiveness', () => {
     expect(watch(liveness, 0, 10_000)).toEqual({ n1: 3_200, n2: 4_200 });
   });
 
-  test('one that is being upgraded has a minute, whatever its grace', () => {
+  test('allows at least a minute for a node that is being upgraded', () => {
     const liveness = new NodeLiveness();
     liveness.seen('n1', 0, 3_000);
     liveness.seen('n2', 0, 3_000);
@@ -39,7 +39,7 @@ describe('NodeLiveness', () => {
     });
   });
 
-  test('so has one whose agent said that it is restarted', () => {
+  test('allows a minute for an agent that announced its restart', () => {
     const liveness = new NodeLiveness();
     for (const nodeId of ['n1', 'n2']) {
       liveness.seen(nodeId, 0, 3_000);
@@ -48,7 +48,7 @@ describe('NodeLiveness', () => {
     expect(watch(liveness, 0, 70_000)).toEqual({ n1: 60_200, n2: 3_200 });
   });
 
-  test("time in which this process stood still is nobody's silence", () => {
+  test('does not count a stall of this process as silence', () => {
     const liveness = new NodeLiveness();
     liveness.seen('n1', 0, 3_000);
     expect(watch(liveness, 0, 2_000)).toEqual({});
@@ -56,7 +56,7 @@ describe('NodeLiveness', () => {
     expect(watch(liveness, 13_000, 14_000)).toEqual({ n1: 13_200 });
   });
 
-  test('when nobody is heard, not even the own host, the fault is here: for a minute nobody is judged', () => {
+  test('waits a minute when all nodes are silent, including the local agent', () => {
     const liveness = new NodeLiveness();
     for (const [index, nodeId] of ['own', 'n2', 'n3'].entries()) {
       liveness.seen(nodeId, index * 400, 3_000);
@@ -69,20 +69,20 @@ describe('NodeLiveness', () => {
     expect(watch(liveness, 22_200, 90_000, { own: 'own' })).toEqual({ own: 80_200, n2: 80_200 });
   });
 
-  test('a longer heartbeat gives time to sessions that began with a shorter one', () => {
+  test('applies a longer heartbeat period to existing sessions', () => {
     const liveness = new NodeLiveness();
     liveness.seen('n1', 0, 3_000);
     liveness.awaitReturn('n2', 0, 2_500);
     expect(watch(liveness, 0, 40_000, { graceMs: 30_000 })).toEqual({ n1: 30_200, n2: 2_600 });
   });
 
-  test('a manager without an agent on its host judges as ever', () => {
+  test('expires nodes normally on a manager without a local agent', () => {
     const liveness = new NodeLiveness();
     liveness.seen('n1', 0, 3_000);
     expect(watch(liveness, 0, 10_000, { own: 'own' })).toEqual({ n1: 3_200 });
   });
 
-  test('a new leader waits for the next node as long as nodes come back', () => {
+  test('extends the wait after a failover while nodes keep reconnecting', () => {
     const liveness = new NodeLiveness();
     const ids = Array.from({ length: 12 }, (_, i) => `n${String(i)}`);
     for (const id of ids) {
@@ -98,7 +98,7 @@ describe('NodeLiveness', () => {
     expect(silent).toEqual({ n11: 5_400 });
   });
 
-  test('but not for ever', () => {
+  test('limits the wait after a failover to 15 seconds', () => {
     const liveness = new NodeLiveness();
     liveness.awaitReturn('gone', 0, 2_000);
     const silent: Record<string, number> = {};

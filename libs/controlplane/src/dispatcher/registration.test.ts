@@ -45,7 +45,7 @@ class Race {
   }
 }
 
-test('a node is ready that comes back while it is being called down', () => {
+test('a node ends up ready if it registers while it is being marked down', () => {
   const race = new Race();
   expect(race.apply(race.down)).toBe(true);
   // The registration was planned on a ready node. After a conflict it is retried.
@@ -55,7 +55,7 @@ test('a node is ready that comes back while it is being called down', () => {
   expect(race.state).toBe('ready');
 });
 
-test('a node is ready that has come back before it could be called down', () => {
+test('a node stays ready if it registers before it is marked down', () => {
   const race = new Race();
   expect(race.apply(race.back)).toBe(true);
   expect(race.apply(race.down)).toBe(false);

@@ -6,7 +6,7 @@ const task = { id: 't1', nodeId: 'n1', serviceName: 'web', slot: 2 };
 const one = { nodeId: 'n1', node: 'worker-1' };
 const ended = { t: 'shellEnded', taskId: 't1', ownerName: 'user:ada', why: 'exit', exitCode: 3 } as const;
 
-test('the end of a shell names whose it was and how it ended', () => {
+test('records the owner of an exec session and how it ended', () => {
   expect(shellEndAudit(ended, { ...one, task })).toMatchObject({
     target: { name: 'web.2' },
     detail: 'exec session of user:ada ended: exit code 3',
@@ -14,12 +14,12 @@ test('the end of a shell names whose it was and how it ended', () => {
   expect(shellEndAudit({ ...ended, why: 'left' }, { ...one, task })?.detail).toMatch(/no client reconnected/);
 });
 
-test('a node says nothing of the tasks of others', () => {
+test("ignores a report about another node's task", () => {
   expect(shellEndAudit(ended, { nodeId: 'n2', node: 'worker-2', task })).toBeUndefined();
   expect(shellEndAudit(ended, { ...one, task: undefined })).toBeUndefined();
 });
 
-test('in a container that is of no task, the container and its node are named', () => {
+test('names the container and node for a standalone container', () => {
   const { taskId: _task, ...rest } = ended;
   expect(shellEndAudit({ ...rest, container: 'db' }, { ...one, task: undefined })).toEqual({
     action: 'container.execEnd',

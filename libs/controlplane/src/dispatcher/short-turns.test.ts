@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { ShortTurns } from './short-turns.ts';
 
-test('a flood is taken in turns of a few jobs, in order; a single one at once', () => {
+test('runs a burst in order across time slices, and a single job immediately', () => {
   const clock = new ManualClock();
   const next: (() => void)[] = [];
   const turns = new ShortTurns({

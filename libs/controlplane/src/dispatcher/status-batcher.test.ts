@@ -57,10 +57,10 @@ test.each([
   ['one after another, with time between them: each at once', [0, 100, 200], [1, 1, 1]],
   ['many within a moment: the first few at once, the others together', [0, 10, 20, 30, 40, 50], [1, 1, 1, 3]],
   ['all at the same time: together', [0, 0, 0], [3]],
-])('reports that come %s', async (_how, comeAtMs, commits) => {
+])('reports that arrive %s', async (_how, comeAtMs, commits) => {
   expect(await commitsOf(comeAtMs)).toEqual(commits);
 });
 
-test('what is enough for a commit by itself does not wait for more', async () => {
+test('commits a full batch without waiting', async () => {
   expect(await commitsOf([0, 10, 11, 12], 400)).toEqual([400, 400, 400, 400]);
 });

@@ -16,7 +16,7 @@ function listOf(nodes: readonly Node[]): PeerList {
   return peerList(new SharedChanges(), () => nodes)();
 }
 
-test('what came after the shared list is known beside it, until another list is shared', () => {
+test('overlays later changes on the shared list until it is replaced', () => {
   const peers = new ToldPeers('n0');
   const nodes = Array.from({ length: 40 }, (_, index) => nodeOf(index));
   peers.share(listOf(nodes));
@@ -32,7 +32,7 @@ test('what came after the shared list is known beside it, until another list is 
   expect([peers.get('n1'), peers.isFarFromShared]).toEqual([before, false]);
 });
 
-test('a node is not told that it is gone itself, and hears of none that never had an address', () => {
+test('never removes the node itself, and omits nodes without an address', () => {
   const list = listOf([nodeOf(0), nodeOf(1, '')]);
   expect(list.changes.map(({ id }) => id)).toEqual(['n0']);
   const peers = new ToldPeers('n0');

@@ -28,7 +28,7 @@ function report(host: HostMetrics, tasks: Readonly<Record<string, TaskMetrics>> 
   };
 }
 
-test('growth is taken by the clock of the node, from the second report on', () => {
+test("computes rates from the node's clock, starting with the second report", () => {
   book.take('n1', report({ atSeconds: 100, sentBytesTotal: 5 }, { a: { cpuSecondsTotal: 10, pids: 3 } }));
   expect(book.task('n1', 'a')).toEqual({
     atMs: nowMs,
@@ -50,7 +50,7 @@ test('growth is taken by the clock of the node, from the second report on', () =
   expect(book.node('n1')?.perSecond).toEqual({ sentBytesTotal: 2 });
 });
 
-test('what began anew has no growth yet', () => {
+test('reports no rate after a counter reset', () => {
   book.take('n1', report({ atSeconds: 100, sentBytesTotal: 500 }));
   book.take('n1', report({ atSeconds: 110, sentBytesTotal: 1 }));
   expect(book.node('n1')).toMatchObject({ figures: { sentBytesTotal: 1 }, perSecond: {} });
@@ -58,7 +58,7 @@ test('what began anew has no growth yet', () => {
   expect(book.node('n1')?.perSecond).toEqual({});
 });
 
-test('after three paces without a report nothing is known, nor of tasks that were not told of', () => {
+test('returns nothing after three missed intervals, or for an unreported task', () => {
   book.take('n1', report({ atSeconds: 1 }, { a: { pids: 1 } }));
   nowMs += 30_000;
   expect(book.task('n1', 'a')).toBeDefined();
@@ -68,7 +68,7 @@ test('after three paces without a report nothing is known, nor of tasks that wer
   expect([book.node('n1'), book.task('n1', 'a')]).toEqual([undefined, undefined]);
 });
 
-test('the pace slows down with the tasks of the node and of the cluster', () => {
+test('increases the reporting interval with the task count of the node and the cluster', () => {
   const many = (count: number): Readonly<Record<string, TaskMetrics>> =>
     Object.fromEntries(Array.from({ length: count }, (_, index) => [String(index), {}]));
   expect(book.take('small', report({}, many(100)))).toBe(10_000);

@@ -17,30 +17,30 @@ afterEach(async () => {
   cluster = undefined;
 });
 
-describe('who has left the common state', () => {
+describe('findDiverged', () => {
   const of = (digests: Readonly<Record<string, string>>, votersCount: number, isLast = false) =>
     judge({ leaderId: 'L', byNode: new Map(Object.entries(digests)), votersCount, isLast });
 
-  test('nobody while all agree', () => {
+  test('finds no divergence while all digests match', () => {
     expect(of({ L: '1.x', a: '1.x', b: '1.x' }, 3)).toBeUndefined();
   });
 
-  test('who differs from the majority, the leader too', () => {
+  test('finds the manager that differs from the majority, even the leader', () => {
     expect(of({ L: '1.x', a: '1.x', b: '1.y' }, 3)).toEqual({ digest: '1.x', diverged: ['b'] });
     expect(of({ L: '1.x', a: '1.y', b: '1.y' }, 3)).toEqual({ digest: '1.y', diverged: ['L'] });
   });
 
-  test('it is too early while a majority may still come about', () => {
+  test('waits while a majority is still possible', () => {
     expect(of({ L: '1.x', a: '1.y' }, 3)).toBeUndefined();
     expect(of({ L: '1.x', a: '1.y' }, 3, true)).toEqual({ digest: '1.x', diverged: ['a'] });
   });
 
-  test('a manager of another version is not judged', () => {
+  test('ignores a manager with another digest version', () => {
     expect(of({ L: '1.x', a: '1.x', b: '2.z' }, 3)).toBeUndefined();
     expect(of({ L: '2.z', a: '1.x', b: '1.y' }, 3)).toBeUndefined();
   });
 
-  test('of two, the one that does not lead', () => {
+  test("prefers the leader's digest when there are two managers", () => {
     expect(of({ L: '1.x', a: '1.y' }, 2)).toEqual({ digest: '1.x', diverged: ['a'] });
   });
 });
@@ -73,7 +73,7 @@ function tryAddConfig(manager: ControlPlane, id: string): Promise<unknown> {
   });
 }
 
-test('a manager whose state differs stops, keeps the evidence, and does not start again', async () => {
+test('a diverged manager stops, saves diagnostics, and does not restart', async () => {
   const stores: Store[] = [];
   const victim: { store?: Store } = {};
   const { apply } = Store.prototype;

@@ -284,7 +284,7 @@ describe('prune', () => {
     expect(storedBytes()).toBeLessThan(2_000);
   });
 
-  test('deletes nothing without confirmation, and nothing that is newer or not its own', async () => {
+  test('deletes nothing without confirmation, and never newer or foreign files', async () => {
     const fixture = withStoredFiles('format-2.json');
     const { storage, archive } = fixture;
     const foreign = [backupOf(1), `skep-c2-volume~data~${'0'.repeat(24)}.pack`];

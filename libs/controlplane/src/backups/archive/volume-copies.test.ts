@@ -31,6 +31,6 @@ test.each([
       ['i', true],
     ],
   ],
-])('%j in pieces of 4', async (chunks, wanted) => {
+])('splits %j into pieces of 4 bytes', async (chunks, wanted) => {
   expect(await cut(chunks, 4)).toEqual(wanted);
 });
