@@ -1,6 +1,6 @@
 // Components that the simulator assembles on a simulated clock, network and disk.
 export { Dispatcher } from './dispatcher/dispatcher.ts';
-export { wantedRole } from './dispatcher/registration.ts';
+export { effectiveRole } from './dispatcher/registration.ts';
 export { GroupAdmin } from './driver/group-admin.ts';
 export { PendingProposals } from './driver/pending-proposals.ts';
 export type { CommittedBatch, MembershipRequest, RaftStatus } from './driver/raft-handle.ts';

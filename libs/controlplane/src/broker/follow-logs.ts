@@ -3,7 +3,7 @@ import { compareTaskStates, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import type { StreamChannel, StreamRequest } from '../stream-api.ts';
-import { LogBookmark } from './log-bookmark.ts';
+import { LogCursor } from './log-bookmark.ts';
 import { MergedStream } from './merged-stream.ts';
 import type { LeaderStreamPorts } from './stream-ports.ts';
 
@@ -31,20 +31,20 @@ export function readLogs(
   request: LogRequest,
   selection: LogSelection,
 ): StreamChannel {
-  const reading = new LogReading(ports, request, selection);
-  reading.begin();
-  return reading.merged;
+  const reader = new LogReader(ports, request, selection);
+  reader.begin();
+  return reader.merged;
 }
 
-class LogReading {
+class LogReader {
   readonly merged: MergedStream;
   readonly #ports: LeaderStreamPorts;
   readonly #request: LogRequest;
   readonly #selection: LogSelection;
   /** By task ID. */
-  readonly #bookmarks = new Map<string, LogBookmark>();
+  readonly #cursors = new Map<string, LogCursor>();
   /** Tasks whose stream is reopened when their node reconnects. */
-  readonly #away = new Set<string>();
+  readonly #disconnected = new Set<string>();
   #stops: (() => void)[] = [];
 
   constructor(ports: LeaderStreamPorts, request: LogRequest, selection: LogSelection) {
@@ -66,17 +66,17 @@ class LogReading {
       this.#ports.onApplied(({ events }) => {
         const covered = events.filter((event) => this.#selection.covers(event));
         if (covered.length > 0) {
-          this.#follow(covered);
+          this.#onEvents(covered);
         }
       }),
       this.#ports.onSession((nodeId) => {
-        this.#goOn(nodeId);
+        this.#resumeNode(nodeId);
       }),
     ];
     this.#tasks().forEach((task) => {
       this.#read(task);
     });
-    this.#judgeEnd();
+    this.#updateEndCondition();
   }
 
   #tasks(): Task[] {
@@ -84,59 +84,59 @@ class LogReading {
   }
 
   /** Examines only the changed tasks, because a service may have thousands of tasks and many readers. */
-  #follow(events: readonly StoreEvent[]): void {
+  #onEvents(events: readonly StoreEvent[]): void {
     for (const event of events) {
       if (event.kind === 'task' && event.new !== undefined) {
         this.#read(event.new);
       } else if (event.kind === 'task') {
-        this.#away.delete(event.id);
+        this.#disconnected.delete(event.id);
       }
     }
-    this.#judgeEnd();
+    this.#updateEndCondition();
   }
 
   #read(task: Task): void {
-    if (!this.#bookmarks.has(task.id) && hasContainer(task)) {
+    if (!this.#cursors.has(task.id) && hasContainer(task)) {
       this.#open(task);
     }
   }
 
-  #judgeEnd(): void {
+  #updateEndCondition(): void {
     const isComplete = this.#ports.view((tx) => this.#selection.isComplete(tx));
-    this.merged.endsWithSources = !this.#request.follow || (isComplete && this.#away.size === 0);
+    this.merged.endsWithSources = !this.#request.follow || (isComplete && this.#disconnected.size === 0);
   }
 
   /** Reopens the streams of a node that has reconnected. */
-  #goOn(nodeId: string): void {
-    for (const task of this.#away.size === 0 ? [] : this.#tasks()) {
-      if (task.nodeId === nodeId && this.#away.delete(task.id)) {
+  #resumeNode(nodeId: string): void {
+    for (const task of this.#disconnected.size === 0 ? [] : this.#tasks()) {
+      if (task.nodeId === nodeId && this.#disconnected.delete(task.id)) {
         this.#open(task);
       }
     }
-    this.#judgeEnd();
+    this.#updateEndCondition();
   }
 
   #open(task: Task): void {
-    const bookmark = this.#bookmarks.get(task.id) ?? new LogBookmark();
-    this.#bookmarks.set(task.id, bookmark);
+    const cursor = this.#cursors.get(task.id) ?? new LogCursor();
+    this.#cursors.set(task.id, cursor);
     const nodeId = task.nodeId ?? '';
     try {
-      const stream = this.#ports.openOnNode(nodeId, this.#openingOf(task.id, bookmark));
-      bookmark.beginAgain();
+      const stream = this.#ports.openOnNode(nodeId, this.#openRequest(task.id, cursor));
+      cursor.beginAgain();
       this.merged.add({
         stream,
         nodeId,
         taskId: task.id,
-        fresh: (lines) => bookmark.take(lines),
+        fresh: (lines) => cursor.take(lines),
         onLost: () => {
-          this.#lost(task.id);
+          this.#onLost(task.id);
         },
       });
     } catch (error) {
       if (!isSwarmError(error)) {
         throw error;
       }
-      this.#lost(task.id);
+      this.#onLost(task.id);
       this.merged.notice({
         type: 'notice',
         taskId: task.id,
@@ -147,9 +147,9 @@ class LogReading {
     }
   }
 
-  #openingOf(
+  #openRequest(
     taskId: string,
-    { sinceMs: readMs }: LogBookmark,
+    { sinceMs: readMs }: LogCursor,
   ): Parameters<LeaderStreamPorts['openOnNode']>[1] {
     const { follow, tail, sinceMs = readMs, untilMs, stdout, stderr } = this.#request;
     return defined({
@@ -164,9 +164,9 @@ class LogReading {
     });
   }
 
-  #lost(taskId: string): void {
+  #onLost(taskId: string): void {
     if (this.#request.follow) {
-      this.#away.add(taskId);
+      this.#disconnected.add(taskId);
       this.merged.endsWithSources = false;
     }
   }

@@ -95,14 +95,17 @@ export class FollowerServer {
         this.#ports.digest(nodeId, message.logIndex, message.digest);
         return;
       case 'request':
-        void this.#answer(message, nodeId).then((answer) => {
-          channel.send(encodeFrame(answer));
+        void this.#respond(message, nodeId).then((response) => {
+          channel.send(encodeFrame(response));
         });
         return;
     }
   }
 
-  async #answer(message: Extract<FollowerMessage, { t: 'request' }>, nodeId: string): Promise<LeaderMessage> {
+  async #respond(
+    message: Extract<FollowerMessage, { t: 'request' }>,
+    nodeId: string,
+  ): Promise<LeaderMessage> {
     const { id, term } = message;
     const requestId = message.headers['x-request-id'];
     try {
@@ -117,11 +120,17 @@ export class FollowerServer {
       if (handler === undefined) {
         throw new SwarmError('unavailable', "the leader's API is still starting; try again");
       }
-      const answer: ForwardedResponse = await handler(toRequest(message), nodeId);
-      if (answer.body.byteLength > FORWARD_BODY_BYTES_MAX) {
+      const response: ForwardedResponse = await handler(toRequest(message), nodeId);
+      if (response.body.byteLength > FORWARD_BODY_BYTES_MAX) {
         throw new SwarmError('too_large', 'the response exceeds 10 MiB; request less data');
       }
-      return { t: 'answer', id, status: answer.status, headers: { ...answer.headers }, body: answer.body };
+      return {
+        t: 'answer',
+        id,
+        status: response.status,
+        headers: { ...response.headers },
+        body: response.body,
+      };
     } catch (error) {
       return { t: 'error', id, error: toWireError(error) };
     } finally {

@@ -3,21 +3,21 @@ import { expect, test } from 'vitest';
 import { SwarmError } from '@skep/kernel';
 
 import type { ForwardedRequest } from '../control-plane-api.ts';
-import { FATE_WAIT_MS, Forwarder } from './forwarder.ts';
-import { RequestFates } from './request-fates.ts';
+import { OUTCOME_TIMEOUT_MS, Forwarder } from './forwarder.ts';
+import { RequestOutcomes } from './request-fates.ts';
 
 const LOST = new SwarmError('unavailable', 'the leader changed', { details: { isSent: true } });
 
 /**
  * Returns a forwarder that loses the leader right after sending a request. Its timers fire only when a test calls them.
  */
-function aForwarder(): {
+function newForwarder(): {
   readonly forwarder: Forwarder;
-  readonly fates: RequestFates;
+  readonly fates: RequestOutcomes;
   readonly sent: ForwardedRequest[];
   readonly waits: Map<number, () => void>;
 } {
-  const fates = new RequestFates();
+  const fates = new RequestOutcomes();
   const sent: ForwardedRequest[] = [];
   const waits = new Map<number, () => void>();
   const link = {
@@ -44,7 +44,7 @@ const REQUEST: ForwardedRequest = { method: 'POST', path: '/api/v1/configs', hea
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 test('generates a request ID if the caller has none, and sends it to the leader', async () => {
-  const { forwarder, fates, sent, waits } = aForwarder();
+  const { forwarder, fates, sent, waits } = newForwarder();
   const outcome = expect(forwarder.forward(REQUEST)).rejects.toMatchObject({
     message:
       'lost the connection to the leader before it responded; the change was applied at least in part, so check the current state before retrying',
@@ -59,7 +59,7 @@ test('generates a request ID if the caller has none, and sends it to the leader'
 });
 
 test("preserves the caller's request ID", async () => {
-  const { forwarder, fates, sent } = aForwarder();
+  const { forwarder, fates, sent } = newForwarder();
   const outcome = expect(
     forwarder.forward({ ...REQUEST, headers: { 'x-request-id': 'r1' } }),
   ).rejects.toMatchObject({ details: { isSent: false } });
@@ -70,7 +70,7 @@ test("preserves the caller's request ID", async () => {
 });
 
 test('times out while waiting for the outcome of an in-doubt request', async () => {
-  const { forwarder, waits } = aForwarder();
+  const { forwarder, waits } = newForwarder();
   const outcome = expect(forwarder.forward(REQUEST)).rejects.toMatchObject({
     code: 'unavailable',
     message:
@@ -78,6 +78,6 @@ test('times out while waiting for the outcome of an in-doubt request', async () 
     details: {},
   });
   await settled();
-  waits.get(FATE_WAIT_MS)?.();
+  waits.get(OUTCOME_TIMEOUT_MS)?.();
   await outcome;
 });

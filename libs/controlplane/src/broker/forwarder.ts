@@ -3,14 +3,14 @@ import { SwarmError, isSwarmError, type Timers } from '@skep/kernel';
 
 import type { ForwardedResponse, ForwardedRequest } from '../control-plane-api.ts';
 import type { LeaderLink } from './leader-link.ts';
-import type { RequestFate, RequestFates, WatchedRequest } from './request-fates.ts';
+import type { RequestOutcome, RequestOutcomes, WatchedRequest } from './request-fates.ts';
 
 /** How long to wait for the outcome of an in-doubt request. Without a quorum it would never be known. */
-export const FATE_WAIT_MS = 5000;
+export const OUTCOME_TIMEOUT_MS = 5000;
 
 export interface ForwarderPorts {
   readonly link: Pick<LeaderLink, 'forward'>;
-  readonly fates: RequestFates;
+  readonly fates: RequestOutcomes;
   /** The current Raft term. */
   term(): number;
   newId(): string;
@@ -40,7 +40,7 @@ export class Forwarder {
       return await this.#ports.link.forward(sent, term);
     } catch (error) {
       if (isSwarmError(error, 'unavailable') && error.details['isSent'] === true) {
-        throw lostAnswerError(await this.#fateOf(watched), error);
+        throw inDoubtError(await this.#awaitOutcome(watched), error);
       }
       throw error;
     } finally {
@@ -48,8 +48,8 @@ export class Forwarder {
     }
   }
 
-  async #fateOf(watched: WatchedRequest): Promise<RequestFate> {
-    const cancel = this.#timers.after(FATE_WAIT_MS, () => {
+  async #awaitOutcome(watched: WatchedRequest): Promise<RequestOutcome> {
+    const cancel = this.#timers.after(OUTCOME_TIMEOUT_MS, () => {
       watched.end();
     });
     try {
@@ -61,8 +61,8 @@ export class Forwarder {
 }
 
 /** Returns the error for an in-doubt request. `details.isSent` is false if a retry is safe. */
-function lostAnswerError(fate: RequestFate, cause: SwarmError): SwarmError {
-  switch (fate) {
+function inDoubtError(outcome: RequestOutcome, cause: SwarmError): SwarmError {
+  switch (outcome) {
     case 'notMade':
       return new SwarmError(
         'unavailable',

@@ -13,7 +13,7 @@ import type { StreamChannel, StreamRequest } from '../stream-api.ts';
 import { asToldBy, readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
 
 /** The maximum size of a node's response, such as a container list. */
-const ANSWER_BYTES_MAX = 32 * 1024 * 1024;
+const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
 
 interface Streams {
   openStream(request: StreamRequest): Promise<StreamChannel>;
@@ -38,31 +38,31 @@ export class HostClient {
     question: Q,
     timeoutMs: number,
   ): Promise<HostResponse<Q['ask']>> {
-    const late = new SwarmError(
+    const timeoutError = new SwarmError(
       'deadline_exceeded',
       `no response within ${String(Math.round(timeoutMs / 1000))} seconds`,
     );
-    let answer: Readable | undefined;
+    let response: Readable | undefined;
     const given = { isUp: false };
     let timer: NodeJS.Timeout | undefined;
     const timeout = new Promise<never>((_resolve, reject) => {
       timer = setTimeout(() => {
         given.isUp = true;
-        reject(late);
-        answer?.destroy(late);
+        reject(timeoutError);
+        response?.destroy(timeoutError);
       }, timeoutMs);
     });
-    const whole = (async () => {
-      answer = await this.read(nodeId, { kind: 'host', question });
+    const body = (async () => {
+      response = await this.read(nodeId, { kind: 'host', question });
       if (given.isUp) {
-        answer.destroy();
-        throw late;
+        response.destroy();
+        throw timeoutError;
       }
       const chunks: Buffer[] = [];
       let bytes = 0;
-      for await (const chunk of answer as AsyncIterable<Buffer>) {
+      for await (const chunk of response as AsyncIterable<Buffer>) {
         bytes += chunk.byteLength;
-        if (bytes > ANSWER_BYTES_MAX) {
+        if (bytes > RESPONSE_BYTES_MAX) {
           throw new SwarmError('too_large', "the node's response is too large");
         }
         chunks.push(chunk);
@@ -70,10 +70,10 @@ export class HostClient {
       return Buffer.concat(chunks).toString();
     })();
     try {
-      return toAnswer(question, await Promise.race([whole, timeout]));
+      return parseResponse(question, await Promise.race([body, timeout]));
     } finally {
       clearTimeout(timer);
-      whole.catch(() => undefined);
+      body.catch(() => undefined);
     }
   }
 
@@ -141,7 +141,7 @@ function pipeOf(channel: StreamChannel): BytePipe {
   };
 }
 
-function toAnswer<Q extends HostRequest>(question: Q, text: string): HostResponse<Q['ask']> {
+function parseResponse<Q extends HostRequest>(question: Q, text: string): HostResponse<Q['ask']> {
   let value: unknown;
   try {
     value = JSON.parse(text);

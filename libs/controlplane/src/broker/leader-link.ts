@@ -26,7 +26,7 @@ export interface LeaderLinkPorts {
 }
 
 interface PendingRequest {
-  readonly resolve: (answer: ForwardedResponse) => void;
+  readonly resolve: (response: ForwardedResponse) => void;
   readonly reject: (error: SwarmError) => void;
   readonly timer: NodeJS.Timeout;
 }
@@ -53,7 +53,7 @@ export class LeaderLink {
   /** Called after an address change. Reconnects, because the connection from the old address is dead. */
   setApiUrl(apiUrl: string | undefined): void {
     this.#apiUrl = apiUrl;
-    this.#drop('the address of this manager changed');
+    this.#disconnect('the address of this manager changed');
     if (this.#leader !== undefined) {
       this.#connectInBackground();
     }
@@ -65,7 +65,7 @@ export class LeaderLink {
       return;
     }
     this.#leader = leader;
-    this.#drop('the leader changed');
+    this.#disconnect('the leader changed');
     if (leader !== undefined) {
       this.#connectInBackground();
     }
@@ -124,10 +124,10 @@ export class LeaderLink {
   stop(): void {
     this.#isStopped = true;
     this.#leader = undefined;
-    this.#drop('this manager is stopping');
+    this.#disconnect('this manager is stopping');
   }
 
-  #drop(reason: string): void {
+  #disconnect(reason: string): void {
     clearTimeout(this.#retry);
     const channel = this.#channel;
     this.#channel = undefined;
@@ -186,7 +186,7 @@ export class LeaderLink {
     });
     channel.onClose(() => {
       if (this.#channel === channel) {
-        this.#drop('the connection to the leader was lost');
+        this.#disconnect('the connection to the leader was lost');
         this.#retry = setTimeout(() => {
           if (this.#leader !== undefined) {
             this.#connectInBackground();

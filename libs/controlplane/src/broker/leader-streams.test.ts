@@ -20,12 +20,12 @@ test('following service logs scans the task list once, and then handles only cha
   const tx = cluster.store.view();
   const { calls } = vi.spyOn(tx, 'tasksByService').mock;
   /** The number of scans over all tasks of a service. */
-  let looks = 0;
+  let scans = 0;
   const streams = new LeaderStreams({
     view: (fn) => {
       const before = calls.length;
       const value = fn(tx);
-      looks += calls.length - before;
+      scans += calls.length - before;
       return value;
     },
     openOnNode: (_nodeId, open) => {
@@ -40,12 +40,12 @@ test('following service logs scans the task list once, and then handles only cha
     onSession: () => () => undefined,
   });
   streams.open({ ...LOGS, serviceId });
-  expect([opened.length, looks]).toEqual([10, 1]);
+  expect([opened.length, scans]).toEqual([10, 1]);
 
   const other = serviceOf('other');
   cluster.until(() => cluster.running(other).length === 10);
   const [task] = cluster.running(serviceId);
   cluster.run((tx) => tx.setTaskStatus(task?.id ?? '', { state: 'failed', atMs: 1, message: '' }));
   cluster.until(() => cluster.running(serviceId).length === 10);
-  expect([opened.length, looks]).toEqual([11, 1]);
+  expect([opened.length, scans]).toEqual([11, 1]);
 });

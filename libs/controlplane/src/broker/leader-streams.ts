@@ -125,15 +125,15 @@ export class LeaderStreams {
         stopWatching();
       },
     });
-    const follow = (): void => {
-      const wanted = this.#statsTasks(request);
+    const syncSources = (): void => {
+      const desired = this.#statsTasks(request);
       for (const [nodeId, { source, tasks }] of sources) {
-        if (wanted.get(nodeId)?.join() !== tasks) {
+        if (desired.get(nodeId)?.join() !== tasks) {
           sources.delete(nodeId);
           merged.remove(source);
         }
       }
-      for (const [nodeId, taskIds] of wanted) {
+      for (const [nodeId, taskIds] of desired) {
         if (!sources.has(nodeId)) {
           try {
             const stream = this.#ports.openOnNode(nodeId, {
@@ -152,17 +152,17 @@ export class LeaderStreams {
         }
       }
     };
-    follow();
+    syncSources();
     const stops = [
       this.#ports.onApplied((applied) => {
         if (applied.events.some((event) => event.kind === 'node' || isStartOrEnd(request, event))) {
-          follow();
+          syncSources();
         }
       }),
       this.#ports.onSession((nodeId) => {
         // The node's streams ended with its previous session.
         sources.delete(nodeId);
-        follow();
+        syncSources();
       }),
     ];
     stopWatching = () => {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import type { LogLine } from '@skep/wire';
 
-import { LogBookmark } from './log-bookmark.ts';
+import { LogCursor } from './log-bookmark.ts';
 
 /** A log in which several lines may share a timestamp, as the lines of one write do. */
 const log = fc.array(fc.nat(2), { minLength: 1, maxLength: 40 }).map((steps) => {
@@ -21,14 +21,14 @@ test('delivers each line exactly once, wherever the stream is interrupted', () =
       fc.array(fc.nat(40), { maxLength: 5 }),
       fc.integer({ min: 1, max: 7 }),
       (lines, breaks, size) => {
-        const bookmark = new LogBookmark();
+        const cursor = new LogCursor();
         const read: LogLine[] = [];
         for (const end of [...breaks.sort((a, b) => a - b), lines.length]) {
-          const { sinceMs = 0 } = bookmark;
-          bookmark.beginAgain();
+          const { sinceMs = 0 } = cursor;
+          cursor.beginAgain();
           const sent = lines.slice(0, end).filter(({ tsNs }) => Math.floor(Number(tsNs) / 1e6) >= sinceMs);
           for (let at = 0; at < sent.length; at += size) {
-            read.push(...bookmark.take(sent.slice(at, at + size)));
+            read.push(...cursor.take(sent.slice(at, at + size)));
           }
         }
         expect(read.map(({ text }) => text)).toEqual(lines.map(({ text }) => text));

@@ -3,7 +3,7 @@ import type { LogLine } from '@skep/wire';
 const NS_PER_MS = 1_000_000n;
 
 /** The read position in a task's log. After a reconnect it drops duplicates without losing new lines. */
-export class LogBookmark {
+export class LogCursor {
   #lastNs = -1n;
   /** The number of lines read with that timestamp. A program may write several at once. */
   #countAtLast = 0;

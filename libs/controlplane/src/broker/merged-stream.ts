@@ -94,15 +94,15 @@ export class MergedStream implements StreamChannel {
 
   onClose(callback: (error?: SwarmError) => void): void {
     this.#onClose = callback;
-    this.#tellClosed();
+    this.#notifyClosed();
   }
 
   send(input: StreamInput): boolean {
-    let isTaken = true;
+    let isWritable = true;
     for (const { stream } of this.#sources) {
-      isTaken = stream.send(toPart(input)) && isTaken;
+      isWritable = stream.send(toPart(input)) && isWritable;
     }
-    return isTaken;
+    return isWritable;
   }
 
   onDrain(callback: () => void): void {
@@ -163,10 +163,10 @@ export class MergedStream implements StreamChannel {
     });
     this.#sources.clear();
     this.#onEnd();
-    this.#tellClosed();
+    this.#notifyClosed();
   }
 
-  #tellClosed(): void {
+  #notifyClosed(): void {
     if (!this.#isOpen) {
       const onClose = this.#onClose;
       this.#onClose = undefined;

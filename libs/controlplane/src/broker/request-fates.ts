@@ -1,20 +1,20 @@
 import type { AppliedEntry } from '@skep/store';
 
 /** `made`: applied at least in part. `notMade`: certainly not applied. */
-export type RequestFate = 'made' | 'notMade' | 'unknown';
+export type RequestOutcome = 'made' | 'notMade' | 'unknown';
 
 interface Watched {
   readonly requestId: string;
   /** The term in which the request was sent. The leader executes it only in this term. */
   readonly term: number;
-  fate: RequestFate | undefined;
-  resolve: ((fate: RequestFate) => void) | undefined;
+  fate: RequestOutcome | undefined;
+  resolve: ((outcome: RequestOutcome) => void) | undefined;
 }
 
 /** A request that is tracked from before it is sent. */
 export interface WatchedRequest {
   /** Resolves when the Raft log determines the outcome. */
-  fate(): Promise<RequestFate>;
+  fate(): Promise<RequestOutcome>;
   end(): void;
 }
 
@@ -22,7 +22,7 @@ export interface WatchedRequest {
  * Resolves in-doubt requests, whose leader was lost before it responded. Once an entry of a later term is applied, no
  * entry of the lost leader's term can follow. A request without an entry by then was not applied.
  */
-export class RequestFates {
+export class RequestOutcomes {
   readonly #watched = new Set<Watched>();
 
   watch(requestId: string, term: number): WatchedRequest {
@@ -69,7 +69,7 @@ export class RequestFates {
 }
 
 /** The first outcome wins. */
-function settle(watched: Watched, fate: RequestFate): void {
-  watched.fate ??= fate;
+function settle(watched: Watched, outcome: RequestOutcome): void {
+  watched.fate ??= outcome;
   watched.resolve?.(watched.fate);
 }

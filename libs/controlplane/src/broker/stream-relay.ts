@@ -14,7 +14,8 @@ const TERMINAL_BACKLOG_BYTES = 16 * 1024 * 1024;
 /** How long a slow follower may take to read the end of a stream. Followers before 0.3.0 never close a stream themselves. */
 const LINGER_MS = 3600_000;
 
-const say = (channel: Channel, message: StreamServerMessage): boolean => channel.send(encodeFrame(message));
+const sendMessage = (channel: Channel, message: StreamServerMessage): boolean =>
+  channel.send(encodeFrame(message));
 
 function wireError(error: unknown): StreamServerMessage {
   return { t: 'error', error: toWireError(error) };
@@ -23,7 +24,7 @@ function wireError(error: unknown): StreamServerMessage {
 /** Serves a follower's stream connection on the leader. */
 export function serveStream(channel: Channel, open: (request: StreamRequest) => StreamChannel): void {
   let stream: StreamChannel | undefined;
-  let isOver = false;
+  let isEnded = false;
   let backlogBytes = 0;
   let backlogBytesMax = 0;
   channel.onClose(() => stream?.close());
@@ -32,7 +33,11 @@ export function serveStream(channel: Channel, open: (request: StreamRequest) => 
       const message = decodeFrame(StreamClientMessage, frame);
       if (message.t !== 'open') {
         const { t: type, ...content } = message;
-        if (stream?.send({ type, ...content } as StreamInput) === false && message.t === 'stdin' && !isOver) {
+        if (
+          stream?.send({ type, ...content } as StreamInput) === false &&
+          message.t === 'stdin' &&
+          !isEnded
+        ) {
           backlogBytes += message.data.byteLength;
           if (backlogBytes > backlogBytesMax) {
             channel.pause();
@@ -40,30 +45,30 @@ export function serveStream(channel: Channel, open: (request: StreamRequest) => 
         }
       } else if (stream === undefined) {
         const { request } = message;
-        backlogBytesMax = isKeptTerminal(request) ? TERMINAL_BACKLOG_BYTES : 0;
+        backlogBytesMax = isResumableExec(request) ? TERMINAL_BACKLOG_BYTES : 0;
         stream = open(request);
         stream.onDrain(() => {
           backlogBytes = 0;
           channel.resume();
         });
         pipe(stream, channel, () => {
-          isOver = true;
+          isEnded = true;
         });
       }
     } catch (error) {
-      say(channel, wireError(error));
+      sendMessage(channel, wireError(error));
       channel.close();
     }
   });
 }
 
-function isKeptTerminal(request: StreamRequest): boolean {
+function isResumableExec(request: StreamRequest): boolean {
   const options = request.kind === 'host' ? request.open : request;
   return 'shell' in options && options.shell !== undefined;
 }
 
 function pipe(stream: StreamChannel, channel: Channel, onEnd: () => void): void {
-  say(channel, { t: 'opened' });
+  sendMessage(channel, { t: 'opened' });
   channel.onDrain(() => {
     stream.resume();
   });
@@ -77,7 +82,7 @@ function pipe(stream: StreamChannel, channel: Channel, onEnd: () => void): void 
   });
   stream.onClose((error) => {
     onEnd();
-    say(channel, error === undefined ? { t: 'end' } : wireError(error));
+    sendMessage(channel, error === undefined ? { t: 'end' } : wireError(error));
     channel.resume();
     // The follower may have stopped reading, and the closing handshake would time out before it has the rest.
     if (sentBytes > HIGH_WATER_BYTES / 2) {
@@ -102,7 +107,7 @@ class RemoteStream implements StreamChannel {
   readonly #channel: Channel;
   #onItem: ((item: StreamItem) => void) | undefined;
   #onClose: ((error?: SwarmError) => void) | undefined;
-  #isOver = false;
+  #isClosed = false;
   #disconnectReason: string | undefined;
   #error: SwarmError | undefined;
 
@@ -124,16 +129,16 @@ class RemoteStream implements StreamChannel {
   }
 
   deliver(item: StreamItem): void {
-    if (!this.#isOver) {
+    if (!this.#isClosed) {
       this.#onItem?.(item);
     }
   }
 
   finish(error: SwarmError | undefined): void {
-    if (!this.#isOver) {
-      this.#isOver = true;
+    if (!this.#isClosed) {
+      this.#isClosed = true;
       this.#error = error;
-      this.#tell();
+      this.#notifyClosed();
     }
   }
 
@@ -145,7 +150,7 @@ class RemoteStream implements StreamChannel {
 
   onClose(callback: (error?: SwarmError) => void): void {
     this.#onClose = callback;
-    this.#tell();
+    this.#notifyClosed();
   }
 
   send(input: StreamInput): boolean {
@@ -172,8 +177,8 @@ class RemoteStream implements StreamChannel {
     this.#channel.close();
   }
 
-  #tell(): void {
-    if (this.#isOver) {
+  #notifyClosed(): void {
+    if (this.#isClosed) {
       const onClose = this.#onClose;
       this.#onClose = undefined;
       onClose?.(this.#error);

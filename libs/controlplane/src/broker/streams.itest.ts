@@ -103,10 +103,11 @@ describe('streams', () => {
     const { leader, follower } = await start();
     const stream = await follower.openStream({ ...logs, serviceId: 'service', follow: true });
     const { items } = collect(stream);
-    const speakers = (): string[] => items.flatMap((item) => (item.type === 'lines' ? [item.taskId] : []));
-    await eventually('the first task speaks', () => speakers().includes('t1'));
+    const loggedTaskIds = (): string[] =>
+      items.flatMap((item) => (item.type === 'lines' ? [item.taskId] : []));
+    await eventually('the first task speaks', () => loggedTaskIds().includes('t1'));
     await leader.update(context(), (tx) => tx.create('task', newTask('t2', agent.node.nodeId)));
-    await eventually('the second one too', () => speakers().includes('t2'));
+    await eventually('the second one too', () => loggedTaskIds().includes('t2'));
     expect(agent.closedStreams).toEqual([]);
     stream.close();
     await eventually('both streams are closed on the agent', () => agent.closedStreams.length === 2);

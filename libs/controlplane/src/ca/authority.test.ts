@@ -99,7 +99,7 @@ describe('an expired certificate', () => {
     ],
     ['is when the newer one never reached the node', atMs, { state: 'down', sinceMs: NOW + DAY }, true],
     ['is when the node went down as it was renewed', atMs, { state: 'down', sinceMs: atMs + 9_000 }, true],
-  ] as const)('%s', async (_what, issuedAtMs, status, isGood) => {
+  ] as const)('%s', async (_what, issuedAtMs, status, isRenewable) => {
     const root = await createRootCa(NOW);
     const csrPem = await newRequest();
     const { certificatePem } = await issueNodeCertificate(root, { ...request, csrPem, role: 'worker' });
@@ -108,7 +108,7 @@ describe('an expired certificate', () => {
         { certificate: { ...newest, issuedAtMs }, status: { addr: '', ...status } },
         certificatePem,
       ),
-    ).toBe(isGood);
+    ).toBe(isRenewable);
   });
 });
 

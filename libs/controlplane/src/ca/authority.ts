@@ -38,7 +38,7 @@ export interface RootCa {
   readonly keyPem: string;
 }
 
-export interface NodeCertificateTerms {
+export interface NodeCertificateOptions {
   readonly nodeId: string;
   readonly role: NodeRole;
   readonly clusterId: string;
@@ -48,7 +48,7 @@ export interface NodeCertificateTerms {
   readonly hosts: readonly string[];
 }
 
-export interface NodeCertificateRequest extends NodeCertificateTerms {
+export interface NodeCertificateRequest extends NodeCertificateOptions {
   readonly csrPem: string;
 }
 
@@ -107,7 +107,7 @@ export async function createRootCa(nowMs: number): Promise<RootCa> {
   };
 }
 
-function subjectNames(request: NodeCertificateTerms): JsonGeneralName[] {
+function subjectNames(request: NodeCertificateOptions): JsonGeneralName[] {
   const names: JsonGeneralName[] = [
     { type: 'dns', value: ROLE_UNITS[request.role] },
     { type: 'dns', value: request.nodeId },
@@ -121,7 +121,7 @@ function subjectNames(request: NodeCertificateTerms): JsonGeneralName[] {
   return names;
 }
 
-async function checkedRequest(csrPem: string): Promise<Pkcs10CertificateRequest> {
+async function parseCsr(csrPem: string): Promise<Pkcs10CertificateRequest> {
   try {
     const csr = new Pkcs10CertificateRequest(csrPem);
     if (await csr.verify()) {
@@ -148,7 +148,7 @@ export async function issueNodeCertificate(
   root: RootCa,
   request: NodeCertificateRequest,
 ): Promise<IssuedCertificate> {
-  const csr = await checkedRequest(request.csrPem);
+  const csr = await parseCsr(request.csrPem);
   return issue(root, csr.publicKey, request);
 }
 
@@ -156,15 +156,15 @@ export async function issueNodeCertificate(
 export async function issueCertificateFor(
   root: RootCa,
   publicKeyDer: Uint8Array,
-  terms: NodeCertificateTerms,
+  options: NodeCertificateOptions,
 ): Promise<IssuedCertificate> {
-  return issue(root, new PublicKey(publicKeyDer), terms);
+  return issue(root, new PublicKey(publicKeyDer), options);
 }
 
 async function issue(
   root: RootCa,
   publicKey: PublicKey,
-  request: NodeCertificateTerms,
+  request: NodeCertificateOptions,
 ): Promise<IssuedCertificate> {
   const issuer = new X509Certificate(root.certificatePem);
   const jitter = 1 - EXPIRY_JITTER * (randomBytes(4).readUInt32BE(0) / 2 ** 32);

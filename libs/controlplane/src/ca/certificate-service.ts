@@ -3,7 +3,7 @@ import { DEFAULT_NODE_CERT_EXPIRY_NS, type Cluster, type NodeRole } from '@skep/
 import { digestOfToken, type ManagerAddress, type RpcRequest, type RpcResponse } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import { wantedRole } from '../dispatcher/registration.ts';
+import { effectiveRole } from '../dispatcher/registration.ts';
 import { notLeader } from '../not-leader.ts';
 import type { ChangesState } from '../state-access.ts';
 import type { Channel } from '../transport/channel.ts';
@@ -28,7 +28,7 @@ interface Grant {
   readonly role: NodeRole;
 }
 
-function notFitting(message: string): SwarmError {
+function permissionDenied(message: string): SwarmError {
   return new SwarmError('permission_denied', message);
 }
 
@@ -82,7 +82,7 @@ export class CertificateService {
           certificate: certificateRecord(issued),
         }),
     );
-    return this.#answer(cluster, issued, { nodeId, role });
+    return this.#response(cluster, issued, { nodeId, role });
   }
 
   async renew(
@@ -96,22 +96,22 @@ export class CertificateService {
     const { nodeId } = peer;
     const node = this.#ports.view((tx) => tx.get('node', nodeId));
     if (node === undefined) {
-      throw notFitting(`node ${nodeId} was removed from this cluster`);
+      throw permissionDenied(`node ${nodeId} was removed from this cluster`);
     }
     if (peer.isExpired === true && !mayRenewExpired(node, peer.certificatePem)) {
-      throw notFitting(
+      throw permissionDenied(
         `this certificate of node ${nodeId} has expired, and a newer one has been issued. ` +
           'If the host has lost the newer certificate, run "swarm leave --force" on it and join again',
       );
     }
     // The role comes from the store, not from the old certificate.
-    const role = wantedRole(node);
+    const role = effectiveRole(node);
     const issued = await this.#issue(cluster, request, { nodeId, role }, remoteAddress);
     await this.#ports.update(
       { actor: { name: `node:${nodeId}`, from: remoteAddress, via: 'node' }, requestId: this.#ports.newId() },
       (tx) => tx.patch('node', nodeId, { certificate: certificateRecord(issued) }),
     );
-    return this.#answer(cluster, issued, { nodeId, role });
+    return this.#response(cluster, issued, { nodeId, role });
   }
 
   #issue(
@@ -131,7 +131,7 @@ export class CertificateService {
     });
   }
 
-  #answer(cluster: Cluster, issued: IssuedCertificate, { nodeId, role }: Grant): CertificateResponse {
+  #response(cluster: Cluster, issued: IssuedCertificate, { nodeId, role }: Grant): CertificateResponse {
     this.#ports.log.info({ nodeId, role, expiresAtMs: issued.expiresAtMs }, 'certificate issued');
     return {
       t: 'certificate',

@@ -2,9 +2,9 @@ import { timingSafeEqual } from 'node:crypto';
 
 import { SwarmError } from '@skep/kernel';
 
-function isSameToken(given: string, wanted: string): boolean {
-  const a = Buffer.from(given, 'utf8');
-  const b = Buffer.from(wanted, 'utf8');
+function isSameToken(presented: string, expected: string): boolean {
+  const a = Buffer.from(presented, 'utf8');
+  const b = Buffer.from(expected, 'utf8');
   return a.byteLength === b.byteLength && timingSafeEqual(a, b);
 }
 
@@ -13,11 +13,11 @@ function isSameToken(given: string, wanted: string): boolean {
  * @throws SwarmError `permission_denied` if the token is invalid.
  */
 export function roleOfToken(
-  given: string,
+  presented: string,
   tokens: { readonly worker: string; readonly manager: string },
 ): 'worker' | 'manager' {
-  const isManager = isSameToken(given.trim(), tokens.manager);
-  const isWorker = isSameToken(given.trim(), tokens.worker);
+  const isManager = isSameToken(presented.trim(), tokens.manager);
+  const isWorker = isSameToken(presented.trim(), tokens.worker);
   if (isManager) {
     return 'manager';
   }

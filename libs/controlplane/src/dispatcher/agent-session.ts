@@ -11,7 +11,7 @@ import type { Channel } from '../transport/channel.ts';
 import { AssignmentSet } from './assignment-set.ts';
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
 import { SessionStreams } from './session-streams.ts';
-import type { SharedChanges } from './shared-changes.ts';
+import type { ChangeCache } from './shared-changes.ts';
 
 /** The maximum number of changes queued for a slow agent. Beyond it, the agent gets a complete assignment set. */
 const CHANGED_MAX = 50_000;
@@ -35,9 +35,9 @@ export class AgentSession {
   #changed: ChangedObject[] = [];
   #needsComplete = true;
   #isBlocked = false;
-  #saidRole: NodeRole;
-  #saidManagers = '';
-  #saidPaceMs = 0;
+  #sentRole: NodeRole;
+  #sentManagers = '';
+  #sentIntervalMs = 0;
   /** The agent's protocol level. See `sessionLevelOf`. */
   readonly level: number;
 
@@ -54,7 +54,7 @@ export class AgentSession {
     this.sessionId = options.sessionId;
     this.epoch = options.epoch;
     this.certificateRole = options.certificateRole;
-    this.#saidRole = options.certificateRole;
+    this.#sentRole = options.certificateRole;
     this.level = options.level;
     this.#assignments = new AssignmentSet(options.nodeId, options.level);
     this.streams = new SessionStreams((message) => {
@@ -130,24 +130,24 @@ export class AgentSession {
 
   /** Sends the desired role if it has changed. */
   sayRole(role: NodeRole): void {
-    if (role !== this.#saidRole) {
-      this.#saidRole = role;
+    if (role !== this.#sentRole) {
+      this.#sentRole = role;
       this.post({ t: 'role', role });
     }
   }
 
   sayManagers(managers: readonly ManagerAddress[]): void {
     const text = JSON.stringify(managers);
-    if (text !== this.#saidManagers) {
-      this.#saidManagers = text;
+    if (text !== this.#sentManagers) {
+      this.#sentManagers = text;
       this.post({ t: 'managers', managers: [...managers] });
     }
   }
 
   /** Sets the usage reporting interval, if the agent supports it. */
   measure(everyMs: number): void {
-    if (sessionSupports(this.level, 'usageInterval') && everyMs !== this.#saidPaceMs) {
-      this.#saidPaceMs = everyMs;
+    if (sessionSupports(this.level, 'usageInterval') && everyMs !== this.#sentIntervalMs) {
+      this.#sentIntervalMs = everyMs;
       this.post({ t: 'measure', everyMs });
     }
   }
@@ -161,7 +161,7 @@ export class AgentSession {
 
   /** Records the manager list that the welcome message contained. */
   noteManagers(managers: readonly ManagerAddress[]): void {
-    this.#saidManagers = JSON.stringify(managers);
+    this.#sentManagers = JSON.stringify(managers);
   }
 
   close(reason: string): void {
@@ -183,7 +183,7 @@ export class AgentSession {
     });
   }
 
-  #sendStep(shared: SharedChanges, mode: Assignments['mode'], changes: Assignments['changes']): void {
+  #sendStep(shared: ChangeCache, mode: Assignments['mode'], changes: Assignments['changes']): void {
     const appliesTo = this.#stepName();
     this.#sequence += 1;
     const resultsIn = this.#stepName();

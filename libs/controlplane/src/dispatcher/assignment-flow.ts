@@ -4,15 +4,15 @@ import type { ReadTx, StoreEvent } from '@skep/store';
 import type { ReadsState } from '../state-access.ts';
 import type { AgentSession } from './agent-session.ts';
 import type { ChangedObject } from './assignment-view.ts';
-import { Audience } from './audience.ts';
+import { SubscriberIndex } from './audience.ts';
 import { NetworkIndex, assignmentView } from './network-index.ts';
-import { SharedChanges } from './shared-changes.ts';
+import { ChangeCache } from './shared-changes.ts';
 import { reachOf, networkIdsOf } from './wire-objects.ts';
 
 /** The minimum interval between flushes under load. */
-const FLUSH_GAP_MS = 8;
+const FLUSH_INTERVAL_MS = 8;
 /** A flush yields to the event loop after this time, and then continues with the remaining sessions. */
-const FLUSH_TURN_MS = 10;
+const FLUSH_SLICE_MS = 10;
 
 interface Ports extends ReadsState {
   readonly clock: Clock;
@@ -20,13 +20,13 @@ interface Ports extends ReadsState {
 }
 
 /** Sends state changes to the affected nodes as assignments. */
-export class AssignmentFlow {
+export class AssignmentPublisher {
   readonly #ports: Ports;
   readonly #indexes = { members: new NetworkIndex(), services: new NetworkIndex() };
-  readonly #audience = new Audience<AgentSession>();
-  readonly #shared = new SharedChanges();
+  readonly #subscribers = new SubscriberIndex<AgentSession>();
+  readonly #shared = new ChangeCache();
   /** Sessions with pending changes, oldest first. */
-  readonly #untold = new Set<AgentSession>();
+  readonly #pending = new Set<AgentSession>();
   #cancelFlush: (() => void) | undefined;
   #lastFlushMs = 0;
 
@@ -50,19 +50,19 @@ export class AssignmentFlow {
   /** Queues the complete assignment set for a session. */
   tellAll(session: AgentSession): void {
     session.requestComplete();
-    this.#audience.follow(session);
-    this.#await(session);
+    this.#subscribers.follow(session);
+    this.#scheduleFlush(session);
   }
 
   leave(session: AgentSession): void {
-    this.#audience.leave(session);
-    this.#untold.delete(session);
+    this.#subscribers.leave(session);
+    this.#pending.delete(session);
   }
 
   /** Called when the send buffer of a session has drained. */
   unblocked(session: AgentSession): void {
     session.unblock();
-    this.#await(session);
+    this.#scheduleFlush(session);
   }
 
   /** Queues the changes of an applied entry for the affected sessions. */
@@ -73,9 +73,9 @@ export class AssignmentFlow {
         continue;
       }
       const networkIds = [...(changed.formerNetworkIds ?? []), ...this.#indexes.members.networksOf(event.id)];
-      for (const session of this.#audience.of(tx, event, networkIds)) {
+      for (const session of this.#subscribers.of(tx, event, networkIds)) {
         session.note(changed);
-        this.#await(session);
+        this.#scheduleFlush(session);
       }
     }
   }
@@ -104,14 +104,14 @@ export class AssignmentFlow {
   stop(): void {
     this.#cancelFlush?.();
     this.#cancelFlush = undefined;
-    this.#untold.clear();
+    this.#pending.clear();
   }
 
-  #await(session: AgentSession): void {
-    this.#untold.add(session);
+  #scheduleFlush(session: AgentSession): void {
+    this.#pending.add(session);
     if (this.#cancelFlush === undefined) {
       const idleMs = this.#ports.clock.monotonicMs() - this.#lastFlushMs;
-      this.#flushAfter(Math.max(0, FLUSH_GAP_MS - idleMs));
+      this.#flushAfter(Math.max(0, FLUSH_INTERVAL_MS - idleMs));
     }
   }
 
@@ -128,16 +128,16 @@ export class AssignmentFlow {
     this.#lastFlushMs = startMs;
     this.#ports.view((tx) => {
       const view = assignmentView(tx, this.#indexes, this.#shared);
-      for (const session of this.#untold) {
-        this.#untold.delete(session);
+      for (const session of this.#pending) {
+        this.#pending.delete(session);
         session.flush(view);
-        this.#audience.follow(session);
-        if (clock.monotonicMs() - startMs >= FLUSH_TURN_MS) {
+        this.#subscribers.follow(session);
+        if (clock.monotonicMs() - startMs >= FLUSH_SLICE_MS) {
           break;
         }
       }
     });
-    if (this.#untold.size > 0) {
+    if (this.#pending.size > 0) {
       this.#flushAfter(0);
     } else {
       this.#shared.forget();

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import type { AssignmentChange } from '@skep/wire';
 
 import { AssignmentSet } from './assignment-set.ts';
-import { Audience, type Listening } from './audience.ts';
+import { SubscriberIndex, type Subscriber } from './audience.ts';
 import { MemoryCluster, NODES, type Step } from './testing/memory-cluster.ts';
 import { networkIdsOf } from './wire-objects.ts';
 
@@ -27,17 +27,17 @@ const step: fc.Arbitrary<Step> = fc.record({
 });
 
 /** Applies changes as an agent would. Tasks are reduced to the fields that an agent acts on. */
-function applyTo(known: Map<string, unknown>, changes: readonly AssignmentChange[]): void {
+function applyTo(state: Map<string, unknown>, changes: readonly AssignmentChange[]): void {
   for (const change of changes) {
     const key = `${change.kind}:${change.id}`;
     if (change.op === 'remove') {
-      expect(known.has(key)).toBe(true);
-      known.delete(key);
+      expect(state.has(key)).toBe(true);
+      state.delete(key);
     } else if (change.kind === 'task') {
       const { desiredState, networks, nodeId, spec } = change.value;
-      known.set(key, { desiredState, networks, nodeId, container: spec.container });
+      state.set(key, { desiredState, networks, nodeId, container: spec.container });
     } else {
-      known.set(key, change.value);
+      state.set(key, change.value);
     }
   }
 }
@@ -46,35 +46,35 @@ test('incremental changes sent to the affected nodes converge on the complete as
   fc.assert(
     fc.property(fc.array(fc.array(step, { minLength: 1, maxLength: 6 }), { maxLength: 12 }), (rounds) => {
       const cluster = new MemoryCluster();
-      const audience = new Audience<Listening>();
+      const subscribers = new SubscriberIndex<Subscriber>();
       const sets = NODES.map((nodeId) => ({
         set: new AssignmentSet(nodeId, SESSION_LEVEL),
         known: new Map<string, unknown>(),
       }));
-      for (const { set, known } of sets) {
-        applyTo(known, set.complete(cluster.view));
-        audience.follow(set);
+      for (const { set, known: state } of sets) {
+        applyTo(state, set.complete(cluster.view));
+        subscribers.follow(set);
       }
       for (const round of rounds) {
         cluster.changed = [];
         round.forEach((next) => {
           cluster.apply(next);
         });
-        const told = cluster.changed.map(({ object, event }) => {
+        const sent = cluster.changed.map(({ object, event }) => {
           const { new: now } = event as { new?: Pick<Task, 'networks'> };
           const networkIds = [
             ...(object.formerNetworkIds ?? []),
             ...networkIdsOf({ networks: now?.networks ?? [] }),
           ];
-          return { object, to: new Set(audience.of(cluster, event, networkIds)) };
+          return { object, to: new Set(subscribers.of(cluster, event, networkIds)) };
         });
-        for (const { set, known } of sets) {
-          const changed = told.filter(({ to }) => to.has(set)).map(({ object }) => object);
-          applyTo(known, set.incremental(cluster.view, changed));
-          audience.follow(set);
+        for (const { set, known: state } of sets) {
+          const changed = sent.filter(({ to }) => to.has(set)).map(({ object }) => object);
+          applyTo(state, set.incremental(cluster.view, changed));
+          subscribers.follow(set);
           const fresh = new Map<string, unknown>();
           applyTo(fresh, new AssignmentSet(set.nodeId, SESSION_LEVEL).complete(cluster.view));
-          expect(new Map([...known].sort())).toEqual(new Map([...fresh].sort()));
+          expect(new Map([...state].sort())).toEqual(new Map([...fresh].sort()));
         }
       }
     }),
@@ -111,10 +111,10 @@ test.each(['shutdown', 'remove'] as const)(
       cluster.tasks.set('task1', { ...running, desiredState, ...changes });
       return set
         .incremental(cluster.view, [{ kind: 'task', id: 'task1' }])
-        .map((told) => [
-          told.op,
-          told.kind,
-          told.op === 'put' && told.kind === 'endpoint' && told.value.isServing,
+        .map((sent) => [
+          sent.op,
+          sent.kind,
+          sent.op === 'put' && sent.kind === 'endpoint' && sent.value.isServing,
         ]);
     };
     // It receives no new traffic, but can still reach other tasks.
@@ -152,17 +152,17 @@ test('a standalone container attaches its node to the network, and its endpoint 
   // value 2: on n3, running, on net1; the container is on n2, running, on net1.
   cluster.apply({ kind: 'task', index: 1, value: 2, isGone: false });
   cluster.apply({ kind: 'attachment', index: 1, value: 2, isGone: false });
-  const toldTo = (nodeId: string, level: number) =>
-    new AssignmentSet(nodeId, level).complete(cluster.view).flatMap((told) => {
-      const endpoint = told.op === 'put' && told.kind === 'endpoint' ? told.value : undefined;
+  const sentTo = (nodeId: string, level: number) =>
+    new AssignmentSet(nodeId, level).complete(cluster.view).flatMap((sent) => {
+      const endpoint = sent.op === 'put' && sent.kind === 'endpoint' ? sent.value : undefined;
       return endpoint === undefined ? [] : [[endpoint.taskName, endpoint.aliases]];
     });
   const both = [
     ['web.2.task1', undefined],
     ['name-attachment1', ['attachment1']],
   ];
-  expect(toldTo('n2', SESSION_LEVEL)).toEqual(both);
-  expect(toldTo('n3', SESSION_LEVEL)).toEqual(both);
-  expect(toldTo('n3', 7)).toContainEqual(['name-attachment1', undefined]);
-  expect(toldTo('n1', SESSION_LEVEL)).toEqual([]);
+  expect(sentTo('n2', SESSION_LEVEL)).toEqual(both);
+  expect(sentTo('n3', SESSION_LEVEL)).toEqual(both);
+  expect(sentTo('n3', 7)).toContainEqual(['name-attachment1', undefined]);
+  expect(sentTo('n1', SESSION_LEVEL)).toEqual([]);
 });

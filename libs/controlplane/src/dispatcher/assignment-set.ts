@@ -3,8 +3,8 @@ import { endingOf, sessionSupports, type Attachment, type Task } from '@skep/mod
 import type { AssignmentChange, AssignmentKind, WirePayload } from '@skep/wire';
 
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
-import type { WantedObject } from './shared-changes.ts';
-import { ToldPeers } from './told-peers.ts';
+import type { DesiredObject } from './shared-changes.ts';
+import { SentPeers } from './told-peers.ts';
 import {
   EVERYWHERE,
   endpointId,
@@ -35,7 +35,7 @@ interface NodeScope {
   readonly configIds: ReadonlySet<string>;
 }
 
-type Wanted = Extract<AssignmentChange, { op: 'put' }>;
+type Put = Extract<AssignmentChange, { op: 'put' }>;
 
 /** IDs by kind. Every node has every peer, so composite string keys would dominate memory. */
 class Keys {
@@ -96,13 +96,13 @@ export class AssignmentSet {
   readonly #sessionLevel: number;
   /** Fingerprints of the sent objects, by kind and ID. Peers are in {@link #peers}. */
   readonly #fingerprints = new Map(PUT_ORDER.map((kind) => [kind, new Map<string, string>()]));
-  readonly #peers: ToldPeers;
+  readonly #peers: SentPeers;
   #scope: NodeScope = { networkIds: new Set(), secretIds: new Set(), configIds: new Set() };
 
   constructor(nodeId: string, sessionLevel: number) {
     this.nodeId = nodeId;
     this.#sessionLevel = sessionLevel;
-    this.#peers = new ToldPeers(nodeId);
+    this.#peers = new SentPeers(nodeId);
   }
 
   /** The node's networks, as of the last computed changes. */
@@ -112,8 +112,8 @@ export class AssignmentSet {
 
   /** Returns all assignments of the node, as puts. */
   complete(view: AssignmentView): AssignmentChange[] {
-    this.#fingerprints.forEach((known) => {
-      known.clear();
+    this.#fingerprints.forEach((fingerprints) => {
+      fingerprints.clear();
     });
     this.#scope = scopeOf(view, this.nodeId);
     const keys = new Keys();
@@ -141,7 +141,7 @@ export class AssignmentSet {
       isScopeStale = this.#addKeysOf(view, object, keys) || isScopeStale;
     }
     if (isScopeStale) {
-      this.#moveScope(view, keys);
+      this.#updateScope(view, keys);
     }
     const changes = this.#changes(view, keys, []);
     if (this.#peers.isFarFromShared) {
@@ -185,19 +185,19 @@ export class AssignmentSet {
   #addKeysOfTask(view: AssignmentView, object: ChangedObject, keys: Keys): boolean {
     const { id } = object;
     const task = view.tasks.get(id);
-    const isOwn = task?.nodeId === this.nodeId || this.#known('task').has(id);
+    const isOwn = task?.nodeId === this.nodeId || this.#sent('task').has(id);
     if (isOwn) {
       keys.add('task', id);
     }
     this.#addEndpointKeys(task, object, keys);
-    return isOwn && this.#mayMoveScope(task, object);
+    return isOwn && this.#mayChangeScope(task, object);
   }
 
   /**
    * Fast path: a task without networks, secrets or configs cannot change the scope, so the node's other tasks are not
    * scanned.
    */
-  #mayMoveScope(task: Task | undefined, { formerNetworkIds = [] }: ChangedObject): boolean {
+  #mayChangeScope(task: Task | undefined, { formerNetworkIds = [] }: ChangedObject): boolean {
     const { secretIds, configIds } = this.#scope;
     const { secrets = [], configs = [] } = task?.spec.container ?? {};
     const networks = task?.networks ?? [];
@@ -217,22 +217,22 @@ export class AssignmentSet {
     }
   }
 
-  #moveScope(view: AssignmentView, keys: Keys): void {
+  #updateScope(view: AssignmentView, keys: Keys): void {
     const before = this.#scope;
     const after = scopeOf(view, this.nodeId);
     this.#scope = after;
-    const entered = (now: ReadonlySet<string>, then: ReadonlySet<string>): Set<string> =>
+    const difference = (now: ReadonlySet<string>, then: ReadonlySet<string>): Set<string> =>
       new Set([...now].filter((id) => !then.has(id)));
     for (const scope of [
       {
-        networkIds: entered(after.networkIds, before.networkIds),
-        secretIds: entered(after.secretIds, before.secretIds),
-        configIds: entered(after.configIds, before.configIds),
+        networkIds: difference(after.networkIds, before.networkIds),
+        secretIds: difference(after.secretIds, before.secretIds),
+        configIds: difference(after.configIds, before.configIds),
       },
       {
-        networkIds: entered(before.networkIds, after.networkIds),
-        secretIds: entered(before.secretIds, after.secretIds),
-        configIds: entered(before.configIds, after.configIds),
+        networkIds: difference(before.networkIds, after.networkIds),
+        secretIds: difference(before.secretIds, after.secretIds),
+        configIds: difference(before.configIds, after.configIds),
       },
     ]) {
       this.#addScopeKeys(view, scope, keys);
@@ -251,7 +251,7 @@ export class AssignmentSet {
         keys.add('endpoint', endpointId(id, networkId));
       }
       // The endpoints of removed tasks exist only in the sent set.
-      for (const id of this.#known('endpoint').keys()) {
+      for (const id of this.#sent('endpoint').keys()) {
         if (id.endsWith(`/${networkId}`)) {
           keys.add('endpoint', id);
         }
@@ -259,7 +259,7 @@ export class AssignmentSet {
     }
   }
 
-  #known(kind: AssignmentKind): Map<string, string> {
+  #sent(kind: AssignmentKind): Map<string, string> {
     return this.#fingerprints.get(kind) ?? new Map<string, string>();
   }
 
@@ -268,38 +268,38 @@ export class AssignmentSet {
     const puts: AssignmentChange[] = [];
     const removals: AssignmentChange[][] = [];
     for (const kind of PUT_ORDER) {
-      const told = kind === 'peer' ? this.#peers : this.#known(kind);
+      const sent = kind === 'peer' ? this.#peers : this.#sent(kind);
       if (kind === 'peer') {
         peers.forEach((peer) => puts.push(peer));
       }
-      const gone: AssignmentChange[] = [];
+      const removed: AssignmentChange[] = [];
       for (const id of keys.of(kind)) {
-        const wanted = this.#wanted(view, kind, id);
-        if (wanted === undefined) {
-          if (told.delete(id)) {
-            gone.push({ op: 'remove', kind, id });
+        const desired = this.#desired(view, kind, id);
+        if (desired === undefined) {
+          if (sent.delete(id)) {
+            removed.push({ op: 'remove', kind, id });
           }
-        } else if (wanted.fingerprint !== told.get(id)) {
-          told.set(wanted.change.id, wanted.fingerprint);
-          puts.push(wanted.change);
+        } else if (desired.fingerprint !== sent.get(id)) {
+          sent.set(desired.change.id, desired.fingerprint);
+          puts.push(desired.change);
         }
       }
-      removals.unshift(gone);
+      removals.unshift(removed);
     }
     return [...puts, ...removals.flat()];
   }
 
-  #wanted(view: AssignmentView, kind: AssignmentKind, id: string): WantedObject | undefined {
+  #desired(view: AssignmentView, kind: AssignmentKind, id: string): DesiredObject | undefined {
     switch (kind) {
       case 'task':
-        return this.#wantedTask(view, id);
+        return this.#desiredTask(view, id);
       case 'secret':
       case 'config':
-        return this.#wantedPayload(view, kind, id);
+        return this.#desiredPayload(view, kind, id);
       case 'network': {
         const network = this.#scope.networkIds.has(id) ? view.networks.get(id) : undefined;
         const value = network === undefined ? undefined : toWireNetwork(network);
-        return value === undefined ? undefined : wanted({ op: 'put', kind, id, value });
+        return value === undefined ? undefined : withFingerprint({ op: 'put', kind, id, value });
       }
       case 'peer': {
         const node = id === this.nodeId ? undefined : view.nodes.get(id);
@@ -312,14 +312,14 @@ export class AssignmentSet {
           service === undefined
             ? undefined
             : toWireService(service, { networkIds, sessionLevel: this.#sessionLevel });
-        return value === undefined ? undefined : wanted({ op: 'put', kind, id, value });
+        return value === undefined ? undefined : withFingerprint({ op: 'put', kind, id, value });
       }
       case 'endpoint':
-        return this.#wantedEndpoint(view, id);
+        return this.#desiredEndpoint(view, id);
     }
   }
 
-  #wantedTask(view: AssignmentView, id: string): WantedObject | undefined {
+  #desiredTask(view: AssignmentView, id: string): DesiredObject | undefined {
     const task = view.tasks.get(id);
     if (task?.nodeId !== this.nodeId || !isAssigned(task)) {
       return undefined;
@@ -331,7 +331,7 @@ export class AssignmentSet {
     return { change: { op: 'put', kind: 'task', id, value }, fingerprint: taskFingerprint(value) };
   }
 
-  #wantedPayload(view: AssignmentView, kind: 'secret' | 'config', id: string): WantedObject | undefined {
+  #desiredPayload(view: AssignmentView, kind: 'secret' | 'config', id: string): DesiredObject | undefined {
     const isUsed = (kind === 'secret' ? this.#scope.secretIds : this.#scope.configIds).has(id);
     const object = kind === 'secret' ? view.secrets.get(id) : view.configs.get(id);
     if (!isUsed || object === undefined) {
@@ -346,7 +346,7 @@ export class AssignmentSet {
     return { change: { op: 'put', kind, id, value }, fingerprint: String(object.version) };
   }
 
-  #wantedEndpoint(view: AssignmentView, id: string): WantedObject | undefined {
+  #desiredEndpoint(view: AssignmentView, id: string): DesiredObject | undefined {
     const slash = id.indexOf('/');
     const networkId = id.slice(slash + 1);
     if (!this.#scope.networkIds.has(networkId)) {
@@ -363,10 +363,10 @@ export class AssignmentSet {
       attachment === undefined
         ? undefined
         : toAttachedEndpoint(attachment, { networkId, sessionLevel: this.#sessionLevel });
-    return value === undefined ? undefined : wanted({ op: 'put', kind: 'endpoint', id, value });
+    return value === undefined ? undefined : withFingerprint({ op: 'put', kind: 'endpoint', id, value });
   }
 }
 
-function wanted(change: Wanted): WantedObject {
+function withFingerprint(change: Put): DesiredObject {
   return { change, fingerprint: JSON.stringify(change.value) };
 }

@@ -1,6 +1,6 @@
 import type { Attachment, Config, Network, Node, Secret, Service, Task } from '@skep/model';
 
-import type { SharedChanges } from './shared-changes.ts';
+import type { ChangeCache } from './shared-changes.ts';
 import type { PeerList } from './told-peers.ts';
 
 /** The part of the applied state from which assignments are computed. */
@@ -19,7 +19,7 @@ export interface AssignmentView {
   readonly secrets: { get(id: string): Secret | undefined };
   readonly configs: { get(id: string): Config | undefined };
   /** Changes already computed for other nodes. */
-  readonly shared: SharedChanges;
+  readonly shared: ChangeCache;
 }
 
 /** Identifies a changed object. Its new value is read from the view. */

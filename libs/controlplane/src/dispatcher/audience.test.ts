@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { Audience } from './audience.ts';
+import { SubscriberIndex } from './audience.ts';
 import { MemoryCluster, type Step } from './testing/memory-cluster.ts';
 
 const HUNDRED = Array.from({ length: 100 }, (_, index) => ({
@@ -9,10 +9,10 @@ const HUNDRED = Array.from({ length: 100 }, (_, index) => ({
 }));
 
 /** Returns the number of nodes that the last step affects. */
-function heardBy(...steps: Step[]): number {
-  const audience = new Audience();
+function countAffected(...steps: Step[]): number {
+  const subscribers = new SubscriberIndex();
   HUNDRED.forEach((node) => {
-    audience.follow(node);
+    subscribers.follow(node);
   });
   const cluster = new MemoryCluster();
   steps.forEach((step) => {
@@ -21,7 +21,7 @@ function heardBy(...steps: Step[]): number {
   const last = cluster.changed.at(-1);
   return last === undefined
     ? 0
-    : [...audience.of(cluster, last.event, last.object.formerNetworkIds ?? [])].length;
+    : [...subscribers.of(cluster, last.event, last.object.formerNetworkIds ?? [])].length;
 }
 
 describe('with 100 nodes, 10 of them on a network', () => {
@@ -44,6 +44,6 @@ describe('with 100 nodes, 10 of them on a network', () => {
       ],
     ],
   ] as const)('%s affects %i', (_what, count, steps) => {
-    expect(heardBy(...steps)).toBe(count);
+    expect(countAffected(...steps)).toBe(count);
   });
 });

@@ -6,7 +6,7 @@ import { defaultHostnameOf } from './task-hostnames.ts';
 import { EVERYWHERE, isAssigned, isLive, reachOf } from './wire-objects.ts';
 
 /** A node that receives changes, with its networks as of the last assignments sent. */
-export interface Listening {
+export interface Subscriber {
   readonly nodeId: string;
   readonly networkIds: ReadonlySet<string>;
 }
@@ -21,44 +21,44 @@ interface Placed {
  * Finds the nodes that a change affects, so that its cost does not grow with the size of the cluster. A node that is
  * omitted would compute an empty diff.
  */
-export class Audience<L extends Listening> {
+export class SubscriberIndex<L extends Subscriber> {
   readonly #byNode = new Map<string, L>();
   readonly #byNetwork = new Map<string, Set<L>>();
   readonly #networkIdsOf = new Map<L, ReadonlySet<string>>();
 
   /** Adds a subscriber, or updates its networks. */
-  follow(listener: L): void {
-    const former = this.#networkIdsOf.get(listener);
-    const { nodeId, networkIds } = listener;
+  follow(subscriber: L): void {
+    const former = this.#networkIdsOf.get(subscriber);
+    const { nodeId, networkIds } = subscriber;
     if (former === networkIds) {
       return;
     }
-    this.#byNode.set(nodeId, listener);
-    this.#networkIdsOf.set(listener, networkIds);
+    this.#byNode.set(nodeId, subscriber);
+    this.#networkIdsOf.set(subscriber, networkIds);
     former?.forEach((id) => {
       if (!networkIds.has(id)) {
-        this.#leaveNetwork(id, listener);
+        this.#leaveNetwork(id, subscriber);
       }
     });
     networkIds.forEach((id) => {
       const members = this.#byNetwork.get(id) ?? new Set();
-      this.#byNetwork.set(id, members.add(listener));
+      this.#byNetwork.set(id, members.add(subscriber));
     });
   }
 
-  leave(listener: L): void {
-    if (this.#byNode.get(listener.nodeId) === listener) {
-      this.#byNode.delete(listener.nodeId);
+  leave(subscriber: L): void {
+    if (this.#byNode.get(subscriber.nodeId) === subscriber) {
+      this.#byNode.delete(subscriber.nodeId);
     }
-    this.#networkIdsOf.get(listener)?.forEach((id) => {
-      this.#leaveNetwork(id, listener);
+    this.#networkIdsOf.get(subscriber)?.forEach((id) => {
+      this.#leaveNetwork(id, subscriber);
     });
-    this.#networkIdsOf.delete(listener);
+    this.#networkIdsOf.delete(subscriber);
   }
 
-  #leaveNetwork(id: string, listener: L): void {
+  #leaveNetwork(id: string, subscriber: L): void {
     const members = this.#byNetwork.get(id);
-    members?.delete(listener);
+    members?.delete(subscriber);
     if (members?.size === 0) {
       this.#byNetwork.delete(id);
     }
@@ -68,29 +68,29 @@ export class Audience<L extends Listening> {
   of(tx: TasksOfServices, event: StoreEvent, networkIds: Iterable<string>): Iterable<L> {
     switch (event.kind) {
       case 'task':
-        return isNews(event.old, event.new) ? this.#around(event, networkIds) : [];
+        return affectsAssignments(event.old, event.new) ? this.#ofMember(event, networkIds) : [];
       case 'attachment':
-        return this.#around(event, networkIds);
+        return this.#ofMember(event, networkIds);
       case 'service':
         return this.#ofService(tx, event);
       case 'node':
-        return isSeenAlike(event.old, event.new) ? [] : this.#byNode.values();
+        return isSamePeer(event.old, event.new) ? [] : this.#byNode.values();
       default:
         return this.#byNode.values();
     }
   }
 
   /** Returns the node of a task or container, and all nodes on its networks. */
-  #around(
+  #ofMember(
     { old: before, new: after }: { readonly old?: Placed; readonly new?: Placed },
     networkIds: Iterable<string>,
   ): Set<L> {
-    const concerned = new Set<L>();
+    const affected = new Set<L>();
     for (const nodeId of [before?.nodeId, after?.nodeId]) {
-      this.#addNode(concerned, nodeId);
+      this.#addNode(affected, nodeId);
     }
-    this.#addNetworks(concerned, networkIds);
-    return concerned;
+    this.#addNetworks(affected, networkIds);
+    return affected;
   }
 
   /**
@@ -105,27 +105,27 @@ export class Audience<L extends Listening> {
     if (reach.includes(EVERYWHERE)) {
       return this.#byNode.values();
     }
-    const concerned = new Set<L>();
-    this.#addNetworks(concerned, reach);
+    const affected = new Set<L>();
+    this.#addNetworks(affected, reach);
     const [was, is] = [before, after].map((service) => service && endingOf(service.spec.task.container));
     if (!isDeepEqual(was, is)) {
       tx.tasksByService(id).forEach(({ nodeId }) => {
-        this.#addNode(concerned, nodeId);
+        this.#addNode(affected, nodeId);
       });
     }
-    return concerned;
+    return affected;
   }
 
-  #addNode(concerned: Set<L>, nodeId: string | undefined): void {
-    const listener = nodeId === undefined ? undefined : this.#byNode.get(nodeId);
-    if (listener !== undefined) {
-      concerned.add(listener);
+  #addNode(affected: Set<L>, nodeId: string | undefined): void {
+    const subscriber = nodeId === undefined ? undefined : this.#byNode.get(nodeId);
+    if (subscriber !== undefined) {
+      affected.add(subscriber);
     }
   }
 
-  #addNetworks(concerned: Set<L>, networkIds: Iterable<string>): void {
+  #addNetworks(affected: Set<L>, networkIds: Iterable<string>): void {
     for (const id of networkIds) {
-      this.#byNetwork.get(id)?.forEach((listener) => concerned.add(listener));
+      this.#byNetwork.get(id)?.forEach((subscriber) => affected.add(subscriber));
     }
   }
 }
@@ -134,7 +134,7 @@ export class Audience<L extends Listening> {
  * Whether a node is unchanged for its peers. That is the common case after a failover, when every node opens a new
  * session.
  */
-function isSeenAlike(before: Node | undefined, after: Node | undefined): boolean {
+function isSamePeer(before: Node | undefined, after: Node | undefined): boolean {
   return (
     before !== undefined &&
     after !== undefined &&
@@ -146,7 +146,7 @@ function isSeenAlike(before: Node | undefined, after: Node | undefined): boolean
 }
 
 /** Whether a task change can alter any assignment. Most changes are status reports, which cannot. */
-function isNews(before: Task | undefined, after: Task | undefined): boolean {
+function affectsAssignments(before: Task | undefined, after: Task | undefined): boolean {
   return (
     before === undefined ||
     after === undefined ||

@@ -7,7 +7,7 @@ import type { ChangesState } from '../state-access.ts';
 import { CLOSE_POLICY, type Channel } from '../transport/channel.ts';
 import type { AgentSession } from './agent-session.ts';
 import { replaceConditions } from './node-conditions.ts';
-import { silenceMs, systemContext } from './node-status.ts';
+import { gracePeriodMs, systemContext } from './node-status.ts';
 
 /** How long the current session has to prove that it is alive. A dead one delays its successor by at most this. */
 const PROBE_MS = 2_000;
@@ -132,7 +132,7 @@ export class CloneGuard {
 
   /** Agents of every version respond to a request for the logs of an unknown task, with an error. */
   #probe(session: AgentSession): Promise<boolean> {
-    const timeoutMs = Math.min(PROBE_MS, (this.#ports.view(silenceMs) * 2) / 3);
+    const timeoutMs = Math.min(PROBE_MS, (this.#ports.view(gracePeriodMs) * 2) / 3);
     this.#sessions.keepAlive(session.nodeId);
     return new Promise<boolean>((resolve) => {
       const selection = { follow: false, tail: 0, stdout: true, stderr: true };

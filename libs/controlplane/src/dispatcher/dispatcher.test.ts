@@ -20,7 +20,7 @@ const descriptionOf = (level: number) => ({
 /** A leader with one node. Updates are applied immediately, but resolve only when the test releases them. */
 class Leader {
   readonly #cluster = new MiniCluster();
-  readonly #untold: (() => void)[] = [];
+  readonly #pending: (() => void)[] = [];
   readonly dispatcher: Dispatcher;
 
   constructor() {
@@ -44,7 +44,7 @@ class Leader {
   #update<T>(_context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>> {
     const value = this.#cluster.run(fn);
     return new Promise((resolve) => {
-      this.#untold.push(() => {
+      this.#pending.push(() => {
         resolve({ value } as UpdateResult<T>);
       });
     });
@@ -52,8 +52,8 @@ class Leader {
 
   /** Resolves the pending updates. */
   async tell(): Promise<void> {
-    this.#untold.splice(0).forEach((tell) => {
-      tell();
+    this.#pending.splice(0).forEach((resolveUpdate) => {
+      resolveUpdate();
     });
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -68,18 +68,18 @@ class Leader {
 }
 
 /** Connects an agent that sends its hello, and collects the messages to it in `received`. */
-function greet(leader: Leader, level = 0, told: ManagerMessage[] = []): { isOpen: boolean } {
+function sendHello(leader: Leader, level = 0, received: ManagerMessage[] = []): { isOpen: boolean } {
   return connect(
     leader,
     { t: 'hello', v: SESSION_PROTOCOL_VERSION, description: descriptionOf(level) },
-    told,
+    received,
   );
 }
 
 function connect(
   { dispatcher }: Leader,
   first: AgentMessage,
-  told: ManagerMessage[] = [],
+  received: ManagerMessage[] = [],
 ): { isOpen: boolean } {
   const channel = {
     id: 1,
@@ -89,7 +89,7 @@ function connect(
     remoteAddress: '10.0.0.1',
     isOpen: true,
     send: (frame: Uint8Array) => {
-      told.push(decodeCbor(frame) as ManagerMessage);
+      received.push(decodeCbor(frame) as ManagerMessage);
       return true;
     },
     onDrain: () => undefined,
@@ -108,7 +108,7 @@ function connect(
 describe('a node whose agent was restarted', () => {
   test('stays ready if its grace period expires while its new session is being committed', async () => {
     const leader = new Leader();
-    greet(leader);
+    sendHello(leader);
     leader.pass(10_000);
     await leader.tell();
     expect(leader.dispatcher.connectedNodeIds()).toEqual(['n1']);
@@ -117,7 +117,7 @@ describe('a node whose agent was restarted', () => {
 
   test('is marked down if it disconnects again before its session starts', async () => {
     const leader = new Leader();
-    greet(leader).isOpen = false;
+    sendHello(leader).isOpen = false;
     leader.pass(10_000);
     await leader.tell();
     expect(leader.state).toBe('ready');
@@ -158,11 +158,11 @@ test.each([
   // An older agent would reject a welcome message with an unknown field.
   [levelOf('resumableExec') - 1, undefined],
   [levelOf('resumableExec'), SESSION_LEVEL],
-])('an agent of level %i receives manager level %s in the welcome message', async (level, ofManager) => {
+])('an agent of level %i receives manager level %s in the welcome message', async (level, managerLevel) => {
   const leader = new Leader();
-  const told: ManagerMessage[] = [];
-  greet(leader, level, told);
+  const received: ManagerMessage[] = [];
+  sendHello(leader, level, received);
   await leader.tell();
-  const [welcome] = told;
-  expect(welcome?.t === 'welcome' && welcome.level).toBe(ofManager);
+  const [welcome] = received;
+  expect(welcome?.t === 'welcome' && welcome.level).toBe(managerLevel);
 });

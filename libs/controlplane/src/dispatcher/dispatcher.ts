@@ -21,19 +21,19 @@ import type { Channel } from '../transport/channel.ts';
 import { VolumeReports } from '../volumes/volume-reports.ts';
 import { readAgentFrame } from './agent-frame.ts';
 import { AgentSession } from './agent-session.ts';
-import { AssignmentFlow } from './assignment-flow.ts';
+import { AssignmentPublisher } from './assignment-flow.ts';
 import { CloneGuard } from './clone-guard.ts';
 import { storeDataPath } from './data-path.ts';
 import { ConditionReports } from './node-conditions.ts';
-import { NodeLiveness, timeToReturn } from './node-liveness.ts';
-import { recordShellEnd, storeDescription } from './node-records.ts';
-import { applyReports, heartbeatMs, markDown, silenceMs, systemContext } from './node-status.ts';
-import { registerNode, wantedRole, type Hello } from './registration.ts';
+import { NodeLiveness, reconnectTimeoutMs } from './node-liveness.ts';
+import { recordExecEnd, storeDescription } from './node-records.ts';
+import { applyReports, heartbeatMs, markDown, gracePeriodMs, systemContext } from './node-status.ts';
+import { registerNode, effectiveRole, type Hello } from './registration.ts';
 import { leaderReply, sendWelcome } from './session-replies.ts';
 import type { AgentStream } from './session-streams.ts';
-import { ShortTurns } from './short-turns.ts';
+import { TimeSlicedQueue } from './short-turns.ts';
 import { StatusBatcher, type PendingReport } from './status-batcher.ts';
-import { UsageBook, type UsageView } from './usage-book.ts';
+import { UsageCache, type UsageView } from './usage-book.ts';
 
 const SWEEP_MS = 200;
 
@@ -56,13 +56,13 @@ export interface DispatcherPorts extends ChangesStateInBatches {
 export class Dispatcher {
   readonly #ports: DispatcherPorts;
   readonly #sessions = new Map<string, AgentSession>();
-  readonly #flow: AssignmentFlow;
+  readonly #assignments: AssignmentPublisher;
   readonly #liveness = new NodeLiveness();
   readonly #batcher: StatusBatcher;
-  readonly #usage: UsageBook;
+  readonly #usage: UsageCache;
   readonly #conditions: ConditionReports;
   readonly #timers: Timers;
-  readonly #greetings: ShortTurns;
+  readonly #handshakes: TimeSlicedQueue;
   /** The image inventories that nodes have reported. Empty on a follower. */
   readonly images = new ImageBook();
   readonly volumes = new VolumeReports();
@@ -74,13 +74,13 @@ export class Dispatcher {
   constructor(ports: DispatcherPorts) {
     this.#ports = ports;
     this.#timers = ports.timers ?? processTimers;
-    this.#greetings = new ShortTurns({ clock: ports.clock, timers: this.#timers });
-    this.#flow = new AssignmentFlow({
+    this.#handshakes = new TimeSlicedQueue({ clock: ports.clock, timers: this.#timers });
+    this.#assignments = new AssignmentPublisher({
       clock: ports.clock,
       timers: this.#timers,
       view: (fn) => ports.view(fn),
     });
-    this.#usage = new UsageBook(ports.clock);
+    this.#usage = new UsageCache(ports.clock);
     this.clones = new CloneGuard(ports, {
       timers: this.#timers,
       of: (nodeId) => this.#sessions.get(nodeId),
@@ -124,7 +124,7 @@ export class Dispatcher {
       for (const node of tx.list('node')) {
         // A node that never had a session has no tasks to fail over.
         if (node.status.state === 'ready' || node.status.state === 'disconnected') {
-          this.#liveness.awaitReturn(node.id, nowMs, timeToReturn(heartbeatMs(tx)), node.sessionEpoch);
+          this.#liveness.awaitReturn(node.id, nowMs, reconnectTimeoutMs(heartbeatMs(tx)), node.sessionEpoch);
           this.images.expect(node.id, sessionLevelOf(node.description), nowMs);
         }
       }
@@ -144,11 +144,11 @@ export class Dispatcher {
     this.#usage.clear();
     this.images.clear();
     this.volumes.clear();
-    const answer = this.#notLeader();
+    const reply = this.#notLeader();
     for (const session of this.#sessions.values()) {
-      session.post(answer);
+      session.post(reply);
       session.close('this manager is no longer the leader');
-      this.#flow.leave(session);
+      this.#assignments.leave(session);
     }
     this.#sessions.clear();
   }
@@ -158,9 +158,9 @@ export class Dispatcher {
     if (!this.#isLeading) {
       return;
     }
-    this.#flow.rebuild();
+    this.#assignments.rebuild();
     this.#sessions.forEach((session) => {
-      this.#flow.tellAll(session);
+      this.#assignments.tellAll(session);
     });
   }
 
@@ -169,11 +169,11 @@ export class Dispatcher {
       return;
     }
     this.#ports.view((tx) => {
-      this.#flow.applied(tx, applied.events);
+      this.#assignments.applied(tx, applied.events);
     });
     for (const event of applied.events) {
       if (event.kind === 'node') {
-        this.#followNode(event.id, event.new);
+        this.#onNodeChanged(event.id, event.new);
       }
     }
   }
@@ -194,20 +194,20 @@ export class Dispatcher {
       return;
     }
     if (this.#isLeading && !this.clones.isKnownClone(channel)) {
-      this.#liveness.connected(peer.nodeId, this.#ports.clock.monotonicMs(), this.#ports.view(silenceMs));
+      this.#liveness.connected(peer.nodeId, this.#ports.clock.monotonicMs(), this.#ports.view(gracePeriodMs));
     }
     let session: AgentSession | undefined;
-    let isGreeting = false;
-    const meet = (frame: Uint8Array): void => {
-      const message = isGreeting ? undefined : readAgentFrame(channel, frame, this.#ports.log);
+    let isRegistering = false;
+    const handshake = (frame: Uint8Array): void => {
+      const message = isRegistering ? undefined : readAgentFrame(channel, frame, this.#ports.log);
       if (message?.t === 'whoLeads') {
         channel.send(encodeFrame(leaderReply('leader', this.#ports.managers(), this.#ports.leaderAddr())));
       } else if (message?.t === 'hello') {
-        isGreeting = true;
-        const greet = (): Promise<AgentSession | undefined> => this.#greet(channel, message, peer);
+        isRegistering = true;
+        const register = (): Promise<AgentSession | undefined> => this.#handleHello(channel, message, peer);
         const applicant = { channel, nodeId: peer.nodeId, level: sessionLevelOf(message.description) };
-        void (this.#isLeading ? this.clones.admit(applicant, greet) : greet()).then((greeted) => {
-          session = greeted;
+        void (this.#isLeading ? this.clones.admit(applicant, register) : register()).then((result) => {
+          session = result;
         });
       } else if (message !== undefined) {
         channel.close(1008, 'the first frame must be hello');
@@ -215,8 +215,8 @@ export class Dispatcher {
     };
     channel.onFrame((frame) => {
       if (session === undefined) {
-        this.#greetings.run(() => {
-          meet(frame);
+        this.#handshakes.run(() => {
+          handshake(frame);
         });
         return;
       }
@@ -227,12 +227,12 @@ export class Dispatcher {
     });
     channel.onDrain(() => {
       if (session !== undefined && this.#isLeading) {
-        this.#flow.unblocked(session);
+        this.#assignments.unblocked(session);
       }
     });
     channel.onClose((code) => {
       if (session !== undefined) {
-        this.#closed(session, code);
+        this.#onClosed(session, code);
       }
     });
   }
@@ -251,10 +251,10 @@ export class Dispatcher {
 
   stop(): void {
     this.leadershipLost();
-    this.#flow.stop();
+    this.#assignments.stop();
   }
 
-  async #greet(
+  async #handleHello(
     channel: Channel,
     hello: Hello,
     peer: { readonly nodeId: string; readonly role: NodeRole },
@@ -273,7 +273,7 @@ export class Dispatcher {
         systemContext(this.#ports, { name: `node:${peer.nodeId}`, from: channel.remoteAddress }),
         (tx) => registerNode(tx, { nodeId: peer.nodeId, hello, remoteAddress: channel.remoteAddress }),
       );
-      return this.#register(channel, peer, { epoch, level: sessionLevelOf(hello.description) });
+      return this.#openSession(channel, peer, { epoch, level: sessionLevelOf(hello.description) });
     } catch (error) {
       if (isSwarmError(error, 'not_found')) {
         this.#ports.log.info({ nodeId: peer.nodeId }, 'rejected a removed node');
@@ -288,18 +288,18 @@ export class Dispatcher {
     }
   }
 
-  #register(
+  #openSession(
     channel: Channel,
     peer: { readonly nodeId: string; readonly role: NodeRole },
-    greeted: { readonly epoch: number; readonly level: number },
+    result: { readonly epoch: number; readonly level: number },
   ): AgentSession | undefined {
     if (!this.#isLeading) {
       channel.close(1000, 'not the leader');
       return undefined;
     }
     // Track the node even if its agent has disconnected again, because the store has it as ready.
-    const graceMs = this.#ports.view(silenceMs);
-    this.#liveness.seen(peer.nodeId, this.#ports.clock.monotonicMs(), graceMs, greeted.epoch);
+    const graceMs = this.#ports.view(gracePeriodMs);
+    this.#liveness.seen(peer.nodeId, this.#ports.clock.monotonicMs(), graceMs, result.epoch);
     if (!channel.isOpen) {
       return undefined;
     }
@@ -309,17 +309,17 @@ export class Dispatcher {
       nodeId: peer.nodeId,
       sessionId: this.#ports.newId(),
       certificateRole: peer.role,
-      ...greeted,
+      ...result,
     });
     this.#sessions.set(peer.nodeId, session);
-    this.images.expect(peer.nodeId, greeted.level, this.#ports.clock.monotonicMs());
+    this.images.expect(peer.nodeId, result.level, this.#ports.clock.monotonicMs());
     this.#ports.view((tx) => {
       sendWelcome(tx, session, this.#ports.managers());
-      this.#flow.tellAll(session);
+      this.#assignments.tellAll(session);
       session.measure(this.#usage.paceMs());
       const node = tx.get('node', peer.nodeId);
       if (node !== undefined) {
-        session.sayRole(wantedRole(node));
+        session.sayRole(effectiveRole(node));
       }
     });
     this.#ports.log.info(
@@ -345,13 +345,13 @@ export class Dispatcher {
         session.answerHeartbeat();
         return;
       case 'status':
-        this.#takeReport(session, message);
+        this.#queueReport(session, message);
         return;
       case 'description':
         storeDescription(this.#ports, session.nodeId, message.description);
         return;
       case 'resync':
-        this.#flow.tellAll(session);
+        this.#assignments.tellAll(session);
         return;
       case 'leave':
         this.#leave(session);
@@ -375,12 +375,12 @@ export class Dispatcher {
         this.#conditions.take(session, message.conditions);
         return;
       case 'shellEnded':
-        recordShellEnd(this.#ports, session.nodeId, message);
+        recordExecEnd(this.#ports, session.nodeId, message);
         return;
     }
   }
 
-  #takeReport(session: AgentSession, message: Extract<AgentMessage, { t: 'status' }>): void {
+  #queueReport(session: AgentSession, message: Extract<AgentMessage, { t: 'status' }>): void {
     this.#batcher.add({
       nodeId: session.nodeId,
       epoch: session.epoch,
@@ -414,7 +414,7 @@ export class Dispatcher {
     });
   }
 
-  #followNode(id: string, node: Node | undefined): void {
+  #onNodeChanged(id: string, node: Node | undefined): void {
     if (node?.status.state !== 'ready') {
       this.images.forget(id);
     }
@@ -429,10 +429,10 @@ export class Dispatcher {
       this.#end(session, 'this node was removed from the cluster');
       return;
     }
-    session.sayRole(wantedRole(node));
+    session.sayRole(effectiveRole(node));
   }
 
-  #closed(session: AgentSession, code: number): void {
+  #onClosed(session: AgentSession, code: number): void {
     session.lost();
     // The node may reconnect immediately. Only a heartbeat timeout marks it down.
     if (this.#sessions.get(session.nodeId) === session) {
@@ -451,7 +451,7 @@ export class Dispatcher {
   }
 
   #forget(session: AgentSession): void {
-    this.#flow.leave(session);
+    this.#assignments.leave(session);
     if (this.#sessions.get(session.nodeId) === session) {
       this.#sessions.delete(session.nodeId);
       this.volumes.forget(session.nodeId);
@@ -461,7 +461,7 @@ export class Dispatcher {
   #markSilentNodes(): void {
     const { nodeId: own, clock } = this.#ports;
     const isRestarting = (nodeId: string): boolean => this.#ports.view((tx) => isInstalling(tx, nodeId));
-    const graceMs = this.#ports.view(silenceMs);
+    const graceMs = this.#ports.view(gracePeriodMs);
     for (const silent of this.#liveness.takeSilent(clock.monotonicMs(), { own, isRestarting, graceMs })) {
       this.#end(this.#sessions.get(silent.nodeId), 'heartbeat timed out');
       void markDown(this.#ports, silent, 'heartbeat failure');

@@ -1,7 +1,7 @@
 import type { ReadTx } from '@skep/store';
 
 import type { AssignmentView } from './assignment-view.ts';
-import type { SharedChanges } from './shared-changes.ts';
+import type { ChangeCache } from './shared-changes.ts';
 import { peerList } from './told-peers.ts';
 
 /** Indexes object IDs by network, for the {@link AssignmentView} queries that the store has no index for. */
@@ -59,7 +59,7 @@ export interface NetworkIndexes {
 export function assignmentView(
   tx: ReadTx,
   { members, services }: NetworkIndexes,
-  shared: SharedChanges,
+  shared: ChangeCache,
 ): AssignmentView {
   return {
     tasks: { get: (id) => tx.get('task', id), onNode: (nodeId) => tx.tasksByNode(nodeId) },

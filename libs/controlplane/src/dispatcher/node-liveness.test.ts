@@ -3,15 +3,15 @@ import { describe, expect, test } from 'vitest';
 import { NodeLiveness } from './node-liveness.ts';
 
 /** Sweeps every 200 ms, as the dispatcher does. Returns the time at which each node expired. */
-function watch(
+function sweep(
   liveness: NodeLiveness,
   fromMs: number,
   toMs: number,
-  judging: Parameters<NodeLiveness['takeSilent']>[1] = {},
+  options: Parameters<NodeLiveness['takeSilent']>[1] = {},
 ): Record<string, number> {
   const silent: Record<string, number> = {};
   for (let nowMs = fromMs; nowMs <= toMs; nowMs += 200) {
-    for (const { nodeId } of liveness.takeSilent(nowMs, judging)) {
+    for (const { nodeId } of liveness.takeSilent(nowMs, options)) {
       silent[nodeId] = nowMs;
     }
   }
@@ -24,7 +24,7 @@ describe('NodeLiveness', () => {
     liveness.seen('n1', 0, 3_000);
     liveness.seen('n2', 0, 3_000);
     liveness.beat('n2', 1_000);
-    expect(watch(liveness, 0, 10_000)).toEqual({ n1: 3_200, n2: 4_200 });
+    expect(sweep(liveness, 0, 10_000)).toEqual({ n1: 3_200, n2: 4_200 });
   });
 
   test('allows at least a minute for a node that is being upgraded', () => {
@@ -32,7 +32,7 @@ describe('NodeLiveness', () => {
     liveness.seen('n1', 0, 3_000);
     liveness.seen('n2', 0, 3_000);
     liveness.seen('n3', 0, 90_000);
-    expect(watch(liveness, 0, 100_000, { isRestarting: (nodeId) => nodeId === 'n1' })).toEqual({
+    expect(sweep(liveness, 0, 100_000, { isRestarting: (nodeId) => nodeId === 'n1' })).toEqual({
       n1: 60_200,
       n2: 3_200,
       n3: 90_200,
@@ -45,15 +45,15 @@ describe('NodeLiveness', () => {
       liveness.seen(nodeId, 0, 3_000);
       liveness.closed(nodeId, nodeId === 'n1');
     }
-    expect(watch(liveness, 0, 70_000)).toEqual({ n1: 60_200, n2: 3_200 });
+    expect(sweep(liveness, 0, 70_000)).toEqual({ n1: 60_200, n2: 3_200 });
   });
 
   test('does not count a stall of this process as silence', () => {
     const liveness = new NodeLiveness();
     liveness.seen('n1', 0, 3_000);
-    expect(watch(liveness, 0, 2_000)).toEqual({});
-    expect(watch(liveness, 12_000, 12_800)).toEqual({});
-    expect(watch(liveness, 13_000, 14_000)).toEqual({ n1: 13_200 });
+    expect(sweep(liveness, 0, 2_000)).toEqual({});
+    expect(sweep(liveness, 12_000, 12_800)).toEqual({});
+    expect(sweep(liveness, 13_000, 14_000)).toEqual({ n1: 13_200 });
   });
 
   test('waits a minute when all nodes are silent, including the local agent', () => {
@@ -61,25 +61,25 @@ describe('NodeLiveness', () => {
     for (const [index, nodeId] of ['own', 'n2', 'n3'].entries()) {
       liveness.seen(nodeId, index * 400, 3_000);
     }
-    expect(watch(liveness, 0, 20_000, { own: 'own' })).toEqual({});
+    expect(sweep(liveness, 0, 20_000, { own: 'own' })).toEqual({});
     // Two nodes send heartbeats again. The third stays silent.
     liveness.beat('own', 20_000);
     liveness.beat('n2', 20_000);
-    expect(watch(liveness, 20_200, 22_000, { own: 'own' })).toEqual({ n3: 20_200 });
-    expect(watch(liveness, 22_200, 90_000, { own: 'own' })).toEqual({ own: 80_200, n2: 80_200 });
+    expect(sweep(liveness, 20_200, 22_000, { own: 'own' })).toEqual({ n3: 20_200 });
+    expect(sweep(liveness, 22_200, 90_000, { own: 'own' })).toEqual({ own: 80_200, n2: 80_200 });
   });
 
   test('applies a longer heartbeat period to existing sessions', () => {
     const liveness = new NodeLiveness();
     liveness.seen('n1', 0, 3_000);
     liveness.awaitReturn('n2', 0, 2_500);
-    expect(watch(liveness, 0, 40_000, { graceMs: 30_000 })).toEqual({ n1: 30_200, n2: 2_600 });
+    expect(sweep(liveness, 0, 40_000, { graceMs: 30_000 })).toEqual({ n1: 30_200, n2: 2_600 });
   });
 
   test('expires nodes normally on a manager without a local agent', () => {
     const liveness = new NodeLiveness();
     liveness.seen('n1', 0, 3_000);
-    expect(watch(liveness, 0, 10_000, { own: 'own' })).toEqual({ n1: 3_200 });
+    expect(sweep(liveness, 0, 10_000, { own: 'own' })).toEqual({ n1: 3_200 });
   });
 
   test('extends the wait after a failover while nodes keep reconnecting', () => {
@@ -91,10 +91,10 @@ describe('NodeLiveness', () => {
     const silent: Record<string, number> = {};
     // All nodes but the last reconnect, one every 400 ms.
     for (const [i, id] of ids.slice(0, -1).entries()) {
-      Object.assign(silent, watch(liveness, i * 400, i * 400 + 200));
+      Object.assign(silent, sweep(liveness, i * 400, i * 400 + 200));
       liveness.seen(id, i * 400 + 200, 60_000);
     }
-    Object.assign(silent, watch(liveness, 4_400, 10_000));
+    Object.assign(silent, sweep(liveness, 4_400, 10_000));
     expect(silent).toEqual({ n11: 5_400 });
   });
 
@@ -106,7 +106,7 @@ describe('NodeLiveness', () => {
       liveness.awaitReturn(`n${String(i)}`, 0, 60_000);
     }
     for (let i = 0; i < 60; i += 1) {
-      Object.assign(silent, watch(liveness, i * 400, i * 400 + 200));
+      Object.assign(silent, sweep(liveness, i * 400, i * 400 + 200));
       liveness.seen(`n${String(i)}`, i * 400 + 200, 60_000);
     }
     expect(silent).toEqual({ gone: 15_200 });

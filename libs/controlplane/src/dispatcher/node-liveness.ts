@@ -1,5 +1,5 @@
 /** The heartbeat state of a node. */
-interface Watched {
+interface TrackedNode {
   lastSeenMs: number;
   graceMs: number;
   /** The node has not reconnected to this leader yet. */
@@ -30,10 +30,11 @@ const AWAIT_MAX_MS = 15_000;
 /** The time for a slow host to replace and restart swarmd. */
 const RESTART_MS = 60_000;
 
-export const timeInSilence = (heartbeatMs: number): number => heartbeatMs * MISSED_MAX;
-export const timeToReturn = (heartbeatMs: number): number => heartbeatMs * RETURN_PERIODS + RETURN_EXTRA_MS;
+export const heartbeatTimeoutMs = (heartbeatMs: number): number => heartbeatMs * MISSED_MAX;
+export const reconnectTimeoutMs = (heartbeatMs: number): number =>
+  heartbeatMs * RETURN_PERIODS + RETURN_EXTRA_MS;
 
-interface Judging {
+interface SweepOptions {
   /** The local node. */
   readonly own?: string;
   readonly isRestarting?: (nodeId: string) => boolean;
@@ -49,8 +50,8 @@ interface Judging {
  * anyway.
  */
 export class NodeLiveness {
-  readonly #nodes = new Map<string, Watched>();
-  #lastLookMs: number | undefined;
+  readonly #nodes = new Map<string, TrackedNode>();
+  #lastSweepMs: number | undefined;
   #awaitEndMs = 0;
 
   /** Starts or renews tracking of a node, for the session with this epoch. */
@@ -72,37 +73,37 @@ export class NodeLiveness {
    * the session: after an election all nodes reconnect at once, which is slow on busy hosts.
    */
   connected(nodeId: string, nowMs: number, graceMs: number): void {
-    const watched = this.#nodes.get(nodeId);
-    if (watched !== undefined) {
-      this.#awaitUntil(watched, nowMs + graceMs);
+    const tracked = this.#nodes.get(nodeId);
+    if (tracked !== undefined) {
+      this.#awaitUntil(tracked, nowMs + graceMs);
     }
   }
 
   #extendAwaited(nowMs: number): void {
-    for (const watched of this.#nodes.values()) {
-      this.#awaitUntil(watched, nowMs + NEXT_RETURN_MS);
+    for (const tracked of this.#nodes.values()) {
+      this.#awaitUntil(tracked, nowMs + NEXT_RETURN_MS);
     }
   }
 
-  #awaitUntil(watched: Watched, untilMs: number): void {
-    if (watched.isAwaited) {
-      watched.graceMs = Math.max(watched.graceMs, Math.min(untilMs, this.#awaitEndMs) - watched.lastSeenMs);
+  #awaitUntil(tracked: TrackedNode, untilMs: number): void {
+    if (tracked.isAwaited) {
+      tracked.graceMs = Math.max(tracked.graceMs, Math.min(untilMs, this.#awaitEndMs) - tracked.lastSeenMs);
     }
   }
 
   /** Records a heartbeat of a tracked node. */
   beat(nodeId: string, nowMs: number): void {
-    const watched = this.#nodes.get(nodeId);
-    if (watched !== undefined) {
-      watched.lastSeenMs = nowMs;
+    const tracked = this.#nodes.get(nodeId);
+    if (tracked !== undefined) {
+      tracked.lastSeenMs = nowMs;
     }
   }
 
   /** Records the end of a session. An agent that announced a restart gets a longer grace period. */
   closed(nodeId: string, isRestarted: boolean): void {
-    const watched = this.#nodes.get(nodeId);
-    if (watched !== undefined && isRestarted) {
-      watched.graceMs = Math.max(watched.graceMs, RESTART_MS);
+    const tracked = this.#nodes.get(nodeId);
+    if (tracked !== undefined && isRestarted) {
+      tracked.graceMs = Math.max(tracked.graceMs, RESTART_MS);
     }
   }
 
@@ -112,16 +113,16 @@ export class NodeLiveness {
 
   clear(): void {
     this.#nodes.clear();
-    this.#lastLookMs = undefined;
+    this.#lastSweepMs = undefined;
   }
 
   /** Returns the nodes whose grace period has expired, and stops tracking them. Call it several times per second. */
-  takeSilent(nowMs: number, { own, isRestarting, graceMs = 0 }: Judging = {}): SilentNode[] {
-    const sinceMs = nowMs - (this.#lastLookMs ?? nowMs);
-    this.#lastLookMs = nowMs;
+  takeSilent(nowMs: number, { own, isRestarting, graceMs = 0 }: SweepOptions = {}): SilentNode[] {
+    const sinceMs = nowMs - (this.#lastSweepMs ?? nowMs);
+    this.#lastSweepMs = nowMs;
     if (sinceMs > STALL_MS) {
-      for (const watched of this.#nodes.values()) {
-        watched.lastSeenMs = Math.min(nowMs, watched.lastSeenMs + sinceMs);
+      for (const tracked of this.#nodes.values()) {
+        tracked.lastSeenMs = Math.min(nowMs, tracked.lastSeenMs + sinceMs);
       }
     }
     const late = [...this.#nodes].filter(
@@ -131,18 +132,18 @@ export class NodeLiveness {
     if (late.length === 0) {
       return [];
     }
-    const isDeaf = own !== undefined && this.#nodes.has(own) && this.#hearsNobody(nowMs);
+    const isOverloaded = own !== undefined && this.#nodes.has(own) && this.#areAllSilent(nowMs);
     const silent = late
       .filter(
         ([nodeId, { lastSeenMs }]) =>
-          nowMs - lastSeenMs > RESTART_MS || !(isDeaf || isRestarting?.(nodeId) === true),
+          nowMs - lastSeenMs > RESTART_MS || !(isOverloaded || isRestarting?.(nodeId) === true),
       )
       .map(([nodeId, { epoch }]) => ({ nodeId, epoch }));
     silent.forEach(({ nodeId }) => this.#nodes.delete(nodeId));
     return silent;
   }
 
-  #hearsNobody(nowMs: number): boolean {
+  #areAllSilent(nowMs: number): boolean {
     return [...this.#nodes.values()].every(({ lastSeenMs, graceMs }) => nowMs - lastSeenMs > graceMs / 2);
   }
 }

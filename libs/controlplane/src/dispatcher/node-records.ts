@@ -6,7 +6,7 @@ import type { Logger } from 'pino';
 
 import type { ChangesState } from '../state-access.ts';
 import { systemContext } from './node-status.ts';
-import { shellEndAudit } from './shell-audit.ts';
+import { execEndAudit } from './shell-audit.ts';
 
 interface Ports extends ChangesState {
   readonly log: Logger;
@@ -27,13 +27,13 @@ export function storeDescription(
 }
 
 /** Audits the end of an exec session. The actor is the node, because the user name is only the node's claim. */
-export function recordShellEnd(
+export function recordExecEnd(
   ports: Ports,
   nodeId: string,
   ended: Extract<AgentMessage, { t: 'shellEnded' }>,
 ): void {
   const audit = ports.view((tx) =>
-    shellEndAudit(ended, {
+    execEndAudit(ended, {
       nodeId,
       node: nodeTitle(tx, nodeId),
       task: tx.get('task', ended.taskId ?? ''),

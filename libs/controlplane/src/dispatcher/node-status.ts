@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 
 import type { UpdateContext } from '../control-plane-api.ts';
 import type { ChangesState } from '../state-access.ts';
-import { timeInSilence, type SilentNode } from './node-liveness.ts';
+import { heartbeatTimeoutMs, type SilentNode } from './node-liveness.ts';
 import type { PendingReport } from './status-batcher.ts';
 
 /** Heartbeat period of the cluster. */
@@ -14,12 +14,12 @@ export function heartbeatMs(tx: ReadTx): number {
 }
 
 /** The heartbeat timeout of a node that has connected to this leader. */
-export const silenceMs = (tx: ReadTx): number => timeInSilence(heartbeatMs(tx));
+export const gracePeriodMs = (tx: ReadTx): number => heartbeatTimeoutMs(heartbeatMs(tx));
 
 /** Messages in status reports are truncated to this length, so that many reports fit into one entry. */
 const TEXT_LENGTH_MAX = 2_000;
 
-function shortened(status: TaskStatus): TaskStatus {
+function truncateStatus(status: TaskStatus): TaskStatus {
   const cut = (text: string): string =>
     text.length <= TEXT_LENGTH_MAX ? text : `${text.slice(0, TEXT_LENGTH_MAX)}...`;
   return {
@@ -37,7 +37,7 @@ export function applyReports(tx: WriteTx, reports: readonly PendingReport[]): vo
     }
     for (const { taskId, status } of updates) {
       if (tx.get('task', taskId)?.nodeId === nodeId) {
-        tx.setTaskStatus(taskId, shortened(status));
+        tx.setTaskStatus(taskId, truncateStatus(status));
       }
     }
   }
@@ -50,9 +50,9 @@ export function applyReports(tx: WriteTx, reports: readonly PendingReport[]): vo
 export function markNodeDown(
   tx: WriteTx,
   nodeId: string,
-  why: { readonly message: string; readonly epoch: number | undefined },
+  cause: { readonly message: string; readonly epoch: number | undefined },
 ): boolean {
-  const { message, epoch } = why;
+  const { message, epoch } = cause;
   const node = tx.get('node', nodeId);
   if (node === undefined || node.status.state === 'down' || node.sessionEpoch !== epoch) {
     return false;

@@ -6,7 +6,7 @@ import { MiniCluster } from '../loops/testing/mini-cluster.ts';
 import { markNodeDown } from './node-status.ts';
 import { registerNode } from './registration.ts';
 
-const callDown = (tx: WriteTx): boolean => markNodeDown(tx, 'n1', { message: 'heartbeat failure', epoch: 1 });
+const markDown = (tx: WriteTx): boolean => markNodeDown(tx, 'n1', { message: 'heartbeat failure', epoch: 1 });
 
 function register(tx: WriteTx): number {
   const description = tx.get('node', 'n1')?.description as NonNullable<Node['description']>;
@@ -26,7 +26,7 @@ class Race {
   constructor() {
     this.#cluster.addNode('n1');
     this.#cluster.run(register);
-    this.down = this.plan(callDown);
+    this.down = this.plan(markDown);
     this.back = this.plan(register);
   }
 

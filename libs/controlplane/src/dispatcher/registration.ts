@@ -33,7 +33,7 @@ export function registerNode(
       addr,
       sinceMs: wasReady ? (node.status.sinceMs ?? tx.nowMs) : tx.nowMs,
       isDataPathProbed: isProbeResultValid(node, hello, addr) ? node.status.isDataPathProbed : undefined,
-      conditions: keptConditions(node, hello),
+      conditions: retainedConditions(node, hello),
     }),
     dataPathAddr: hello.dataPathAddr === addr ? undefined : hello.dataPathAddr,
     sessionEpoch,
@@ -65,16 +65,16 @@ function isProbeResultValid({ status, dataPathAddr }: Node, hello: Hello, addr: 
 }
 
 /** An agent that was downgraded would never clear the conditions that it reported before. */
-function keptConditions({ status }: Node, { description }: Hello): Node['status']['conditions'] {
+function retainedConditions({ status }: Node, { description }: Hello): Node['status']['conditions'] {
   const canReport = supports({ description }, 'nodeConditions');
-  const kept = status.conditions?.filter(({ kind }) => canReport || LEADER_KINDS.has(kind));
-  return kept?.length === 0 ? undefined : kept;
+  const retained = status.conditions?.filter(({ kind }) => canReport || LEADER_KINDS.has(kind));
+  return retained?.length === 0 ? undefined : retained;
 }
 
 /**
  * Returns the role for a node's certificate. A demoted manager keeps the manager role until it has left the Raft group,
  * so that it can be removed cleanly.
  */
-export function wantedRole(node: Node): NodeRole {
+export function effectiveRole(node: Node): NodeRole {
   return node.spec.role === 'worker' && node.manager !== undefined ? 'manager' : node.spec.role;
 }

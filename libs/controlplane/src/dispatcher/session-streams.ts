@@ -25,7 +25,7 @@ export class AgentStream {
   #onPart: ((part: StreamPart) => void) | undefined;
   #onClose: ((error?: SwarmError) => void) | undefined;
   #onDrain: (() => void) | undefined;
-  #held: StreamPart[] = [];
+  #buffered: StreamPart[] = [];
   #isPaused = false;
   #isClosed = false;
   #closeError: SwarmError | undefined;
@@ -77,7 +77,7 @@ export class AgentStream {
   close(): void {
     if (!this.#isClosed) {
       this.#isClosed = true;
-      this.#held = [];
+      this.#buffered = [];
       this.#post({ t: 'close', streamId: this.streamId });
       this.#release();
     }
@@ -95,7 +95,7 @@ export class AgentStream {
         this.#onDrain?.();
       }
     }
-    this.#held.push(part);
+    this.#buffered.push(part);
     if (part.end === true || part.error !== undefined) {
       const { error } = part;
       this.finish(
@@ -122,14 +122,14 @@ export class AgentStream {
     if (onPart === undefined) {
       return;
     }
-    while (!this.#isPaused && this.#held.length > 0) {
-      const part = this.#held.shift();
+    while (!this.#isPaused && this.#buffered.length > 0) {
+      const part = this.#buffered.shift();
       if (part !== undefined) {
         this.#credit(partBytes(part));
         onPart(part);
       }
     }
-    if (this.#isClosed && this.#held.length === 0) {
+    if (this.#isClosed && this.#buffered.length === 0) {
       const onClose = this.#onClose;
       this.#onClose = undefined;
       onClose?.(this.#closeError);

@@ -6,7 +6,7 @@ import { hostnamesOf } from './task-hostnames.ts';
 import { toWireEndpoint, toWirePeer } from './wire-objects.ts';
 
 /** A put with a fingerprint that changes whenever the object must be resent. */
-export interface WantedObject {
+export interface DesiredObject {
   readonly change: Extract<AssignmentChange, { op: 'put' }>;
   readonly fingerprint: string;
 }
@@ -17,21 +17,21 @@ interface EndpointContext {
   readonly sessionLevel: number;
 }
 
-interface Made {
+interface CacheEntry {
   readonly source: Node | Task;
-  readonly wanted: WantedObject | undefined;
+  readonly wanted: DesiredObject | undefined;
 }
 
 /**
  * Caches the changes that many nodes receive, so that each is built and encoded once. Clear it after all sessions are
  * flushed.
  */
-export class SharedChanges {
+export class ChangeCache {
   /** By object ID. An entry is valid while its source is the same object. */
-  readonly #peers = new Map<string, Made>();
-  readonly #endpoints = new Map<string, Made>();
+  readonly #peers = new Map<string, CacheEntry>();
+  readonly #endpoints = new Map<string, CacheEntry>();
   /** The same for agents that do not accept `aliases`. */
-  readonly #plainEndpoints = new Map<string, Made>();
+  readonly #plainEndpoints = new Map<string, CacheEntry>();
   readonly #encoded = new Map<AssignmentChange | string, Uint8Array>();
 
   forget(): void {
@@ -41,8 +41,8 @@ export class SharedChanges {
     this.#encoded.clear();
   }
 
-  peer(node: Node): WantedObject | undefined {
-    return remembered(this.#peers, node.id, node, () => {
+  peer(node: Node): DesiredObject | undefined {
+    return memoize(this.#peers, node.id, node, () => {
       const value = toWirePeer(node);
       return value === undefined
         ? undefined
@@ -58,9 +58,9 @@ export class SharedChanges {
     id: string,
     task: Task,
     { networkId, node, sessionLevel }: EndpointContext,
-  ): WantedObject | undefined {
+  ): DesiredObject | undefined {
     const hasAliases = sessionSupports(sessionLevel, 'endpointAliases');
-    return remembered(hasAliases ? this.#endpoints : this.#plainEndpoints, id, task, () => {
+    return memoize(hasAliases ? this.#endpoints : this.#plainEndpoints, id, task, () => {
       const value = toWireEndpoint(task, networkId);
       const aliases = hasAliases ? hostnamesOf(task, networkId, node) : [];
       return value === undefined
@@ -91,17 +91,17 @@ export class SharedChanges {
   }
 }
 
-function remembered(
-  book: Map<string, Made>,
+function memoize(
+  cache: Map<string, CacheEntry>,
   id: string,
   source: Node | Task,
-  make: () => WantedObject | undefined,
-): WantedObject | undefined {
-  const made = book.get(id);
-  if (made?.source === source) {
-    return made.wanted;
+  create: () => DesiredObject | undefined,
+): DesiredObject | undefined {
+  const cached = cache.get(id);
+  if (cached?.source === source) {
+    return cached.wanted;
   }
-  const wanted = make();
-  book.set(id, { source, wanted });
-  return wanted;
+  const desired = create();
+  cache.set(id, { source, wanted: desired });
+  return desired;
 }

@@ -1,27 +1,29 @@
 import { expect, test } from 'vitest';
 
-import { shellEndAudit } from './shell-audit.ts';
+import { execEndAudit } from './shell-audit.ts';
 
 const task = { id: 't1', nodeId: 'n1', serviceName: 'web', slot: 2 };
-const one = { nodeId: 'n1', node: 'worker-1' };
+const reporter = { nodeId: 'n1', node: 'worker-1' };
 const ended = { t: 'shellEnded', taskId: 't1', ownerName: 'user:ada', why: 'exit', exitCode: 3 } as const;
 
 test('records the owner of an exec session and how it ended', () => {
-  expect(shellEndAudit(ended, { ...one, task })).toMatchObject({
+  expect(execEndAudit(ended, { ...reporter, task })).toMatchObject({
     target: { name: 'web.2' },
     detail: 'exec session of user:ada ended: exit code 3',
   });
-  expect(shellEndAudit({ ...ended, why: 'left' }, { ...one, task })?.detail).toMatch(/no client reconnected/);
+  expect(execEndAudit({ ...ended, why: 'left' }, { ...reporter, task })?.detail).toMatch(
+    /no client reconnected/,
+  );
 });
 
 test("ignores a report about another node's task", () => {
-  expect(shellEndAudit(ended, { nodeId: 'n2', node: 'worker-2', task })).toBeUndefined();
-  expect(shellEndAudit(ended, { ...one, task: undefined })).toBeUndefined();
+  expect(execEndAudit(ended, { nodeId: 'n2', node: 'worker-2', task })).toBeUndefined();
+  expect(execEndAudit(ended, { ...reporter, task: undefined })).toBeUndefined();
 });
 
 test('names the container and node for a standalone container', () => {
   const { taskId: _task, ...rest } = ended;
-  expect(shellEndAudit({ ...rest, container: 'db' }, { ...one, task: undefined })).toEqual({
+  expect(execEndAudit({ ...rest, container: 'db' }, { ...reporter, task: undefined })).toEqual({
     action: 'container.execEnd',
     target: { kind: 'container', name: 'db' },
     detail: 'on worker-1: exec session of user:ada ended: exit code 3',

@@ -4,21 +4,21 @@ import type { ExecEnded } from '@skep/wire';
 import type { AuditDraft } from '../control-plane-api.ts';
 
 /** The reporting node, and the task in its report, if any. */
-interface Teller {
+interface Reporter {
   readonly nodeId: string;
   readonly node: string;
   readonly task: Pick<Task, 'id' | 'nodeId' | 'serviceName' | 'slot'> | undefined;
 }
 
 /** Returns the audit entry for the end of an exec session. Undefined if the task belongs to another node. */
-export function shellEndAudit(ended: ExecEnded, { nodeId, node, task }: Teller): AuditDraft | undefined {
-  const how = {
+export function execEndAudit(ended: ExecEnded, { nodeId, node, task }: Reporter): AuditDraft | undefined {
+  const reason = {
     exit: `exit code ${String(ended.exitCode ?? 0)}`,
     closed: 'closed',
     left: 'no client reconnected',
     stopped: 'the agent restarted',
   }[ended.why];
-  const detail = `exec session of ${ended.ownerName} ended: ${how}`;
+  const detail = `exec session of ${ended.ownerName} ended: ${reason}`;
   if (ended.container !== undefined) {
     return {
       action: 'container.execEnd',

@@ -1,12 +1,12 @@
 import { ManualClock } from '@skep/kernel';
 import { expect, test } from 'vitest';
 
-import { ShortTurns } from './short-turns.ts';
+import { TimeSlicedQueue } from './short-turns.ts';
 
 test('runs a burst in order across time slices, and a single job immediately', () => {
   const clock = new ManualClock();
   const next: (() => void)[] = [];
-  const turns = new ShortTurns({
+  const queue = new TimeSlicedQueue({
     clock,
     timers: {
       after: (_delayMs, run) => {
@@ -21,7 +21,7 @@ test('runs a burst in order across time slices, and a single job immediately', (
     clock.advance(4);
   };
   for (let index = 0; index < 7; index += 1) {
-    turns.run(job(index));
+    queue.run(job(index));
   }
   expect(done).toEqual([0, 1, 2]);
   next.shift()?.();
@@ -30,6 +30,6 @@ test('runs a burst in order across time slices, and a single job immediately', (
   next.shift()?.();
   expect(done).toEqual([0, 1, 2, 3, 4, 5, 6]);
   expect(next).toEqual([]);
-  turns.run(job(7));
+  queue.run(job(7));
   expect(done.at(-1)).toBe(7);
 });

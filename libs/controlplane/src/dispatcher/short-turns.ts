@@ -1,13 +1,13 @@
 import type { Clock, Timers } from '@skep/kernel';
 
 /** The queue yields to the event loop after this time. */
-const TURN_MS = 10;
+const TIME_SLICE_MS = 10;
 
 /**
  * Runs jobs in order, immediately if the current time slice allows it. A burst, such as all nodes connecting to a new
  * leader, is spread over several event loop iterations.
  */
-export class ShortTurns {
+export class TimeSlicedQueue {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #timers: Timers;
   readonly #waiting: (() => void)[] = [];
@@ -21,23 +21,23 @@ export class ShortTurns {
 
   run(job: () => void): void {
     this.#waiting.push(job);
-    this.#startMs ??= this.#begin();
-    this.#go(this.#startMs);
+    this.#startMs ??= this.#startSlice();
+    this.#drain(this.#startMs);
   }
 
-  #begin(): number {
+  #startSlice(): number {
     this.#timers.after(0, () => {
       this.#startMs = undefined;
       if (this.#waiting.length > 0) {
-        this.#startMs = this.#begin();
-        this.#go(this.#startMs);
+        this.#startMs = this.#startSlice();
+        this.#drain(this.#startMs);
       }
     });
     return this.#clock.monotonicMs();
   }
 
-  #go(startMs: number): void {
-    while (this.#waiting.length > 0 && this.#clock.monotonicMs() - startMs < TURN_MS) {
+  #drain(startMs: number): void {
+    while (this.#waiting.length > 0 && this.#clock.monotonicMs() - startMs < TIME_SLICE_MS) {
       this.#waiting.shift()?.();
     }
   }

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { StatusBatcher, type PendingReport } from './status-batcher.ts';
 
 /** Sends reports at the given times and returns the number of updates in each commit. A commit takes `commitMs`. */
-async function commitsOf(comeAtMs: readonly number[], updates = 1, commitMs = 5): Promise<number[]> {
+async function commitsOf(arrivalsMs: readonly number[], updates = 1, commitMs = 5): Promise<number[]> {
   const clock = new ManualClock(1_000);
   let due: { readonly atMs: number; readonly run: () => void }[] = [];
   const timers: Timers = {
@@ -17,7 +17,7 @@ async function commitsOf(comeAtMs: readonly number[], updates = 1, commitMs = 5)
     },
   };
   const commits: number[] = [];
-  let answered = 0;
+  let acked = 0;
   const batcher = new StatusBatcher(
     (reports) => {
       commits.push(reports.reduce((sum, report) => sum + report.updates.length, 0));
@@ -33,10 +33,10 @@ async function commitsOf(comeAtMs: readonly number[], updates = 1, commitMs = 5)
     epoch: 1,
     updates: Array.from({ length: updates }, () => ({ taskId: 't', status })),
     done: () => {
-      answered += 1;
+      acked += 1;
     },
   };
-  comeAtMs.forEach((atMs) => {
+  arrivalsMs.forEach((atMs) => {
     timers.after(atMs, () => {
       batcher.add(report);
     });
@@ -49,7 +49,7 @@ async function commitsOf(comeAtMs: readonly number[], updates = 1, commitMs = 5)
     // Lets the commit's callbacks run.
     await new Promise((resolve) => setImmediate(resolve));
   }
-  expect(answered).toBe(comeAtMs.length);
+  expect(acked).toBe(arrivalsMs.length);
   return commits;
 }
 
@@ -57,8 +57,8 @@ test.each([
   ['one after another, with time between them: each at once', [0, 100, 200], [1, 1, 1]],
   ['many within a moment: the first few at once, the others together', [0, 10, 20, 30, 40, 50], [1, 1, 1, 3]],
   ['all at the same time: together', [0, 0, 0], [3]],
-])('reports that arrive %s', async (_how, comeAtMs, commits) => {
-  expect(await commitsOf(comeAtMs)).toEqual(commits);
+])('reports that arrive %s', async (_how, arrivalsMs, commits) => {
+  expect(await commitsOf(arrivalsMs)).toEqual(commits);
 });
 
 test('commits a full batch without waiting', async () => {

@@ -4,9 +4,9 @@ import type { TaskStatus } from '@skep/model';
 /** The maximum number of task updates per commit. More would block the event loop for too long. */
 const UPDATES_MAX = 400;
 /** The minimum interval between commits under load. Each commit has a fixed cost on every manager. */
-const COMMIT_GAP_MS = 30;
+const COMMIT_INTERVAL_MS = 30;
 /** The number of commits that may follow the first without delay, such as the steps of one task start. */
-const QUICK_MAX = 2;
+const BURST_MAX = 2;
 
 /** A node's status report that is waiting to be committed. */
 export interface PendingReport {
@@ -33,7 +33,7 @@ export class StatusBatcher {
   #cancel: (() => void) | undefined;
   #lastMs = Number.NEGATIVE_INFINITY;
   /** The number of consecutive commits without a pause. */
-  #quickCount = 0;
+  #burstCount = 0;
 
   constructor(
     commit: (reports: readonly PendingReport[]) => Promise<void>,
@@ -56,8 +56,8 @@ export class StatusBatcher {
       return;
     }
     this.#cancel?.();
-    const isFree = isFull || this.#quickCount < QUICK_MAX;
-    const gapMs = isFree ? 0 : this.#lastMs + COMMIT_GAP_MS - this.#clock.monotonicMs();
+    const isImmediate = isFull || this.#burstCount < BURST_MAX;
+    const gapMs = isImmediate ? 0 : this.#lastMs + COMMIT_INTERVAL_MS - this.#clock.monotonicMs();
     // Even a zero delay batches the reports of one event loop iteration.
     this.#cancel = this.#timers.after(Math.max(0, gapMs), () => {
       this.#cancel = undefined;
@@ -83,7 +83,7 @@ export class StatusBatcher {
   async #run(): Promise<void> {
     this.#isBusy = true;
     const nowMs = this.#clock.monotonicMs();
-    this.#quickCount = nowMs - this.#lastMs < 2 * COMMIT_GAP_MS ? this.#quickCount + 1 : 0;
+    this.#burstCount = nowMs - this.#lastMs < 2 * COMMIT_INTERVAL_MS ? this.#burstCount + 1 : 0;
     this.#lastMs = nowMs;
     const reports = this.#take();
     try {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { ContainerSpec, Node, Task } from '@skep/model';
 
-import { SharedChanges } from './shared-changes.ts';
+import { ChangeCache } from './shared-changes.ts';
 
 const NODE = { id: 'n1', description: { hostname: 'h1' } } as Node;
 
@@ -17,7 +17,7 @@ function taskWith(container: Partial<ContainerSpec>, more: Partial<Task> = {}): 
   };
 }
 
-function aliasesOf(task: Task, { networkId = 'front', sessionLevel = 8 } = {}, shared = new SharedChanges()) {
+function aliasesOf(task: Task, { networkId = 'front', sessionLevel = 8 } = {}, shared = new ChangeCache()) {
   const change = shared.endpoint(`t1/${networkId}`, task, { networkId, node: NODE, sessionLevel })?.change;
   return change?.kind === 'endpoint' ? change.value.aliases : 'no endpoint';
 }
@@ -36,7 +36,7 @@ test('no host name is sent for the ingress network, for a stopping task or to an
   const task = taskWith({ hostname: 'db' });
   expect(aliasesOf(task, { networkId: 'ingress' })).toBeUndefined();
   expect(aliasesOf({ ...task, desiredState: 'shutdown' })).toBeUndefined();
-  const shared = new SharedChanges();
+  const shared = new ChangeCache();
   expect(aliasesOf(task, {}, shared)).toEqual(['db']);
   expect(aliasesOf(task, { sessionLevel: 7 }, shared)).toBeUndefined();
 });

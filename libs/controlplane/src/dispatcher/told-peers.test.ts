@@ -1,8 +1,8 @@
 import type { Node } from '@skep/model';
 import { expect, test } from 'vitest';
 
-import { SharedChanges } from './shared-changes.ts';
-import { ToldPeers, peerList, type PeerList } from './told-peers.ts';
+import { ChangeCache } from './shared-changes.ts';
+import { SentPeers, peerList, type PeerList } from './told-peers.ts';
 
 function nodeOf(index: number, addr = `10.0.0.${String(index)}:7946`): Node {
   return {
@@ -13,11 +13,11 @@ function nodeOf(index: number, addr = `10.0.0.${String(index)}:7946`): Node {
 }
 
 function listOf(nodes: readonly Node[]): PeerList {
-  return peerList(new SharedChanges(), () => nodes)();
+  return peerList(new ChangeCache(), () => nodes)();
 }
 
 test('overlays later changes on the shared list until it is replaced', () => {
-  const peers = new ToldPeers('n0');
+  const peers = new SentPeers('n0');
   const nodes = Array.from({ length: 40 }, (_, index) => nodeOf(index));
   peers.share(listOf(nodes));
   const before = peers.get('n1');
@@ -35,7 +35,7 @@ test('overlays later changes on the shared list until it is replaced', () => {
 test('never removes the node itself, and omits nodes without an address', () => {
   const list = listOf([nodeOf(0), nodeOf(1, '')]);
   expect(list.changes.map(({ id }) => id)).toEqual(['n0']);
-  const peers = new ToldPeers('n0');
+  const peers = new SentPeers('n0');
   peers.share(list);
   expect([peers.delete('n0'), peers.delete('n1')]).toEqual([false, false]);
 });

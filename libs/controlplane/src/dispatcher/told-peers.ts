@@ -1,25 +1,25 @@
 import type { Node } from '@skep/model';
 
-import type { SharedChanges, WantedObject } from './shared-changes.ts';
+import type { ChangeCache, DesiredObject } from './shared-changes.ts';
 
 /** The puts and fingerprints of all peers. */
 export interface PeerList {
-  readonly changes: readonly WantedObject['change'][];
+  readonly changes: readonly DesiredObject['change'][];
   readonly fingerprints: ReadonlyMap<string, string>;
 }
 
 /** Returns a function that builds the list lazily. The list is valid while the nodes are unchanged. */
-export function peerList(shared: SharedChanges, nodes: () => Iterable<Node>): () => PeerList {
+export function peerList(shared: ChangeCache, nodes: () => Iterable<Node>): () => PeerList {
   let list: PeerList | undefined;
   return () => {
     if (list === undefined) {
-      const changes: WantedObject['change'][] = [];
+      const changes: DesiredObject['change'][] = [];
       const fingerprints = new Map<string, string>();
       for (const node of nodes()) {
-        const wanted = shared.peer(node);
-        if (wanted !== undefined) {
-          changes.push(wanted.change);
-          fingerprints.set(node.id, wanted.fingerprint);
+        const desired = shared.peer(node);
+        if (desired !== undefined) {
+          changes.push(desired.change);
+          fingerprints.set(node.id, desired.fingerprint);
         }
       }
       list = { changes, fingerprints };
@@ -29,28 +29,28 @@ export function peerList(shared: SharedChanges, nodes: () => Iterable<Node>): ()
 }
 
 /** The shared list is replaced when the overlay exceeds this fraction (1/n) of its size. */
-const DIFFERENCE = 16;
+const OVERLAY_RATIO = 16;
 
 /**
  * Fingerprints of the peers sent to one node. A separate map per node would need quadratic memory, so nodes share a
  * base list and store only later changes in an overlay.
  */
-export class ToldPeers {
+export class SentPeers {
   readonly #nodeId: string;
   #shared: ReadonlyMap<string, string> = new Map();
   /** Undefined marks a removed peer. */
-  readonly #own = new Map<string, string | undefined>();
+  readonly #overlay = new Map<string, string | undefined>();
 
   constructor(nodeId: string) {
     this.#nodeId = nodeId;
   }
 
   get(id: string): string | undefined {
-    return this.#own.has(id) ? this.#own.get(id) : this.#shared.get(id);
+    return this.#overlay.has(id) ? this.#overlay.get(id) : this.#shared.get(id);
   }
 
   set(id: string, fingerprint: string): void {
-    this.#own.set(id, fingerprint);
+    this.#overlay.set(id, fingerprint);
   }
 
   /** Returns false if the peer was never sent. A node is not its own peer. */
@@ -58,17 +58,17 @@ export class ToldPeers {
     if (id === this.#nodeId || this.get(id) === undefined) {
       return false;
     }
-    this.#own.set(id, undefined);
+    this.#overlay.set(id, undefined);
     return true;
   }
 
   /** Replaces the base list and clears the overlay. */
   share({ fingerprints }: PeerList): void {
     this.#shared = fingerprints;
-    this.#own.clear();
+    this.#overlay.clear();
   }
 
   get isFarFromShared(): boolean {
-    return this.#own.size > this.#shared.size / DIFFERENCE;
+    return this.#overlay.size > this.#shared.size / OVERLAY_RATIO;
   }
 }

@@ -9,13 +9,13 @@ import {
 } from '@skep/wire';
 
 /** The bounds of the reporting interval. */
-const PACE_MIN_MS = 10_000;
-const PACE_MAX_MS = 60_000;
+const INTERVAL_MIN_MS = 10_000;
+const INTERVAL_MAX_MS = 60_000;
 /** The interval grows with the task count. A sample costs the node about 0.2 ms per task, and the leader far less. */
-const PACE_PER_TASK_OF_NODE_MS = 20;
-const PACE_PER_TASK_OF_CLUSTER_MS = 0.2;
+const INTERVAL_PER_NODE_TASK_MS = 20;
+const INTERVAL_PER_CLUSTER_TASK_MS = 0.2;
 /** A sample expires after this many intervals. */
-const FRESH_PACES = 3;
+const EXPIRY_INTERVALS = 3;
 
 /** The per-second rates of the counters in `F`. */
 type PerSecond<F> = { readonly [Name in keyof F as Name extends `${string}Total` ? Name : never]?: number };
@@ -37,7 +37,7 @@ export interface UsageView {
   task(nodeId: string, taskId: string): Measured<TaskMetrics> | undefined;
 }
 
-interface Page {
+interface Sample {
   readonly atMs: number;
   /** The arrival time by the monotonic clock, for expiry. */
   readonly cameMs: number;
@@ -52,8 +52,8 @@ interface Page {
  * The leader's in-memory cache of usage reports. It holds the last two of each node, still packed. A new leader starts
  * empty.
  */
-export class UsageBook implements UsageView {
-  readonly #pages = new Map<string, { readonly last: Page; readonly before: Page | undefined }>();
+export class UsageCache implements UsageView {
+  readonly #samples = new Map<string, { readonly last: Sample; readonly before: Sample | undefined }>();
   readonly #clock: Clock;
   #taskCount = 0;
 
@@ -63,21 +63,21 @@ export class UsageBook implements UsageView {
 
   /** Returns the reporting interval for a node with this many tasks. It bounds the CPU cost of sampling. */
   paceMs(nodeTasks = 0): number {
-    const wishMs = Math.max(
-      nodeTasks * PACE_PER_TASK_OF_NODE_MS,
-      this.#taskCount * PACE_PER_TASK_OF_CLUSTER_MS,
+    const targetMs = Math.max(
+      nodeTasks * INTERVAL_PER_NODE_TASK_MS,
+      this.#taskCount * INTERVAL_PER_CLUSTER_TASK_MS,
     );
     // Rounded up to a step, so that small changes in the task count have no effect.
-    return Math.min(PACE_MAX_MS, Math.max(1, Math.ceil(wishMs / PACE_MIN_MS)) * PACE_MIN_MS);
+    return Math.min(INTERVAL_MAX_MS, Math.max(1, Math.ceil(targetMs / INTERVAL_MIN_MS)) * INTERVAL_MIN_MS);
   }
 
   /** Stores a report and returns the node's next reporting interval. */
   take(nodeId: string, report: UsageReport): number {
-    const before = this.#pages.get(nodeId)?.last;
+    const before = this.#samples.get(nodeId)?.last;
     this.#taskCount += report.taskIds.length - (before?.report.taskIds.length ?? 0);
     const everyMs = this.paceMs(report.taskIds.length);
     const host = unpackMetrics(HOST_METRICS, report.host);
-    this.#pages.set(nodeId, {
+    this.#samples.set(nodeId, {
       last: {
         atMs: this.#clock.nowMs(),
         cameMs: this.#clock.monotonicMs(),
@@ -92,12 +92,12 @@ export class UsageBook implements UsageView {
   }
 
   forget(nodeId: string): void {
-    this.#taskCount -= this.#pages.get(nodeId)?.last.report.taskIds.length ?? 0;
-    this.#pages.delete(nodeId);
+    this.#taskCount -= this.#samples.get(nodeId)?.last.report.taskIds.length ?? 0;
+    this.#samples.delete(nodeId);
   }
 
   clear(): void {
-    this.#pages.clear();
+    this.#samples.clear();
     this.#taskCount = 0;
   }
 
@@ -106,46 +106,49 @@ export class UsageBook implements UsageView {
   }
 
   task(nodeId: string, taskId: string): Measured<TaskMetrics> | undefined {
-    return this.#measured(nodeId, (page) => {
-      const { taskIds, tasks } = page.report;
-      page.rows ??= new Map(taskIds.map((id, index) => [id, index]));
-      const index = page.rows.get(taskId);
+    return this.#measured(nodeId, (sample) => {
+      const { taskIds, tasks } = sample.report;
+      sample.rows ??= new Map(taskIds.map((id, index) => [id, index]));
+      const index = sample.rows.get(taskId);
       return index === undefined
         ? undefined
         : unpackMetrics(TASK_METRICS, tasks, { index, count: taskIds.length });
     });
   }
 
-  #measured<F extends object>(nodeId: string, read: (page: Page) => F | undefined): Measured<F> | undefined {
-    const pages = this.#pages.get(nodeId);
-    if (pages === undefined) {
+  #measured<F extends object>(
+    nodeId: string,
+    read: (sample: Sample) => F | undefined,
+  ): Measured<F> | undefined {
+    const samples = this.#samples.get(nodeId);
+    if (samples === undefined) {
       return undefined;
     }
-    const { last, before } = pages;
+    const { last, before } = samples;
     const { atMs, everyMs } = last;
-    const isOld = this.#clock.monotonicMs() - last.cameMs > FRESH_PACES * everyMs;
+    const isOld = this.#clock.monotonicMs() - last.cameMs > EXPIRY_INTERVALS * everyMs;
     const figures = isOld ? undefined : read(last);
     if (figures === undefined) {
       return undefined;
     }
     const seconds = (last.host.atSeconds ?? 0) - (before?.host.atSeconds ?? Number.POSITIVE_INFINITY);
     const earlier = before === undefined || seconds <= 0 ? undefined : read(before);
-    return { atMs, everyMs, figures, perSecond: growth(figures, earlier, seconds) };
+    return { atMs, everyMs, figures, perSecond: ratesOf(figures, earlier, seconds) };
   }
 }
 
 /** Returns the counter rates. A counter that has decreased was reset, so it has no rate. */
-function growth<F extends object>(now: F, earlier: F | undefined, seconds: number): PerSecond<F> {
-  const grown: Record<string, number> = {};
+function ratesOf<F extends object>(now: F, earlier: F | undefined, seconds: number): PerSecond<F> {
+  const rates: Record<string, number> = {};
   if (earlier !== undefined) {
     // Hot path: runs for every task every few seconds, so it allocates no arrays.
     for (const name in now) {
       const value: unknown = now[name];
       const last: unknown = earlier[name];
       if (name.endsWith('Total') && typeof value === 'number' && typeof last === 'number' && value >= last) {
-        grown[name] = (value - last) / seconds;
+        rates[name] = (value - last) / seconds;
       }
     }
   }
-  return grown;
+  return rates;
 }

@@ -5,7 +5,7 @@ import { judge, type Verdict } from './verdict.ts';
 /** The number of log entries between state comparisons. */
 const DIGEST_EVERY_ENTRIES = 1_000;
 /** The maximum number of comparisons that wait for missing digests. */
-const KEPT_MAX = 32;
+const PENDING_MAX = 32;
 
 export interface DigestCheckPorts {
   readonly log: Logger;
@@ -23,8 +23,8 @@ export interface DigestCheckPorts {
 export class DigestCheck {
   readonly #ports: DigestCheckPorts;
   readonly #everyEntries: number;
-  readonly #told = new Map<number, Map<string, string>>();
-  readonly #judged = new Set<string>();
+  readonly #digests = new Map<number, Map<string, string>>();
+  readonly #reported = new Set<string>();
 
   constructor(ports: DigestCheckPorts, everyEntries = DIGEST_EVERY_ENTRIES) {
     this.#ports = ports;
@@ -37,24 +37,24 @@ export class DigestCheck {
 
   /** Records the digest of a manager, including this one. */
   note(nodeId: string, logIndex: number, digest: string): void {
-    const byNode = this.#told.get(logIndex) ?? new Map<string, string>();
+    const byNode = this.#digests.get(logIndex) ?? new Map<string, string>();
     byNode.set(nodeId, digest);
-    this.#told.set(logIndex, byNode);
-    for (const [index, digests] of this.#told) {
-      this.#judge(index, digests, index < logIndex);
+    this.#digests.set(logIndex, byNode);
+    for (const [index, digests] of this.#digests) {
+      this.#compare(index, digests, index < logIndex);
     }
-    const oldest = this.#told.keys().next().value;
-    if (this.#told.size > KEPT_MAX && oldest !== undefined) {
-      this.#told.delete(oldest);
+    const oldest = this.#digests.keys().next().value;
+    if (this.#digests.size > PENDING_MAX && oldest !== undefined) {
+      this.#digests.delete(oldest);
     }
   }
 
   /** Returns this manager's digest at a recent log index. */
   own(logIndex: number): string | undefined {
-    return this.#told.get(logIndex)?.get(this.#ports.nodeId);
+    return this.#digests.get(logIndex)?.get(this.#ports.nodeId);
   }
 
-  #judge(logIndex: number, byNode: ReadonlyMap<string, string>, isLast: boolean): void {
+  #compare(logIndex: number, byNode: ReadonlyMap<string, string>, isLast: boolean): void {
     const { nodeId: leaderId, log } = this.#ports;
     if (!this.#ports.isLeading() || !byNode.has(leaderId)) {
       return;
@@ -62,10 +62,10 @@ export class DigestCheck {
     const verdict = judge({ leaderId, byNode, votersCount: this.#ports.votersCount(), isLast });
     for (const nodeId of verdict?.diverged ?? []) {
       const key = `${nodeId}/${String(logIndex)}`;
-      if (verdict === undefined || this.#judged.has(key)) {
+      if (verdict === undefined || this.#reported.has(key)) {
         continue;
       }
-      this.#judged.add(key);
+      this.#reported.add(key);
       log.error(
         { nodeId, logIndex, digest: byNode.get(nodeId), digestOfOthers: verdict.digest },
         'the state of a manager has diverged from the others at the same log index; stopping that manager',

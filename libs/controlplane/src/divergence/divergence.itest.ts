@@ -46,9 +46,9 @@ describe('findDiverged', () => {
 });
 
 /** Creates a config on the leader, and retries after a leader change. */
-async function addConfig(made: TestCluster, id: string): Promise<void> {
+async function addConfig(group: TestCluster, id: string): Promise<void> {
   for (;;) {
-    const manager = await made.leader();
+    const manager = await group.leader();
     try {
       await tryAddConfig(manager, id);
       return;
@@ -85,29 +85,29 @@ test('a diverged manager stops, saves diagnostics, and does not restart', async 
     return isLost ? this.skip(logIndex) : apply.call(this, entry, logIndex);
   });
   const failures: unknown[] = [];
-  const made = new TestCluster({
+  const group = new TestCluster({
     digestEveryEntries: 5,
     raftTickMs: 100,
     onFatal: (error) => failures.push(error),
   });
-  cluster = made;
-  const first = await made.bootstrap();
+  cluster = group;
+  const first = await group.bootstrap();
   const token = first.view((tx) => tx.cluster()?.joinTokens.manager) ?? '';
-  await made.join(token, made.addr(first.nodeId));
-  await addConfig(made, 'for-two');
+  await group.join(token, group.addr(first.nodeId));
+  await addConfig(group, 'for-two');
   await eventually('the second has applied an entry', () => stores.length === 2);
-  const third = await made.join(token, made.addr(first.nodeId));
+  const third = await group.join(token, group.addr(first.nodeId));
   await eventually('three managers', () => third.status().managers.length === 3);
-  await addConfig(made, 'for-three');
+  await addConfig(group, 'for-three');
   await eventually('the third has applied an entry', () => stores.length === 3);
   Object.assign(victim, { store: stores[2] });
-  await addConfig(made, 'lost-here');
+  await addConfig(group, 'lost-here');
   for (let i = 0; i < 12; i += 1) {
-    await addConfig(made, `after-${String(i)}`);
+    await addConfig(group, `after-${String(i)}`);
   }
   await eventually('it has stopped', () => failures.length > 0, 60_000);
   const message = errorMessage(failures[0]);
-  const folder = join(made.folder(third.nodeId), 'raft', 'diverged');
+  const folder = join(group.folder(third.nodeId), 'raft', 'diverged');
   expect(message).toContain(folder);
   expect(message).toContain(`swarm node rm --force ${third.nodeId}`);
   const report = JSON.parse(readFileSync(join(folder, 'report.json'), 'utf8')) as {
@@ -123,9 +123,9 @@ test('a diverged manager stops, saves diagnostics, and does not restart', async 
   const states = readdirSync(folder).filter((name) => name.endsWith('.snapshot'));
   expect(states).toHaveLength(1);
   expect(readFileSync(join(folder, states[0] ?? '')).includes('after-0')).toBe(false);
-  await made.stop(third.nodeId);
-  await expect(made.restart(third.nodeId)).rejects.toThrow(message);
-  await addConfig(made, 'the-others-go-on');
+  await group.stop(third.nodeId);
+  await expect(group.restart(third.nodeId)).rejects.toThrow(message);
+  await addConfig(group, 'the-others-go-on');
   expect(failures).toHaveLength(1);
-  expect(existsSync(join(made.folder(first.nodeId), 'raft', 'diverged'))).toBe(false);
+  expect(existsSync(join(group.folder(first.nodeId), 'raft', 'diverged'))).toBe(false);
 }, 120_000);

@@ -27,7 +27,7 @@ export interface Divergence {
  * Saves a report with the digest of each table, and the complete state as an encrypted snapshot. The report prevents a
  * restart, which also preserves the Raft log.
  */
-export async function keepEvidence(divergence: Divergence, store: Store): Promise<SwarmError> {
+export async function saveDiagnostics(divergence: Divergence, store: Store): Promise<SwarmError> {
   const folder = join(divergence.raftDir, FOLDER);
   ensureFolder(folder);
   const keys = DataKeys.openOrCreate(divergence.raftDir, divergence.keyEncryptionKey);
@@ -45,7 +45,7 @@ export async function keepEvidence(divergence: Divergence, store: Store): Promis
     message: messageOf(divergence),
   };
   writeFileDurably(join(folder, REPORT), [Buffer.from(`${JSON.stringify(report, null, 2)}\n`)]);
-  return refusal(report.message);
+  return divergedError(report.message);
 }
 
 /** @throws SwarmError `data_loss` if this manager was stopped because its state diverged. */
@@ -53,11 +53,11 @@ export function assertNotDiverged(raftDir: string): void {
   const path = join(raftDir, FOLDER, REPORT);
   if (existsSync(path)) {
     const { message } = JSON.parse(readFileSync(path, 'utf8')) as { readonly message: string };
-    throw refusal(message);
+    throw divergedError(message);
   }
 }
 
-function refusal(message: string): SwarmError {
+function divergedError(message: string): SwarmError {
   return new SwarmError('data_loss', message);
 }
 

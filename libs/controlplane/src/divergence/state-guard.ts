@@ -9,7 +9,7 @@ import type { RaftHandle } from '../driver/raft-handle.ts';
 import type { Leadership } from '../leadership.ts';
 import type { KeyLock } from '../recovery/key-lock.ts';
 import { DigestCheck } from './digest-check.ts';
-import { keepEvidence } from './evidence.ts';
+import { saveDiagnostics } from './evidence.ts';
 
 export interface StateGuardPorts {
   readonly log: Logger;
@@ -40,11 +40,11 @@ export class StateGuard {
         nodeId,
         isLeading: () => ports.leadership.isLeading,
         votersCount: () => ports.raft.status().members.filter(({ role }) => role === 'voter').length,
-        diverged: (who, logIndex, { digest }) => {
-          if (who === nodeId) {
+        diverged: (divergedId, logIndex, { digest }) => {
+          if (divergedId === nodeId) {
             this.diverged(logIndex, digest);
           } else {
-            ports.followers.sendDiverged(who, logIndex, digest);
+            ports.followers.sendDiverged(divergedId, logIndex, digest);
           }
         },
       },
@@ -78,7 +78,7 @@ export class StateGuard {
     };
     // It must make no further decisions.
     this.#ports.leadership.stop();
-    keepEvidence(
+    saveDiagnostics(
       {
         raftDir,
         keyEncryptionKey: this.#ports.keyLock.key,

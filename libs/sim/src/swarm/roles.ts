@@ -1,4 +1,4 @@
-import { wantedRole } from '@skep/controlplane/parts';
+import { effectiveRole } from '@skep/controlplane/parts';
 import type { NodeRole } from '@skep/model';
 
 import type { SimHost } from './sim-host.ts';
@@ -21,7 +21,7 @@ export function followRole(world: SwarmWorld, host: SimHost, wanted: NodeRole): 
     );
     const node = leader?.manager.plane?.replica.store.view().get('node', host.nodeId);
     if (node !== undefined) {
-      takeRole(world, host, wantedRole(node));
+      takeRole(world, host, effectiveRole(node));
     }
     if (host.role !== wanted && node?.spec.role !== host.role) {
       host.agent.process.after(RETRY_MS, () => {

@@ -85,9 +85,9 @@ export class PackWriter {
   async store(target: Target, bytes: Uint8Array): Promise<ChunkLocation> {
     const { volume } = target;
     const sha256 = hashChunk(bytes);
-    const known = this.#index.findChunk(sha256, volume);
-    if (known?.volume === volume) {
-      return known;
+    const existing = this.#index.findChunk(sha256, volume);
+    if (existing?.volume === volume) {
+      return existing;
     }
     const length = bytes.byteLength;
     while (this.#bufferedBytes + length > PACK_BYTES) {

@@ -319,12 +319,12 @@ describe('prune', () => {
     const repeated = randomBytes(CHUNK_BYTES);
     const tar = Buffer.concat([repeated, randomBytes(2 * CHUNK_BYTES), repeated, randomBytes(77)]);
     fixture.addNode('n2', 'h2').images.set(name, tar);
-    const wanted = [
+    const requested = [
       { name, nodeIds: ['n1', 'n2'] },
       { name: 'gone', nodeIds: ['n1'] },
     ];
-    await archive.saveImages(backupOf(1), wanted, STAMP);
-    const images = await archive.saveImages(backupOf(2), wanted, STAMP);
+    await archive.saveImages(backupOf(1), requested, STAMP);
+    const images = await archive.saveImages(backupOf(2), requested, STAMP);
     expect(images).toMatchObject([{ name, sizeBytes: tar.length }, { error: 'h1: no such image' }]);
     expect(images[0]?.uploadedBytes).toBeLessThan(2_000);
 

@@ -49,21 +49,21 @@ export class VolumeArchive {
   /** Throws only when the signal aborts. `hookError` is the first failure of a backup hook. */
   saveVolumes(
     backup: string,
-    wanted: BackupVolumes,
-    about: BackupStamp,
+    selection: BackupVolumes,
+    stamp: BackupStamp,
   ): Promise<{ volumes: SavedVolume[]; hookError?: string }> {
-    return saveVolumes({ ...this.#ports, backup, wanted, stamp: about });
+    return saveVolumes({ ...this.#ports, backup, wanted: selection, stamp });
   }
 
   /** Throws only when the signal aborts. The nodes of an image are tried in order. */
   async saveImages(
     backup: string,
     images: readonly { readonly name: string; readonly nodeIds: readonly string[] }[],
-    about: BackupStamp,
+    stamp: BackupStamp,
   ): Promise<SavedImage[]> {
     const saved: SavedImage[] = [];
     for (const { name, nodeIds } of images) {
-      saved.push(await saveImage(this.#ports, imageCopy(backup, name), nodeIds, about));
+      saved.push(await saveImage(this.#ports, imageCopy(backup, name), nodeIds, stamp));
     }
     return saved;
   }

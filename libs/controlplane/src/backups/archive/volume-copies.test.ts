@@ -31,6 +31,6 @@ test.each([
       ['i', true],
     ],
   ],
-])('splits %j into pieces of 4 bytes', async (chunks, wanted) => {
-  expect(await cut(chunks, 4)).toEqual(wanted);
+])('splits %j into pieces of 4 bytes', async (chunks, expected) => {
+  expect(await cut(chunks, 4)).toEqual(expected);
 });

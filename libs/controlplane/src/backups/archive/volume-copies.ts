@@ -45,9 +45,9 @@ export async function* readTarCopy(
   let createdAtMs: number | undefined;
   for (let number = 0; ; number += 1) {
     const name = volumeFileName(copy, number);
-    const wanted = { clusterId, createdAtMs, node: copy.node, volume: copy.name, number };
+    const expected = { clusterId, createdAtMs, node: copy.node, volume: copy.name, number };
     const reading = files.read(name).then((file) =>
-      openVolumePart(file, key, wanted).catch((error: unknown) => {
+      openVolumePart(file, key, expected).catch((error: unknown) => {
         // Distinguishes a file that is not a backup from a wrong passphrase.
         headerOf(file);
         throw error;
@@ -103,18 +103,18 @@ export async function* inPieces(
   source: AsyncIterable<Uint8Array>,
   size: number,
 ): AsyncGenerator<{ readonly data: Uint8Array; readonly isLast: boolean }, void, void> {
-  let held: Uint8Array[] = [];
-  let room = size;
+  let buffered: Uint8Array[] = [];
+  let remaining = size;
   for await (const chunk of source) {
     let rest = chunk;
-    while (rest.byteLength > room) {
-      yield { data: Buffer.concat([...held, rest.subarray(0, room)]), isLast: false };
-      rest = rest.subarray(room);
-      held = [];
-      room = size;
+    while (rest.byteLength > remaining) {
+      yield { data: Buffer.concat([...buffered, rest.subarray(0, remaining)]), isLast: false };
+      rest = rest.subarray(remaining);
+      buffered = [];
+      remaining = size;
     }
-    held.push(rest);
-    room -= rest.byteLength;
+    buffered.push(rest);
+    remaining -= rest.byteLength;
   }
-  yield { data: Buffer.concat(held), isLast: true };
+  yield { data: Buffer.concat(buffered), isLast: true };
 }

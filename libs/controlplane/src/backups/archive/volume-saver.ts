@@ -110,11 +110,11 @@ async function saveGroup(job: Job, origin: BackupNode, group: VolumeGroup): Prom
 
 /** Agents of 0.2.0 can only send a tar archive of the live volume. */
 async function saveTars(job: Job, origin: BackupNode): Promise<SavedVolume[]> {
-  const { files, nodes, backup, stamp, wanted } = job;
+  const { files, nodes, backup, stamp, wanted: selection } = job;
   const { nodeId, node } = origin;
   const names = await nodes.list(nodeId);
   const saved: SavedVolume[] = [];
-  for (const name of job.view((tx) => names.filter((each) => isSelected(tx, nodeId, each, wanted)))) {
+  for (const name of job.view((tx) => names.filter((each) => isSelected(tx, nodeId, each, selection)))) {
     try {
       const sizes = await saveTarCopy(files, { backup, node, name }, nodes.save(nodeId, name), stamp);
       saved.push({ node, name, ...sizes });

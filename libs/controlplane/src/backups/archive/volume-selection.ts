@@ -38,10 +38,10 @@ export function backupNodes(tx: ReadTx): BackupNode[] {
   const byTitle = Map.groupBy(nodes, ({ title }) => title);
   return nodes
     .map(({ id, title, isReady }) => {
-      const rivals = (byTitle.get(title) ?? []).filter(
+      const duplicates = (byTitle.get(title) ?? []).filter(
         (other) => other.id !== id && (other.isReady || !isReady),
       );
-      return { nodeId: id, node: rivals.length === 0 ? title : id };
+      return { nodeId: id, node: duplicates.length === 0 ? title : id };
     })
     .sort((a, b) => (a.node < b.node ? -1 : 1));
 }
@@ -51,12 +51,12 @@ export function supportsSnapshots(tx: ReadTx, nodeId: string): boolean {
 }
 
 /** Whether a backup includes a volume, based on its name and its record. */
-export function isSelected(tx: ReadTx, nodeId: string, name: string, wanted: BackupVolumes): boolean {
+export function isSelected(tx: ReadTx, nodeId: string, name: string, selection: BackupVolumes): boolean {
   const record = tx.get('volume', volumeIdOf(nodeId, name));
   if (record?.stale?.reason === 'moved' || record?.stale?.reason === 'incomplete') {
     return false;
   }
-  return wanted === 'all' ? !isDisposable(tx, record) : wanted.includes(name);
+  return selection === 'all' ? !isDisposable(tx, record) : selection.includes(name);
 }
 
 function isDisposable(tx: ReadTx, record: Volume | undefined): boolean {
@@ -72,7 +72,7 @@ function isDisposable(tx: ReadTx, record: Volume | undefined): boolean {
  * Returns the volumes that a backup misses if a node does not respond. Undefined if the store has no volume records for
  * the node.
  */
-export function expectedVolumes(tx: ReadTx, nodeId: string, wanted: BackupVolumes): string[] | undefined {
+export function expectedVolumes(tx: ReadTx, nodeId: string, selection: BackupVolumes): string[] | undefined {
   const records = tx
     .list('volume')
     .filter((record) => record.nodeId === nodeId && !isDataDirectory(record.name));
@@ -82,7 +82,7 @@ export function expectedVolumes(tx: ReadTx, nodeId: string, wanted: BackupVolume
   return records
     .filter(({ observed }) => observed?.storage !== 'network' && observed?.storage !== 'device')
     .map(({ name }) => name)
-    .filter((name) => isSelected(tx, nodeId, name, wanted))
+    .filter((name) => isSelected(tx, nodeId, name, selection))
     .sort();
 }
 

@@ -34,7 +34,7 @@ function specOf(name: string, replicas: number, forceUpdate = 0): ServiceSpec {
 }
 
 /** The steady state: heartbeats and usage reports from all agents, and one task failure and replacement per second. */
-async function stayAwhile(run: BenchRun, seconds: number): Promise<void> {
+async function runSteadyState(run: BenchRun, seconds: number): Promise<void> {
   for (let second = 1; second <= seconds; second += 1) {
     run.order({ op: 'fail', node: (second * 7) % run.nodeIds.length });
     await pause(1000);
@@ -49,9 +49,9 @@ async function loseAgents(run: BenchRun, count: number, big: string, replicas: n
     () => lost.every((id) => core.view.get('node', id)?.status.state === 'down'),
     'they are called down',
   );
-  const isLeft = (id: string): boolean =>
+  const isDrained = (id: string): boolean =>
     core.view.tasksByNode(id).every(({ desiredState }) => desiredState !== 'running');
-  await until(() => lost.every(isLeft) && run.runningOf(big) >= replicas, 'their tasks run elsewhere');
+  await until(() => lost.every(isDrained) && run.runningOf(big) >= replicas, 'their tasks run elsewhere');
 }
 
 /** Runs all steps with one manager and its agents. */
@@ -70,7 +70,7 @@ async function measure(size: Size, steadySeconds: number): Promise<Step[]> {
   });
   // Waits for the last start reports and the first usage reports.
   await pause(3000);
-  const steady = await run.step('steady state', () => stayAwhile(run, steadySeconds));
+  const steady = await run.step('steady state', () => runSteadyState(run, steadySeconds));
   run.steadyShare = steady.cpuMs / steady.wallMs;
   let web = '';
   await run.step(`another service of ${String(size.updated)}`, async () => {
@@ -87,9 +87,9 @@ async function measure(size: Size, steadySeconds: number): Promise<Step[]> {
   });
   await run.step(`${String(size.lost)} agents lost`, () => loseAgents(run, size.lost, big, more));
   await run.step(`${String(size.lost)} agents back`, async () => {
-    const wanted = run.welcomed + size.lost;
+    const expected = run.welcomed + size.lost;
     run.order({ op: 'connect', from: 0, to: size.lost });
-    await until(() => run.welcomed === wanted, 'they are back');
+    await until(() => run.welcomed === expected, 'they are back');
     await pause(1000);
   });
   await run.end();

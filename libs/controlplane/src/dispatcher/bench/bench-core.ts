@@ -12,13 +12,13 @@ import { objectIds } from '../../object-ids.ts';
 import { Replica, type ReplicationPort } from '../../replica.ts';
 import { BridgedChannels } from '../../transport/bridged-channel.ts';
 import { Dispatcher } from '../dispatcher.ts';
-import { TurnMeter } from './turn-meter.ts';
+import { EventLoopMeter } from './turn-meter.ts';
 
 /** The commit latency: one disk write for all pending proposals. */
 const COMMIT_MS = 2;
 
 /** A fake Raft thread that commits proposals after {@link COMMIT_MS}. */
-class InstantLog implements ReplicationPort {
+class FakeRaft implements ReplicationPort {
   readonly #timers: Timers;
   #waiting: { readonly data: Uint8Array; readonly resolve: (at: { logIndex: number }) => void }[] = [];
   #logIndex = 0;
@@ -69,7 +69,7 @@ const clock: Clock = { nowMs: () => Date.now(), monotonicMs: () => performance.n
 
 /** A leader's control plane on one thread, without a disk: replica, loops, dispatcher and channels. */
 export class BenchCore {
-  readonly meter = new TurnMeter();
+  readonly meter = new EventLoopMeter();
   readonly replica: Replica;
   readonly dispatcher: Dispatcher;
   readonly newId = objectIds();
@@ -80,7 +80,7 @@ export class BenchCore {
     const timers = this.meter.timers(processTimers);
     const log = pino({ level: process.env['SKEP_TEST_LOG'] ?? 'silent' });
     this.replica = new Replica({
-      raft: new InstantLog(timers),
+      raft: new FakeRaft(timers),
       clock,
       timers,
       newId: this.newId,

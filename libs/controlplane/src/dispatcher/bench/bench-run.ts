@@ -4,7 +4,7 @@ import { defaultClusterSpec, type ServiceSpec, type Task } from '@skep/model';
 import { createCluster, createService } from '@skep/orchestrator';
 
 import { BenchCore } from './bench-core.ts';
-import { TALLY, type FleetData, type FleetOrder } from './fleet-protocol.ts';
+import { TALLY, type FleetData, type FleetCommand } from './fleet-protocol.ts';
 import { threadCpuMs } from './turn-meter.ts';
 
 export interface Step {
@@ -20,9 +20,9 @@ export interface Step {
 }
 
 /** Polls until a condition holds. The condition must be cheap, because it runs on the measured thread. */
-export async function until(isSo: () => boolean, what: string): Promise<void> {
+export async function until(condition: () => boolean, what: string): Promise<void> {
   const endMs = performance.now() + 300_000;
-  while (!isSo()) {
+  while (!condition()) {
     if (performance.now() > endMs) {
       throw new Error(`not within five minutes: ${what}`);
     }
@@ -80,7 +80,7 @@ export class BenchRun {
     this.#running = new RunningCount(this.core);
   }
 
-  order(message: FleetOrder): void {
+  order(message: FleetCommand): void {
     this.#fleet.postMessage(message);
   }
 

@@ -11,7 +11,7 @@ export interface FleetData {
 /** Indexes into the tally. */
 export const TALLY = { frames: 0, bytes: 1, welcomed: 2, reports: 3 } as const;
 
-export type FleetOrder =
+export type FleetCommand =
   | { readonly op: 'connect' | 'lose'; readonly from: number; readonly to: number }
   /** Makes one running task on the node exit. */
   | { readonly op: 'fail'; readonly node: number };

@@ -4,14 +4,14 @@ import { encodeCbor } from '@skep/kernel';
 
 import type { ChannelCommand, ChannelEvent } from '../../transport/channel-protocol.ts';
 import { Receipts } from '../../transport/receipts.ts';
-import { TALLY, type FleetData, type FleetOrder } from './fleet-protocol.ts';
-import { PretendedAgent } from './pretended-agent.ts';
+import { TALLY, type FleetData, type FleetCommand } from './fleet-protocol.ts';
+import { SimulatedAgent } from './pretended-agent.ts';
 
 /** A worker thread that runs many fake agents, connected to the manager's channels. */
 const { channels, nodeIds, tally } = workerData as FleetData;
 /** The reconnect delay after the manager closes a session. */
-const RETURN_MS = 500;
-const byChannel = new Map<number, { readonly agent: PretendedAgent; readonly sent: Receipts }>();
+const RECONNECT_MS = 500;
+const byChannel = new Map<number, { readonly agent: SimulatedAgent; readonly sent: Receipts }>();
 let lastChannel = 0;
 
 function post(event: ChannelEvent): void {
@@ -20,7 +20,7 @@ function post(event: ChannelEvent): void {
 
 const agents = nodeIds.map(
   (nodeId, index) =>
-    new PretendedAgent(nodeId, {
+    new SimulatedAgent(nodeId, {
       index,
       send: (channel, message) => {
         // Copy the frame, as the Raft thread does. Otherwise the encoder's 64 KiB buffer would be transferred.
@@ -33,7 +33,7 @@ const agents = nodeIds.map(
     }),
 );
 
-function connect(agent: PretendedAgent): void {
+function connect(agent: SimulatedAgent): void {
   lastChannel += 1;
   const id = lastChannel;
   const sent = new Receipts((bytes) => {
@@ -63,12 +63,12 @@ channels.on('message', (command: ChannelCommand) => {
     byChannel.delete(command.id);
     post({ op: 'closed', id: command.id, code: command.code, reason: command.reason });
     if (agent?.lost(command.id) === true) {
-      setTimeout(connect, RETURN_MS, agent);
+      setTimeout(connect, RECONNECT_MS, agent);
     }
   }
 });
 
-parentPort?.on('message', (order: FleetOrder) => {
+parentPort?.on('message', (order: FleetCommand) => {
   if (order.op === 'fail') {
     agents[order.node]?.failOne();
     return;

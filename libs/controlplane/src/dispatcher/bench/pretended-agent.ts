@@ -20,17 +20,17 @@ const TASK = Buffer.from(encodeCbor('task'));
 
 const URGENT: ReadonlySet<TaskState> = new Set(['ready', 'running', 'failed', 'shutdown']);
 
-export interface AgentOutside {
+export interface AgentPorts {
   readonly index: number;
   readonly send: (channel: number, message: AgentMessage) => void;
   readonly count: (what: 'welcomed' | 'reports') => void;
 }
 
 /** An agent without containers. It follows the session protocol and timing of a real agent. */
-export class PretendedAgent {
+export class SimulatedAgent {
   readonly nodeId: string;
   readonly address: string;
-  readonly #outside: AgentOutside;
+  readonly #ports: AgentPorts;
   #channel: number | undefined;
   readonly #tasks = new Map<string, { desired: Task['desiredState']; state: TaskState | undefined }>();
   readonly #waiting = new Map<string, TaskStatus>();
@@ -42,15 +42,15 @@ export class PretendedAgent {
   #heartbeat: NodeJS.Timeout | undefined;
   #measuring: NodeJS.Timeout | undefined;
 
-  constructor(nodeId: string, outside: AgentOutside) {
+  constructor(nodeId: string, ports: AgentPorts) {
     this.nodeId = nodeId;
-    this.#outside = outside;
-    this.address = `10.9.${String(outside.index >> 8)}.${String(outside.index & 255)}`;
+    this.#ports = ports;
+    this.address = `10.9.${String(ports.index >> 8)}.${String(ports.index & 255)}`;
   }
 
   connected(channel: number): void {
     this.#channel = channel;
-    this.#say({
+    this.#send({
       t: 'hello',
       v: SESSION_PROTOCOL_VERSION,
       advertiseAddr: `${this.address}:7946`,
@@ -95,7 +95,7 @@ export class PretendedAgent {
     if (channel !== this.#channel) {
       return;
     }
-    if (this.#isOfOthers(frame)) {
+    if (this.#hasNoTasks(frame)) {
       return;
     }
     const message = decodeCbor(frame) as ManagerMessage;
@@ -106,7 +106,7 @@ export class PretendedAgent {
           clearInterval(this.#heartbeat);
           if (this.#channel === channel) {
             this.#heartbeat = setInterval(() => {
-              this.#say({ t: 'heartbeat' });
+              this.#send({ t: 'heartbeat' });
             }, message.heartbeatMs);
           }
         }, Math.random() * message.heartbeatMs);
@@ -134,27 +134,27 @@ export class PretendedAgent {
    * Whether a frame has no task assignments. Such frames are not decoded: all agents share one thread, and 1,000 lists
    * of 1,000 peers would delay their heartbeats.
    */
-  #isOfOthers(frame: Uint8Array): boolean {
+  #hasNoTasks(frame: Uint8Array): boolean {
     const bytes = Buffer.from(frame.buffer, frame.byteOffset, frame.byteLength);
     if (!bytes.subarray(0, 16).includes(ASSIGNMENTS) || bytes.includes(TASK)) {
       return false;
     }
     if (bytes.subarray(0, 40).includes('complete')) {
       this.#tasks.clear();
-      this.#outside.count('welcomed');
+      this.#ports.count('welcomed');
     }
     return true;
   }
 
-  #say(message: AgentMessage): void {
+  #send(message: AgentMessage): void {
     if (this.#channel !== undefined) {
-      this.#outside.send(this.#channel, message);
+      this.#ports.send(this.#channel, message);
     }
   }
 
   #assign({ mode, changes }: Extract<ManagerMessage, { t: 'assignments' }>): void {
     if (mode === 'complete') {
-      this.#outside.count('welcomed');
+      this.#ports.count('welcomed');
       this.#tasks.clear();
     }
     for (const change of changes) {
@@ -164,19 +164,19 @@ export class PretendedAgent {
       if (change.op === 'remove') {
         this.#tasks.delete(change.id);
       } else {
-        this.#want(change.id, change.value.desiredState);
+        this.#setDesired(change.id, change.value.desiredState);
       }
     }
   }
 
-  #want(id: string, desired: Task['desiredState']): void {
-    const known = this.#tasks.get(id);
-    if (known === undefined) {
+  #setDesired(id: string, desired: Task['desiredState']): void {
+    const existing = this.#tasks.get(id);
+    if (existing === undefined) {
       this.#tasks.set(id, { desired, state: undefined });
       this.#report(id, 'preparing');
       this.#later(id, START_MS[0] + Math.random() * (START_MS[1] - START_MS[0]));
-    } else if (known.desired !== desired) {
-      known.desired = desired;
+    } else if (existing.desired !== desired) {
+      existing.desired = desired;
       this.#later(id, STOP_MS);
     }
   }
@@ -217,15 +217,15 @@ export class PretendedAgent {
     this.#waiting.clear();
     this.#batch += 1;
     this.#inFlight = { batch: this.#batch, updates };
-    this.#outside.count('reports');
-    this.#say({ t: 'status', ...this.#inFlight });
+    this.#ports.count('reports');
+    this.#send({ t: 'status', ...this.#inFlight });
   }
 
   #measure(): void {
     const taskIds = [...this.#tasks].filter(([, { state }]) => state === 'running').map(([id]) => id);
     const seconds = performance.now() / 1000;
     const figures = { cpuSecondsTotal: seconds, memoryBytes: 1e8, pids: 5 };
-    this.#say({
+    this.#send({
       t: 'usage',
       host: packMetrics(HOST_METRICS, [{ atSeconds: seconds, cpuSecondsTotal: seconds, cpus: 16 }]),
       taskIds,

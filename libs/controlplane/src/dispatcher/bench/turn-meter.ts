@@ -7,21 +7,21 @@ export function threadCpuMs(): number {
 }
 
 /** Measures the longest event loop iteration. It uses CPU time, so other load on the machine has no effect. */
-export class TurnMeter {
-  #turn = 0;
+export class EventLoopMeter {
+  #iteration = 0;
   #startMs = 0;
   #longestMs = 0;
 
   /** Call this at the start of every event loop callback. */
   touch(): void {
     const { loopCount } = performance.nodeTiming.uvMetricsInfo;
-    if (loopCount === this.#turn) {
+    if (loopCount === this.#iteration) {
       return;
     }
     // Idle time uses no CPU, so all CPU time since the last mark belongs to the previous iteration.
     const nowMs = threadCpuMs();
     this.#longestMs = Math.max(this.#longestMs, nowMs - this.#startMs);
-    this.#turn = loopCount;
+    this.#iteration = loopCount;
     this.#startMs = nowMs;
   }
 

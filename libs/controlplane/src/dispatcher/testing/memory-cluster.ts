@@ -3,7 +3,7 @@ import type { Attachment, Config, Network, Node, Secret, Service, Task, TaskStat
 import type { StoreEvent } from '@skep/store';
 
 import type { ChangedObject, AssignmentView } from '../assignment-view.ts';
-import { SharedChanges } from '../shared-changes.ts';
+import { ChangeCache } from '../shared-changes.ts';
 import { peerList } from '../told-peers.ts';
 import { networkIdsOf, reachOf } from '../wire-objects.ts';
 
@@ -26,7 +26,7 @@ export class MemoryCluster {
 
   get view(): AssignmentView {
     const tasks = this.tasks;
-    const shared = new SharedChanges();
+    const shared = new ChangeCache();
     return {
       tasks: {
         get: (id) => tasks.get(id),

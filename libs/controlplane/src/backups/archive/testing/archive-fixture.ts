@@ -92,8 +92,8 @@ export class ArchiveFixture {
     });
   }
 
-  save(day: number, wanted: BackupVolumes = 'all'): ReturnType<VolumeArchive['saveVolumes']> {
-    return this.archive.saveVolumes(backupOf(day), wanted, STAMP);
+  save(day: number, selection: BackupVolumes = 'all'): ReturnType<VolumeArchive['saveVolumes']> {
+    return this.archive.saveVolumes(backupOf(day), selection, STAMP);
   }
 
   /** Returns the digest of the restored tree. */
