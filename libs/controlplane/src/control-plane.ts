@@ -22,8 +22,8 @@ import type {
   UpdateResult,
 } from './control-plane-api.ts';
 import type { ControlPlaneOptions } from './control-plane-options.ts';
-import { assertNotDiverged } from './divergence/evidence.ts';
-import type { UsageView } from './dispatcher/usage-book.ts';
+import { assertNotDiverged } from './divergence/diagnostics.ts';
+import type { UsageView } from './dispatcher/usage-cache.ts';
 import type { RaftStatus } from './driver/raft-handle.ts';
 import type { ImageNames } from './images/image-names.ts';
 import type { DutyRole, LeaderDuty } from './leadership.ts';

@@ -3,7 +3,7 @@ export { HostClient } from './broker/host-client.ts';
 export { certificateExpiryMs } from './ca/certificate-expiry.ts';
 export { createControlPlane } from './control-plane.ts';
 export type { ControlPlaneOptions, LoopPorts } from './control-plane-options.ts';
-export type { Measured, UsageView } from './dispatcher/usage-book.ts';
+export type { Measured, UsageView } from './dispatcher/usage-cache.ts';
 export { ImageBook } from './images/image-book.ts';
 export { ImageNames } from './images/image-names.ts';
 export { Leadership, type DutyRole, type DutySet, type LeaderDuty } from './leadership.ts';

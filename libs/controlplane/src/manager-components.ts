@@ -14,7 +14,7 @@ import { FollowerServer } from './broker/follower-server.ts';
 import { LeaderLink, type LeaderAddress } from './broker/leader-link.ts';
 import { LeaderStreams } from './broker/leader-streams.ts';
 import { Forwarder } from './broker/forwarder.ts';
-import { RequestOutcomes } from './broker/request-fates.ts';
+import { RequestOutcomes } from './broker/request-outcomes.ts';
 import { CertificateService } from './ca/certificate-service.ts';
 import type { NodeIdentity } from './ca/identity-files.ts';
 import { catchUp } from './catch-up.ts';

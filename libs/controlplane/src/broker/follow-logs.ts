@@ -3,7 +3,7 @@ import { compareTaskStates, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import type { StreamChannel, StreamRequest } from '../stream-api.ts';
-import { LogCursor } from './log-bookmark.ts';
+import { LogCursor } from './log-cursor.ts';
 import { MergedStream } from './merged-stream.ts';
 import type { LeaderStreamPorts } from './stream-ports.ts';
 

@@ -4,7 +4,7 @@ import { SwarmError } from '@skep/kernel';
 
 import type { ForwardedRequest } from '../control-plane-api.ts';
 import { OUTCOME_TIMEOUT_MS, Forwarder } from './forwarder.ts';
-import { RequestOutcomes } from './request-fates.ts';
+import { RequestOutcomes } from './request-outcomes.ts';
 
 const LOST = new SwarmError('unavailable', 'the leader changed', { details: { isSent: true } });
 

@@ -3,7 +3,7 @@ import { SwarmError, isSwarmError, type Timers } from '@skep/kernel';
 
 import type { ForwardedResponse, ForwardedRequest } from '../control-plane-api.ts';
 import type { LeaderLink } from './leader-link.ts';
-import type { RequestOutcome, RequestOutcomes, WatchedRequest } from './request-fates.ts';
+import type { RequestOutcome, RequestOutcomes, WatchedRequest } from './request-outcomes.ts';
 
 /** How long to wait for the outcome of an in-doubt request. Without a quorum it would never be known. */
 export const OUTCOME_TIMEOUT_MS = 5000;

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import type { AssignmentChange } from '@skep/wire';
 
 import { AssignmentSet } from './assignment-set.ts';
-import { SubscriberIndex, type Subscriber } from './audience.ts';
+import { SubscriberIndex, type Subscriber } from './subscriber-index.ts';
 import { MemoryCluster, NODES, type Step } from './testing/memory-cluster.ts';
 import { networkIdsOf } from './wire-objects.ts';
 

@@ -3,8 +3,8 @@ import { endingOf, sessionSupports, type Attachment, type Task } from '@skep/mod
 import type { AssignmentChange, AssignmentKind, WirePayload } from '@skep/wire';
 
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
-import type { DesiredObject } from './shared-changes.ts';
-import { SentPeers } from './told-peers.ts';
+import type { DesiredObject } from './change-cache.ts';
+import { SentPeers } from './sent-peers.ts';
 import {
   EVERYWHERE,
   endpointId,

@@ -1,7 +1,7 @@
 import type { Attachment, Config, Network, Node, Secret, Service, Task } from '@skep/model';
 
-import type { ChangeCache } from './shared-changes.ts';
-import type { PeerList } from './told-peers.ts';
+import type { ChangeCache } from './change-cache.ts';
+import type { PeerList } from './sent-peers.ts';
 
 /** The part of the applied state from which assignments are computed. */
 export interface AssignmentView {

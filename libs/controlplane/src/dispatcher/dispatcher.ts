@@ -21,7 +21,7 @@ import type { Channel } from '../transport/channel.ts';
 import { VolumeReports } from '../volumes/volume-reports.ts';
 import { readAgentFrame } from './agent-frame.ts';
 import { AgentSession } from './agent-session.ts';
-import { AssignmentPublisher } from './assignment-flow.ts';
+import { AssignmentPublisher } from './assignment-publisher.ts';
 import { CloneGuard } from './clone-guard.ts';
 import { storeDataPath } from './data-path.ts';
 import { ConditionReports } from './node-conditions.ts';
@@ -31,9 +31,9 @@ import { applyReports, heartbeatMs, markDown, gracePeriodMs, systemContext } fro
 import { registerNode, effectiveRole, type Hello } from './registration.ts';
 import { leaderReply, sendWelcome } from './session-replies.ts';
 import type { AgentStream } from './session-streams.ts';
-import { TimeSlicedQueue } from './short-turns.ts';
+import { TimeSlicedQueue } from './time-sliced-queue.ts';
 import { StatusBatcher, type PendingReport } from './status-batcher.ts';
-import { UsageCache, type UsageView } from './usage-book.ts';
+import { UsageCache, type UsageView } from './usage-cache.ts';
 
 const SWEEP_MS = 200;
 

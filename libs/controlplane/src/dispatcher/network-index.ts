@@ -1,8 +1,8 @@
 import type { ReadTx } from '@skep/store';
 
 import type { AssignmentView } from './assignment-view.ts';
-import type { ChangeCache } from './shared-changes.ts';
-import { peerList } from './told-peers.ts';
+import type { ChangeCache } from './change-cache.ts';
+import { peerList } from './sent-peers.ts';
 
 /** Indexes object IDs by network, for the {@link AssignmentView} queries that the store has no index for. */
 export class NetworkIndex {

@@ -6,7 +6,7 @@ import type { Logger } from 'pino';
 
 import type { ChangesState } from '../state-access.ts';
 import { systemContext } from './node-status.ts';
-import { execEndAudit } from './shell-audit.ts';
+import { execEndAudit } from './exec-audit.ts';
 
 interface Ports extends ChangesState {
   readonly log: Logger;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { ContainerSpec, Node, Task } from '@skep/model';
 
-import { ChangeCache } from './shared-changes.ts';
+import { ChangeCache } from './change-cache.ts';
 
 const NODE = { id: 'n1', description: { hostname: 'h1' } } as Node;
 

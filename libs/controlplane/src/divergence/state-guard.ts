@@ -9,7 +9,7 @@ import type { RaftHandle } from '../driver/raft-handle.ts';
 import type { Leadership } from '../leadership.ts';
 import type { KeyLock } from '../recovery/key-lock.ts';
 import { DigestCheck } from './digest-check.ts';
-import { saveDiagnostics } from './evidence.ts';
+import { saveDiagnostics } from './diagnostics.ts';
 
 export interface StateGuardPorts {
   readonly log: Logger;

@@ -3,8 +3,8 @@ import { isSwarmError } from '@skep/kernel';
 import type { ArchiveHead } from '../../recovery/backup-file.ts';
 import { isDataLoss, type ArchiveFiles } from './archive-files.ts';
 import { dataFilesOf, headFileName, headNames, scopeOfDataFile, type HeadName } from './archive-names.ts';
-import { isTarCopyComplete } from './volume-copies.ts';
-import { tarCopies } from './volume-names.ts';
+import { isTarCopyComplete } from './tar-copies.ts';
+import { tarCopies } from './tar-names.ts';
 
 /** A copy of a volume in the backup destination. */
 export interface ArchivedVolume {

@@ -6,7 +6,7 @@ import { CHUNK_BYTES, type TreeEntry } from '@skep/wire';
 import type { BackupStamp } from './archive-files.ts';
 import type { CopyId } from './archive-names.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';
-import { inPieces } from './volume-copies.ts';
+import { inPieces } from './tar-copies.ts';
 import type { ArchivePorts } from './volume-saver.ts';
 import { supportsSnapshots } from './volume-selection.ts';
 

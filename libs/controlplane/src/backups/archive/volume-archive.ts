@@ -13,8 +13,8 @@ import { describeCopy, headNames, type CopyId } from './archive-names.ts';
 import { CopyReader } from './copy-reader.ts';
 import { imageCopy, saveImage } from './image-saver.ts';
 import { NodeClient } from './node-client.ts';
-import { checkTarCopy, readTarCopy } from './volume-copies.ts';
-import { volumeFileName } from './volume-names.ts';
+import { checkTarCopy, readTarCopy } from './tar-copies.ts';
+import { volumeFileName } from './tar-names.ts';
 import { saveVolumes, type ArchivePorts } from './volume-saver.ts';
 import { supportsSnapshots } from './volume-selection.ts';
 

@@ -7,7 +7,7 @@ import type { ReadsState } from '../../state-access.ts';
 import type { ArchiveFiles, BackupStamp } from './archive-files.ts';
 import type { NodeClient } from './node-client.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';
-import { saveTarCopy } from './volume-copies.ts';
+import { saveTarCopy } from './tar-copies.ts';
 import {
   backupNodes,
   expectedVolumes,

@@ -12,7 +12,7 @@ import { objectIds } from '../../object-ids.ts';
 import { Replica, type ReplicationPort } from '../../replica.ts';
 import { BridgedChannels } from '../../transport/bridged-channel.ts';
 import { Dispatcher } from '../dispatcher.ts';
-import { EventLoopMeter } from './turn-meter.ts';
+import { EventLoopMeter } from './event-loop-meter.ts';
 
 /** The commit latency: one disk write for all pending proposals. */
 const COMMIT_MS = 2;

@@ -5,7 +5,7 @@ import { createCluster, createService } from '@skep/orchestrator';
 
 import { BenchCore } from './bench-core.ts';
 import { TALLY, type FleetData, type FleetCommand } from './fleet-protocol.ts';
-import { threadCpuMs } from './turn-meter.ts';
+import { threadCpuMs } from './event-loop-meter.ts';
 
 export interface Step {
   readonly step: string;

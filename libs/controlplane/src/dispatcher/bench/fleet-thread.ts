@@ -5,7 +5,7 @@ import { encodeCbor } from '@skep/kernel';
 import type { ChannelCommand, ChannelEvent } from '../../transport/channel-protocol.ts';
 import { Receipts } from '../../transport/receipts.ts';
 import { TALLY, type FleetData, type FleetCommand } from './fleet-protocol.ts';
-import { SimulatedAgent } from './pretended-agent.ts';
+import { SimulatedAgent } from './simulated-agent.ts';
 
 /** A worker thread that runs many fake agents, connected to the manager's channels. */
 const { channels, nodeIds, tally } = workerData as FleetData;

@@ -3,8 +3,8 @@ import type { Attachment, Config, Network, Node, Secret, Service, Task, TaskStat
 import type { StoreEvent } from '@skep/store';
 
 import type { ChangedObject, AssignmentView } from '../assignment-view.ts';
-import { ChangeCache } from '../shared-changes.ts';
-import { peerList } from '../told-peers.ts';
+import { ChangeCache } from '../change-cache.ts';
+import { peerList } from '../sent-peers.ts';
 import { networkIdsOf, reachOf } from '../wire-objects.ts';
 
 const meta = (id: string, version: number) => ({ id, version, createdAtMs: 0, updatedAtMs: 0 });

@@ -1,7 +1,7 @@
 import { ManualClock } from '@skep/kernel';
 import { expect, test } from 'vitest';
 
-import { TimeSlicedQueue } from './short-turns.ts';
+import { TimeSlicedQueue } from './time-sliced-queue.ts';
 
 test('runs a burst in order across time slices, and a single job immediately', () => {
   const clock = new ManualClock();

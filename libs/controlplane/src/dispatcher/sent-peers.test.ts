@@ -1,8 +1,8 @@
 import type { Node } from '@skep/model';
 import { expect, test } from 'vitest';
 
-import { ChangeCache } from './shared-changes.ts';
-import { SentPeers, peerList, type PeerList } from './told-peers.ts';
+import { ChangeCache } from './change-cache.ts';
+import { SentPeers, peerList, type PeerList } from './sent-peers.ts';
 
 function nodeOf(index: number, addr = `10.0.0.${String(index)}:7946`): Node {
   return {

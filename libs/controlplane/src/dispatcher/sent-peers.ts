@@ -1,6 +1,6 @@
 import type { Node } from '@skep/model';
 
-import type { ChangeCache, DesiredObject } from './shared-changes.ts';
+import type { ChangeCache, DesiredObject } from './change-cache.ts';
 
 /** The puts and fingerprints of all peers. */
 export interface PeerList {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import type { LogLine } from '@skep/wire';
 
-import { LogCursor } from './log-bookmark.ts';
+import { LogCursor } from './log-cursor.ts';
 
 /** A log in which several lines may share a timestamp, as the lines of one write do. */
 const log = fc.array(fc.nat(2), { minLength: 1, maxLength: 40 }).map((steps) => {

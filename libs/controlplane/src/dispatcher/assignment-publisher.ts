@@ -4,9 +4,9 @@ import type { ReadTx, StoreEvent } from '@skep/store';
 import type { ReadsState } from '../state-access.ts';
 import type { AgentSession } from './agent-session.ts';
 import type { ChangedObject } from './assignment-view.ts';
-import { SubscriberIndex } from './audience.ts';
+import { SubscriberIndex } from './subscriber-index.ts';
 import { NetworkIndex, assignmentView } from './network-index.ts';
-import { ChangeCache } from './shared-changes.ts';
+import { ChangeCache } from './change-cache.ts';
 import { reachOf, networkIdsOf } from './wire-objects.ts';
 
 /** The minimum interval between flushes under load. */

@@ -3,7 +3,7 @@ import { SwarmError } from '@skep/kernel';
 import { openVolumePart, sealBackup } from '../../recovery/backup-file.ts';
 import { headerOf, isDataLoss, wrapDataLoss, type ArchiveFiles, type BackupStamp } from './archive-files.ts';
 import { progressTitle } from './pack-writer.ts';
-import { volumeFileName, type TarCopy, type TarFiles } from './volume-names.ts';
+import { volumeFileName, type TarCopy, type TarFiles } from './tar-names.ts';
 
 /** The format of 0.2.0 cuts the tar archive of a volume into files of this size. */
 const PIECE_BYTES = 16 * 1024 * 1024;

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
 
-import { RequestOutcomes } from './request-fates.ts';
+import { RequestOutcomes } from './request-outcomes.ts';
 
 describe('RequestOutcomes', () => {
   test('reports a request without an entry as not applied once a later term begins', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { SubscriberIndex } from './audience.ts';
+import { SubscriberIndex } from './subscriber-index.ts';
 import { MemoryCluster, type Step } from './testing/memory-cluster.ts';
 
 const HUNDRED = Array.from({ length: 100 }, (_, index) => ({

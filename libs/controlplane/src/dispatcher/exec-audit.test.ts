@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { execEndAudit } from './shell-audit.ts';
+import { execEndAudit } from './exec-audit.ts';
 
 const task = { id: 't1', nodeId: 'n1', serviceName: 'web', slot: 2 };
 const reporter = { nodeId: 'n1', node: 'worker-1' };

@@ -9,7 +9,7 @@ import {
   type UsageReport,
 } from '@skep/wire';
 
-import { UsageCache } from './usage-book.ts';
+import { UsageCache } from './usage-cache.ts';
 
 let nowMs: number;
 let cache: UsageCache;
