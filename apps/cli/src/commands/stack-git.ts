@@ -10,7 +10,7 @@ import { action, collect } from '../run.ts';
 import { flaggedVariables, readText, type FileOptions } from './stack-input.ts';
 import { renderPlan } from './stack-plan.ts';
 
-/** The flags that say where a stack's files are in git. */
+/** The flags that locate a stack's Compose files in a Git repository. */
 export interface GitOptions {
   readonly git?: string;
   readonly path?: readonly string[];
@@ -21,7 +21,7 @@ export interface GitOptions {
 }
 
 interface ChangeOptions extends Omit<GitOptions, 'pollInterval' | 'gitSecret'> {
-  /** False: `--no-poll-interval`. */
+  /** False for `--no-poll-interval`. */
   readonly pollInterval?: string | false;
   readonly gitSecret?: string | false;
   readonly sync?: boolean;
@@ -33,7 +33,7 @@ interface ChangeOptions extends Omit<GitOptions, 'pollInterval' | 'gitSecret'> {
 
 type Changes = BodyOf<'updateStackGit'>;
 
-/** The flags of deploy and plan for files that are in a repository. */
+/** Adds the Git source flags of `stack deploy` and `stack plan`. */
 export function withGitOptions(command: Command): Command {
   return command
     .option(
@@ -54,7 +54,7 @@ export function withFollowOptions(command: Command): Command {
     .option('--webhook', 'with --git: create a webhook that deploys each push, and print its URL and secret');
 }
 
-/** What a deploy or plan from git sends; undefined when the files are here. @throws SwarmError for flags that do not fit. */
+/** Converts flags to a Git source, or returns undefined without `--git`. @throws SwarmError for conflicting flags. */
 export function readGitPlace(
   options: GitOptions & FileOptions & { message?: string },
 ): BodyOf<'planStackGit'> | undefined {
@@ -93,7 +93,7 @@ export function readGitPlace(
   });
 }
 
-/** Only what the flags give: this host's environment is not there when the next commit comes. */
+/** Returns only the variables that flags set, because this host's environment is not available to later syncs. */
 function givenVariables(options: FileOptions): Record<string, string> {
   const variables: Record<string, string> = {};
   for (const file of options.envFile ?? []) {
@@ -106,7 +106,7 @@ function givenVariables(options: FileOptions): Record<string, string> {
   return { ...variables, ...flaggedVariables(options) };
 }
 
-/** How a stack is to follow the repository. */
+/** Converts flags to the auto-sync settings. */
 export function readFollowing({
   pollInterval,
   webhook,
@@ -117,7 +117,7 @@ export function readFollowing({
   });
 }
 
-/** Deploys from a repository, which the stack follows from then on. */
+/** Deploys a stack from a repository and sets up its Git sync. */
 export async function deployFromGit(
   { client }: Connection,
   stack: string,
@@ -139,7 +139,7 @@ function printDeployed({ item, plan, webhook }: StackGitDeployed): void {
   }
 }
 
-/** `swarm stack git`: what a stack follows, and changes to that. */
+/** Registers `swarm stack git`. */
 export function registerGit(stack: Command): void {
   stack
     .command('git <stack>')
@@ -189,7 +189,7 @@ function followsNone(stack: string): string {
   return `Stack ${stack} has no Git sync. To set it up, run "swarm stack deploy --git URL ${stack}".`;
 }
 
-/** What the flags of `swarm stack git` ask to change. */
+/** Converts the flags of `swarm stack git` to a patch. */
 export function readChanges(options: ChangeOptions): Changes {
   const { pollInterval, ref, path, gitSecret, webhook, forgetHostKey } = options;
   return defined({
@@ -214,7 +214,7 @@ function readEvery(text: string): number {
   return parsed.value;
 }
 
-/** For people: where from, how far, and what is wrong. */
+/** Describes the source, progress and last error of a Git sync. */
 export function describeGit(git: StackGitView, nowMs: number): string {
   const looked =
     git.lastPollAtMs === undefined ? 'none since the last leader change' : ago(git.lastPollAtMs, nowMs);

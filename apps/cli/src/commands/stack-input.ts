@@ -26,11 +26,11 @@ export interface FileOptions {
   readonly env?: readonly string[];
   readonly envFile?: readonly string[];
   readonly profile?: readonly string[];
-  /** False: nothing is built, and the images that are there are run. */
+  /** False for `--no-build`, which uses existing images. */
   readonly build?: boolean;
 }
 
-/** What a deploy or plan sends. */
+/** The request body of a deploy or plan. */
 export interface StackText {
   readonly source: string;
   readonly variables: Record<string, string>;
@@ -38,7 +38,7 @@ export interface StackText {
 }
 
 export interface StackInput extends StackText, Pick<StackSpecs, 'builds' | 'builtNames'> {
-  /** Where the paths in the text begin. */
+  /** The base directory for relative paths. */
   readonly folder: string;
   readonly texts?: readonly NamedText[];
   /** The warnings that the CLI prints itself. The manager returns them too. */
@@ -48,7 +48,7 @@ export interface StackInput extends StackText, Pick<StackSpecs, 'builds' | 'buil
 const STANDARD_INPUT = '-';
 
 /**
- * Reads the compose files and the files they speak of, and checks them here already: errors come with line and column
+ * Reads the Compose files and the files they reference. Validates them locally, so that errors have a line and column
  * before anything is sent.
  */
 export function readInput(name: string, options: FileOptions): StackInput {
@@ -121,12 +121,14 @@ function warnAboutEnvFiles({ envFiles, folder }: Project, referenced: readonly s
   }
 }
 
-/** Whether a diagnostic says that managers build nothing. */
+/** Whether a diagnostic is the warning that managers do not build images. */
 const isOfBuild = ({ code }: Diagnostic): boolean => code === 'not_built';
 
 /**
- * Prints the dangerous warnings and defers the others. Returns them as managers word them: a place in an included file is in the message. That managers build
- * nothing is not said to who builds, and left to them where an image may be there.
+ * Prints the dangerous warnings and defers the others. Returns them in the managers' wording, where the message
+ * includes the location in an included file.
+ * The `not_built` warning is never printed here: it does not apply when the CLI builds, and otherwise the managers know
+ * whether the image exists.
  */
 function tell(diagnostics: readonly Diagnostic[], texts: readonly NamedText[], isBuilding: boolean): Told[] {
   const warnings = diagnostics.filter(
@@ -157,7 +159,7 @@ function formatDiagnostic(diagnostic: Diagnostic, texts: readonly NamedText[]): 
   return `${file}:${String(line)}:${String(column)}: ${severity}: ${path === '' ? '' : `${path}: `}${message.startsWith(key) ? message.slice(key.length) : message}`;
 }
 
-/** Remarks on an included file have its name already. */
+/** A diagnostic in an included file already has its file name. */
 function placeOf(
   { file, line }: Diagnostic,
   texts: readonly NamedText[],
@@ -169,12 +171,12 @@ function placeOf(
   return { file: place.name === STANDARD_INPUT ? 'standard input' : place.name, line: place.line };
 }
 
-/** A text that people brought, however it is saved. @throws SwarmError that names the file. */
+/** Reads a text file and detects its encoding. @throws SwarmError that names the file. */
 export function readText(file: string): string {
   return unwrap(decodeText(readBytes(file), file === STANDARD_INPUT ? 'standard input' : file));
 }
 
-/** Variables that flags give word for word. */
+/** Returns the variables that `--env` and `--profile` set. */
 export function flaggedVariables({ env = [], profile }: FileOptions): Record<string, string> {
   const given = env.map((item) => {
     const [key = '', ...value] = item.split('=');
@@ -187,8 +189,8 @@ export function flaggedVariables({ env = [], profile }: FileOptions): Record<str
 }
 
 /**
- * A file that the text speaks of, or with `/` behind it what lies at a mounted path. One that cannot be read is named by
- * the check, at the line that wants it.
+ * Reads a referenced file, or lists a mounted path if it ends in `/`. Skips an unreadable file, which validation
+ * reports at the referencing line.
  */
 function readNamed(folder: string, path: string): Record<string, Uint8Array> {
   const place = resolve(folder, path.replace(/^~(?=\/)/, homedir()));

@@ -4,7 +4,7 @@ import type { FieldProblem, Plan, PlanAction } from '@skep/contract';
 import { note } from '../output.ts';
 import { isLegacyBuildWarning } from './legacy-warnings.ts';
 
-/** A remark on the stack's text that was made already, with its file and line. */
+/** A Compose warning that the CLI reports itself, with its file and line. */
 export interface Told extends Pick<FieldProblem, 'path' | 'message'> {
   /** The line to print after the plan, whose warnings about data are more important. */
   readonly deferred?: string;
@@ -19,8 +19,8 @@ export function printDeferred(told: readonly Told[]): void {
 const SIGNS = { create: '+', update: '~', replace: '±', remove: '−', keep: '=' } as const;
 
 /**
- * A plan for people: one line per object, its changed fields below, then what is kept though the file says otherwise.
- * Managers read the text as well: what was `told` here is not said again.
+ * Renders a plan: one line per object with its changed fields, then the drift that is kept. Omits the managers'
+ * warnings that duplicate `localWarnings`.
  */
 export function renderPlan(plan: Plan, told: readonly Told[] = [], texts: readonly NamedText[] = []): string {
   const isTold = ({ path, message }: Told): boolean =>

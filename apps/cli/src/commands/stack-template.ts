@@ -24,7 +24,7 @@ export interface TemplateOptions {
 
 type Values = Readonly<Record<string, string>>;
 
-/** `swarm template ...` */
+/** Registers `swarm template`. */
 export function registerTemplate(program: Command): void {
   const template = program
     .command('template')
@@ -76,13 +76,14 @@ function withQuestions({ about, questions, source }: Template): string {
 export interface TemplateInput {
   readonly source: string;
   readonly variables: Record<string, string>;
-  /** Passwords that were made for this deploy, for whoever ran it. */
+  /** One line for each password that was generated for this deploy. */
   readonly told: readonly string[];
 }
 
 /**
- * What a deploy or plan from a template sends; undefined when none is asked for. A stack that is there keeps its answers
- * and its secrets. @throws SwarmError for flags that do not fit, and for questions that nobody can be asked.
+ * Resolves a template and its parameters, or returns undefined without `--template`. An existing stack keeps its values
+ * and secrets.
+ * @throws SwarmError for conflicting flags, and for missing parameters without a terminal.
  */
 export async function readTemplate(
   { client }: Connection,
@@ -110,7 +111,7 @@ export async function readTemplate(
   return { source: template.source, variables, told };
 }
 
-/** Given ones count most, then those that the stack has, then those made now. */
+/** Merges parameter values. Flags override the stack's current values, which override the defaults. */
 export function answersOf(
   { questions }: Template,
   { made, former, given }: { readonly made: Values; readonly former: Values; readonly given: Values },
@@ -143,7 +144,7 @@ async function askFor(questions: readonly TemplateParameter[]): Promise<Values> 
   return Object.fromEntries(answers);
 }
 
-/** Shown once: the cluster gives a secret back to nobody. */
+/** Prints generated passwords once, because a secret cannot be read back. */
 export function tellMade({ told }: TemplateInput): void {
   told.forEach((line) => {
     note(line);

@@ -34,10 +34,9 @@ interface DeployOptions extends PlanOptions, WaitFlags {
   readonly message?: string;
 }
 
-/** Most revisions shown. */
 const REVISIONS_MAX = 100;
 
-/** `swarm stack ...` */
+/** Registers `swarm stack`. */
 export function registerStack(program: Command): void {
   const stack = program.command('stack').description('manage stacks');
   registerDeployAndPlan(stack);
@@ -60,7 +59,7 @@ export function registerStack(program: Command): void {
           print(name);
         }
       } finally {
-        // A name that is wrong is told once those before it are gone.
+        // If a name is invalid, wait for the stacks before it and then report the error.
         if (removed.length > 0) {
           const tasks = tasksOfRemoved(connection, removed);
           await untilEnded(connection, { what: names.join(', '), tasks, isRemoval: true }, options);
@@ -98,12 +97,14 @@ function withFileOptions(command: Command): Command {
     .option('--reset', RESET);
 }
 
-/** The flags that a plan and its deploy must agree on. Older managers know only what they are not asked for. */
+/**
+ * The options that a plan and its deploy share. Defaults are omitted, because older managers do not know these fields.
+ */
 function howOf({ prune, reset }: PlanOptions): { prune?: false; reset?: true } {
   return { ...(prune === false ? { prune } : {}), ...(reset === true ? { reset } : {}) };
 }
 
-/** The text and its variables, from a template or from files. */
+/** Reads the Compose source and its variables from a template or from files. */
 function inputOf(name: string, options: PlanOptions, template: TemplateInput | undefined): StackInput {
   return template === undefined
     ? readInput(name, options)

@@ -22,7 +22,7 @@ interface EventsOptions {
   readonly format?: string;
 }
 
-/** `swarm events`, `top`, `version`, `doctor`. */
+/** Registers `swarm events`, `top`, `version` and `doctor`. */
 export function registerSystem(program: Command): void {
   addFormatFlag(
     program
@@ -61,7 +61,7 @@ async function printVersions(connection: Connection, { format = 'table' }: ListO
   print(`Server: ${server.version} (${server.node})`);
 }
 
-/** Of swarmd on this host, which may be in no cluster, or of the manager that a remote context leads to. */
+/** Returns the version of the local swarmd, which need not be in a cluster, or of the manager in a remote context. */
 async function serverVersion(connection: Connection): Promise<{ version: string; node: string }> {
   if (connection.target.kind === 'socket') {
     const { version = '', hostname = '' } = await hostInfo(connection);

@@ -14,7 +14,7 @@ import { addFilterOption, toQuery } from './filters.ts';
 import { imageTitle } from './image-title.ts';
 
 const FILTERS = ['desired-state', 'name', 'id', 'label', 'node', 'service'];
-/** Of so many loops the last lines are shown; the rest look alike. */
+/** Log lines are shown for this many crash loops, because the rest are usually alike. */
 const SHOWN_LOOPS_MAX = 3;
 
 export interface TaskListOptions extends ListOptions {
@@ -34,7 +34,7 @@ interface TaskQuery {
   readonly stack?: string;
 }
 
-/** Prints tasks, newest first within each slot, with the reason of those that do not run. */
+/** Prints tasks, newest first within each slot, with the error of those that are not running. */
 export async function printTasks(
   connection: Connection,
   query: TaskQuery,
@@ -65,7 +65,7 @@ export async function printTasks(
     .sort(bySlot);
   const nowMs = Date.now();
   const loops = loopsOf(tasks, nowMs);
-  // Scripts and --no-trunc get what the engine said, word for word.
+  // Scripts and --no-trunc get the engine's raw error.
   const isRaw = !isTruncated || (options.format ?? 'table') !== 'table';
   const reader = terminalReader(nowMs);
   const errorOf = (task: Task): string =>
@@ -92,7 +92,7 @@ export async function printTasks(
   }
 }
 
-/** Says of places that are in a crash loop what the table cannot: how often, since when, and the last lines. */
+/** Prints the restart count, start time and last log lines of each crash loop. */
 async function showLoops(connection: Connection, loops: readonly Trouble[], telling: Telling): Promise<void> {
   for (const loop of loops) {
     const lines = await lastLines(connection, loop.task);
@@ -114,7 +114,7 @@ interface Beside {
   readonly reader: Reader;
 }
 
-/** What is wrong with a task, in a sentence. That its place loops is said below the table, with the last lines. */
+/** Returns the headline of a task's problem. Crash loops are reported separately, below the table. */
 function troubleOf({ loop: _loop, ...task }: Task, { nodeOf, nowMs, reader }: Beside): string | undefined {
   const finding = taskProblem(taskFacts(task), nodeOf, nowMs);
   return finding === undefined ? undefined : explainFinding(finding, reader).headline;
@@ -138,7 +138,7 @@ function capital(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1);
 }
 
-/** `swarm task ...`, and `swarm ps`. */
+/** Registers `swarm task` and `swarm ps`. */
 export function registerTask(program: Command): void {
   const task = program.command('task').description('list and inspect tasks');
   addTaskListOptions(task.command('ls').description('list the tasks of the cluster')).action(
@@ -166,7 +166,7 @@ export function registerTask(program: Command): void {
   );
 }
 
-/** @throws SwarmError `not_found` for a service that is not there, which the list alone would pass over. */
+/** @throws SwarmError `not_found` for an unknown service, which the task list would ignore. */
 export async function printServiceTasks(
   connection: Connection,
   services: readonly string[],

@@ -4,18 +4,18 @@ import { SwarmError, formatBytes } from '@skep/kernel';
 type Value = string | number | undefined;
 type ContainerFigure = NonNullable<NonNullable<QueryOf<'listTaskUsage'>>['sort']>;
 
-/** One column: what it shows, and by what it sorts. What is not known is a dash, and comes last. */
+/** A table column. An unknown value is shown as a dash and sorts last. */
 export interface Column<T> {
   readonly title: string;
   readonly value: (item: T) => Value;
   readonly cell?: (item: T) => string | undefined;
-  /** By which the managers can sort tasks, of which there may be very many. */
+  /** The metric by which the managers sort tasks, since the list can be very long. */
   readonly figure?: ContainerFigure;
 }
 
 const UNKNOWN = '-';
 
-/** `cpu` for CPU, `memory-reserved` for MEMORY RESERVED. */
+/** Returns the `--sort` name of a column: `memory-reserved` for MEMORY RESERVED. */
 function columnName(title: string): string {
   return title.toLowerCase().replaceAll(' ', '-');
 }
@@ -25,7 +25,7 @@ export function cellOf<T>({ value, cell }: Column<T>, item: T): string {
   return plain === undefined ? UNKNOWN : (cell?.(item) ?? String(plain));
 }
 
-/** @throws SwarmError `invalid_argument` naming the columns. */
+/** Finds a column by its `--sort` name. @throws SwarmError `invalid_argument` that lists the columns. */
 export function columnOf<T>(columns: readonly Column<T>[], name: string): Column<T> {
   const column = columns.find(({ title }) => columnName(title) === name.toLowerCase());
   if (column === undefined) {
@@ -35,7 +35,7 @@ export function columnOf<T>(columns: readonly Column<T>[], name: string): Column
   return column;
 }
 
-/** Numbers from the largest down, names from A on. */
+/** Sorts numbers in descending order and text in ascending order. */
 export function sortByColumn<T>(items: readonly T[], columns: readonly Column<T>[], name: string): T[] {
   const { value } = columnOf(columns, name);
   return [...items].sort((a, b) => compare(value(a), value(b)));
@@ -54,7 +54,7 @@ function rate<T>(title: string, value: (item: T) => number | undefined): Column<
   return { title, value, cell: (item) => `${formatBytes(Math.round(value(item) ?? 0))}/s` };
 }
 
-/** `1.5 GiB / 4 GiB`, or the first alone. */
+/** Formats `1.5 GiB / 4 GiB`, or only the usage if there is no capacity. */
 function share(used = 0, size: number | undefined): string {
   return size === undefined ? formatBytes(used) : `${formatBytes(used)} / ${formatBytes(size)}`;
 }
@@ -96,12 +96,12 @@ export const NODE_COLUMNS: readonly Column<NodeUsage>[] = [
   },
 ];
 
-/** What services and tasks have in common. */
+/** The part that service and task rows share. */
 interface Used {
   readonly usage?: ServiceUsage['usage'];
 }
 
-/** As in `docker stats`: 100 % is one processor. */
+/** As in `docker stats`, 100 % is one CPU. */
 const CPU: Column<Used> = {
   title: 'CPU',
   figure: 'cpusUsed',

@@ -43,7 +43,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-/** Services of these histories; without any the managers are too old to have them. */
+/** Fakes a manager with these histories. Without any, it acts as a manager that is too old to record them. */
 function client(histories: readonly UsageHistoryView[], names: readonly string[] = []): Client {
   const all = [...names, ...histories.map(({ target }) => target.name)];
   return createClient(({ path }) => {

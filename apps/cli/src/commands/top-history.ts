@@ -5,11 +5,11 @@ import { note, print, printList, renderTable, type ListOptions } from '../output
 import { cellOf, sortByColumn, type Column } from './top-columns.ts';
 
 const MINUTE_MS = 60_000;
-/** As long as the managers keep anything. */
+/** The retention of usage history. */
 const MINUTES_MAX = 31 * 24 * 60;
-/** Signs in a line, at most. */
+/** Maximum width of a sparkline. */
 const POINTS = 30;
-/** Each is a question of its own. */
+/** Each row costs one request. */
 const LINES_MAX = 100;
 const QUESTIONS_AT_ONCE = 8;
 
@@ -21,7 +21,10 @@ interface Wanted {
   readonly since: string;
 }
 
-/** `swarm top --since`: what was used, a line for each node, service or task. @throws SwarmError `invalid_argument` */
+/**
+ * Runs `swarm top --since`: prints the usage history of each node, service or task. @throws SwarmError
+ * `invalid_argument`
+ */
 export async function showHistory(
   client: Client,
   what: string,
@@ -51,7 +54,7 @@ export async function showHistory(
   });
 }
 
-/** As the managers take it: whole minutes. */
+/** Converts a duration to the API's range, in minutes. */
 export function rangeOf(since: string): string {
   const parsed = parseDurationMs(since);
   const minutes = parsed.ok ? Math.round(parsed.value / MINUTE_MS) : 0;
@@ -99,7 +102,7 @@ async function histories(
   return found;
 }
 
-/** Undefined for what is gone by now, and from managers of an older version. */
+/** Returns undefined if the object was removed or the managers are too old. */
 async function historyOf(
   client: Client,
   query: QueryOf<'getUsageHistory'>,
@@ -124,7 +127,7 @@ function columnsOf(what: string): readonly Column<UsageHistoryView>[] {
   ];
 }
 
-/** As in `swarm top`: 100 % are all processors of a node, and one of a service or a task. */
+/** As in `swarm top`, 100 % is all CPUs of a node, but one CPU for a service or task. */
 function cpuShare(cpus: number, { target, limit }: UsageHistoryView): number {
   return target.kind === 'node' ? cpus / (limit.cpus ?? 1) : cpus;
 }
@@ -151,7 +154,7 @@ function figure(
 
 const BARS = '▁▂▃▄▅▆▇█';
 
-/** One sign a step, from zero to the highest of them; a dot where nothing is known. */
+/** Renders one bar per value, scaled from zero to the maximum. A missing value is a dot. */
 export function sparkline(values: readonly (number | null)[]): string {
   const most = Math.max(...values.map((value) => value ?? 0));
   return values
@@ -163,7 +166,7 @@ export function sparkline(values: readonly (number | null)[]): string {
     .join('');
 }
 
-/** What a service should reserve instead, why, and the command that does it. */
+/** Formats a service's resource recommendation, its basis, and the command that applies it. */
 export function adviceOf({ target, recommendation }: UsageHistoryView): string[] {
   if (recommendation === undefined) {
     return [];

@@ -20,9 +20,8 @@ import {
 import { showHistory } from './top-history.ts';
 
 const REFRESH_MS = 2_000;
-/** More than anybody reads. */
 const TASKS_MAX = 1_000;
-/** Puts the cursor at the top of the screen, and takes away what is left below it. */
+/** ANSI sequences that redraw the screen in place. */
 const TO_TOP = '\u001b[H';
 const CLEAR_BELOW = '\u001b[J';
 const CLEAR_LINE = '\u001b[K';
@@ -33,7 +32,7 @@ interface TopOptions extends ListOptions {
   readonly stream: boolean;
 }
 
-/** `swarm top` */
+/** Registers `swarm top`. */
 export function registerTop(program: Command): void {
   addListOptions(
     program
@@ -71,7 +70,7 @@ async function showTop(read: () => Promise<Loaded>, options: TopOptions): Promis
       loaded = await read();
       trouble = '';
     } catch (error: unknown) {
-      // The managers may be choosing a leader; what was known stays on the screen.
+      // An election may be in progress, so keep the last table on the screen.
       trouble = errorMessage(error);
     }
   }
@@ -79,7 +78,7 @@ async function showTop(read: () => Promise<Loaded>, options: TopOptions): Promis
 
 function drawScreen(table: string, trouble: string): void {
   const { rows, columns } = process.stdout;
-  // A terminal may not know its size.
+  // A terminal may report a size of zero.
   const lines = [...(trouble === '' ? [] : [trouble]), ...table.split('\n')].slice(0, (rows || 24) - 1);
   process.stdout.write(TO_TOP);
   for (const line of lines) {
@@ -89,7 +88,7 @@ function drawScreen(table: string, trouble: string): void {
   process.stdout.write(CLEAR_BELOW);
 }
 
-/** What is shown, whatever it is a list of. */
+/** A usage table of nodes, services or tasks. */
 export interface Loaded {
   readonly print: (options: ListOptions) => void;
   readonly table: () => string;
@@ -100,7 +99,7 @@ interface Wanted {
   readonly sort: string | undefined;
 }
 
-/** Asks for the use of all that is wanted, and sorts it. @throws SwarmError `invalid_argument` */
+/** Fetches and sorts the requested usage. @throws SwarmError `invalid_argument` */
 export async function load(client: Client, what: string, { names, sort }: Wanted): Promise<Loaded> {
   const query = names.length === 0 ? {} : { name: [...names] };
   switch (what) {
@@ -142,12 +141,12 @@ function toLoaded<T extends { readonly name: string }>(
   };
 }
 
-/** With the fields that scripts know from version 0.1.0. */
+/** Adds the JSON fields of 0.1.0. */
 function toReleasedRow(item: NodeUsage): NodeUsage {
   return Object.assign({ node: item.name, memoryReservedPercent: reservedPercent(item) }, item);
 }
 
-/** A manager of version 0.1.0 knows only what is reserved. */
+/** Falls back to reservations on a 0.1.0 manager, which reports no usage. */
 async function readNodes(client: Client, query: { readonly name?: string[] }): Promise<readonly NodeUsage[]> {
   try {
     return (await client.call('listNodeUsage', { query })).items;

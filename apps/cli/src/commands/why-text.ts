@@ -2,14 +2,14 @@ import type { ExplainView } from '@skep/contract';
 import { formatDurationMs } from '@skep/kernel';
 import { exitMeaning, groupByLacks, type Reader, type Why } from '@skep/reasons';
 
-/** What `swarm why` knows of one thing. */
+/** The result of `swarm why` for a service, task or node. */
 export interface Report {
   readonly name: string;
-  /** Absent: all is well. */
+  /** Absent if no failure was found. */
   readonly why?: Why;
   /** Further conditions of a node. */
   readonly others?: readonly Why[];
-  /** Without `why`: the state of something that has no failure and does not run normally, such as `starting`. */
+  /** Without `why`: the state of an object that has not failed but is not running, such as `starting`. */
   readonly state?: string;
   /** Without `why`: what could not be verified. */
   readonly unchecked?: readonly string[];
@@ -17,17 +17,17 @@ export interface Report {
   readonly exitCode?: number;
   readonly error?: string;
   readonly lines?: readonly string[];
-  /** Of a task that waits for a node. */
+  /** Per-node scheduling reasons of a pending task. */
   readonly placement?: ExplainView['placement'];
 }
 
 type Row = readonly [label: string, value: string | undefined];
 
-/** So many lines about nodes, and so many names in one, are read; the rest is counted. */
+/** Limits on the rows of nodes and the names per row. The remainder is shown as a count. */
 const NODE_LINES_MAX = 12;
 const NAMES_MAX = 4;
 
-/** The report for people. */
+/** Renders a report as text. */
 export function textOf(report: Report, reader: Reader, nowMs: number): string {
   const { name, why, exitCode, error, lines = [], placement } = report;
   const { labels } = reader.texts;

@@ -4,7 +4,7 @@ import { unprobedNodes, type Reader } from '@skep/reasons';
 
 import { formatNodeNames } from './doctor-network.ts';
 
-/** What `swarm why` could not verify about something that runs on the nodes `ids`. */
+/** Lists what `swarm why` could not verify for an object that runs on the nodes `ids`. */
 export async function uncheckedOf(
   client: Client,
   { ids, nodes }: { readonly ids: ReadonlySet<string>; readonly nodes: readonly Node[] },

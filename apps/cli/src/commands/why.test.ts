@@ -44,7 +44,7 @@ const node: Node = {
   status: { state: 'ready', addr: '10.0.0.1' },
 };
 
-/** Waits for a node that has what it asks for. */
+/** A pending task whose constraint no node satisfies. */
 const waiting: Task = {
   ...failed,
   id: 'task-db-1',
@@ -96,7 +96,7 @@ let nodes = [node];
 let webTask = failed;
 let hasQuorum = true;
 let printed = '';
-/** Whether the manager can explain; older ones answer 404. */
+/** Older managers lack the explain endpoint and return 404. */
 let isNew = true;
 let askedIn: string | undefined;
 
@@ -116,7 +116,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-/** A manager that knows one service with one task on one node. */
+/** Responds as a manager with one service, one task and one node. */
 function answer(path: string): unknown {
   const page = (items: readonly unknown[]) => ({ items, rev: 1 });
   switch (path.slice(API_PREFIX.length).replace(/\?.*/, '')) {

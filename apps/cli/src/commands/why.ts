@@ -35,12 +35,12 @@ const STATE_NAMES: Readonly<Record<string, string>> = {
   'service.jobRunning': 'job running',
 };
 
-/** What was asked about, what is wrong with it, and the task that shows why. */
+/** An object's problem, and the task that shows its cause. */
 interface Answer {
   readonly name: string;
   readonly finding: Finding | undefined;
   readonly task?: Task | undefined;
-  /** Set if it does not run normally. */
+  /** Set if the object is not running normally. */
   readonly state?: string | undefined;
   /** The nodes whose data path it depends on. */
   readonly overlayIds: ReadonlySet<string>;
@@ -48,7 +48,7 @@ interface Answer {
   readonly others?: readonly Finding[];
 }
 
-/** `swarm why`: the same sentences as the console's, with the last lines. */
+/** Registers `swarm why`, which prints the console's diagnosis with the last log lines. */
 export function registerWhy(program: Command): void {
   program
     .command('why <name>')
@@ -74,7 +74,7 @@ export function registerWhy(program: Command): void {
     );
 }
 
-/** The service of that name, or else the task, or else the node. */
+/** Diagnoses the service, task or node with this name, in that order. */
 async function answerTo(
   connection: Connection,
   name: string,
@@ -128,7 +128,7 @@ function stateOf({ family, label }: { readonly family: string; readonly label: s
   return family === 'ok' ? undefined : (STATE_NAMES[label] ?? label.slice(label.indexOf('.') + 1));
 }
 
-/** Adds the probe failures that affect it. Tasks can all be running and yet be unreachable. */
+/** Adds the data path failures that affect the object. Tasks can be running and still be unreachable. */
 function withDataPath(answer: Answer, nodes: readonly Node[]): Answer {
   const known = [...(answer.finding === undefined ? [] : [answer.finding]), ...(answer.others ?? [])];
   const failures = dataPathFindings(answer.overlayIds, nodes).filter(
@@ -175,7 +175,7 @@ async function reportOn(
     };
   }
   const { container, err } = task.status;
-  // What has never had a container has written nothing.
+  // A task that never had a container has no logs.
   const hasRun = container?.containerId !== undefined || task.loop !== undefined;
   return defined({
     name,
@@ -189,7 +189,7 @@ async function reportOn(
   });
 }
 
-/** What each node lacks for a task that waits; older managers cannot say. */
+/** Returns the per-node reasons of a pending task, or undefined on older managers. */
 async function placementOf({ client }: Connection, task: Task): Promise<Report['placement']> {
   const headers = { 'accept-language': terminalLanguage() };
   const explained = await orNone(client.call('explainTask', { params: { task: task.id }, headers }));

@@ -22,25 +22,28 @@ export interface GlobalOptions {
   readonly context?: string;
 }
 
-/** What commands talk through. */
+/** The clients for a manager's API, and for the local host API and engine. */
 export interface Connection {
   readonly target: Target;
   readonly client: Client;
-  /** Opens a socket below `/api/v1`. */
+  /** Opens a WebSocket under `/api/v1`. */
   openSocket(path: string): WebSocket;
-  /** swarmd's own API of this host (`/local/v1`). */
+  /** Calls the host API of the local swarmd (`/local/v1`). */
   local(method: string, path: string, body?: unknown): Promise<unknown>;
-  /** The same with a file as the body. */
+  /** Posts a file to the host API. */
   localFile(path: string, file: Readable, headers: Readonly<Record<string, string>>): Promise<unknown>;
-  /** The Docker Engine API of this host. */
+  /** Calls the local Docker Engine API. */
   engine(method: string, path: string, body?: unknown): Promise<unknown>;
-  /** Sends an archive to it, and answers its lines of JSON as they come. */
+  /** Posts an archive to the engine and streams its JSON lines. */
   engineStream(path: string, archive: Readable | undefined): Promise<AsyncIterable<unknown>>;
-  /** Has it take a connection over for HTTP/2, in whose calls the host is the one that asks. */
+  /** Upgrades an engine connection to HTTP/2, with the engine as the client. */
   engineUpgrade(path: string, headers: Readonly<Record<string, string>>): Promise<Duplex>;
 }
 
-/** Finds the target: flags, then environment (SKEP_HOST, SKEP_TOKEN, SKEP_CA_FILE), then the context, then this host's socket. */
+/**
+ * Resolves the target from flags, then the environment (SKEP_HOST, SKEP_TOKEN, SKEP_CA_FILE), then the context, then
+ * the local socket.
+ */
 export function resolveTarget(options: GlobalOptions): Target {
   const explicit = options.host ?? process.env['SKEP_HOST'];
   const context = explicit === undefined ? chosenContext(options) : undefined;
@@ -61,7 +64,7 @@ function tokenOf(options: GlobalOptions, context: Context | undefined): string |
   return options.token ?? process.env['SKEP_TOKEN'] ?? context?.token;
 }
 
-/** The context that is named or in use; undefined for the default one. */
+/** Returns the named or current context, or undefined for the default one. */
 function chosenContext(options: GlobalOptions): Context | undefined {
   const { current, contexts } = readContexts();
   const name = options.context ?? process.env['SKEP_CONTEXT'] ?? current;
@@ -147,7 +150,7 @@ function onThisHost(): never {
 
 type AskPlain = (via: HttpPool, where: Target) => Connection['engine'];
 
-/** The Docker Engine API beside the socket of Skep's own. */
+/** Creates the clients for the Docker socket, which is in the same directory as Skep's socket. */
 function engineOf(
   target: Target,
   plain: AskPlain,
@@ -232,7 +235,7 @@ function openSocket(target: Target, path: string, headers: Readonly<Record<strin
   );
 }
 
-/** What the statuses of the engine's API mean. */
+/** Error codes by HTTP status of the engine API. */
 const CODE_OF: Readonly<Record<number, ErrorCode>> = {
   400: 'invalid_argument',
   401: 'unauthenticated',
@@ -241,7 +244,10 @@ const CODE_OF: Readonly<Record<number, ErrorCode>> = {
   503: 'unavailable',
 };
 
-/** What a host answered. @throws SwarmError with the host's own code, so that exit codes are those of help. */
+/**
+ * Parses a response of the host or engine API. @throws SwarmError with the host's error code, which determines the exit
+ * code.
+ */
 export function readPlain(status: number, text: string): unknown {
   let body: unknown;
   try {

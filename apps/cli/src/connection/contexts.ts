@@ -16,7 +16,7 @@ export interface ContextFile {
   readonly contexts: Readonly<Record<string, Context>>;
 }
 
-/** The context that is always there: the socket of this host. */
+/** The built-in context, which uses the local socket. */
 export const DEFAULT_CONTEXT = 'default';
 
 function contextPath(): string {
@@ -24,7 +24,7 @@ function contextPath(): string {
   return join(base, 'skep', 'contexts.json');
 }
 
-/** @throws SwarmError `data_loss` when the file is there but damaged. */
+/** @throws SwarmError `data_loss` if the file is corrupt. */
 export function readContexts(): ContextFile {
   const path = contextPath();
   if (!existsSync(path)) {
@@ -37,7 +37,7 @@ export function readContexts(): ContextFile {
   }
 }
 
-/** Writes the contexts; only their owner may read them, for they hold tokens. */
+/** Writes the contexts atomically. The file holds tokens, so only its owner can read it. */
 export function writeContexts(file: ContextFile): void {
   const path = contextPath();
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });

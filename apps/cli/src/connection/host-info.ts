@@ -2,7 +2,7 @@ import type { ObservedCondition } from '@skep/model';
 
 import type { Connection } from './connection.ts';
 
-/** What swarmd tells of its host. Outside of a cluster much is empty. */
+/** The host status from swarmd. Most fields are empty outside a cluster. */
 export interface HostInfo {
   readonly version?: string;
   readonly hostname?: string;
@@ -16,9 +16,9 @@ export interface HostInfo {
   readonly isConnected?: boolean;
   readonly networkProblems?: readonly string[];
   readonly managers?: readonly { readonly nodeId: string; readonly addr: string }[];
-  /** What the cluster lets deployers do to the hosts, as a manager tells it; null where it was never set. */
+  /** The host permissions of deployers, from a manager. Null if they were never restricted. */
   readonly deployerPermissions?: readonly string[] | null;
-  /** The same under its name in 0.2.0, for scripts that read `swarm info --format`. */
+  /** The 0.2.0 name of `deployerPermissions`, for scripts that read `swarm info --format`. */
   readonly deployerRights?: readonly string[] | null;
   /** Whether tasks start without their data when its node is unavailable. Only managers know it. */
   readonly volumeFailover?: boolean;
@@ -26,12 +26,12 @@ export interface HostInfo {
   readonly recovery?: { readonly sinceMs: number };
 }
 
-/** Asks swarmd of this host what it is. */
+/** Fetches the status of the local host. */
 export async function hostInfo(connection: Connection): Promise<HostInfo> {
   return (await connection.local('GET', '/local/v1/info')) as HostInfo;
 }
 
-/** The same with what the cluster says, if this host is a manager and knows it. */
+/** Fetches the host status. On a manager, adds the cluster settings if they are available. */
 export async function hostInfoOfCluster(connection: Connection): Promise<HostInfo> {
   const info = await hostInfo(connection);
   if (info.state !== 'active' || info.role !== 'manager') {
@@ -53,7 +53,7 @@ export async function hostInfoOfCluster(connection: Connection): Promise<HostInf
       ...(recovery === undefined ? {} : { recovery }),
     };
   } catch {
-    // What this host is can be told all the same.
+    // The host status is still useful without the settings.
     return info;
   }
 }

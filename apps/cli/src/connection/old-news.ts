@@ -1,4 +1,4 @@
-/** Says once that what the managers answer is not what is so now: they have no leader that would know. */
+/** Warns once that responses are stale because the managers have no leader. */
 export class OldNews {
   readonly #tell: (text: string) => void;
   #isTold = false;
@@ -7,7 +7,7 @@ export class OldNews {
     this.#tell = tell;
   }
 
-  /** Takes what an answer says of how long it was true; undefined: it is true now. */
+  /** Checks a response's `x-skep-known-until` header, which is absent if the response is current. */
   look(knownUntil: string | string[] | undefined): void {
     if (typeof knownUntil === 'string' && !this.#isTold) {
       this.#isTold = true;

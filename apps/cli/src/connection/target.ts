@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-/** Where a command goes: the socket of this host, or a manager over TLS. */
+/** The endpoint of a command: the local socket, or a manager over TLS. */
 export type Target =
   | { readonly kind: 'socket'; readonly socketPath: string; readonly token?: string }
   | { readonly kind: 'tls'; readonly url: string; readonly token?: string; readonly caPem?: string };
@@ -8,7 +8,7 @@ export type Target =
 export const DEFAULT_SOCKET = '/run/skep/skep.sock';
 
 /**
- * Reads `unix:///path/to/skep.sock`, `https://manager:8377` or `http://127.0.0.1:8377`.
+ * Parses `unix:///path/to/skep.sock`, `https://manager:8377` or `http://127.0.0.1:8377`.
  * @throws SwarmError `invalid_argument` for anything else.
  */
 export function parseHost(text: string): Target {

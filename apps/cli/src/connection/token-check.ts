@@ -10,7 +10,7 @@ type HostConnection = { readonly target: Target; readonly client: Client } & Rea
   Record<(typeof HOST_CALLS)[number], (...args: never[]) => Promise<unknown>>
 >;
 
-/** Requests that a host gets while no manager runs on it, so that none can verify a token. */
+/** Requests that arrive while the host runs no manager that could verify a token. */
 const BEFORE_CLUSTER = /^\/local\/v1\/(?:init|join|unlock|restore)\b/;
 
 /**

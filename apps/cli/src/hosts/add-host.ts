@@ -13,11 +13,11 @@ import { readPackage, type PackageSource } from './package-source.ts';
 import { patiently } from './patiently.ts';
 import { lastLine, type RemoteHost } from './ssh.ts';
 
-/** How long a node may take from its join until the managers call it ready. */
+/** Timeout for a joined node to become ready. */
 const READY_MS = 120_000;
 const POLL_MS = 500;
 
-/** What all hosts that are added have in common. */
+/** The settings shared by all hosts of one `node add`. */
 export interface AddPlan {
   readonly connection: Connection;
   readonly managers: readonly string[];
@@ -29,16 +29,15 @@ export interface AddPlan {
   readonly advertiseAddr: string | undefined;
   readonly start: string | undefined;
   readonly source: PackageSource | undefined;
-  /** Runs one at a time what must not happen on two hosts at once: each manager that joins changes the majority. */
+  /** Serializes work across hosts, because each manager that joins changes the quorum. */
   readonly oneByOne: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Tells of the progress on one host. */
+  /** Reports progress on a host. */
   readonly say: (host: RemoteHost, line: string) => void;
 }
 
 /**
- * Makes a host a node, from wherever an earlier try ended.
- * @returns the node, ready
- * @throws SwarmError with the step that failed, and what it left.
+ * Installs Skep on a host and joins it to the cluster, resuming an earlier attempt. Returns the ready node.
+ * @throws SwarmError that names the failed step and the state of the host.
  */
 export async function addHost(host: RemoteHost, plan: AddPlan): Promise<NodeView> {
   let step: AddStep = 'look';
@@ -69,7 +68,7 @@ async function look(host: RemoteHost, plan: AddPlan): Promise<HostFacts> {
   const sentMs = Date.now();
   const text = await host.run(LOOK, { variables: { managers: plan.managers.join(' ') } });
   const facts = readHostFacts(text);
-  // The host told its time first, after a way of unknown length: nothing between the two is held against it.
+  // The host read its clock at some point during the request, so any time in that interval counts as no skew.
   const nowS = Math.min(Math.max(facts.clockS, sentMs / 1000), Date.now() / 1000);
   const obstacles = findObstacles(facts, { ...plan, source: plan.source?.about }, nowS);
   if (obstacles.length > 0) {
@@ -119,7 +118,10 @@ async function join(host: RemoteHost, plan: AddPlan, facts: HostFacts): Promise<
   return nodeId;
 }
 
-/** Gives the node what was asked for and is not so yet, since a join brings no labels and an earlier one another role. */
+/**
+ * Applies the requested labels, availability and role. A join sets no labels, and an earlier attempt may have used
+ * another role.
+ */
 async function settle(nodeId: string, plan: AddPlan): Promise<void> {
   const { client } = plan.connection;
   const node = await untilKnown(nodeId, plan);
@@ -134,7 +136,7 @@ async function settle(nodeId: string, plan: AddPlan): Promise<void> {
   }
 }
 
-/** Managers may be without a leader for a moment when one joins, and have yet to hear of the node. */
+/** Waits for the node to appear. The managers can briefly lack a leader when one of them joins. */
 function untilKnown(nodeId: string, plan: AddPlan): Promise<NodeView> {
   return untilNode(nodeId, plan, () => true);
 }

@@ -1,6 +1,6 @@
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
-/** The steps by which a host becomes a node: what is done, and what is there when it fails. */
+/** For each step of adding a host: its description, and the state of the host if it fails. */
 const STEPS = {
   connect: ['connecting', 'the host was not changed'],
   look: ['checking the host', 'the host was not changed'],
@@ -12,7 +12,7 @@ const STEPS = {
 
 export type AddStep = keyof typeof STEPS;
 
-/** The error of a step, with the step and what it left. Running the same command again goes on from there. */
+/** Wraps an error with the failed step and the state of the host. */
 export function stepError(step: AddStep, error: unknown): SwarmError {
   const [doing, left] = STEPS[step];
   const code = isSwarmError(error) ? error.code : 'internal';

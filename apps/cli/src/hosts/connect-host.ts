@@ -2,10 +2,13 @@ import type { SshAddress } from './ssh-address.ts';
 import { SshHost } from './ssh.ts';
 import { isInteractive, passwordForAll } from './sudo-password.ts';
 
-/** Connects to hosts as root, one after another, so that each question is understood; passwords are asked once. */
+/**
+ * Returns a function that connects to a host as root and reuses the sudo password. Call it sequentially, so that
+ * prompts do not interleave.
+ */
 export function hostConnector(identity: string | undefined): (address: SshAddress) => Promise<SshHost> {
   const askPassword = passwordForAll();
-  // By default an interruption would leave the sockets of the connections on the disk.
+  // The default signal handlers skip exit hooks and would leave the control sockets on disk.
   process.once('SIGINT', () => process.exit(130));
   process.once('SIGTERM', () => process.exit(143));
   return async (address) => {

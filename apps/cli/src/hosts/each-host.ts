@@ -1,14 +1,14 @@
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
-/** A host with which something went wrong. */
+/** The error of one host. */
 export interface Failure {
   readonly name: string;
   readonly error: unknown;
 }
 
 /**
- * What several hosts are told at the end: nothing when all went well, one error for one host, and a count otherwise, for
- * the errors themselves were said as they came.
+ * Returns the final error of a multi-host command, if any host failed. For several hosts it has only a count, because
+ * their errors were printed as they occurred.
  */
 export function endOf(failures: readonly Failure[], count: number, verb: string): SwarmError | undefined {
   const [first] = failures;

@@ -1,34 +1,34 @@
 import type { HostInfo } from '../connection/host-info.ts';
 
-/** What a host answered when it was looked at. */
+/** The result of inspecting a host. */
 export interface HostFacts {
-  /** Seconds since 1970. */
+  /** Unix time in seconds. */
   readonly clockS: number;
   /** Such as `Debian GNU/Linux 13 (trixie)`. */
   readonly system: string;
-  /** As `uname -m` says it. */
+  /** The output of `uname -m`. */
   readonly machine: string;
   readonly kernel: string;
   readonly hasSystemd: boolean;
   readonly hasOverlay: boolean;
-  /** Program that installs packages: `apt-get`, `dnf`, `zypper`, `pacman`. */
+  /** The package manager: `apt-get`, `dnf`, `zypper` or `pacman`. */
   readonly installer: string | undefined;
-  /** Free, below /usr and /var/lib. */
+  /** Free space in /usr and /var/lib. */
   readonly programBytes: number;
   readonly dataBytes: number;
-  /** Version of Skep; undefined where there is none. */
+  /** The installed Skep version, if any. */
   readonly skep: string | undefined;
-  /** What it was installed from: the same kind upgrades it. */
+  /** The installation method, `deb` or `archive`. An upgrade needs the same kind of package. */
   readonly means: string | undefined;
-  /** What swarmd says; undefined when it does not answer. */
+  /** The status from swarmd, or undefined if it does not respond. */
   readonly info: HostInfo | undefined;
-  /** Docker is in a swarm of its own. */
+  /** Whether Docker Swarm is active on the host. */
   readonly isInDockerSwarm: boolean;
-  /** The managers that can be reached from there. */
+  /** The managers that the host can reach. */
   readonly reached: readonly string[];
 }
 
-/** Reads the lines that the script LOOK printed. What else was printed, by a login shell for example, is passed over. */
+/** Parses the output of the INSPECT script. Ignores other lines, such as those of a login shell. */
 export function readHostFacts(text: string): HostFacts {
   const lines = text.split('\n').flatMap((line) => {
     const [, name = '', value = ''] = /^([a-z]+)=(.*)$/.exec(line) ?? [];
@@ -62,7 +62,7 @@ function readInfo(text: string | undefined): HostInfo | undefined {
   }
 }
 
-/** Whether the host is in a swarm, whichever. */
+/** Whether the host is a member of any cluster. */
 export function isMember({ info }: HostFacts): boolean {
   return info?.state !== undefined && info.state !== 'inactive';
 }

@@ -20,7 +20,7 @@ import { readHostFacts } from './host-facts.ts';
 import { INSTALL, JOIN, LEAVE, LOOK, START, UNINSTALL } from './host-scripts.ts';
 import { remoteCommand, scriptInput } from './remote-script.ts';
 
-/** Programs that stand for those of the host; each writes how it was called to `calls`. */
+/** Holds fake programs, each of which appends its arguments to `calls`. */
 let folder = '';
 
 beforeEach(() => {
@@ -54,7 +54,7 @@ async function onHost(
   data: Buffer | string = '',
   { shell = 'sh', password }: { readonly shell?: string; readonly password?: string } = {},
 ): Promise<Answer> {
-  // A bash that is started by a socket, as by sshd, reads the settings at home.
+  // Bash reads ~/.bashrc when its stdin is a socket, as under sshd.
   const env = { PATH: `${folder}:${process.env['PATH'] ?? ''}`, HOME: folder };
   const child = spawn(shell, ['-c', remoteCommand('root')], { env, stdio: 'pipe' });
   const said = { stdout: '', stderr: '' };
@@ -162,7 +162,7 @@ describe('installing', () => {
     async (command) => {
       const [manager = ''] = command.split(' ');
       program(manager, `touch "${folder}/has-crun"`);
-      // In the words of the real one, which the next test reads.
+      // Matches the message of the real install.sh, which the next test checks.
       const installer = `[ -e "${folder}/has-crun" ] || { echo "install.sh: packages are missing; install them first: ${command} conmon crun" >&2; exit 1; }\necho installed >>"${folder}/calls"`;
       writeFileSync(join(folder, 'install.sh'), installer);
       const { stdout } = spawnSync('tar', ['-C', folder, '--transform', 's,^,skep-1/,', '-cz', 'install.sh']);

@@ -1,9 +1,9 @@
 /**
- * What is run on a host that is added or removed, as root. POSIX sh, with the programs that every distribution has.
- * Variables are set before; see remote-script.ts.
+ * Scripts that run as root on a host that is added or removed. They use only POSIX sh and programs that every
+ * distribution has. remote-script.ts sets their variables.
  */
 
-/** Who is logged in, and how that user becomes root. Answers a `Privilege`, or `none`. */
+/** Detects how the user becomes root, and prints a `Privilege`. */
 export const ASK_PRIVILEGE = `
 if [ "$(id -u)" = 0 ]; then
   echo root
@@ -16,7 +16,10 @@ else
 fi
 `;
 
-/** Looks, and changes nothing. \`managers\`: addresses with blanks between them. Answers \`name=value\`, a line each. */
+/**
+ * Inspects the host without changing it, and prints `name=value` lines. `managers` is a space-separated list of
+ * addresses.
+ */
 export const LOOK = `
 export LC_ALL=C
 say() {
@@ -72,7 +75,7 @@ done
 exit 0
 `;
 
-/** Shared by those that change something. */
+/** Helpers for the scripts that change the host. */
 const FAIL = `
 export LC_ALL=C
 fail() {
@@ -86,8 +89,8 @@ reason() {
 `;
 
 /**
- * Takes a package from standard input and installs it with what it needs. \`name\`: of the file; \`size\`: its bytes.
- * Nothing of it is left when that fails, but for packages of the distribution that were installed before it.
+ * Reads a package of `size` bytes from stdin into the file `name`, and installs it with its dependencies. A failure
+ * leaves only the dependencies that were already installed.
  */
 export const INSTALL = `${FAIL}
 folder=$(mktemp -d /var/tmp/skep-package.XXXXXX) || fail "cannot create a directory in /var/tmp"
@@ -132,7 +135,7 @@ case "$name" in
 esac
 `;
 
-/** Waits until swarmd answers, started by systemd or by the command \`start\`. */
+/** Starts swarmd with systemd or the command `start`, and waits until it responds. */
 export const START = `${FAIL}
 answers() {
   swarm --host unix:///run/skep/skep.sock info >/dev/null 2>&1
@@ -151,12 +154,12 @@ until answers; do
 done
 `;
 
-/** Joins a cluster as \`request\`, the body for swarmd, says. Answers what the host is now. */
+/** Joins a cluster with the JSON body `request`, and prints the host status. */
 export const JOIN = `
 printf '%s' "$request" | swarm --host unix:///run/skep/skep.sock node join-by-request
 `;
 
-/** Leaves the cluster. A manager that was demoted takes some seconds until it knows. */
+/** Leaves the cluster. Retries, because a demoted manager learns of its new role after a few seconds. */
 export const LEAVE = `${FAIL}
 tries=30
 until said=$(swarm --host unix:///run/skep/skep.sock leave 2>&1); do
@@ -166,7 +169,7 @@ until said=$(swarm --host unix:///run/skep/skep.sock leave 2>&1); do
 done
 `;
 
-/** Removes the programs, by the means they came with; with \`purge\` all data too. */
+/** Uninstalls Skep by the method that installed it. `purge` also deletes all data. */
 export const UNINSTALL = `${FAIL}
 log=$(mktemp) || fail "cannot create a file in /tmp"
 trap 'rm -f "$log"' EXIT

@@ -25,10 +25,10 @@ interface FakeNode {
   manager?: { reachability: string };
 }
 
-/** What happened on the host and in the swarm, in order. */
+/** The operations on the host and the cluster, in order. */
 let log: string[];
 let nodes: Map<string, FakeNode>;
-/** What the host answers to a look, besides what every host does. */
+/** Extra lines in the output of the inspect script. */
 let seen: string[];
 let broken: string | undefined;
 

@@ -12,7 +12,7 @@ const wanted: Wanted = {
   start: undefined,
 };
 
-/** A new server, and what is different on it. */
+/** Returns the facts of a new server, with overrides. */
 function host(...different: readonly string[]): HostFacts {
   const usual = [
     `clock=${String(NOW_S)}`,

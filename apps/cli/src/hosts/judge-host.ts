@@ -3,30 +3,32 @@ import { formatBytes, formatDurationMs } from '@skep/kernel';
 import { isMember, type HostFacts } from './host-facts.ts';
 import type { PackageFile } from './package-file.ts';
 
-/** Free space that the programs need while they are installed, and images and containers to begin with. */
+/** Minimum free space for the installation, and for the first images and containers. */
 const PROGRAM_BYTES = 500 * 1024 ** 2;
 const DATA_BYTES = 1024 ** 3;
-/** Certificates and tokens have times; with more than this between two clocks they are not valid yet, or no more. */
+/** With more skew, certificates and tokens appear not yet valid or expired. */
 const CLOCK_DIFFERENCE_S = 30;
 
-/** What a host is to become part of. */
+/** The cluster and package that a host is checked against. */
 export interface Wanted {
-  /** Addresses of the managers, `host:port`. */
+  /** Manager addresses, as `host:port`. */
   readonly managers: readonly string[];
-  /** Ids of the nodes that are in the cluster. */
+  /** IDs of the existing nodes. */
   readonly nodeIds: ReadonlySet<string>;
-  /** What can be installed; undefined when there is nothing. */
+  /** The package to install, if there is one. */
   readonly source: Pick<PackageFile, 'kind' | 'version' | 'machine'> | undefined;
   /** Command that starts swarmd on a host without systemd. */
   readonly start: string | undefined;
 }
 
-/** Whether the host is a node of this cluster already: then only what is missing is done. */
+/** Whether the host is already a node of this cluster. */
 export function isOurs(facts: HostFacts, { nodeIds }: Pick<Wanted, 'nodeIds'>): boolean {
   return isMember(facts) && nodeIds.has(facts.info?.nodeId ?? '');
 }
 
-/** Whether a package has to go there. A node that runs is left to an upgrade, which moves its tasks with care. */
+/**
+ * Whether the package must be installed. A cluster member is left to `swarm upgrade`, which handles its tasks safely.
+ */
 export function needsPackage(facts: HostFacts, wanted: Pick<Wanted, 'nodeIds' | 'source'>): boolean {
   if (facts.skep === undefined) {
     return true;
@@ -35,7 +37,7 @@ export function needsPackage(facts: HostFacts, wanted: Pick<Wanted, 'nodeIds' | 
   return version !== undefined && version !== facts.skep && !isMember(facts);
 }
 
-/** All that stands in the way, each with its remedy; empty when the host can be added. `nowS`: the clock here. */
+/** Returns every unmet requirement with its remedy. `nowS` is the local time. */
 export function findObstacles(facts: HostFacts, wanted: Wanted, nowS: number): string[] {
   if (isOurs(facts, wanted)) {
     return [];

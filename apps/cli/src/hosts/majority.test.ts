@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { whyNeeded } from './majority.ts';
 
-/** Managers by a letter each: `L` leads, `r` answers, `x` does not, `l` learns and has no vote yet. */
+/** One letter per manager: `L` leader, `r` reachable, `x` unreachable, `l` learner. */
 function members(letters: string): Parameters<typeof whyNeeded>[0] {
   return letters.split('').map((letter, index) => ({
     nodeId: String(index),

@@ -2,7 +2,7 @@ import type { RaftView } from '@skep/contract';
 
 type Member = Pick<RaftView['members'][number], 'nodeId' | 'role' | 'reachability' | 'isLeader'>;
 
-/** Why a manager cannot be taken away: a majority of those that remain must answer. Undefined when it can. */
+/** Returns why removing a manager would lose quorum, or undefined if it is safe. */
 export function whyNeeded(members: readonly Member[], nodeId: string): string | undefined {
   const voters = members.filter(({ role }) => role === 'voter');
   if (!voters.some((member) => member.nodeId === nodeId)) {

@@ -1,10 +1,10 @@
 /**
- * Make a package of the very installation that this command belongs to, without root. `$1`: an empty folder to work in,
- * `$2`: the file to make. `$root` stands before all paths that are read; it is empty but in tests. Settings that were
- * changed here are this host's own: packed is what came with the installation.
+ * Scripts that package the local installation without root. `$1` is an empty work directory and `$2` the output file.
+ * `$root` prefixes every path that is read, for tests. The package contains the shipped configuration, not local
+ * changes.
  */
 
-/** Of what install.sh installed. */
+/** Packs an installation made by install.sh. */
 export const PACK_ARCHIVE = `
 set -e
 umask 022
@@ -24,7 +24,7 @@ done
 tar --owner=0 --group=0 --numeric-owner -C "$1" -c skep | gzip -1 >"$2"
 `;
 
-/** Of what dpkg installed. */
+/** Packs an installation made by dpkg. */
 export const PACK_DEB = `
 set -e
 umask 022

@@ -1,10 +1,10 @@
-/** A package as far as its name and first bytes tell. */
+/** Package metadata, derived from the file's name and magic bytes. */
 export interface PackageFile {
   readonly kind: 'deb' | 'archive';
-  /** What it is called on the host; its ending tells there how to install it. */
+  /** The file name on the host, whose extension selects the installer. */
   readonly name: string;
   readonly version: string | undefined;
-  /** As `uname -m` says it; undefined when the file was renamed: then the host's installer finds out. */
+  /** The architecture, as in `uname -m`. Undefined for a renamed file, which the host's installer then checks. */
   readonly machine: string | undefined;
 }
 
@@ -14,12 +14,12 @@ const MACHINES: Readonly<Record<string, string>> = {
   arm64: 'aarch64',
 };
 
-/** The machine that a program of Node's `process.arch` runs on. */
+/** Converts Node's `process.arch` to the name that `uname -m` prints. */
 export function machineOf(arch: string): string {
   return MACHINES[arch] ?? arch;
 }
 
-/** Undefined for a file that is neither a .deb nor a tarball. */
+/** Returns undefined for a file that is neither a .deb nor a tarball. */
 export function describePackage(fileName: string, start: Buffer): PackageFile | undefined {
   const archive = /^skep-(.+)-linux-(\w+)\.tar\.\w+$/.exec(fileName);
   const deb = /^skep_(.+)_(\w+)\.deb$/.exec(fileName);

@@ -26,13 +26,13 @@ const LIBRARY = '/usr/lib/skep';
 /** A package that can be sent to hosts. */
 export interface PackageSource {
   readonly about: PackageFile;
-  /** Makes the file when there is none yet; several hosts share it. */
+  /** Returns the file, creating it on first use. All hosts share it. */
   readonly file: () => Promise<{ readonly path: string; readonly size: number }>;
-  /** Removes what was made for it. */
+  /** Removes temporary files. */
   readonly close: () => void;
 }
 
-/** @throws SwarmError `invalid_argument` when the file is no package. */
+/** Opens a package file. @throws SwarmError `invalid_argument` if it is not a package. */
 export function givenPackage(path: string): PackageSource {
   const start = Buffer.alloc(8);
   const handle = openSync(path, 'r');
@@ -52,7 +52,7 @@ export function givenPackage(path: string): PackageSource {
   return { about, file: () => Promise.resolve(file), close: () => undefined };
 }
 
-/** The installation that this command belongs to; undefined when it runs from elsewhere. */
+/** Returns the running installation as a package source, or undefined if the CLI is not installed in /usr/lib/skep. */
 export function ownInstallation(): PackageSource | undefined {
   if (!fileURLToPath(import.meta.url).startsWith(`${LIBRARY}/`)) {
     return undefined;
@@ -83,7 +83,7 @@ export function ownInstallation(): PackageSource | undefined {
   };
 }
 
-/** Runs one of the scripts that pack an installation; `root` is where that lies. */
+/** Runs a pack script on the installation under `root`. */
 export async function pack(
   script: string,
   folder: string,
@@ -108,7 +108,7 @@ export async function pack(
   return { path, size: statSync(path).size };
 }
 
-/** The file as a stream that tells each quarter of its way. */
+/** Streams the file and reports progress at every 25%. */
 export function readPackage(
   { path, size }: { readonly path: string; readonly size: number },
   onQuarter: (percent: number) => void,

@@ -5,7 +5,7 @@ import { isSwarmError } from '@skep/kernel';
 const PATIENCE_MS = 30_000;
 const POLL_MS = 250;
 
-/** Asks the managers again while they have no leader: a manager that comes or goes makes them choose one. */
+/** Retries a request while the managers have no leader, as during the election after a membership change. */
 export async function patiently<T>(work: () => Promise<T>, patienceMs = PATIENCE_MS): Promise<T> {
   const endMs = performance.now() + patienceMs;
   for (;;) {

@@ -1,19 +1,19 @@
 import { shellQuote } from '@skep/kernel';
 
 /**
- * How a script gets to a host: by standard input, before its data, so that nothing of it, secrets included, stands in a
- * command line or in the log of sudo. This reads it there. It is the same in every login shell: no line breaks, no
- * exclamation marks, no single quotes. `read` takes no more than its line, so the data are left to the script.
- * What came before the beginning is a password that sudo did not need.
+ * Reads a script from stdin and runs it, so that its secrets appear in no command line or sudo log. The loader has no
+ * line breaks, exclamation marks or single quotes, so it works in every login shell. `read` consumes only one line at a
+ * time, which leaves the data after the script on stdin. Input before the begin marker is a password that sudo did not
+ * need.
  */
 const LOADER =
   'n=$(printf "\\nx"); n=${n%x}; s=; while IFS= read -r l; do case "$l" in "#skep begin") s= ;; ' +
   '"#skep end") eval "$s"; exit ;; *) s=$s$l$n ;; esac; done; exit 125';
 
-/** How a script becomes root: it is already, without a password, or with one. */
+/** How a script becomes root: it already is, through sudo, through sudo with a password, or not at all. */
 export type Privilege = 'root' | 'sudo' | 'sudo-password' | 'none';
 
-/** The command line for ssh. */
+/** Returns the remote command line for ssh. */
 export function remoteCommand(privilege: Privilege): string {
   const shell = `sh -c '${LOADER}'`;
   switch (privilege) {
@@ -23,12 +23,12 @@ export function remoteCommand(privilege: Privilege): string {
     case 'sudo':
       return `sudo -n ${shell}`;
     case 'sudo-password':
-      // -k: it asks whether or not it asked lately, and so takes the first line in every case.
+      // -k ignores cached credentials, so sudo always consumes the first line.
       return `sudo -k -S -p "" ${shell}`;
   }
 }
 
-/** What standard input begins with: the password for sudo, the variables and the script. Its data follow. */
+/** Returns the start of stdin: the sudo password, the variables and the script. The script's data follows. */
 export function scriptInput(
   script: string,
   variables: Readonly<Record<string, string>> = {},
@@ -38,7 +38,7 @@ export function scriptInput(
   return [
     ...(password === undefined ? [] : [password]),
     '#skep begin',
-    // Where the programs of root are, which other users do without.
+    // A regular user's PATH lacks the sbin directories.
     'PATH=$PATH:/usr/sbin:/sbin',
     ...lines,
     script.trim(),

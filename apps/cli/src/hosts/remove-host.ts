@@ -15,7 +15,7 @@ import type { RemoteHost } from './ssh.ts';
 const DEMOTED_MS = 60_000;
 const POLL_MS = 250;
 
-/** One host to take away: a node, the way to its host, or both. */
+/** A host to remove, identified by its node, its SSH address, or both. */
 export interface Target {
   readonly node?: string;
   readonly address?: SshAddress;
@@ -24,18 +24,18 @@ export interface Target {
 export interface RemovePlan {
   readonly connection: Connection;
   readonly connect: (address: SshAddress) => Promise<RemoteHost>;
-  /** All data go too: volumes, images, the node's identity, the configuration. */
+  /** Also deletes all data: volumes, images, the node's identity and the configuration. */
   readonly isPurge: boolean;
-  /** Does not wait until the tasks have moved. */
+  /** Does not wait for the tasks to be rescheduled. */
   readonly isForced: boolean;
   readonly say: (line: string) => void;
-  /** Runs before the node is changed, and throws to keep it. */
+  /** Runs before the node is changed, and throws to abort. */
   readonly confirm?: (nodeId: string) => Promise<void>;
 }
 
 /**
- * Takes a node out of the swarm and Skep off its host. What an earlier try did is passed over.
- * @throws SwarmError `unavailable` with what is left to do there by hand, when only the swarm could be put in order.
+ * Removes a node from the cluster and uninstalls Skep from its host, resuming an earlier attempt.
+ * @throws SwarmError `unavailable` with the manual steps if the host is unreachable.
  */
 export async function removeHost(target: Target, plan: RemovePlan): Promise<void> {
   const named = target.node === undefined ? undefined : await findNode(plan, target.node);
@@ -77,7 +77,7 @@ async function removeReached(host: RemoteHost, what: Named, plan: RemovePlan): P
   }
   if (isMember(facts)) {
     plan.say('leaving the cluster');
-    // A host that was removed leaves by itself when it learns of it, if it ever runs again.
+    // Not fatal: a removed node leaves automatically if it ever reconnects.
     await host.run(LEAVE).catch((error: unknown) => {
       plan.say(`Warning: failed to leave the cluster: ${errorMessage(error)}`);
     });
@@ -105,8 +105,8 @@ async function findNode({ connection }: RemovePlan, name: string): Promise<NodeV
 }
 
 /**
- * The node that runs on a host, which must be the one that was named.
- * @throws SwarmError `failed_precondition` when it is another's: nothing was changed then.
+ * Returns the node that runs on a host.
+ * @throws SwarmError `failed_precondition`, before any change, if it is not the named node.
  */
 async function nodeOn(
   facts: HostFacts,
@@ -130,7 +130,7 @@ async function nodeOn(
   );
 }
 
-/** Moves the tasks elsewhere, and takes a manager's vote when the others can do without it. */
+/** Drains the node, and demotes it if it is a manager that quorum does not need. */
 async function takeOut(node: NodeView, { connection, isForced, say, confirm }: RemovePlan): Promise<void> {
   const { client } = connection;
   const params = { node: node.id };
@@ -195,7 +195,7 @@ interface Unreached {
   readonly isPurge: boolean;
 }
 
-/** What is to be done by hand on a host that ssh does not reach. */
+/** Returns the manual steps for a host that is unreachable over SSH. */
 export function leftToDo(address: SshAddress, { error, named, isPurge }: Unreached): string {
   const done =
     named === undefined

@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-/** A host as `ssh` is told of it. What is not given comes from the person's own ssh configuration. */
+/** An SSH destination. Missing fields come from the user's SSH configuration. */
 export interface SshAddress {
   readonly user?: string;
   readonly host: string;
@@ -9,14 +9,14 @@ export interface SshAddress {
 
 const SCHEME = 'ssh://';
 
-/** Whether an argument names a host by ssh, and not a node. */
+/** Whether an argument is an SSH address rather than a node name. */
 export function isSshAddress(text: string): boolean {
   return text.startsWith(SCHEME);
 }
 
 /**
- * Reads `ssh://[user@]host[:port]`, in which the host may be a name of the ssh configuration.
- * @throws SwarmError `invalid_argument` that says what is wrong with it.
+ * Parses `ssh://[user@]host[:port]`. The host may be an alias from the SSH configuration.
+ * @throws SwarmError `invalid_argument` with the reason.
  */
 export function parseSshAddress(text: string): SshAddress {
   const refuse = (why: string): never => {
@@ -34,7 +34,7 @@ export function parseSshAddress(text: string): SshAddress {
   if (user?.includes(':') === true) {
     return refuse('a password is not allowed in the address (ssh prompts for it, or uses a key)');
   }
-  // What begins with a dash would be a flag of ssh.
+  // ssh would read a leading dash as a flag.
   if (!/^[\w][\w.:%-]*$/.test(host)) {
     return refuse(host === '' ? 'the host is missing' : `invalid host "${host}"`);
   }
@@ -51,7 +51,7 @@ export function parseSshAddress(text: string): SshAddress {
   };
 }
 
-/** The same as people write it. */
+/** Formats an address as an `ssh://` URL. */
 export function renderSshAddress({ user, host, port }: SshAddress): string {
   const shown = host.includes(':') ? `[${host}]` : host;
   return `${SCHEME}${user === undefined ? '' : `${user}@`}${shown}${port === undefined ? '' : `:${String(port)}`}`;

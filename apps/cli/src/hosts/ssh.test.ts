@@ -8,8 +8,8 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { SshHost, sshRemedy } from './ssh.ts';
 
 /**
- * Stands for ssh: the first call holds the connection, later ones run their command here. What was asked of it is in
- * `calls`, an argument a line. The real one is tried with a real sshd in the tests of packages.
+ * Fake ssh. The first call holds the master connection, and later calls run their command locally. It logs its
+ * arguments to `calls`, one per line. The packaging tests use a real ssh and sshd.
  */
 const SSH = `#!/bin/sh
 printf '%s\\n' "$@" >>"$FOLDER/calls"
@@ -26,7 +26,7 @@ esac
 exec sh -c "$word"
 `;
 
-/** Stands for sudo with the password "right". Takes it from standard input as the real one does, by single bytes. */
+/** Fake sudo with the password "right". Like the real one, it reads stdin byte by byte. */
 const SUDO = `#!/bin/sh
 [ "$1" = -n ] || [ "$2" = -S ] || exit 1
 if [ "$1" = -k ]; then

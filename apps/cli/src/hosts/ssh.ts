@@ -11,37 +11,37 @@ import { ASK_PRIVILEGE } from './host-scripts.ts';
 import { remoteCommand, scriptInput, type Privilege } from './remote-script.ts';
 import { renderSshAddress, type SshAddress } from './ssh-address.ts';
 
-/** Exit code of ssh itself, when the connection is the trouble. */
+/** The exit code of ssh for a connection error. */
 const SSH_FAILED = 255;
 
 export interface SshOptions {
-  /** File of the private key; the person's configuration and agent otherwise. */
+  /** Private key file. Defaults to the user's SSH configuration and agent. */
   readonly identity?: string;
-  /** Somebody can answer questions: whether to trust a host's key, or for a password. */
+  /** Whether ssh can prompt for a host key or a password. */
   readonly isInteractive: boolean;
 }
 
 export interface ScriptOptions {
   readonly variables?: Readonly<Record<string, string>>;
-  /** What the script reads from its standard input. */
+  /** The script's stdin. */
   readonly data?: Readable;
 }
 
-/** Asks for the password of sudo on a host. `isAgain`: the last one was wrong. */
+/** Prompts for the sudo password of a host. `isRetry` is set after a wrong password. */
 export type AskPassword = (host: string, isAgain: boolean) => Promise<string>;
 
-/** A host on which scripts can be run. */
+/** A host that runs scripts. */
 export interface RemoteHost {
   readonly name: string;
   /**
-   * Runs a script there and answers what it printed.
-   * @throws SwarmError `unavailable` when the connection failed, `failed_precondition` with the script's own words.
+   * Runs a script and returns its stdout.
+   * @throws SwarmError `unavailable` if the connection fails, `failed_precondition` with the script's stderr.
    */
   run(script: string, options?: ScriptOptions): Promise<string>;
   close(): void;
 }
 
-/** One connection to a host, by the system's own ssh. All steps share it, so questions come once. */
+/** A connection through the system's ssh. All steps share one ControlMaster, so ssh prompts only once. */
 export class SshHost implements RemoteHost {
   readonly name: string;
   readonly #argv: readonly string[];
@@ -58,9 +58,9 @@ export class SshHost implements RemoteHost {
     this.#cleanUp = parts.cleanUp;
   }
 
-  /** @throws SwarmError `unavailable` with what ssh says. */
+  /** @throws SwarmError `unavailable` with the error from ssh. */
   static async connect(address: SshAddress, { identity, isInteractive }: SshOptions): Promise<SshHost> {
-    // Sockets have short paths, hence not below the person's own TMPDIR. Only its owner can enter it.
+    // Socket paths are limited in length, so TMPDIR is not used. Only the owner can enter the directory.
     const folder = mkdtempSync('/tmp/skep-ssh-');
     const socket = join(folder, 's');
     const options = [
@@ -78,7 +78,7 @@ export class SshHost implements RemoteHost {
       { stdio: ['ignore', 'ignore', 'pipe'] },
     );
     const cleanUp = (): void => {
-      // Before it ends: it removes its socket then, and the two would be in each other's way.
+      // Remove the directory first: ssh deletes its socket on exit, which would race with the removal.
       rmSync(folder, { recursive: true, force: true });
       master.kill();
     };
@@ -107,8 +107,8 @@ export class SshHost implements RemoteHost {
   }
 
   /**
-   * Finds out how scripts become root from now on.
-   * @throws SwarmError `permission_denied` when they cannot.
+   * Detects how later scripts become root.
+   * @throws SwarmError `permission_denied` if they cannot.
    */
   async becomeRoot(askPassword: AskPassword): Promise<void> {
     const privilege = lastLine(await this.run(ASK_PRIVILEGE)) as Privilege;
@@ -154,7 +154,7 @@ export class SshHost implements RemoteHost {
     const out: Buffer[] = [];
     child.stdout.on('data', (chunk: Buffer) => out.push(chunk));
     const closed = waitForExit(child);
-    // A script that has ended reads no more; its exit code says why.
+    // Ignore EPIPE from a script that has exited. Its exit code gives the reason.
     child.stdin.on('error', () => undefined);
     child.stdin.write(scriptInput(script, variables, this.#password));
     if (data === undefined) {
@@ -176,7 +176,7 @@ export class SshHost implements RemoteHost {
   }
 }
 
-/** The answer of a script; settings of a login shell may have printed something before it. */
+/** Returns a script's result, skipping anything that the login shell printed before it. */
 export function lastLine(text: string): string {
   return text.trim().split('\n').at(-1) ?? '';
 }
@@ -190,7 +190,7 @@ function lastLines(text: string): string {
     .replace(/^error: /, '');
 }
 
-/** What ssh said, with what to do about the most frequent of it. */
+/** Returns an ssh error with a remedy for the common cases. */
 export function sshRemedy(
   said: string,
   { address, isInteractive }: { readonly address: SshAddress; readonly isInteractive: boolean },

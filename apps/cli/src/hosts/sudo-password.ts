@@ -8,7 +8,7 @@ export function isInteractive(): boolean {
   return process.stdin.isTTY && process.stderr.isTTY;
 }
 
-/** Asks for the password of sudo once for all hosts, and again for one on which it is another. */
+/** Prompts for the sudo password once for all hosts, and again when a host rejects it. */
 export function passwordForAll(): AskPassword {
   let known: string | undefined;
   return async (host, isAgain) => {

@@ -8,7 +8,7 @@ import type { Accelerator, ImageArchitecture } from './record.ts';
 
 const PROBE_TIMEOUT_MS = 20_000;
 
-/** What people are told, by accelerator. */
+/** Display names of the accelerators. */
 export const ACCELERATOR_NAMES: Readonly<Record<Accelerator, string>> = {
   kvm: 'KVM',
   hvf: 'Hypervisor.framework',
@@ -16,7 +16,7 @@ export const ACCELERATOR_NAMES: Readonly<Record<Accelerator, string>> = {
   tcg: 'software emulation',
 };
 
-/** What helps where the accelerator of the system does not work. */
+/** The remedy for each accelerator that is unavailable. */
 const REMEDIES: Readonly<Record<Accelerator, string>> = {
   kvm: 'enable virtualization in the firmware, and join the group that owns /dev/kvm (sudo usermod -aG kvm $USER)',
   hvf: 'run macOS directly on the hardware, not in a virtual machine',
@@ -26,11 +26,11 @@ const REMEDIES: Readonly<Record<Accelerator, string>> = {
 
 export interface Choice {
   readonly accelerator: Accelerator;
-  /** What to do to have a faster one. */
+  /** How to enable a faster accelerator. */
   readonly remedy?: string;
 }
 
-/** How to install qemu, by system. */
+/** Returns the command that installs QEMU on an operating system. */
 export function qemuRemedy(os: NodeJS.Platform, architecture: ImageArchitecture): string {
   switch (os) {
     case 'darwin':
@@ -45,8 +45,9 @@ export function qemuRemedy(os: NodeJS.Platform, architecture: ImageArchitecture)
 }
 
 /**
- * The accelerator that works here, which needs more than its device; software emulation otherwise.
- * @throws SwarmError `failed_precondition` when there is no qemu
+ * Probes the platform's accelerator, since its device alone does not prove that it works. Falls back to software
+ * emulation.
+ * @throws SwarmError `failed_precondition` if QEMU is not installed.
  */
 export async function chooseAccelerator(architecture: ImageArchitecture): Promise<Choice> {
   const wanted = acceleratorFor({ os: process.platform, arch: process.arch }, architecture);

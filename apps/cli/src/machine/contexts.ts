@@ -12,7 +12,7 @@ import { machineSockets } from './places.ts';
 
 const hostOf = (name: string): string => `unix://${machineSockets(name).skep}`;
 
-/** @throws SwarmError `already_exists` when docker or this command has a context of that name for something else. */
+/** @throws SwarmError `already_exists` if a docker or swarm context with this name points elsewhere. */
 export function checkContexts(name: string): void {
   const other = readContexts().contexts[name];
   if (other !== undefined && other.host !== hostOf(name)) {
@@ -24,7 +24,7 @@ export function checkContexts(name: string): void {
   checkDockerContext(name);
 }
 
-/** Makes docker and this command go to the machine. Answers whether docker does. */
+/** Makes the machine the current swarm and docker context. Returns whether the docker context was set. */
 export function useContexts(name: string): boolean {
   const file = readContexts();
   const context = { host: hostOf(name), description: 'Skep machine' };
@@ -32,7 +32,7 @@ export function useContexts(name: string): boolean {
   return useDockerContext(name, dockerEndpointOf(name));
 }
 
-/** Both go to this computer again, if they went to the machine. */
+/** Switches back to the default contexts if the machine's are current. */
 export function leaveContexts(name: string): void {
   const file = readContexts();
   if (file.current === name) {

@@ -19,7 +19,7 @@ interface CreateFlags extends SpecFlags, WaitFlags {
   readonly addHost?: readonly string[];
 }
 
-/** `swarm service create [flags] IMAGE [COMMAND...]` */
+/** Registers `swarm service create`. */
 export function registerServiceCreate(service: Command): void {
   const command = service
     .command('create <image> [command...]')
@@ -54,7 +54,7 @@ export function registerServiceCreate(service: Command): void {
   );
 }
 
-/** The spec that a command line asks for. */
+/** Converts the arguments and flags to a service spec. */
 export function toSpec(image: string, words: readonly string[], flags: CreateFlags): ServiceSpec {
   const env = environmentOf(undefined, flags.envFile);
   const update = updateConfigOf('update', flags, undefined);
@@ -80,7 +80,7 @@ export function toSpec(image: string, words: readonly string[], flags: CreateFla
   return { ...spec, task: applyTaskFlags(spec.task, flags) };
 }
 
-/** `registry:5000/shop/web:1.2@sha256:...` gives `web`. */
+/** Derives a service name from an image: `registry:5000/shop/web:1.2@sha256:...` becomes `web`. */
 export function nameFromImage(image: string): string {
   const last = image.split('@')[0]?.split('/').at(-1) ?? image;
   return last.split(':')[0] ?? last;

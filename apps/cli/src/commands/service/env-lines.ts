@@ -1,6 +1,6 @@
 import { withoutComment } from '@skep/compose';
 
-/** Reads the env file of one service: `KEY=value` lines, `#` comments, optional `export`, quotes taken off. */
+/** Parses an env file: `KEY=value` lines, `#` comments, an optional `export`, and quotes around values. */
 export function readEnvLines(text: string): [string, string][] {
   return text.split(/\r?\n/).flatMap((line): [string, string][] => {
     const split = line.indexOf('=');

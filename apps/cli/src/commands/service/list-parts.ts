@@ -14,21 +14,21 @@ import {
   parseUlimit,
 } from './parse.ts';
 
-/** What flags say about one list of a spec. */
+/** The flag values to add to and remove from one list. */
 interface ListChange {
   readonly add: readonly string[];
   readonly remove: readonly string[];
 }
 
 /**
- * A list or mapping inside a service's spec. `service create` fills it by `--<name>`, `service update` changes it by
+ * A list or map in a service spec. `service create` sets it with `--<name>`, and `service update` changes it with
  * `--<name>-add` and `--<name>-rm`.
  */
 export interface ListPart {
   readonly name: string;
-  /** Short form of create's flag. */
+  /** Short flag of `service create`. */
   readonly short?: string;
-  /** What add takes, and what rm does, as help shows it. */
+  /** Placeholders in help: `value` for the add flag, `key` for the remove flag. */
   readonly value: string;
   readonly key: string;
   /** One item, with its article: `a mount`. */
@@ -38,12 +38,12 @@ export interface ListPart {
   readonly change: (spec: ServiceSpec, change: ListChange) => ServiceSpec;
 }
 
-/** The help of a list flag: `add a mount, such as type=... (repeatable)`. */
+/** Formats the help of a list flag: `add a mount, such as type=... (repeatable)`. */
 export function listHelp(verb: string, what: string, syntax?: string): string {
   return `${verb} ${what}${syntax === undefined ? '' : `, such as ${syntax}`} (repeatable)`;
 }
 
-/** Adds items to a list, replacing those of the same key, after removing some. */
+/** Removes items from a list, then adds items, replacing those with the same key. */
 function edit<T>(
   items: readonly T[] | undefined,
   add: readonly T[],
@@ -54,7 +54,7 @@ function edit<T>(
   return result.length === 0 ? undefined : result;
 }
 
-/** The same for texts that are their own keys. */
+/** Edits a list of strings, each of which is its own key. */
 function editTexts(items: readonly string[] | undefined, { add, remove }: ListChange): string[] | undefined {
   return edit(items, add, { keyOf: (text) => text, isRemoved: (text) => remove.includes(text) });
 }
@@ -79,7 +79,7 @@ const inContainer = (changer: Changer<ContainerSpec>): ListPart['change'] =>
     container: without({ ...task.container, ...changer(task.container, change) }),
   }));
 
-/** The object without its undefined properties. */
+/** Drops undefined properties. */
 function without<T extends object>(value: T): T {
   return filled(value) ?? value;
 }
@@ -94,7 +94,7 @@ const dns = (field: 'nameservers' | 'search' | 'options'): ListPart['change'] =>
     dns: filled({ ...before, [field]: editTexts(before?.[field], change) }),
   }));
 
-/** The port a removal names: its target (`80`, `80/udp`), or the published port. */
+/** Whether a `--publish-rm` value matches a port by its target (`80`, `80/udp`) or published port. */
 function isPort(
   text: string,
   port: { targetPort: number; publishedPort?: number | undefined; protocol: string },
@@ -300,7 +300,7 @@ export const LIST_PARTS: readonly ListPart[] = [
   },
 ];
 
-/** Capabilities are added and dropped, never both. */
+/** Applies `--cap-add` and `--cap-drop`. A capability moves from one list to the other. */
 export function changeCapabilities(
   spec: ServiceSpec,
   {
@@ -315,7 +315,7 @@ export function changeCapabilities(
   return add.length + drop.length === 0 ? spec : change(spec, { add: [], remove: [] });
 }
 
-/** Lays what the list flags of `create` (`suffix` empty) or `update` say over a spec. */
+/** Applies the list flags to a spec. The suffixes are empty for `create`, and `-add` and `-rm` for `update`. */
 export function applyLists(
   spec: ServiceSpec,
   flags: Readonly<Record<string, unknown>>,
@@ -329,7 +329,7 @@ export function applyLists(
   }, spec);
 }
 
-/** The property in which commander keeps a flag. */
+/** Returns the property name that commander derives from a flag. */
 function camel(flag: string): string {
   return flag.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }

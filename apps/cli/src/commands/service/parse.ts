@@ -29,7 +29,7 @@ export const bytesOf = (flag: string, text: string | undefined): number | undefi
 export const durationNs = (flag: string, text: string | undefined): number | undefined =>
   text === undefined ? undefined : Math.round(must(flag, parseDurationMs(text)) * 1e6);
 
-/** A number in a flag. */
+/** Parses a non-negative number. */
 export function numberOf(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) {
     return undefined;
@@ -40,7 +40,7 @@ export function numberOf(flag: string, text: string | undefined): number | undef
     : value;
 }
 
-/** A whole number in a flag. */
+/** Parses a non-negative integer. */
 export function countOf(flag: string, text: string | undefined): number | undefined {
   const value = numberOf(flag, text);
   return value === undefined || Number.isSafeInteger(value)
@@ -48,13 +48,13 @@ export function countOf(flag: string, text: string | undefined): number | undefi
     : refuse(`${flag}: "${text ?? ''}" is not an integer`);
 }
 
-/** `key=value`, taken apart at the first sign; without one the value is undefined. */
+/** Splits `key=value` at the first `=`. Without one, the value is undefined. */
 export function pairOf(text: string): readonly [key: string, value: string | undefined] {
   const split = text.indexOf('=');
   return split === -1 ? [text, undefined] : [text.slice(0, split), text.slice(split + 1)];
 }
 
-/** `key=value` flags as a mapping. */
+/** Converts `key=value` flags to a map. */
 export function keyValues(items: readonly string[] | undefined): Record<string, string> {
   return Object.fromEntries(
     (items ?? []).map((item): [string, string] => {
@@ -79,7 +79,9 @@ function valuesOf(text: string, key: string): string[] {
     .map(([, value = '']) => value);
 }
 
-/** `key=value,key=value` of Docker's long flags (--mount, --publish, --secret); every key must be one of `known`. */
+/**
+ * Parses the `key=value,key=value` syntax of --mount, --publish and --secret. Rejects keys that are not in `allowed`.
+ */
 function commaPairs(flag: string, text: string, known: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     csvFields(text).map((part): [string, string] => {
@@ -134,7 +136,7 @@ function mountOptions(text: string, pairs: Readonly<Record<string, string>>): Pa
     ...bindRecursion(recursive),
     ...(isYes(pairs['bind-nonrecursive']) ? { nonRecursive: true } : {}),
   });
-  // A label or option may be given several times, so these are read from the text again.
+  // Labels and options can be repeated, so read them from the text instead of `pairs`.
   const listed = (key: string): Record<string, string> | undefined => {
     const items = valuesOf(text, key);
     return items.length === 0 ? undefined : keyValues(items);
@@ -207,7 +209,7 @@ export function parseFileFlag(
   };
 }
 
-/** Parses --network: a name, or name=...,alias=...,ip=... with the virtual address that the service is to have. */
+/** Parses --network: a name, or name=...,alias=...,ip=..., where ip is the service's VIP. */
 export function parseNetworkFlag(text: string): NetworkAttachmentConfig {
   if (!text.includes('=')) {
     return text === '' ? refuse('--network requires a name') : { target: text };
@@ -285,7 +287,7 @@ function readText(flag: string, file: string): string {
   }
 }
 
-/** `name:ip` as a line of /etc/hosts. */
+/** Converts `name:ip` to a line of /etc/hosts. */
 export function hostLine(text: string): string {
   const split = text.indexOf(':');
   return split <= 0 || split === text.length - 1
@@ -293,7 +295,7 @@ export function hostLine(text: string): string {
     : `${text.slice(split + 1)} ${text.slice(0, split)}`;
 }
 
-/** `nofile=1024:2048`: the soft and the hard limit. */
+/** Parses `nofile=1024:2048` into a soft and a hard limit. */
 export function parseUlimit(text: string): NonNullable<ContainerSpec['ulimits']>[number] {
   const match = /^([a-z]+)=(-?\d+)(?::(-?\d+))?$/.exec(text);
   return match === null
@@ -301,10 +303,10 @@ export function parseUlimit(text: string): NonNullable<ContainerSpec['ulimits']>
     : { name: match[1] ?? '', soft: Number(match[2]), hard: Number(match[3] ?? match[2]) };
 }
 
-/** A part of a word: in quotes, after a backslash, or bare. */
+/** Matches one segment of a word: quoted, escaped or bare. */
 const WORD_PART = /'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|([^\s'"\\]+)/y;
 
-/** The words of a command line, with quotes as a shell reads them. */
+/** Splits a command line into words, with shell quoting rules. */
 export function wordsOf(text: string): string[] {
   const words: string[] = [];
   let position = 0;
@@ -326,7 +328,7 @@ export function wordsOf(text: string): string[] {
   return words;
 }
 
-/** The object without undefined properties; undefined when none is left. */
+/** Drops undefined properties. Returns undefined if none remain. */
 export function filled<T extends object>(value: T): T | undefined {
   const entries = Object.entries(value).filter(([, item]) => item !== undefined);
   return entries.length === 0 ? undefined : (Object.fromEntries(entries) as T);

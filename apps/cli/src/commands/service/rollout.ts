@@ -6,7 +6,7 @@ import { print } from '../../output.ts';
 import { action } from '../../run.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
 
-/** `swarm service pause` and `resume`: a rolling update stops where it is, and goes on. `pull` begins one to the same tag. */
+/** Registers `swarm service pause`, `resume` and `pull`. */
 export function registerRollout(service: Command): void {
   service
     .command('pause <service...>')

@@ -24,7 +24,7 @@ test('the notes of a list ask for tasks of services that are not well, a hundred
   expect([...notes.keys()]).toEqual(ill.map(({ id }) => id));
 });
 
-/** One whose place has ended three times within the last minute. */
+/** A task whose slot has failed three times in the last minute. */
 function taskOf(serviceId: string): Task {
   const nowMs = Date.now();
   return {

@@ -33,7 +33,7 @@ import { registerVersions } from './versions.ts';
 
 const FILTERS = ['name', 'id', 'label', 'mode'];
 
-/** `swarm service ...` */
+/** Registers `swarm service`. */
 export function registerService(program: Command): void {
   const service = program.command('service').description('manage services');
   registerServiceCreate(service);
@@ -61,7 +61,7 @@ function registerLs(service: Command): void {
   );
 }
 
-/** Services whose tasks are asked for at once: their ids stand in the address. */
+/** Services per task query, limited because their IDs are part of the URL. */
 const ASKED_MAX = 100;
 
 /** Returns a note, by service id, for each crash loop, stalled rollout and failed job. Skips the tasks of healthy services. */
@@ -89,7 +89,7 @@ export async function loopingServices(
   );
 }
 
-/** The table of services. The column for notes is there when one has something to say. */
+/** Prints a table of services. The NOTE column appears only if a service has a note. */
 export function printServices(
   items: readonly ServiceView[],
   notes: ReadonlyMap<string, string>,

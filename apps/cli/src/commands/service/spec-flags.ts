@@ -5,7 +5,7 @@ import type { TaskSpec, UpdateConfig } from '@skep/model';
 import { collect } from '../../run.ts';
 import { bytesOf, countOf, durationNs, filled, keyValues, numberOf, wordsOf } from './parse.ts';
 
-/** Flags that say something about a service's spec; `create` and `update` share them (Docker's names). */
+/** The spec flags that `create` and `update` share, named as in Docker. */
 export interface SpecFlags {
   readonly user?: string;
   readonly workdir?: string;
@@ -128,7 +128,7 @@ export function addSpecFlags(command: Command): Command {
   return command;
 }
 
-/** Lays what the flags say over a task spec; what they do not speak of stays. */
+/** Applies flags to a task spec. Fields without a flag keep their values. */
 export function applyTaskFlags(task: TaskSpec, flags: SpecFlags): TaskSpec {
   const nanos = (flag: string, text: string | undefined): number | undefined => {
     const cpus = numberOf(flag, text);
@@ -212,7 +212,7 @@ function restartPart(flags: SpecFlags): TaskSpec['restart'] {
   });
 }
 
-/** The update or rollback policy with what the flags say laid over it. */
+/** Applies flags to the update or rollback policy. */
 export function updateConfigOf(
   phase: 'update' | 'rollback',
   flags: SpecFlags,

@@ -21,7 +21,7 @@ interface UpdateFlags extends SpecFlags, WaitFlags {
   readonly rollback?: boolean;
 }
 
-/** `swarm service update [flags] SERVICE` */
+/** Registers `swarm service update`. */
 export function registerServiceUpdate(service: Command): void {
   const command = service
     .command('update <service>')
@@ -67,7 +67,7 @@ async function change(
   return client.call('putService', { params, query, body: changed(before.spec, options, ids) });
 }
 
-/** The spec with what the flags say laid over it. Networks are stored by id and removed by name. */
+/** Applies flags to a spec. `networkIds` resolves `--network-rm` names, because the spec stores IDs. */
 export function changed(
   spec: ServiceSpec,
   flags: UpdateFlags,

@@ -13,7 +13,7 @@ interface RollbackOptions extends WaitFlags {
   readonly revision?: string;
 }
 
-/** `swarm service history` and `rollback`: what a service has been, and the way back to it. */
+/** Registers `swarm service history` and `rollback`. */
 export function registerVersions(service: Command): void {
   const versions = service
     .command('history <service>')
@@ -76,8 +76,8 @@ async function findRevision({ client }: Connection, service: string, wanted: num
 }
 
 /**
- * The revision that people name by its number (1, 2, 3) or by the long form.
- * @throws SwarmError `invalid_argument` where one version has as its number what another has as its long form.
+ * Resolves a revision number (1, 2, 3) or revision ID to the ID.
+ * @throws SwarmError `invalid_argument` if the value is the number of one revision and the ID of another.
  */
 export function chosenRevision(
   items: readonly Pick<ServiceRevisionView, 'number' | 'revision'>[],

@@ -3,7 +3,7 @@ import { formatDurationMs } from '@skep/kernel';
 
 type UpgradeNode = UpgradeView['nodes'][number];
 
-/** So many names fit into a line. */
+/** Node names per line. */
 const NAMES_MAX = 8;
 
 const STEPS: Readonly<Record<UpgradeNode['step'], string>> = {
@@ -41,14 +41,14 @@ function namesOf(nodes: readonly UpgradeNode[]): string {
 const versionsOf = (nodes: readonly UpgradeNode[]): string =>
   [...new Set(nodes.map(({ targetVersion }) => targetVersion))].join(', ');
 
-/** What there is to do, said once at the beginning. */
+/** Describes the remaining work. Printed once, at the start. */
 export function beginningOf({ nodes, parallel }: UpgradeView): string {
   const left = nodes.filter(({ step }) => step !== 'done');
   const how = parallel === 1 ? 'one at a time' : `${String(parallel)} workers at a time`;
   return `Upgrading ${plural(left.length, 'node')} to ${versionsOf(left)}, ${how}: ${namesOf(left)}`;
 }
 
-/** What is under way, in one line. */
+/** Describes the current step in one line. */
 export function progressOf({ nodes, monitorMs }: UpgradeView, nowMs: number): string {
   const isFetching = ({ step }: UpgradeNode): boolean => step === 'waiting' || step === 'fetching';
   const fetching = nodes.filter(isFetching);
@@ -73,11 +73,11 @@ function workOf(
     : `${name}: monitoring ${targetVersion} (${duration(monitorMs - tookMs)} left)`;
 }
 
-/** The last line of an upgrade that went well. */
+/** The last line of a successful upgrade. */
 export const endOf = ({ nodes }: UpgradeView): string =>
   `Upgrade complete: ${plural(nodes.length, 'node')} ${nodes.length === 1 ? 'runs' : 'run'} ${versionsOf(nodes)}`;
 
-/** A line for each node that is done now and was not before. */
+/** Returns a line for each node that has finished since the last poll. */
 export function newlyDone(before: ReadonlySet<string>, { nodes }: UpgradeView): readonly string[] {
   const done = nodes.filter(({ step }) => step === 'done');
   return done
@@ -88,7 +88,7 @@ export function newlyDone(before: ReadonlySet<string>, { nodes }: UpgradeView): 
     });
 }
 
-/** Why an upgrade has stopped, and the ways on from there. */
+/** Explains why an upgrade stopped and how to proceed. */
 export function whyStopped({ nodes }: UpgradeView): string {
   const failed = nodes.filter(({ failure }) => failure !== undefined);
   const begun = nodes.some(({ step }) => step === 'installing' || step === 'watching' || step === 'done');
@@ -101,7 +101,7 @@ export function whyStopped({ nodes }: UpgradeView): string {
   ].join('\n');
 }
 
-/** What `--dry-run` prints. */
+/** Renders the output of `--dry-run`. */
 export function renderPlan({ nodes, missing, blockers }: UpgradePlanView): string {
   const order = nodes.map((node, index) => {
     const next = node.package?.version;

@@ -6,7 +6,7 @@ import { ERROR_MAPPINGS, SwarmError, isSwarmError } from '@skep/kernel';
 import type { ProgressLine } from '../../wait/progress-line.ts';
 import { beginningOf, endOf, newlyDone, progressOf, whyStopped } from './describe.ts';
 
-/** This host's swarmd and manager are restarted as well. */
+/** Tolerated outage, since the upgrade also restarts this host's swarmd and manager. */
 const OUTAGE_MS = 180_000;
 
 export interface FollowOptions {
@@ -17,8 +17,8 @@ export interface FollowOptions {
 }
 
 /**
- * Shows the way of an upgrade until it is over. Whoever stops looking leaves it going.
- * @throws SwarmError `failed_precondition` with the reason and the ways on when it stops, `cancelled` when somebody ends it.
+ * Shows the progress of an upgrade until it ends. The upgrade continues if the command exits.
+ * @throws SwarmError `failed_precondition` with the reason and next steps if it stops, `cancelled` if it is cancelled.
  */
 export async function follow(
   client: Client,
@@ -70,7 +70,9 @@ function isOver(upgrade: UpgradeView, line: FollowOptions['line']): boolean {
   }
 }
 
-/** Undefined while nobody answers; `gone` when this manager went back to a version that knows of no upgrades. */
+/**
+ * Returns undefined while the manager is unreachable, and `gone` if it was downgraded to a version without upgrades.
+ */
 async function look(client: Client, isPatient: boolean): Promise<UpgradeView | 'gone' | undefined> {
   try {
     // The upgrade restarts this manager too. Until it has caught up with the leader, its own state can lack the upgrade.

@@ -10,8 +10,8 @@ import type { UpgradePackage } from '@skep/model';
 import type { ProgressLine } from '../../wait/progress-line.ts';
 
 /**
- * Gives a package to the leader, part by part; what the leader has already is not sent again.
- * @throws SwarmError when the file cannot be read, or is no package.
+ * Uploads a package to the leader in parts, and resumes after the bytes that the leader already has.
+ * @throws SwarmError if the file is unreadable or not a package.
  */
 export async function sendPackage(
   client: Client,

@@ -53,7 +53,7 @@ function anUpgrade(state: UpgradeView['state'], steps: readonly Step[], failure?
   };
 }
 
-/** Follows an upgrade that is seen so, one after the other; an error is an answer that did not come. */
+/** Follows an upgrade through these poll results and returns the output. An error is a failed poll. */
 async function told(...seen: readonly (UpgradeView | SwarmError)[]): Promise<string[]> {
   const lines: string[] = [];
   const left = [...seen];
@@ -134,7 +134,7 @@ test('a package goes in parts, from where the leader has it', async () => {
       expect(params).toEqual({ digest: createHash('sha256').update(data).digest('hex') });
       const part = Buffer.from(body.data, 'base64');
       part.copy(held, body.offset);
-      // The first half was sent by an earlier try.
+      // An earlier attempt uploaded the first half.
       const end = body.offset === 0 ? UPLOAD_PART_BYTES + 5 : body.offset + part.length;
       return Promise.resolve(
         end < data.length ? { receivedBytes: end } : { receivedBytes: end, package: PACKAGE },

@@ -19,7 +19,7 @@ interface UpgradeFlags {
   readonly detach?: boolean;
 }
 
-/** `swarm upgrade ...`: every host of the cluster to another version. */
+/** Registers `swarm upgrade`. */
 export function registerUpgrade(program: Command): void {
   const noun = program
     .command('upgrade <file...>')
@@ -94,7 +94,7 @@ async function upgrade(client: Client, files: readonly string[], options: Upgrad
   await afterwards(client, options);
 }
 
-/** The parser has checked it. */
+/** The option parser has validated the text. */
 function durationOf(text: string | undefined): number | undefined {
   const parsed = text === undefined ? undefined : parseDurationMs(text);
   return parsed?.ok === true ? parsed.value : undefined;

@@ -12,7 +12,7 @@ import { hostInfo } from '../../connection/host-info.ts';
 import { note } from '../../output.ts';
 import { boundServices, isNodeLost, readPlacements } from './placements.ts';
 
-/** How long a manager's own host waits for the cluster before it shows its own volumes only. */
+/** Timeout for the cluster query on a manager, after which only local volumes are shown. */
 const CLUSTER_TIMEOUT_MS = 20_000;
 
 /** A volume in the format of the Docker Engine API. */
@@ -49,8 +49,8 @@ export interface CopyQuery {
 }
 
 /**
- * The copies in the cluster. Returns undefined when only the engine of this host can be asked: on a worker, outside a
- * cluster, or while the managers are unavailable. With `isRequired`, the error of the managers is thrown instead.
+ * Returns the copies in the cluster, or undefined when only the local engine is available: on a worker, outside a
+ * cluster, or while the managers are unavailable. With `isRequired`, it throws the managers' error instead.
  */
 export async function readInventory(
   connection: Connection,
@@ -109,7 +109,7 @@ async function readCluster(client: Client, query: CopyQuery, signal?: AbortSigna
 }
 
 /**
- * The IDs of the nodes that references name. A name can also be that of a removed node, which only volume records know.
+ * Resolves node names and IDs. A name can also belong to a removed node, which appears only in volume records.
  * @throws SwarmError `not_found`.
  */
 export async function resolveNodes(
@@ -133,7 +133,7 @@ export async function resolveNodes(
   return { all: new Set([...existing, ...named.map(({ nodeId }) => nodeId)]), existing: [...existing] };
 }
 
-/** A record whose node has responded without the volume is outdated, and is left out. */
+/** Merges node reports with records. Drops a record as outdated if its node responded without the volume. */
 function mergeCopies(
   views: readonly VolumeView[],
   records: readonly VolumePlacementView[],
@@ -168,7 +168,7 @@ export async function listEngineVolumes(connection: Connection): Promise<readonl
   return Volumes ?? [];
 }
 
-/** A copy on another node in the format of the Docker Engine API. Unknown fields are empty, so that templates work. */
+/** Converts a remote copy to the Docker Engine API format. Unknown fields are empty, so that templates work. */
 export function toEngineVolume({ name, driver = '', createdAtMs, labels = {} }: Copy): EngineVolume {
   return {
     Name: name,

@@ -16,7 +16,7 @@ export interface Finding {
 const problem = (text: string): Finding => ({ isOk: false, text: `volumes: ${text}` });
 const hint = (text: string): Finding => ({ isOk: true, isHint: true, text: `volumes: ${text}` });
 
-/** What puts the data of services at risk. */
+/** Reports conditions that put the data of services at risk. */
 export function checkVolumes(
   { items, isFailoverEnabled, recoverySinceMs }: Placements,
   nowMs: number,

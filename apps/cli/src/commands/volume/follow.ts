@@ -17,7 +17,7 @@ const PHASES: Readonly<Record<string, string>> = {
   switching: 'switching to the new copy',
 };
 
-/** `move of data to h2` */
+/** Returns a title such as `move of data to h2`. */
 export function transferTitle({ type, volumes, to }: Transfer): string {
   return `${type} of ${volumes.join(', ')} to ${to.node}`;
 }
@@ -149,7 +149,9 @@ async function printSummary(connection: Connection, transfer: Transfer): Promise
   }
 }
 
-/** From the stop of the tasks to the start of the last new one. Undefined when the transfer stopped no service. */
+/**
+ * Returns the time from the stop of the tasks to the start of the last new one, or undefined if no service was stopped.
+ */
 async function downtimeOf({ client }: Connection, transfer: Transfer): Promise<number | undefined> {
   const { type, from, to, services, stoppedAtMs, endedAtMs = 0 } = transfer;
   const wasLost = type === 'restore' && from !== undefined;

@@ -19,7 +19,7 @@ import { isNodeLost } from './placements.ts';
 
 const HEADER = ['NAME', 'NODE', 'DRIVER', 'SIZE', 'STATE', 'USED BY', 'LAST BACKUP', 'CREATED'];
 
-/** `swarm volume ls` and `inspect`. */
+/** Registers `swarm volume ls` and `inspect`. */
 export function registerVolumeList(volume: Command): void {
   const ls = volume
     .command('ls')
@@ -134,7 +134,7 @@ function stateText({ state, stale, nodeState = 'ready', transferId }: Copy): str
   return remarks.length === 0 ? state : `${state} (${remarks.join(', ')})`;
 }
 
-/** One object for each name. Its Docker fields describe the copy on this host, or else the one that services use. */
+/** Returns one object per name. Its Docker fields describe the local copy, or else the one that services use. */
 async function details(
   connection: Connection,
   { copies, localNodeId }: Inventory,

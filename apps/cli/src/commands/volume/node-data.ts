@@ -36,7 +36,10 @@ export async function confirmNodeData(
   await warnAndConfirm(lines ?? [], departure);
 }
 
-/** The same for this host. A worker cannot read the volume records, so it examines the containers of its tasks. */
+/**
+ * Like {@link confirmNodeData}, for this host. A worker cannot read the volume records, so it inspects its task
+ * containers.
+ */
 export async function confirmHostData(connection: Connection, departure: NodeDeparture): Promise<void> {
   const { state, role, nodeId } = await hostInfo(connection);
   if (state !== 'active' || nodeId === undefined) {
@@ -56,7 +59,7 @@ async function warnAndConfirm(lines: readonly string[], { question, yes }: NodeD
   }
 }
 
-/** Undefined when the manager has no volume records. */
+/** Returns undefined if the manager is too old to have volume records. */
 async function clusterWarning(
   { client }: Connection,
   refs: readonly string[],

@@ -5,7 +5,7 @@ import { note } from '../../output.ts';
 
 export type Placements = ResponseOf<'listVolumePlacements'>;
 
-/** A warning must not delay the command that it belongs to for long. */
+/** Bounds the delay that a warning adds to its command. */
 export const ADVICE_TIMEOUT_MS = 5000;
 
 /** Whether an error can mean that the manager is older than the endpoint. */
@@ -13,7 +13,7 @@ export function isMissingEndpoint(error: unknown): boolean {
   return isSwarmError(error, 'not_found') || isSwarmError(error, 'unimplemented');
 }
 
-/** All volume records of the cluster; undefined when the manager is too old to have them. */
+/** Returns all volume records, or undefined if the manager is too old to have them. */
 export async function readPlacements(client: Client, signal?: AbortSignal): Promise<Placements | undefined> {
   try {
     return await client.call('listVolumePlacements', signal === undefined ? {} : { signal });
@@ -34,7 +34,10 @@ export async function requirePlacements(client: Client): Promise<Placements> {
   return placements;
 }
 
-/** The existing services that are bound to a copy. `isMovable` leaves out global services, which have a copy on each node. */
+/**
+ * Returns the existing services that are bound to a copy. `isMovable` excludes global services, which have a copy on
+ * each node.
+ */
 export function boundServices({ users }: Pick<VolumePlacementView, 'users'>, isMovable = false): string[] {
   const bound = users.filter(({ serviceId, slot }) => serviceId !== undefined && (!isMovable || slot > 0));
   return [...new Set(bound.map(({ service }) => service))];
@@ -44,7 +47,7 @@ export function isNodeLost({ nodeState }: { readonly nodeState?: string | undefi
   return nodeState === 'down' || nodeState === 'removed';
 }
 
-/** `volume data on h2`, or `data directory /srv/data on h2`. */
+/** Returns `volume data on h2` or `data directory /srv/data on h2`. */
 export function copyTitle({ type, name, node }: Pick<VolumePlacementView, 'type' | 'name' | 'node'>): string {
   return `${type === 'directory' ? 'data directory' : 'volume'} ${name} on ${node}`;
 }

@@ -35,7 +35,7 @@ interface RecoverOptions extends WaitFlags, PassphraseFlag {
   readonly yes?: boolean;
 }
 
-/** `swarm recover`. */
+/** Registers `swarm recover`. */
 export function registerRecover(program: Command): void {
   const command = program
     .command('recover [node]')
@@ -117,7 +117,10 @@ async function recover(
   }
 }
 
-/** The backup to load images from; without a name, the newest. A restored state has no record of its own backup. */
+/**
+ * Selects the backup to load images from. No name means the newest, because a restored state has no record of its own
+ * backup.
+ */
 async function imageBackupOf(
   client: Client,
   backups: Backups,
@@ -132,7 +135,7 @@ async function imageBackupOf(
   return schedule.images === true ? {} : newest && { name: newest.name };
 }
 
-/** Missing images must not keep the data from being restored, so their error is returned for later. */
+/** Returns the error instead of throwing it, so that missing images do not block the data restore. */
 async function tryImages(
   client: Client,
   choice: Parameters<typeof restoreImages>[1],

@@ -15,7 +15,7 @@ interface RemoveOptions {
   readonly force?: boolean;
 }
 
-/** `swarm volume rm`. */
+/** Registers `swarm volume rm`. */
 export function registerVolumeRemove(volume: Command): void {
   volume
     .command('rm <name...>')
@@ -63,7 +63,7 @@ async function removeFromCluster(
   const isImplicit = options.node === undefined && inventory.localNodeId !== undefined;
   const isLocal = copy.nodeId === inventory.localNodeId;
   if (risks.length > 0 && isImplicit && !isLocal && !isInteractive()) {
-    // In 0.2.0 this command acted on this host only. A script of that time must not delete data elsewhere.
+    // In 0.2.0 this command acted on this host only. A script written for it must not delete data on other nodes.
     note(`${copyTitle(copy)} was not removed; to remove it, add --node ${copy.node}`);
     await removeFromEngine(connection, name, options);
     return;
@@ -75,7 +75,7 @@ async function removeFromCluster(
   await remove(connection, copy, isImplicit && isLocal ? options : undefined);
 }
 
-/** A volume that does not exist is an error without `--force`. A node that did not respond always is. */
+/** Throws for a missing volume unless `--force` is set, and always if the named node did not respond. */
 function checkAbsent({ missing }: Inventory, name: string, { node, force }: RemoveOptions): void {
   const [silent] = node === undefined ? [] : missing;
   if (silent !== undefined) {
@@ -122,14 +122,14 @@ function chooseCopy(
     .join(', ');
   const local = all.find(({ nodeId, type }) => nodeId === localNodeId && type === 'volume');
   if (local !== undefined && node === undefined && !isInteractive()) {
-    // Scripts for 0.2.0 mean the volume of this host.
+    // Scripts written for 0.2.0 expect the local volume.
     noteWarnings([`${name} has several copies (${nodes}); removing the one on this host`]);
     return local;
   }
   throw new SwarmError('invalid_argument', `${name} has several copies (${nodes}); choose one with --node`);
 }
 
-/** The reasons to confirm the deletion of a copy. */
+/** Returns the reasons to prompt before deleting a copy. */
 async function risksOf({ client }: Connection, copy: Copy): Promise<string[]> {
   const { name, nodeId, storage, services, hasData, lastBackup, state } = copy;
   const bound =

@@ -17,7 +17,7 @@ interface RestoreOptions extends WaitFlags, PassphraseFlag {
   readonly replace?: boolean;
 }
 
-/** `swarm volume restore`, which is also `swarm backup restore-volume`. */
+/** Registers `swarm volume restore` or its alias `swarm backup restore-volume`. */
 export function registerVolumeRestore(parent: Command, verb: string): void {
   const command = parent
     .command(`${verb} <volume>`)
@@ -63,7 +63,7 @@ export function registerVolumeRestore(parent: Command, verb: string): void {
   );
 }
 
-/** The endpoint of 0.2.0. On a newer manager it reports a missing volume or backup in the same way. */
+/** Uses the endpoint of 0.2.0. A newer manager reports a missing volume or backup through it in the same way. */
 async function restoreOnOlderManager(
   client: Client,
   body: BodyOf<'restoreVolume'>,

@@ -23,7 +23,7 @@ interface UseOptions extends WaitFlags {
   readonly empty?: boolean;
 }
 
-/** `swarm volume move` and `use`. */
+/** Registers `swarm volume move` and `use`. */
 export function registerVolumeMove(volume: Command): void {
   const move = volume
     .command('move <volume>')
@@ -65,7 +65,7 @@ export function registerVolumeMove(volume: Command): void {
   );
 }
 
-/** `swarm volume transfers` and `cancel`. */
+/** Registers `swarm volume transfers` and `cancel`. */
 export function registerVolumeTransfers(volume: Command): void {
   addListOptions(
     volume
@@ -109,7 +109,7 @@ async function listTransfers(client: Client): Promise<readonly VolumeTransferVie
   return (await client.call('listVolumeTransfers', {})).items;
 }
 
-/** The active transfer of a volume, or the transfer with an ID. */
+/** Finds the active transfer of a volume, or a transfer by ID prefix. */
 function findTransfer(all: readonly VolumeTransferView[], ref: string): VolumeTransferView {
   const ofVolume = all.filter((each) => isTransferActive(each) && each.volumes.includes(ref));
   const matches = ofVolume.length > 0 ? ofVolume : all.filter(({ id }) => ref !== '' && id.startsWith(ref));

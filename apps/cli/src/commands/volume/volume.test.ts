@@ -34,7 +34,7 @@ function reported({ name, node }: VolumePlacementView): VolumeView {
   return { name, ...on(node), ...use, driver: 'local', createdAtMs: 0, labels: { a: 'b' }, sizeBytes: 2048 };
 }
 
-/** The manager h1 of a cluster with these copies. */
+/** Returns the routes of manager h1 in a cluster with these copies. */
 function cluster(items: readonly VolumePlacementView[], more: object = {}): Routes {
   const present = items.filter(({ type, nodeState }) => type === 'volume' && nodeState === 'ready');
   const local = { Name: 'data', Driver: 'local', Mountpoint: '/var/data' };

@@ -11,7 +11,7 @@ import { registerVolumeRemove } from './remove.ts';
 import { registerVolumeRestore } from './restore.ts';
 import { registerVolumeMove, registerVolumeTransfers } from './transfers.ts';
 
-/** `swarm volume ...` and `swarm recover`. */
+/** Registers `swarm volume` and `swarm recover`. */
 export function registerVolume(program: Command): void {
   const volume = program.command('volume').description('manage volumes');
   registerVolumeList(volume);
