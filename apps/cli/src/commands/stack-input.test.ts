@@ -32,8 +32,8 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-describe('what is sent of a stack', () => {
-  test('the files that the text speaks of, and the variables that it uses', () => {
+describe('readInput', () => {
+  test('sends the referenced files and the used variables', () => {
     write({
       'c.yaml':
         'include: [more.yaml]\nservices: {web: {image: "web:${TAG}", env_file: [./a b.env]}}\nconfigs: {c: {file: "${DIR:-.}/two words.txt"}}\n',
@@ -52,7 +52,7 @@ describe('what is sent of a stack', () => {
     });
   });
 
-  test('settings that services mount, and no data', () => {
+  test('sends mounted configuration files, but no data', () => {
     for (const name of ['conf.d/more', 'data']) {
       mkdirSync(at(name), { recursive: true });
     }
@@ -93,7 +93,7 @@ describe('what is sent of a stack', () => {
     expect(said).toMatch(/these host paths pin their services .*: \S+ \(web\), /);
   });
 
-  test('a variable is taken from the command, then from outside, then from .env', () => {
+  test('flags override the environment, which overrides .env', () => {
     write({
       'c.yaml': 'services: {web: {image: "web:${A}-${B}-${C}-${D}"}}\n',
       '.env': 'A=file\nB=file\nC="file"  # remark\nD=${C}2\n',
@@ -104,7 +104,7 @@ describe('what is sent of a stack', () => {
     expect(variables).toEqual({ A: 'command', B: 'outside', C: 'file', D: 'file2' });
   });
 
-  test('a warning is said once, though the manager makes it as well', () => {
+  test('prints a warning once when the manager returns it too', () => {
     write({
       'c.yaml': 'include: [more.yaml]\nservices: {web: {image: web, storage_opt: {size: 1G}}}\n',
       'more.yaml': 'services: {db: {image: db, storage_opt: {size: 1G}}}\n',
@@ -128,7 +128,7 @@ describe('what is sent of a stack', () => {
     expect(plan).toBe('nothing to change\nwarning: port 80 is free on no node');
   });
 
-  test('several files are one text, and a remark names the file that it is about', () => {
+  test('merges several files, and a diagnostic names its own file', () => {
     write({
       'a.yaml': 'services:\n  web:\n    image: web\n',
       'b.yaml': '# two\nservices:\n  web:\n    storage_opt: { size: 1g }\n    colour: red\n',
@@ -140,7 +140,7 @@ describe('what is sent of a stack', () => {
     expect(said).toContain(`${at('b.yaml')}:4:5: warning: services.web.storage_opt: `);
   });
 
-  test('a file in UTF-16 is read', () => {
+  test('reads a UTF-16 file', () => {
     const bytes = Buffer.from('\uFEFFservices: {web: {image: web, labels: {a: "é"}}}\n', 'utf16le');
     write({ 'c.yaml': bytes });
     expect(readInput('shop', { composeFile: [at('c.yaml')] }).source).toContain('é');

@@ -4,13 +4,13 @@ import { TEMPLATES } from '@skep/templates';
 
 import { answersOf, findTemplate } from './stack-template.ts';
 
-test('a name that is not there has a proposal', () => {
+test('suggests a similar name for an unknown template', () => {
   expect(findTemplate('gitea').title).toBe('Gitea');
   expect(() => findTemplate('gitee')).toThrow('template "gitee" not found; did you mean gitea?');
   expect(() => findTemplate('something')).toThrow('see "swarm template ls"');
 });
 
-test('a stack that is there keeps its secrets and answers; flags count more', () => {
+test('an existing stack keeps its secrets and parameters unless flags override them', () => {
   const template = TEMPLATES.find(({ name }) => name === 'wordpress') ?? findTemplate('wordpress');
   const answers = answersOf(template, {
     made: { PORT: '8081', NODE: 'a', DB_PASSWORD: 'new' },

@@ -72,7 +72,7 @@ function client(histories: readonly UsageHistoryView[], names: readonly string[]
 
 const DAY = { names: [], sort: undefined, since: '24h' };
 
-test('a line for each service: the busiest first, with its average and its peak', async () => {
+test('prints one row per service, busiest first, with its average and peak', async () => {
   const found = [history('idle', [0, 0, null]), history('web', [0.25, 1, 0.25])];
   await showHistory(client(found, ['gone']), 'services', DAY, {});
   expect(printed.trimEnd().split('\n')).toEqual([
@@ -83,7 +83,7 @@ test('a line for each service: the busiest first, with its average and its peak'
   expect(asked[0]?.get('range')).toBe('1440m');
 });
 
-test('below it stands what should be reserved, with the command', async () => {
+test('prints the recommendation and its command below the table', async () => {
   const recommendation = {
     fromMs: 0,
     untilMs: 1,
@@ -110,11 +110,11 @@ test('below it stands what should be reserved, with the command', async () => {
   expect(JSON.parse(printed)).toEqual([{ ...web, marks: [], proposal }]);
 });
 
-test('managers of an older version say so', async () => {
+test('asks for an upgrade when the managers are too old', async () => {
   await expect(showHistory(client([], ['web']), 'services', DAY, {})).rejects.toThrow('upgrade them');
 });
 
-test('a time is given as everywhere', () => {
+test('parses --since as a duration from 1m to 31d', () => {
   expect(rangeOf('1h30m')).toBe('90m');
   expect(rangeOf('31d')).toBe('44640m');
   for (const wrong of ['yesterday', '5s', '32d', '']) {
@@ -122,7 +122,7 @@ test('a time is given as everywhere', () => {
   }
 });
 
-test('a sparkline begins at zero', () => {
+test('a sparkline is scaled from zero', () => {
   expect(sparkline([8, 4, 1, 0, null])).toBe('█▅▂▁·');
   expect(sparkline([])).toBe('');
 });

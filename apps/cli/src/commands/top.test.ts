@@ -77,7 +77,7 @@ function client(answers: Readonly<Record<string, readonly unknown[]>>): Client {
   });
 }
 
-test('nodes: what is not known is a dash, never zero', async () => {
+test('shows unknown node usage as a dash, not zero', async () => {
   const loaded = await load(client({ '/usage/nodes': NODES }), 'nodes', { names: [], sort: undefined });
   expect(loaded.table().split('\n')).toEqual([
     'NODE    STATE  TASKS  CPU     LOAD  MEMORY           DISK  RECEIVED  SENT  MEMORY RESERVED',
@@ -86,7 +86,7 @@ test('nodes: what is not known is a dash, never zero', async () => {
   ]);
 });
 
-test('scripts find the fields of version 0.1.0', async () => {
+test('keeps the JSON and template fields of 0.1.0', async () => {
   const loaded = await load(client({ '/usage/nodes': NODES }), 'nodes', { names: [], sort: undefined });
   loaded.print({ format: 'json' });
   expect(JSON.parse(printed)).toMatchObject([
@@ -98,7 +98,7 @@ test('scripts find the fields of version 0.1.0', async () => {
   expect(printed).toBe('host-1 25.0 % 25 %\nhost-2 - 0 %\n');
 });
 
-test('tasks: the busiest first, or by any other column, and only those that are named', async () => {
+test('sorts tasks by CPU or the given column, and filters them by name', async () => {
   const tasks = [
     task('web.1', { cpusUsed: 0.1, memoryUsedBytes: 300 }),
     task('web.10'),
@@ -120,7 +120,7 @@ test('tasks: the busiest first, or by any other column, and only those that are 
   );
 });
 
-test('a manager of version 0.1.0 still tells what is reserved', async () => {
+test('falls back to reservations on a 0.1.0 manager', async () => {
   const meta = { version: 1, createdAtMs: 1, updatedAtMs: 1 };
   const node = {
     ...meta,

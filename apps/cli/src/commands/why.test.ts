@@ -161,7 +161,7 @@ async function swarm(...args: string[]): Promise<string> {
 }
 
 describe('swarm why', () => {
-  test('says of a service what is wrong, since when, what to do, and the last lines', async () => {
+  test('reports the failure of a service with its age, remedy and last log lines', async () => {
     const text = await swarm('why', 'web');
     expect(text).toContain(
       'web: Down, 0 of 1 running. Out of memory: the container exceeded its limit of 64 MiB.',
@@ -171,11 +171,11 @@ describe('swarm why', () => {
     expect(text).toMatch(/\n +swarm service update --limit-memory BYTES web\n/);
     expect(text).toContain('loading the cat');
   });
-  test('speaks French where the terminal does', async () => {
+  test('prints French in a French locale', async () => {
     vi.stubEnv('LC_ALL', 'fr_FR.UTF-8');
     expect(await swarm('why', 'web.1')).toMatch(/^web\.1: Mémoire insuffisante/);
   });
-  test('knows nodes, and says when all is well', async () => {
+  test('reports a healthy node', async () => {
     expect(await swarm('why', 'node-1')).toBe('node-1: No issues found.\n');
   });
   test.each(['node-1', 'web', 'web.1'])('reports a data path failure that affects %s', async (name) => {
@@ -197,14 +197,14 @@ describe('swarm why', () => {
     expect(await swarm('why', 'web.1')).toContain('(state: starting)');
     expect(await swarm('why', 'web')).toContain('web: Down, 0 of 1 running.');
   });
-  test('gives scripts the same as data', async () => {
+  test('prints the report as JSON', async () => {
     expect(JSON.parse(await swarm('why', '--format', 'json', 'web.1'))).toMatchObject({
       name: 'web.1',
       exitCode: 137,
       why: { code: 'run.oom', command: 'swarm service update --limit-memory BYTES web' },
     });
   });
-  test('shows of a task that waits what each node lacks, and the smallest change', async () => {
+  test('shows the per-node reasons and a suggested fix for a pending task', async () => {
     vi.stubEnv('LC_ALL', 'fr_FR.UTF-8');
     await swarm('why', 'db.1');
     expect(askedIn).toBe('fr');
@@ -219,19 +219,19 @@ describe('swarm why', () => {
       /Reasons by node\n +h2, h3, h4, h5 and 1 more {2}Does not match node.labels.disk==ssd.\n +h1 +Is drained. Does/,
     );
   });
-  test('says the sentence alone where the manager is older', async () => {
+  test('prints only the headline when the manager is older', async () => {
     isNew = false;
     const text = await swarm('why', 'db.1');
     expect(text).toMatch(/^db\.1: No node satisfies/);
     expect(text).not.toContain('Reasons by node');
   });
-  test('names what it looked for', async () => {
+  test('names the object that was not found', async () => {
     await expect(swarm('why', 'nobody')).rejects.toThrow(/no service, task or node named "nobody"/);
   });
 });
 
 describe('swarm service ps', () => {
-  test('says the sentence, and with --no-trunc or a template what the engine said', async () => {
+  test('prints the headline, or the raw engine error with --no-trunc or a template', async () => {
     expect(await swarm('service', 'ps', 'web')).toContain('Out of memory: the container exceeded');
     printed = '';
     const whole = await swarm('service', 'ps', '--no-trunc', 'web');
@@ -244,7 +244,7 @@ describe('swarm service ps', () => {
   });
 });
 
-test('a terminal is told the day once it is another one', () => {
+test('times older than a day include the date', () => {
   const nowMs = Date.UTC(2026, 0, 10, 12);
   const { time } = terminalReader(nowMs, { LANG: 'en_US.UTF-8' });
   expect(time(nowMs - 60_000)).toMatch(/^\d\d:\d\d$/);

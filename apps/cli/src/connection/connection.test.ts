@@ -5,7 +5,7 @@ import { ERROR_CODES, ERROR_MAPPINGS, SwarmError } from '@skep/kernel';
 
 import { readPlain } from './connection.ts';
 
-test.each(ERROR_CODES)('a host that answers %s is taken at its word', (code) => {
+test.each(ERROR_CODES)('preserves the error code %s of a host response', (code) => {
   const problem = toProblem(new SwarmError(code, 'why'), { requestId: 'r' });
   expect(() => readPlain(ERROR_MAPPINGS[code].httpStatus, JSON.stringify(problem))).toThrow(
     expect.objectContaining({ code, message: 'why' }) as Error,
@@ -16,7 +16,7 @@ test.each([
   [401, 'unauthenticated'],
   [404, 'not_found'],
   [418, 'failed_precondition'],
-])("the engine's status %i is %s", (status, code) => {
+])("maps the engine's status %i to %s", (status, code) => {
   expect(() => readPlain(status, '{"message":"why"}')).toThrow(
     expect.objectContaining({ code, message: 'why' }) as Error,
   );

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { OldNews } from './old-news.ts';
 
-test('old news are named as such, once', () => {
+test('warns once about stale responses', () => {
   const told: string[] = [];
   const news = new OldNews((text) => told.push(text));
   news.look(undefined);

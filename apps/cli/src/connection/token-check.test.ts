@@ -47,7 +47,7 @@ test('a token from the flag, the environment or the context is sent on the local
   expect(await role({ host, token: 'viewer' })).toBe('viewer');
 });
 
-test('only the token of an administrator reaches the host and its engine', async () => {
+test('the host API and the engine require an admin token', async () => {
   const viewer = connect(resolveTarget({ host, token: 'viewer' }));
   await expect(viewer.local('POST', '/local/v1/leave')).rejects.toThrow('requires the admin role');
   await expect(viewer.engine('DELETE', '/volumes/v')).rejects.toThrow('requires the admin role');

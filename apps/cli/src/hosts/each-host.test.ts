@@ -6,7 +6,7 @@ import { endOf } from './each-host.ts';
 
 const failure = { name: 'ssh://h1', error: new SwarmError('unavailable', 'no route') };
 
-test('the end of it is an error with the code of the first that failed, if any did', () => {
+test('summarizes failures in one error with the code of the first', () => {
   expect(endOf([], 2, 'added')).toBeUndefined();
   expect(endOf([failure], 1, 'added')).toMatchObject({ code: 'unavailable', message: 'ssh://h1: no route' });
   expect(endOf([failure], 3, 'added')).toMatchObject({

@@ -67,8 +67,8 @@ async function onHost(
   return { status, ...said };
 }
 
-describe('a script on its way', () => {
-  test.each(['sh', 'bash'])('gets its variables and data as they are, in %s', async (shell) => {
+describe('the script loader', () => {
+  test.each(['sh', 'bash'])('passes variables and data unchanged in %s', async (shell) => {
     const value = `it's "$HOME" \\n \`x\` 100%`;
     const said = await onHost('printf "%s|" "$value"; cat; exit 3', { value }, 'first\nsecond \\ \n', {
       shell,
@@ -76,12 +76,12 @@ describe('a script on its way', () => {
     expect(said).toEqual({ status: 3, stdout: `${value}|first\nsecond \\ \n`, stderr: '' });
   });
 
-  test('is not disturbed by a password that sudo did not take', async () => {
+  test('ignores a password that sudo did not consume', async () => {
     const said = await onHost('echo done', {}, '', { password: 'echo stolen' });
     expect(said).toEqual({ status: 0, stdout: 'done\n', stderr: '' });
   });
 
-  test('is not run when the connection ends in the middle of it', () => {
+  test('does not run a truncated script', () => {
     const half = scriptInput('echo one').replace('#skep end\n', '');
     const { status, stdout } = spawnSync('sh', ['-c', remoteCommand('root')], {
       input: half,
@@ -91,7 +91,7 @@ describe('a script on its way', () => {
   });
 });
 
-test('a look finds out what the host is', async () => {
+test('the inspect script reports the host facts', async () => {
   program(
     'swarm',
     'case "$*" in --version) echo 9.8.7 ;; *) printf \'{\\n "state": "inactive"\\n}\\n\' ;; esac',
@@ -128,7 +128,7 @@ test("the port check does not run the user's bash startup file", async () => {
 const left = (): string[] => readdirSync('/var/tmp').filter((name) => name.startsWith('skep-package.'));
 
 describe('installing', () => {
-  test('hands a .deb to apt, and leaves no file', async () => {
+  test('installs a .deb with apt and removes the file', async () => {
     program('apt-get', `for file; do :; done; cp "$file" "${folder}/received"`);
     const before = left();
     const data = Buffer.from([0, 10, 13, 255, 35, 10]);
@@ -143,14 +143,14 @@ describe('installing', () => {
     expect(left()).toEqual(before);
   });
 
-  test('reads the lists of packages anew before it gives up, and says what apt said', async () => {
+  test("updates the package lists before failing, and reports apt's error", async () => {
     program('apt-get', 'echo "Reading package lists..."; echo "E: Unable to locate package crun"; exit 100');
     const said = await onHost(INSTALL, { name: 'skep.deb', size: '1' }, 'x');
     expect(said).toMatchObject({ status: 1, stderr: 'apt-get: E: Unable to locate package crun\n' });
     expect(calls().map((call) => /install|update/.exec(call)?.[0])).toEqual(['install', 'update']);
   });
 
-  test('refuses what did not arrive whole', async () => {
+  test('rejects an incomplete upload', async () => {
     program('apt-get');
     const said = await onHost(INSTALL, { name: 'skep.deb', size: '10' }, 'half');
     expect(said).toMatchObject({ status: 1, stderr: 'the package upload is incomplete\n' });
@@ -158,7 +158,7 @@ describe('installing', () => {
   });
 
   test.each(['dnf install', 'zypper install', 'apt-get install', 'pacman -S'])(
-    'brings what the archive lacks by %s',
+    'installs the dependencies of an archive with %s',
     async (command) => {
       const [manager = ''] = command.split(' ');
       program(manager, `touch "${folder}/has-crun"`);
@@ -176,7 +176,7 @@ describe('installing', () => {
     },
   );
 
-  test('knows how install.sh names the missing packages', () => {
+  test('matches how install.sh reports missing packages', () => {
     const path = fileURLToPath(new URL('../../../../packaging/scripts/install.sh', import.meta.url));
     const script = readFileSync(path, 'utf8');
     expect(script).toContain('install them first: pacman -S$missing');
@@ -185,7 +185,7 @@ describe('installing', () => {
 });
 
 describe('swarmd', () => {
-  test('is started by the command for hosts without systemd', async () => {
+  test('is started with the start command on hosts without systemd', async () => {
     program('swarm', `[ -e "${folder}/started" ]`);
     expect(await onHost(START, { start: `touch ${folder}/started` })).toMatchObject({
       status: 0,
@@ -194,7 +194,7 @@ describe('swarmd', () => {
     expect(await onHost(START, { start: 'exit 1' })).toMatchObject({ status: 0 });
   });
 
-  test('gets the join token by no command line', async () => {
+  test('receives the join token on stdin, not as an argument', async () => {
     program('swarm', `cat >"${folder}/request"; echo '{"nodeId":"n1"}'`);
     const request = '{"token":"SWMTKN-1-secret"}';
     expect(await onHost(JOIN, { request })).toMatchObject({ status: 0, stdout: '{"nodeId":"n1"}\n' });
@@ -203,7 +203,7 @@ describe('swarmd', () => {
     expect(remoteCommand('sudo')).not.toContain('secret');
   });
 
-  test('is asked again to leave until it knows that it is no manager', async () => {
+  test('retries the leave until the demotion has reached the host', async () => {
     program(
       'swarm',
       `[ -e "${folder}/asked" ] || { touch "${folder}/asked"; echo "error: a manager" >&2; exit 6; }`,
@@ -218,7 +218,7 @@ test.each([
   ['installed', '--purge', 'purge skep'],
   ['config-files', '--purge', 'purge skep'],
   ['config-files', '', undefined],
-])('a package that is %s is uninstalled (%s)', async (state, purge, verb) => {
+])('uninstalls a package in state %s (%s)', async (state, purge, verb) => {
   program('dpkg-query', `printf %s ${state}`);
   program('apt-get');
   expect(await onHost(UNINSTALL, { purge })).toMatchObject({ status: 0, stderr: '' });

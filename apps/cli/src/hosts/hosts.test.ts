@@ -108,12 +108,12 @@ describe('adding', () => {
     say: () => undefined,
   });
 
-  test('a host with Skep joins, and gets its labels', async () => {
+  test('joins a host that has Skep, and sets its labels', async () => {
     expect(await addHost(host, plan())).toMatchObject({ id: 'n2' });
     expect(log).toEqual(['look', 'start', 'join', 'patchNode {"labels":{"zone":"east"}}']);
   });
 
-  test('what an earlier try did is not done again', async () => {
+  test('skips the steps that an earlier attempt completed', async () => {
     nodes.set('n2', aNode('n2'));
     seen = ['info={"state":"active","nodeId":"n2"}'];
     expect(await addHost(host, plan())).toMatchObject({ id: 'n2' });
@@ -124,12 +124,12 @@ describe('adding', () => {
     ['look', /^checking the host failed: no luck\n\(the host was not changed; run the same command again/],
     ['start', /^starting swarmd failed.*\n\(Skep is installed, but the host has not joined/],
     ['join', /^joining failed/],
-  ])('a failure of %s says what it left', async (step, sentence) => {
+  ])('a failure in step %s reports the state of the host', async (step, sentence) => {
     broken = step;
     await expect(addHost(host, plan())).rejects.toThrow(sentence);
   });
 
-  test('nothing is changed on a host that cannot be a node, and all reasons are told', async () => {
+  test('reports all unmet requirements and leaves the host unchanged', async () => {
     seen = ['docker=active', 'info={"state":"active","nodeId":"theirs"}'];
     await expect(addHost(host, plan())).rejects.toThrow(
       / {2}- the host is node theirs.*\n {2}- Docker Swarm is active/,
@@ -155,13 +155,16 @@ describe('removing', () => {
 
   const WHOLE = ['look', 'patchNode {"availability":"drain"}', 'leave', 'removeNode', 'uninstall', 'close'];
 
-  test.each([{ node: 'n2' }, { address }, { node: 'n2', address }])('%o goes in order', async (target) => {
-    await removeHost(target, plan);
-    expect(log).toEqual(WHOLE);
-    expect(nodes.has('n2')).toBe(false);
-  });
+  test.each([{ node: 'n2' }, { address }, { node: 'n2', address }])(
+    'removes %o with the steps in order',
+    async (target) => {
+      await removeHost(target, plan);
+      expect(log).toEqual(WHOLE);
+      expect(nodes.has('n2')).toBe(false);
+    },
+  );
 
-  test('a node that is gone from the swarm is still uninstalled', async () => {
+  test('uninstalls a host whose node is already removed', async () => {
     nodes.delete('n2');
     seen = ['info={"state":"inactive"}'];
     await expect(removeHost({ node: 'n2' }, plan)).rejects.toThrow(/ssh:\/\/user@host/);
@@ -172,20 +175,20 @@ describe('removing', () => {
   test.each([
     ['another node', 'n3', /is node host-n3, not n2; nothing was changed/],
     ['another swarm', 'theirs', /node theirs of another cluster; nothing was changed/],
-  ])('a host that belongs to %s is left alone', async (_name, id, sentence) => {
+  ])('does not change a host that belongs to %s', async (_name, id, sentence) => {
     nodes.set('n3', aNode('n3'));
     seen = [`info={"state":"active","nodeId":"${id}"}`];
     await expect(removeHost({ node: 'n2', address }, plan)).rejects.toThrow(sentence);
     expect(log).toEqual(['look', 'close']);
   });
 
-  test('the last manager stays', async () => {
+  test('does not remove the last manager', async () => {
     seen = ['info={"state":"active","nodeId":"m1"}'];
     await expect(removeHost({ node: 'm1' }, plan)).rejects.toThrow(/only manager/);
     expect(log).toEqual(['look', 'close']);
   });
 
-  test('where ssh does not reach, the rest is told', async () => {
+  test('prints the manual steps when SSH is unreachable', async () => {
     const connect = (): Promise<never> => Promise.reject(new SwarmError('unavailable', 'No route to host'));
     await expect(removeHost({ node: 'n2' }, { ...plan, connect })).rejects.toThrow(
       /host-n2 was removed from the cluster, but ssh:\/\/10\.0\.0\.2 is not reachable over SSH: No route to host\n.*\n.*swarm leave --force\n.*apt-get purge skep/,

@@ -33,7 +33,7 @@ function host(...different: readonly string[]): HostFacts {
 
 const member = (nodeId: string): string => `info={"state":"active","nodeId":"${nodeId}"}`;
 
-test('a new server has nothing against it, and gets the package', () => {
+test('a new server passes the checks and needs the package', () => {
   expect(findObstacles(host(), wanted, NOW_S)).toEqual([]);
   expect(needsPackage(host(), wanted)).toBe(true);
 });
@@ -56,15 +56,15 @@ test.each<[string, HostFacts, RegExp, Partial<Wanted>?]>([
   ['a clock behind', host(`clock=${String(NOW_S - 300)}`), /5m behind.*timedatectl/],
   ['a clock ahead', host(`clock=${String(NOW_S + 60)}`), /1m ahead of/],
   ['no package', host(), /--package/, { source: undefined }],
-])('%s is named with its remedy', (_name, facts, sentence, different) => {
+])('reports %s with its remedy', (_name, facts, sentence, different) => {
   expect(findObstacles(facts, { ...wanted, ...different }, NOW_S)).toEqual([expect.stringMatching(sentence)]);
 });
 
-test('all that is wrong is said at once', () => {
+test('reports all problems at once', () => {
   expect(findObstacles(host('systemd=', 'data=1', 'reaches='), wanted, NOW_S)).toHaveLength(3);
 });
 
-test('what is there already is not done again', () => {
+test('skips the package when it is installed or the host is already a node', () => {
   expect(needsPackage(host('skep=9.8.7'), wanted)).toBe(false);
   expect(needsPackage(host('skep=9.8.6'), wanted)).toBe(true);
   expect(needsPackage(host('skep=9.8.6'), { ...wanted, source: undefined })).toBe(false);
@@ -77,10 +77,10 @@ test.each([
   ['skep_9.8.7~rc.1_amd64.deb', '!<arch>\n', { kind: 'deb', version: '9.8.7-rc.1', machine: 'x86_64' }],
   ['skep-9.8.7-linux-arm64.tar.gz', '\x1f\x8b', { kind: 'archive', version: '9.8.7', machine: 'aarch64' }],
   ['renamed', '\xfd7zXZ\0', { kind: 'archive', name: 'skep.tar.xz', version: undefined }],
-])('%s is a package', (name, start, expected) => {
+])('recognizes the package %s', (name, start, expected) => {
   expect(describePackage(name, Buffer.from(start, 'latin1'))).toMatchObject(expected);
 });
 
-test('other files are none', () => {
+test('rejects a file that is not a package', () => {
   expect(describePackage('skep_1.0.0_amd64.deb', Buffer.from('<html>'))).toBeUndefined();
 });

@@ -12,7 +12,7 @@ function members(letters: string): Parameters<typeof whyNeeded>[0] {
   }));
 }
 
-test.each(['Lr', 'Lrr', 'xLr', 'lL'])('of %s the first can go', (letters) => {
+test.each(['Lr', 'Lrr', 'xLr', 'lL'])('allows removing the first manager of %s', (letters) => {
   expect(whyNeeded(members(letters), '0')).toBeUndefined();
 });
 
@@ -20,10 +20,10 @@ test.each([
   ['L', /only manager/],
   ['Ll', /only manager/],
   ['rLx', /1 of 2 managers would be reachable, and quorum requires 2/],
-])('of %s it cannot', (letters, why) => {
+])('blocks removing the first manager of %s', (letters, why) => {
   expect(whyNeeded(members(letters), '0')).toMatch(why);
 });
 
-test('a worker is not needed', () => {
+test('allows removing a worker', () => {
   expect(whyNeeded(members('L'), 'worker')).toBeUndefined();
 });

@@ -28,7 +28,7 @@ function put(path: string, content: string, mode = 0o644): void {
   writeFileSync(target, content, { mode });
 }
 
-test('what install.sh installed becomes an archive with install.sh in front', async () => {
+test('packs a tarball installation with install.sh at the top level', async () => {
   put('usr/lib/skep/bin/node', 'program', 0o755);
   put('usr/lib/skep/install.sh', 'installer', 0o755);
   put('usr/lib/skep/shipped/etc/skep/swarmd.yaml', 'as it came');
@@ -51,7 +51,7 @@ test('what install.sh installed becomes an archive with install.sh in front', as
 
 const md5 = (text: string): string => createHash('md5').update(text).digest('hex');
 
-test('what dpkg installed becomes the same package, without settings of this host', async () => {
+test('packs a dpkg installation without local configuration changes', async () => {
   put('usr/lib/skep/bin/node', 'program', 0o755);
   put('etc/skep/swarmd.yaml', 'of this host');
   put('usr/lib/skep/shipped/etc/skep/swarmd.yaml', 'as it came');
@@ -103,7 +103,7 @@ test('what dpkg installed becomes the same package, without settings of this hos
   expect(readFileSync(join(folder, 'unpacked/etc/skep/swarmd.yaml'), 'utf8')).toBe('as it came');
 });
 
-test('an installation that cannot be packed says why, and what to do', async () => {
+test('reports why an installation cannot be packed, and suggests --package', async () => {
   await expect(pack(PACK_ARCHIVE, folder, 'skep.tar.gz', root())).rejects.toThrow(
     /usr\/lib\/skep.*--package/s,
   );

@@ -4,7 +4,7 @@ import { SwarmError } from '@skep/kernel';
 
 import { patiently } from './patiently.ts';
 
-test('managers without a leader are asked again, until patience ends', async () => {
+test('retries while there is no leader, until the timeout', async () => {
   let asked = 0;
   const answer = (): Promise<string> => {
     asked += 1;
@@ -15,7 +15,7 @@ test('managers without a leader are asked again, until patience ends', async () 
   await expect(patiently(answer, -1)).rejects.toThrow('no leader');
 });
 
-test('a refusal is final', async () => {
+test('does not retry other errors', async () => {
   let asked = 0;
   const refuse = (): Promise<never> => {
     asked += 1;

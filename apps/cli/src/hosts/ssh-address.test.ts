@@ -7,7 +7,7 @@ test.each([
   ['ssh://root@10.0.0.2', { user: 'root', host: '10.0.0.2' }],
   ['ssh://ada@h1.example.org:2222', { user: 'ada', host: 'h1.example.org', port: 2222 }],
   ['ssh://root@[fd00::2]:22', { user: 'root', host: 'fd00::2', port: 22 }],
-])('%s is read, and written as it was', (text, address) => {
+])('round-trips %s', (text, address) => {
   expect(parseSshAddress(text)).toEqual(address);
   expect(renderSshAddress(address)).toBe(text);
 });
@@ -21,6 +21,6 @@ test.each([
   ['ssh://h1:0', /invalid port/],
   ['ssh://h1:ssh', /invalid port/],
   ['ssh://h1/srv', /unexpected text after the host/],
-])('%s is refused', (text, why) => {
+])('rejects %s', (text, why) => {
   expect(() => parseSshAddress(text)).toThrow(why);
 });

@@ -83,7 +83,7 @@ describe('a connection', () => {
     expect(calls().join(' ')).toMatch(/-i \/key -p 2222 -l root .*BatchMode=yes .*-N -- h1/);
   });
 
-  test('says what ssh said, and what to do', async () => {
+  test('reports the ssh error with a remedy', async () => {
     write('refuses', 'Host key verification failed.\n');
     await expect(SshHost.connect({ host: 'h1' }, { isInteractive: false })).rejects.toThrow(
       /verification failed.*run "ssh h1" once/,
@@ -91,7 +91,7 @@ describe('a connection', () => {
   });
 });
 
-test('the password of sudo is asked for until it is right', async () => {
+test('prompts for the sudo password until it is correct', async () => {
   write('sudo', SUDO);
   write('id', '#!/bin/sh\necho 1000\n');
   const host = await SshHost.connect({ host: 'h1' }, { isInteractive: true });
@@ -112,7 +112,7 @@ test.each([
   ['ada@h1: Permission denied (publickey).', /--identity.*"ssh -p 22 ada@h1"/],
   ['ssh: connect to host h1 port 22: Connection refused', /Connection refused$/],
   ['', /without an error message/],
-])('"%s" is answered with a remedy', (said, remedy) => {
+])('suggests a remedy for "%s"', (said, remedy) => {
   expect(sshRemedy(said, { address: { user: 'ada', host: 'h1', port: 22 }, isInteractive: true })).toMatch(
     remedy,
   );

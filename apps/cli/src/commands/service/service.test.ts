@@ -6,7 +6,7 @@ import { loopingServices } from './service.ts';
 
 const why = { code: 'service.looping', headline: '' } as never;
 
-test('the notes of a list ask for tasks of services that are not well, a hundred services at a time', async () => {
+test('service notes list the tasks of unhealthy services only, in batches of 100', async () => {
   const asked: number[] = [];
   const call = (_operation: string, { query }: { query: { service: string[] } }) => {
     asked.push(query.service.length);

@@ -8,15 +8,15 @@ const versions = [
   { number: 1, revision: 3 },
 ];
 
-test('a version is named by its number or its long form', () => {
+test('resolves a revision by its number or its ID', () => {
   expect([1, 2, 57, 90].map((wanted) => chosenRevision(versions, wanted))).toEqual([3, 57, 57, 90]);
 });
 
-test('what the history does not know is left to the manager, older managers give no numbers', () => {
+test('passes an unknown revision through, and accepts older managers without numbers', () => {
   expect(chosenRevision(versions, 4)).toBe(4);
   expect(chosenRevision([{ revision: 57 }], 57)).toBe(57);
 });
 
-test('a number that is also the long form of another version is refused with both ways to write it', () => {
+test('rejects a number that is also the ID of another revision, and shows both alternatives', () => {
   expect(() => chosenRevision(versions, 3)).toThrow('use 90 for revision number 3, or 1 for revision ID 3');
 });

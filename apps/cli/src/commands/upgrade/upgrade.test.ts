@@ -74,7 +74,7 @@ async function told(...seen: readonly (UpgradeView | SwarmError)[]): Promise<str
   return lines;
 }
 
-test('an upgrade is told with a line for each node, through the restart of the manager that answers', async () => {
+test('prints a line for each node, across a restart of the connected manager', async () => {
   const away = new SwarmError('unavailable', 'cannot reach the manager');
   expect(
     await told(
@@ -110,19 +110,19 @@ test('a manager that is still replaying its log after a restart does not end the
   await expect(follow(client, { line, pollMs: 0 })).rejects.toThrow('dpkg: no');
 });
 
-test('one that stops says at which node, why, and what can be done', async () => {
+test('a stopped upgrade reports the node, the reason and the next steps', async () => {
   const [said = ''] = await told(anUpgrade('paused', ['installing', 'ready'], 'dpkg: no'));
   expect(said).toMatch(
     /stopped at host-0: dpkg: no\n.*\n.*swarm upgrade resume\nTo downgrade.*\n.*swarm upgrade cancel$/,
   );
 });
 
-test('after going back the manager may know of no upgrades any more', async () => {
+test('handles a downgrade to a manager without the upgrade endpoint', async () => {
   const unknown = new SwarmError('not_found', 'there is nothing at this path');
   expect(await told(unknown)).toEqual([expect.stringContaining('swarm node ls')]);
 });
 
-test('a package goes in parts, from where the leader has it', async () => {
+test("uploads a package in parts and resumes at the leader's offset", async () => {
   const path = join(folder, 'skep.deb');
   const data = Buffer.alloc(2 * UPLOAD_PART_BYTES + 5, 'x');
   writeFileSync(path, data);
@@ -148,7 +148,7 @@ test('a package goes in parts, from where the leader has it', async () => {
   );
 });
 
-test('a plan tells the order, who is left out, and what keeps it from beginning', () => {
+test('a plan shows the order, the skipped nodes and the blockers', () => {
   const node = { nodeId: 'n1', name: 'worker-1', version: '0.1.0' };
   expect(
     renderPlan({

@@ -218,7 +218,7 @@ describe('transfers', () => {
     expect(stderr).toContain('swarm volume cancel t1');
   });
 
-  test('a drain with volumes fails when its move fails, and does not drain by itself', async () => {
+  test('a drain with volumes fails when its move fails, and does not patch the node', async () => {
     const { swarm, writes } = await fakeManager({
       ...moving(transfer({ phase: 'cancelled' })),
       'POST /nodes/h1/move-volumes': { rev: 1, items: [transfer().item], skipped: [], warnings: [] },
@@ -236,7 +236,7 @@ describe('transfers', () => {
     expect((await swarm('volume cancel data')).stderr).toContain('completed before');
   });
 
-  test('a log gets the rate every ten seconds', () => {
+  test('logs the transfer rate every ten seconds', () => {
     const progress = new ByteProgress(true);
     const show = vi.spyOn(progress.line, 'show').mockReturnValue();
     for (let second = 0; second <= 12; second += 1) {
@@ -246,7 +246,7 @@ describe('transfers', () => {
   });
 });
 
-test('a waiting command outlasts a move, and ends when the task is blocked', async () => {
+test('a waiting command continues during a move, and fails when the task is blocked', async () => {
   let nowMs = 0;
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
   const pending = (code: string) =>
@@ -312,7 +312,7 @@ describe('backups and recovery', () => {
     expect(exitCode).toBe(6);
   });
 
-  test('a backup that lacks a volume is never called good', async () => {
+  test('a backup that lacks a volume is reported as incomplete', async () => {
     const volumes = [
       { node: 'h1', name: 'a', sizeBytes: 2048, uploadedBytes: 1024 },
       { node: 'h2', name: 'b', error: 'hook failed' },
@@ -345,7 +345,7 @@ describe('backups and recovery', () => {
     expect((await swarm('backup check')).exitCode).toBe(exitCode);
   });
 
-  test('an older manager is served by its own endpoints', async () => {
+  test('falls back to the endpoints of an older manager', async () => {
     const restored = { isDone: true, backup: 'b1', node: 'h2', volume: 'data', sizeBytes: 1 };
     const { swarm } = await fakeManager({
       'POST /cluster/backups': { item: backup },
