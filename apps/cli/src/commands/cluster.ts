@@ -4,7 +4,7 @@ import { SwarmError, formatHostPort } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
 import { fingerprintOf } from '../connection/fingerprint.ts';
-import { hostInfo, hostInfoOfCluster, type HostInfo } from '../connection/host-info.ts';
+import { hostInfo, hostInfoWithCluster, type HostInfo } from '../connection/host-info.ts';
 import { note, print, printRaw, printObject } from '../output.ts';
 import { action } from '../run.ts';
 import { confirmHostData } from './volume/node-data.ts';
@@ -178,7 +178,7 @@ function registerTokens(program: Command): void {
     .option('--format <format>', "output format: text, json, or a Go template such as '{{.State}}'", 'text')
     .action(
       action<{ format: string }>(async ({ connection, options }) => {
-        const info = await hostInfoOfCluster(connection);
+        const info = await hostInfoWithCluster(connection);
         if (options.format === 'text') {
           print(renderInfo(info));
         } else {

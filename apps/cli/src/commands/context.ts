@@ -9,7 +9,7 @@ import { HttpPool } from '@skep/io/http-pool';
 import { SwarmError, defined } from '@skep/kernel';
 import { LOGIN_TOKEN_PREFIX } from '@skep/model';
 
-import { readPlain } from '../connection/connection.ts';
+import { parseHostResponse } from '../connection/connection.ts';
 import { DEFAULT_CONTEXT, readContexts, writeContexts } from '../connection/contexts.ts';
 import { DEFAULT_SOCKET, parseHost } from '../connection/target.ts';
 import { fingerprintOf, hasFingerprint } from '../connection/fingerprint.ts';
@@ -137,7 +137,7 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
   }
   const response = await created.body.text();
   await call('DELETE', '/session', undefined, { cookie });
-  const { token } = readPlain(created.statusCode, response) as { token: string };
+  const { token } = parseHostResponse(created.statusCode, response) as { token: string };
   const name = options.name ?? new URL(target.url).hostname;
   const file = readContexts();
   writeContexts({

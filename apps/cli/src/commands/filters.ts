@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { SwarmError } from '@skep/kernel';
 
 import { collect } from '../run.ts';
-import { pairOf } from './service/parse.ts';
+import { splitPair } from './service/parse.ts';
 
 /** Adds `--filter` with the keys that {@link toQuery} accepts. */
 export function addFilterOption(command: Command, keys: readonly string[]): Command {
@@ -21,7 +21,7 @@ export function toQuery(
 ): Record<string, string[]> {
   const query: Record<string, string[]> = {};
   for (const filter of filters ?? []) {
-    const [key, value] = pairOf(filter);
+    const [key, value] = splitPair(filter);
     if (value === undefined || !keys.includes(key)) {
       throw new SwarmError(
         'invalid_argument',

@@ -15,7 +15,7 @@ import { sanitizeLine } from '../sanitize.ts';
 import { note } from '../output.ts';
 import { action } from '../run.ts';
 import { findTask } from './find-task.ts';
-import { countOf } from './service/parse.ts';
+import { parseCount } from './service/parse.ts';
 
 interface LogsOptions {
   readonly follow?: boolean;
@@ -60,7 +60,7 @@ async function selectAny(connection: Connection, name: string): Promise<StartFra
 type StartFrame = Extract<LogsClientFrame, { t: 'start' }>;
 
 function startFrame({ follow, tail, since }: LogsOptions): Omit<StartFrame, 'select'> {
-  const lines = tail === 'all' ? undefined : countOf('--tail', tail);
+  const lines = tail === 'all' ? undefined : parseCount('--tail', tail);
   return defined({
     t: 'start',
     follow: follow === true,

@@ -8,15 +8,15 @@ import type { Connection } from '../connection/connection.ts';
 import { addHost, type AddPlan } from '../hosts/add-host.ts';
 import { stepError } from '../hosts/add-step.ts';
 import { hostConnector } from '../hosts/connect-host.ts';
-import { endOf, type Failure } from '../hosts/each-host.ts';
-import { givenPackage, ownInstallation } from '../hosts/package-source.ts';
+import { summarizeFailures, type HostFailure } from '../hosts/each-host.ts';
+import { packageFromFile, packageFromInstallation } from '../hosts/package-source.ts';
 import { parseSshAddress, renderSshAddress, type SshAddress } from '../hosts/ssh-address.ts';
 import type { SshHost } from '../hosts/ssh.ts';
 import { note, printRaw, type ListOptions } from '../output.ts';
 import { action, addListOptions, collect } from '../run.ts';
 import { promptSecret } from '../secret-input.ts';
 import { printNodes, warnOnEvenManagers } from './node-list.ts';
-import { pairOf } from './service/parse.ts';
+import { splitPair } from './service/parse.ts';
 
 interface AddOptions extends ListOptions {
   readonly manager?: boolean;
@@ -59,7 +59,7 @@ export function registerNodeAdd(node: Command): void {
         // Warn on stderr, because scripts read the node IDs from stdout.
         await warnOnEvenManagers(connection, note);
       }
-      const error = endOf(failures, addresses.length, 'added');
+      const error = summarizeFailures(failures, addresses.length, 'added');
       if (error !== undefined) {
         throw error;
       }
@@ -80,7 +80,7 @@ export function registerNodeAdd(node: Command): void {
 
 interface Outcome {
   readonly added: readonly NodeView[];
-  readonly failures: readonly Failure[];
+  readonly failures: readonly HostFailure[];
 }
 
 async function addHosts(
@@ -90,7 +90,7 @@ async function addHosts(
 ): Promise<Outcome> {
   const plan = await planFor(connection, options);
   const connect = hostConnector(options.identity);
-  const failures: Failure[] = [];
+  const failures: HostFailure[] = [];
   const fail = (name: string, error: unknown): void => {
     failures.push({ name, error });
     if (addresses.length > 1) {
@@ -122,7 +122,7 @@ async function addHosts(
 }
 
 async function planFor(connection: Connection, options: AddOptions): Promise<AddPlan> {
-  const source = options.package === undefined ? ownInstallation() : givenPackage(options.package);
+  const source = options.package === undefined ? packageFromInstallation() : packageFromFile(options.package);
   const { client } = connection;
   const role = options.manager === true ? 'manager' : 'worker';
   const [tokens, { members }, nodes] = await Promise.all([
@@ -139,7 +139,7 @@ async function planFor(connection: Connection, options: AddOptions): Promise<Add
     role,
     labels: Object.fromEntries(
       (options.label ?? []).map((item) => {
-        const [key, value = ''] = pairOf(item);
+        const [key, value = ''] = splitPair(item);
         return [key, value];
       }),
     ),

@@ -4,8 +4,8 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
 import { hostConnector } from '../hosts/connect-host.ts';
-import { endOf, type Failure } from '../hosts/each-host.ts';
-import { removeHost, type Target } from '../hosts/remove-host.ts';
+import { summarizeFailures, type HostFailure } from '../hosts/each-host.ts';
+import { removeHost, type RemoveTarget } from '../hosts/remove-host.ts';
 import { isSshAddress, parseSshAddress, renderSshAddress } from '../hosts/ssh-address.ts';
 import { note, print } from '../output.ts';
 import { action } from '../run.ts';
@@ -60,8 +60,8 @@ export function registerNodeRm(node: Command): void {
 }
 
 /** Pairs each SSH address with the preceding node. For an address on its own, the host reports its node ID later. */
-export function parseTargets(args: readonly string[]): Target[] {
-  const targets: Target[] = [];
+export function parseTargets(args: readonly string[]): RemoveTarget[] {
+  const targets: RemoveTarget[] = [];
   for (const arg of args) {
     const previous = targets.at(-1);
     if (!isSshAddress(arg)) {
@@ -81,11 +81,11 @@ export function parseTargets(args: readonly string[]): Target[] {
  */
 async function uninstall(
   connection: Connection,
-  targets: readonly Target[],
+  targets: readonly RemoveTarget[],
   { force = false, purge = false, identity, yes }: RemoveOptions,
 ): Promise<void> {
   const connect = hostConnector(identity);
-  const failures: Failure[] = [];
+  const failures: HostFailure[] = [];
   for (const target of targets) {
     const name = target.node ?? (target.address === undefined ? '' : renderSshAddress(target.address));
     const report = (line: string): void => note(`${name}: ${line}`);
@@ -108,7 +108,7 @@ async function uninstall(
       }
     }
   }
-  const error = endOf(failures, targets.length, 'removed');
+  const error = summarizeFailures(failures, targets.length, 'removed');
   if (error !== undefined) {
     throw error;
   }

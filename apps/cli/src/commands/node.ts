@@ -12,7 +12,7 @@ import { addFilterOption, toQuery } from './filters.ts';
 import { registerNodeAdd } from './node-add.ts';
 import { printNodes, warnOnEvenManagers } from './node-list.ts';
 import { registerNodeRm } from './node-rm.ts';
-import { pairOf } from './service/parse.ts';
+import { splitPair } from './service/parse.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from './task.ts';
 import { followTransfers } from './volume/follow.ts';
 import { confirmNodeData } from './volume/node-data.ts';
@@ -114,7 +114,7 @@ function registerUpdate(node: Command): void {
         const [name = ''] = args;
         const labels: Record<string, string | null> = {};
         for (const item of options.labelAdd ?? []) {
-          const [key, value = ''] = pairOf(item);
+          const [key, value = ''] = splitPair(item);
           labels[key] = value;
         }
         for (const key of options.labelRm ?? []) {

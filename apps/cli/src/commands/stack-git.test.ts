@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 
-import { describeGit, readChanges, readFollowing, readGitPlace } from './stack-git.ts';
+import { describeGit, parseGitChanges, parseSyncOptions, parseGitSource } from './stack-git.ts';
 
 const ADDRESS = 'https://git.example/team/shop.git';
 
 test('converts flags to a Git source', () => {
-  expect(readGitPlace({ env: ['A=1'] })).toBeUndefined();
+  expect(parseGitSource({ env: ['A=1'] })).toBeUndefined();
   const options = {
     git: ADDRESS,
     path: ['a.yaml', 'b.yaml'],
@@ -13,13 +13,13 @@ test('converts flags to a Git source', () => {
     env: ['TAG=1=2'],
     profile: ['x'],
   };
-  expect(readGitPlace(options)).toEqual({
+  expect(parseGitSource(options)).toEqual({
     address: ADDRESS,
     paths: ['a.yaml', 'b.yaml'],
     secret: 'repo',
     variables: { TAG: '1=2', COMPOSE_PROFILES: 'x' },
   });
-  expect(readFollowing({ pollInterval: '5m', webhook: true })).toEqual({
+  expect(parseSyncOptions({ pollInterval: '5m', webhook: true })).toEqual({
     pollIntervalMs: 300_000,
     webhook: true,
   });
@@ -31,17 +31,17 @@ test.each([
   [{ git: ADDRESS, composeFile: ['a.yaml'] }, /-c cannot be used with --git; use --path/],
   [{ git: ADDRESS, message: 'why' }, /--message cannot be used with --git/],
 ])('rejects %j', (options, message) => {
-  expect(() => readGitPlace(options)).toThrow(message);
+  expect(() => parseGitSource(options)).toThrow(message);
 });
 
 test('a patch has only the given fields, and null clears a field', () => {
-  expect(readChanges({ json: true, sync: true })).toEqual({});
-  expect(readChanges({ pollInterval: false, gitSecret: false, webhook: false })).toEqual({
+  expect(parseGitChanges({ json: true, sync: true })).toEqual({});
+  expect(parseGitChanges({ pollInterval: false, gitSecret: false, webhook: false })).toEqual({
     pollIntervalMs: null,
     secret: null,
     webhook: false,
   });
-  expect(() => readChanges({ pollInterval: '5s' })).toThrow(/at least 1m/);
+  expect(() => parseGitChanges({ pollInterval: '5s' })).toThrow(/at least 1m/);
 });
 
 test('describes the Git source of a stack', () => {

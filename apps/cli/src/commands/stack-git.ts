@@ -7,7 +7,7 @@ import { SwarmError, defined, formatDurationMs, parseDurationMs } from '@skep/ke
 import type { Connection } from '../connection/connection.ts';
 import { ago, note, print, printJson } from '../output.ts';
 import { action, collect } from '../run.ts';
-import { flaggedVariables, readText, type FileOptions } from './stack-input.ts';
+import { variablesFromFlags, readText, type FileOptions } from './stack-input.ts';
 import { renderPlan } from './stack-plan.ts';
 
 /** The flags that locate a stack's Compose files in a Git repository. */
@@ -34,7 +34,7 @@ interface ChangeOptions extends Omit<GitOptions, 'pollInterval' | 'gitSecret'> {
 type Changes = BodyOf<'updateStackGit'>;
 
 /** Adds the Git source flags of `stack deploy` and `stack plan`. */
-export function withGitOptions(command: Command): Command {
+export function addGitOptions(command: Command): Command {
   return command
     .option(
       '--git <repository>',
@@ -45,7 +45,7 @@ export function withGitOptions(command: Command): Command {
     .option('--git-secret <name>', 'with --git: secret that contains user:token, a token or an SSH key');
 }
 
-export function withFollowOptions(command: Command): Command {
+export function addSyncOptions(command: Command): Command {
   return command
     .option(
       '--poll-interval <duration>',
@@ -55,7 +55,7 @@ export function withFollowOptions(command: Command): Command {
 }
 
 /** Converts flags to a Git source, or returns undefined without `--git`. @throws SwarmError for conflicting flags. */
-export function readGitPlace(
+export function parseGitSource(
   options: GitOptions & FileOptions & { message?: string },
 ): BodyOf<'planStackGit'> | undefined {
   const { git, path, ref, gitSecret, pollInterval, webhook, composeFile, message, build } = options;
@@ -83,7 +83,7 @@ export function readGitPlace(
       '--message cannot be used with --git, because the commit provides the deploy message',
     );
   }
-  const variables = givenVariables(options);
+  const variables = explicitVariables(options);
   return defined({
     address: git,
     paths: path === undefined ? undefined : [...path],
@@ -94,7 +94,7 @@ export function readGitPlace(
 }
 
 /** Returns only the variables that flags set, because this host's environment is not available to later syncs. */
-function givenVariables(options: FileOptions): Record<string, string> {
+function explicitVariables(options: FileOptions): Record<string, string> {
   const variables: Record<string, string> = {};
   for (const file of options.envFile ?? []) {
     const { values, unset } = parseEnvFile(readText(file), { valueOf: (key) => process.env[key] });
@@ -103,16 +103,16 @@ function givenVariables(options: FileOptions): Record<string, string> {
     }
     Object.assign(variables, Object.fromEntries(values));
   }
-  return { ...variables, ...flaggedVariables(options) };
+  return { ...variables, ...variablesFromFlags(options) };
 }
 
 /** Converts flags to the auto-sync settings. */
-export function readFollowing({
+export function parseSyncOptions({
   pollInterval,
   webhook,
 }: GitOptions): Pick<BodyOf<'deployStackGit'>, 'pollIntervalMs' | 'webhook'> {
   return defined({
-    pollIntervalMs: pollInterval === undefined ? undefined : readEvery(pollInterval),
+    pollIntervalMs: pollInterval === undefined ? undefined : parsePollInterval(pollInterval),
     webhook,
   });
 }
@@ -160,7 +160,7 @@ export function registerGit(stack: Command): void {
     .action(
       action<ChangeOptions>(async ({ connection: { client }, options, args }) => {
         const params = { stack: args[0] ?? '' };
-        const changes = readChanges(options);
+        const changes = parseGitChanges(options);
         if (options.stop === true) {
           await client.call('removeStackGit', { params });
           print(`Git sync stopped for ${params.stack}. The stack is unchanged.`);
@@ -178,23 +178,27 @@ export function registerGit(stack: Command): void {
           if (options.json === true) {
             printJson(git);
           } else {
-            print(git === null ? followsNone(params.stack) : describeGit(git, Date.now()));
+            print(git === null ? noSyncMessage(params.stack) : describeGit(git, Date.now()));
           }
         }
       }),
     );
 }
 
-function followsNone(stack: string): string {
+function noSyncMessage(stack: string): string {
   return `Stack ${stack} has no Git sync. To set it up, run "swarm stack deploy --git URL ${stack}".`;
 }
 
 /** Converts the flags of `swarm stack git` to a patch. */
-export function readChanges(options: ChangeOptions): Changes {
+export function parseGitChanges(options: ChangeOptions): Changes {
   const { pollInterval, ref, path, gitSecret, webhook, forgetHostKey } = options;
   return defined({
     pollIntervalMs:
-      pollInterval === undefined ? undefined : pollInterval === false ? null : readEvery(pollInterval),
+      pollInterval === undefined
+        ? undefined
+        : pollInterval === false
+          ? null
+          : parsePollInterval(pollInterval),
     ref,
     paths: path === undefined ? undefined : [...path],
     secret: gitSecret === false ? null : gitSecret,
@@ -203,7 +207,7 @@ export function readChanges(options: ChangeOptions): Changes {
   });
 }
 
-function readEvery(text: string): number {
+function parsePollInterval(text: string): number {
   const parsed = parseDurationMs(text);
   if (!parsed.ok || parsed.value < 60_000) {
     throw new SwarmError(
@@ -216,13 +220,13 @@ function readEvery(text: string): number {
 
 /** Describes the source, progress and last error of a Git sync. */
 export function describeGit(git: StackGitView, nowMs: number): string {
-  const looked =
+  const lastPoll =
     git.lastPollAtMs === undefined ? 'none since the last leader change' : ago(git.lastPollAtMs, nowMs);
   const next =
     git.nextPollAtMs === undefined
       ? ''
       : `, next in ${formatDurationMs(Math.max(1000, git.nextPollAtMs - nowMs))}`;
-  const every =
+  const interval =
     git.pollIntervalMs === undefined ? undefined : `every ${formatDurationMs(git.pollIntervalMs)}`;
   const lines: readonly (readonly [string, string | undefined])[] = [
     ['repository', git.address],
@@ -231,9 +235,10 @@ export function describeGit(git: StackGitView, nowMs: number): string {
     ['commit', `${commitOf(git)}, deployed ${ago(git.deployedAtMs, nowMs)}`],
     [
       'auto-sync',
-      [every, git.webhook && 'on webhook'].filter((way) => way !== undefined).join(' and ') || 'off',
+      [interval, git.webhook && 'on webhook'].filter((trigger) => trigger !== undefined).join(' and ') ||
+        'off',
     ],
-    ['last check', `${looked}${next}`],
+    ['last check', `${lastPoll}${next}`],
     ['webhook', git.webhook?.path],
     ['secret', git.secret],
     ['variables', git.variables.length === 0 ? undefined : git.variables.join(', ')],

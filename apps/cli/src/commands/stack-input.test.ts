@@ -8,7 +8,7 @@ import { readInput } from './stack-input.ts';
 import { printDeferred, renderPlan } from './stack-plan.ts';
 
 let folder = '';
-let said = '';
+let stderr = '';
 const at = (name: string): string => join(folder, name);
 const write = (files: Record<string, string | Uint8Array>): void => {
   for (const [name, content] of Object.entries(files)) {
@@ -19,9 +19,9 @@ const text = (base64: string | undefined): string => Buffer.from(base64 ?? '', '
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'skep-stack-'));
-  said = '';
+  stderr = '';
   vi.spyOn(process.stderr, 'write').mockImplementation((chunk) => {
-    said += String(chunk);
+    stderr += String(chunk);
     return true;
   });
 });
@@ -80,7 +80,7 @@ describe('readInput', () => {
     symlinkSync('..', at('conf.d/more/round'));
     symlinkSync('../data/rows', at('conf.d/outside'));
     symlinkSync('nowhere', at('conf.d/broken'));
-    const { told, files } = readInput('shop', { composeFile: [at('c.yaml')] });
+    const { told: warnings, files } = readInput('shop', { composeFile: [at('c.yaml')] });
     const sent = Object.entries(files).filter(([path]) => !path.endsWith('/'));
     expect(Object.fromEntries(sent.map(([path, data]) => [path, text(data)]))).toEqual({
       'conf.d/a.conf': 'a',
@@ -89,8 +89,8 @@ describe('readInput', () => {
       'site.conf': 'site',
     });
     expect(text(files['conf.d/'])).toContain(`"path":"more/b.sh","size":1,"mode":${String(0o755)}`);
-    printDeferred(told);
-    expect(said).toMatch(/these host paths pin their services .*: \S+ \(web\), /);
+    printDeferred(warnings);
+    expect(stderr).toMatch(/these host paths pin their services .*: \S+ \(web\), /);
   });
 
   test('flags override the environment, which overrides .env', () => {
@@ -109,11 +109,11 @@ describe('readInput', () => {
       'c.yaml': 'include: [more.yaml]\nservices: {web: {image: web, storage_opt: {size: 1G}}}\n',
       'more.yaml': 'services: {db: {image: db, storage_opt: {size: 1G}}}\n',
     });
-    const { told } = readInput('shop', { composeFile: [at('c.yaml')] });
-    printDeferred(told);
-    expect(said.match(/warning: /g)).toHaveLength(1);
-    expect(said).toContain('(also in web)');
-    const ofManager = [...told, { path: 'services.web', message: 'port 80 is free on no node' }];
+    const { told: warnings } = readInput('shop', { composeFile: [at('c.yaml')] });
+    printDeferred(warnings);
+    expect(stderr.match(/warning: /g)).toHaveLength(1);
+    expect(stderr).toContain('(also in web)');
+    const managerWarnings = [...warnings, { path: 'services.web', message: 'port 80 is free on no node' }];
     const plan = renderPlan(
       {
         planId: 'p',
@@ -121,9 +121,9 @@ describe('readInput', () => {
         actions: [],
         blockers: [],
         impact: { tasksStarted: 0, tasksRestarted: 0, tasksStopped: 0 },
-        warnings: ofManager.map((warning) => ({ ...warning, code: 'compose' })),
+        warnings: managerWarnings.map((warning) => ({ ...warning, code: 'compose' })),
       },
-      told,
+      warnings,
     );
     expect(plan).toBe('nothing to change\nwarning: port 80 is free on no node');
   });
@@ -137,7 +137,7 @@ describe('readInput', () => {
     expect(() => readInput('shop', { composeFile })).toThrow(
       `${at('b.yaml')}:5:5: error: services.web.colour: unknown key colour`,
     );
-    expect(said).toContain(`${at('b.yaml')}:4:5: warning: services.web.storage_opt: `);
+    expect(stderr).toContain(`${at('b.yaml')}:4:5: warning: services.web.storage_opt: `);
   });
 
   test('reads a UTF-16 file', () => {
@@ -149,13 +149,13 @@ describe('readInput', () => {
 
 test.each(['', ', env_file: .env'])(
   'a value in .env that an unset variable changes gets one warning (%s)',
-  (more) => {
+  (extra) => {
     write({
-      'c.yaml': `services: {web: {image: web, user: $PASSWORD${more}}}`,
+      'c.yaml': `services: {web: {image: web, user: $PASSWORD${extra}}}`,
       '.env': '\nPASSWORD=Xy7$kq2Lm\n',
     });
     readInput('shop', { composeFile: [at('c.yaml')] });
-    expect(said.match(/single quotes.*\$kq2Lm in PASSWORD \(.*\.env:2\)/g)).toHaveLength(1);
+    expect(stderr.match(/single quotes.*\$kq2Lm in PASSWORD \(.*\.env:2\)/g)).toHaveLength(1);
   },
 );
 

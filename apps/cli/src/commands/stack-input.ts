@@ -19,7 +19,7 @@ import { SwarmError, unwrap } from '@skep/kernel';
 import { note } from '../output.ts';
 import { listMounted } from './mounted-files.ts';
 import { readBytes } from './read-bytes.ts';
-import { printDeferred, type Told } from './stack-plan.ts';
+import { printDeferred, type LocalWarning } from './stack-plan.ts';
 
 export interface FileOptions {
   readonly composeFile?: readonly string[];
@@ -42,7 +42,7 @@ export interface StackInput extends StackText, Pick<StackSpecs, 'builds' | 'buil
   readonly folder: string;
   readonly texts?: readonly NamedText[];
   /** The warnings that the CLI prints itself. The manager returns them too. */
-  readonly told: readonly Told[];
+  readonly told: readonly LocalWarning[];
 }
 
 const STANDARD_INPUT = '-';
@@ -61,19 +61,19 @@ export function readInput(name: string, options: FileOptions): StackInput {
   const tried = new Set<string>();
   for (;;) {
     const result = parseStack({ name, text: source, variables, files, isBuilding });
-    const wanted = result.missing.filter((path) => !tried.has(path));
-    wanted.forEach((path) => {
+    const unread = result.missing.filter((path) => !tried.has(path));
+    unread.forEach((path) => {
       tried.add(path);
-      Object.assign(files, readNamed(folder, path));
+      Object.assign(files, readReferenced(folder, path));
     });
-    if (Object.keys(files).some((path) => wanted.includes(path))) {
+    if (Object.keys(files).some((path) => unread.includes(path))) {
       continue;
     }
     warnAboutEnvFiles(project, Object.keys(files));
-    const told = tell(result.diagnostics, texts, isBuilding);
+    const warnings = reportWarnings(result.diagnostics, texts, isBuilding);
     if (!result.ok) {
-      printDeferred(told);
-      throw refusal(result.diagnostics, texts);
+      printDeferred(warnings);
+      throw validationError(result.diagnostics, texts);
     }
     const { stack } = result;
     const used = Object.entries(variables).filter(([key]) => stack.variables.includes(key));
@@ -83,7 +83,7 @@ export function readInput(name: string, options: FileOptions): StackInput {
     const { builds, builtNames } = stack;
     return {
       ...{ source, variables: Object.fromEntries(used), files: Object.fromEntries(sent) },
-      ...{ told, texts, folder, builds, builtNames },
+      ...{ told: warnings, texts, folder, builds, builtNames },
     };
   }
 }
@@ -92,7 +92,7 @@ export function readInput(name: string, options: FileOptions): StackInput {
 function readProject(name: string, options: FileOptions): Project {
   const { composeFile, envFile } = options;
   const inherited = Object.entries(process.env).map(([key, value = '']) => [key, value] as const);
-  const env = { HOME: homedir(), ...Object.fromEntries(inherited), ...flaggedVariables(options) };
+  const env = { HOME: homedir(), ...Object.fromEntries(inherited), ...variablesFromFlags(options) };
   const project = findProject({ name, cwd: process.cwd(), env, composeFile, envFile, isFile, readText });
   if (composeFile === undefined && (project.files.length > 1 || project.folder !== process.cwd())) {
     note(`using ${project.files.join(', ')}`);
@@ -122,7 +122,7 @@ function warnAboutEnvFiles({ envFiles, folder }: Project, referenced: readonly s
 }
 
 /** Whether a diagnostic is the warning that managers do not build images. */
-const isOfBuild = ({ code }: Diagnostic): boolean => code === 'not_built';
+const isNotBuiltWarning = ({ code }: Diagnostic): boolean => code === 'not_built';
 
 /**
  * Prints the dangerous warnings and defers the others. Returns them in the managers' wording, where the message
@@ -130,23 +130,27 @@ const isOfBuild = ({ code }: Diagnostic): boolean => code === 'not_built';
  * The `not_built` warning is never printed here: it does not apply when the CLI builds, and otherwise the managers know
  * whether the image exists.
  */
-function tell(diagnostics: readonly Diagnostic[], texts: readonly NamedText[], isBuilding: boolean): Told[] {
+function reportWarnings(
+  diagnostics: readonly Diagnostic[],
+  texts: readonly NamedText[],
+  isBuilding: boolean,
+): LocalWarning[] {
   const warnings = diagnostics.filter(
-    (diagnostic) => diagnostic.severity === 'warning' && (isBuilding || !isOfBuild(diagnostic)),
+    (diagnostic) => diagnostic.severity === 'warning' && (isBuilding || !isNotBuiltWarning(diagnostic)),
   );
   return warnings.map((diagnostic) => {
     const text = formatDiagnostic(diagnostic, texts);
-    const isDeferred = diagnostic.isDangerous !== true && !isOfBuild(diagnostic);
+    const isDeferred = diagnostic.isDangerous !== true && !isNotBuiltWarning(diagnostic);
     if (diagnostic.isDangerous === true) {
       note(text);
     }
     const { path, message, file, line, column } = diagnostic;
-    const place = file === undefined ? '' : `${file}:${String(line)}:${String(column)}: `;
-    return { path, message: `${place}${message}`, ...(isDeferred ? { deferred: text } : {}) };
+    const location = file === undefined ? '' : `${file}:${String(line)}:${String(column)}: `;
+    return { path, message: `${location}${message}`, ...(isDeferred ? { deferred: text } : {}) };
   });
 }
 
-function refusal(diagnostics: readonly Diagnostic[], texts: readonly NamedText[]): SwarmError {
+function validationError(diagnostics: readonly Diagnostic[], texts: readonly NamedText[]): SwarmError {
   const errors = diagnostics.filter(({ severity }) => severity === 'error');
   const lines = errors.map((diagnostic) => formatDiagnostic(diagnostic, texts));
   return new SwarmError('invalid_argument', lines.join('\n'));
@@ -154,21 +158,21 @@ function refusal(diagnostics: readonly Diagnostic[], texts: readonly NamedText[]
 
 function formatDiagnostic(diagnostic: Diagnostic, texts: readonly NamedText[]): string {
   const { severity, path, message, column } = diagnostic;
-  const { file, line } = placeOf(diagnostic, texts);
+  const { file, line } = locate(diagnostic, texts);
   const key = `${path.split('.').at(-1) ?? ''}: `;
   return `${file}:${String(line)}:${String(column)}: ${severity}: ${path === '' ? '' : `${path}: `}${message.startsWith(key) ? message.slice(key.length) : message}`;
 }
 
 /** A diagnostic in an included file already has its file name. */
-function placeOf(
+function locate(
   { file, line }: Diagnostic,
   texts: readonly NamedText[],
 ): { readonly file: string; readonly line: number } {
   if (file !== undefined) {
     return { file, line };
   }
-  const place = placeInTexts(texts, line);
-  return { file: place.name === STANDARD_INPUT ? 'standard input' : place.name, line: place.line };
+  const location = placeInTexts(texts, line);
+  return { file: location.name === STANDARD_INPUT ? 'standard input' : location.name, line: location.line };
 }
 
 /** Reads a text file and detects its encoding. @throws SwarmError that names the file. */
@@ -177,13 +181,13 @@ export function readText(file: string): string {
 }
 
 /** Returns the variables that `--env` and `--profile` set. */
-export function flaggedVariables({ env = [], profile }: FileOptions): Record<string, string> {
-  const given = env.map((item) => {
+export function variablesFromFlags({ env = [], profile }: FileOptions): Record<string, string> {
+  const entries = env.map((item) => {
     const [key = '', ...value] = item.split('=');
     return [key, value.join('=')] as const;
   });
   return {
-    ...Object.fromEntries(given),
+    ...Object.fromEntries(entries),
     ...(profile === undefined ? {} : { COMPOSE_PROFILES: profile.join() }),
   };
 }
@@ -192,10 +196,10 @@ export function flaggedVariables({ env = [], profile }: FileOptions): Record<str
  * Reads a referenced file, or lists a mounted path if it ends in `/`. Skips an unreadable file, which validation
  * reports at the referencing line.
  */
-function readNamed(folder: string, path: string): Record<string, Uint8Array> {
-  const place = resolve(folder, path.replace(/^~(?=\/)/, homedir()));
+function readReferenced(folder: string, path: string): Record<string, Uint8Array> {
+  const location = resolve(folder, path.replace(/^~(?=\/)/, homedir()));
   try {
-    const bytes = path.endsWith('/') ? listMounted(place) : readFileSync(place);
+    const bytes = path.endsWith('/') ? listMounted(location) : readFileSync(location);
     return bytes === undefined ? {} : { [path]: bytes };
   } catch {
     return {};

@@ -5,13 +5,13 @@ import { note } from '../output.ts';
 import { isLegacyBuildWarning } from './legacy-warnings.ts';
 
 /** A Compose warning that the CLI reports itself, with its file and line. */
-export interface Told extends Pick<FieldProblem, 'path' | 'message'> {
+export interface LocalWarning extends Pick<FieldProblem, 'path' | 'message'> {
   /** The line to print after the plan, whose warnings about data are more important. */
   readonly deferred?: string;
 }
 
-export function printDeferred(told: readonly Told[]): void {
-  for (const line of told.flatMap(({ deferred }) => deferred ?? [])) {
+export function printDeferred(warnings: readonly LocalWarning[]): void {
+  for (const line of warnings.flatMap(({ deferred }) => deferred ?? [])) {
     note(line);
   }
 }
@@ -22,16 +22,20 @@ const SIGNS = { create: '+', update: '~', replace: '±', remove: '−', keep: '=
  * Renders a plan: one line per object with its changed fields, then the drift that is kept. Omits the managers'
  * warnings that duplicate `localWarnings`.
  */
-export function renderPlan(plan: Plan, told: readonly Told[] = [], texts: readonly NamedText[] = []): string {
-  const isTold = ({ path, message }: Told): boolean =>
-    told.some((remark) => remark.path === path && remark.message === message) ||
+export function renderPlan(
+  plan: Plan,
+  localWarnings: readonly LocalWarning[] = [],
+  texts: readonly NamedText[] = [],
+): string {
+  const isReported = ({ path, message }: LocalWarning): boolean =>
+    localWarnings.some((warning) => warning.path === path && warning.message === message) ||
     // The manager lists only the images that are not built yet, so its message can differ.
-    (isLegacyBuildWarning({ path, message }) && told.some(isLegacyBuildWarning));
+    (isLegacyBuildWarning({ path, message }) && localWarnings.some(isLegacyBuildWarning));
   const located = ({ line, message }: FieldProblem): string => {
-    const place = line === undefined || texts.length === 0 ? undefined : placeInTexts(texts, line);
-    return place === undefined ? message : `${message} (${place.name}:${String(place.line)})`;
+    const location = line === undefined || texts.length === 0 ? undefined : placeInTexts(texts, line);
+    return location === undefined ? message : `${message} (${location.name}:${String(location.line)})`;
   };
-  const warnings = plan.warnings.filter((warning) => !isTold(warning)).map(({ message }) => message);
+  const warnings = plan.warnings.filter((warning) => !isReported(warning)).map(({ message }) => message);
   const unchanged = plan.blockers.length === 0 ? ['nothing to change'] : [];
   const changed = plan.actions.filter(({ op }) => op !== 'keep').flatMap(renderAction);
   const { tasksStarted, tasksRestarted, tasksStopped } = plan.impact;
@@ -49,17 +53,18 @@ export function renderPlan(plan: Plan, told: readonly Told[] = [], texts: readon
 }
 
 function renderAction({ op, kind, name, changes }: PlanAction): string[] {
-  const told = op === 'update' ? changes : [];
+  const shown = op === 'update' ? changes : [];
   return [
     `${SIGNS[op]} ${op} ${kind} ${name}`,
-    ...told.map(({ path, before, after }) => `    ${path}: ${short(before)} → ${short(after)}`),
+    ...shown.map(({ path, before, after }) => `    ${path}: ${formatValue(before)} → ${formatValue(after)}`),
   ];
 }
 
 function renderDrift(actions: readonly PlanAction[]): string[] {
   const lines = actions.flatMap(({ name, drift = [] }) =>
     drift.map(
-      ({ path, before, after }) => `    ${name} ${path}: ${short(before)} (Compose file: ${short(after)})`,
+      ({ path, before, after }) =>
+        `    ${name} ${path}: ${formatValue(before)} (Compose file: ${formatValue(after)})`,
     ),
   );
   return lines.length === 0
@@ -67,7 +72,7 @@ function renderDrift(actions: readonly PlanAction[]): string[] {
     : ['drift since the last deploy is kept (use --reset to revert it):', ...lines];
 }
 
-function short(value: unknown): string {
+function formatValue(value: unknown): string {
   const text = value === undefined ? '(none)' : JSON.stringify(value);
   return text.length > 60 ? `${text.slice(0, 59)}…` : text;
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { TEMPLATES } from '@skep/templates';
 
-import { answersOf, findTemplate } from './stack-template.ts';
+import { mergeParameters, findTemplate } from './stack-template.ts';
 
 test('suggests a similar name for an unknown template', () => {
   expect(findTemplate('gitea').title).toBe('Gitea');
@@ -12,10 +12,10 @@ test('suggests a similar name for an unknown template', () => {
 
 test('an existing stack keeps its secrets and parameters unless flags override them', () => {
   const template = TEMPLATES.find(({ name }) => name === 'wordpress') ?? findTemplate('wordpress');
-  const answers = answersOf(template, {
+  const values = mergeParameters(template, {
     made: { PORT: '8081', NODE: 'a', DB_PASSWORD: 'new' },
     former: { PORT: '80', NODE: 'b', DB_PASSWORD: '<unchanged>', OTHER: 'x' },
     given: { PORT: '81' },
   });
-  expect(answers).toEqual({ PORT: '81', NODE: 'b', DB_PASSWORD: '<unchanged>' });
+  expect(values).toEqual({ PORT: '81', NODE: 'b', DB_PASSWORD: '<unchanged>' });
 });

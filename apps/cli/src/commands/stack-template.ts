@@ -16,7 +16,7 @@ import {
 import type { Connection } from '../connection/connection.ts';
 import { note, printRaw, printList, type ListOptions } from '../output.ts';
 import { addListOptions } from '../run.ts';
-import { flaggedVariables, type FileOptions } from './stack-input.ts';
+import { variablesFromFlags, type FileOptions } from './stack-input.ts';
 
 export interface TemplateOptions {
   readonly template?: string;
@@ -48,24 +48,24 @@ export function registerTemplate(program: Command): void {
     .command('show <template>')
     .description('print the Compose file and the parameters of a template')
     .action((name: string) => {
-      printRaw(withQuestions(findTemplate(name)));
+      printRaw(sourceWithParameters(findTemplate(name)));
     });
 }
 
 export function findTemplate(name: string): Template {
   const found = TEMPLATES.find((template) => template.name === name);
   if (found === undefined) {
-    const near = closest(
+    const similar = closest(
       name,
       TEMPLATES.map((template) => template.name),
     );
-    const remedy = near.length === 0 ? 'see "swarm template ls"' : `did you mean ${near.join(' or ')}?`;
+    const remedy = similar.length === 0 ? 'see "swarm template ls"' : `did you mean ${similar.join(' or ')}?`;
     throw new SwarmError('not_found', `template "${name}" not found; ${remedy}`);
   }
   return found;
 }
 
-function withQuestions({ about, questions, source }: Template): string {
+function sourceWithParameters({ about, questions, source }: Template): string {
   const lines = questions.map(({ name, ask, kind, fallback, example }) => {
     const value = fallback ?? (kind === 'secret' || kind === 'password' ? 'generated' : (example ?? ''));
     return `#   ${name}: ${ask.en}${value === '' ? '' : ` (${value})`}`;
@@ -98,30 +98,38 @@ export async function readTemplate(
   }
   const template = findTemplate(options.template);
   const [nodes, stacks] = [await client.call('listNodes', {}), await client.call('listStacks', {})];
-  const isThere = stacks.items.some(({ name }) => name === stack);
-  const former = isThere
+  const exists = stacks.items.some(({ name }) => name === stack);
+  const current = exists
     ? ((await client.call('getStackSource', { params: { stack } })).variables ?? {})
     : {};
-  const made = defaultValues(template, { node: defaultDataNode(nodes.items), randomBytes });
-  const known = answersOf(template, { made, former, given: flaggedVariables(options) });
-  const variables = { ...known, ...(await askFor(missingParameters(template, known))) };
-  const told = template.questions
-    .filter(({ name, kind }) => kind === 'password' && variables[name] === made[name])
+  const defaults = defaultValues(template, { node: defaultDataNode(nodes.items), randomBytes });
+  const values = mergeParameters(template, {
+    made: defaults,
+    former: current,
+    given: variablesFromFlags(options),
+  });
+  const variables = { ...values, ...(await promptParameters(missingParameters(template, values))) };
+  const generatedPasswords = template.questions
+    .filter(({ name, kind }) => kind === 'password' && variables[name] === defaults[name])
     .map(({ name, ask }) => `${ask.en}: ${variables[name] ?? ''}`);
-  return { source: template.source, variables, told };
+  return { source: template.source, variables, told: generatedPasswords };
 }
 
 /** Merges parameter values. Flags override the stack's current values, which override the defaults. */
-export function answersOf(
+export function mergeParameters(
   { questions }: Template,
-  { made, former, given }: { readonly made: Values; readonly former: Values; readonly given: Values },
+  {
+    made: defaults,
+    former: current,
+    given: flags,
+  }: { readonly made: Values; readonly former: Values; readonly given: Values },
 ): Record<string, string> {
   const names = new Set(questions.map(({ name }) => name));
-  const kept = Object.entries(former).filter(([name]) => names.has(name));
-  return { ...made, ...Object.fromEntries(kept), ...given };
+  const retained = Object.entries(current).filter(([name]) => names.has(name));
+  return { ...defaults, ...Object.fromEntries(retained), ...flags };
 }
 
-async function askFor(questions: readonly TemplateParameter[]): Promise<Values> {
+async function promptParameters(questions: readonly TemplateParameter[]): Promise<Values> {
   if (questions.length > 0 && !process.stdin.isTTY) {
     const lines = questions.map(({ name, ask, example }) => `-e ${name}=${example ?? '...'}: ${ask.en}`);
     throw new SwarmError(
@@ -129,24 +137,24 @@ async function askFor(questions: readonly TemplateParameter[]): Promise<Values> 
       `required template parameters are missing:\n${lines.join('\n')}`,
     );
   }
-  const answers: [string, string][] = [];
+  const entries: [string, string][] = [];
   for (const { name, ask, example } of questions) {
-    const answer = await askText({
+    const response = await askText({
       message: ask.en,
       ...(example === undefined ? {} : { placeholder: example }),
       validate: (value) => ((value ?? '').trim() === '' ? 'a value is required' : undefined),
     });
-    if (isCancel(answer)) {
+    if (isCancel(response)) {
       throw new SwarmError('cancelled', 'nothing was deployed');
     }
-    answers.push([name, answer.trim()]);
+    entries.push([name, response.trim()]);
   }
-  return Object.fromEntries(answers);
+  return Object.fromEntries(entries);
 }
 
 /** Prints generated passwords once, because a secret cannot be read back. */
-export function tellMade({ told }: TemplateInput): void {
-  told.forEach((line) => {
+export function printGeneratedPasswords({ told: generatedPasswords }: TemplateInput): void {
+  generatedPasswords.forEach((line) => {
     note(line);
   });
 }

@@ -8,20 +8,25 @@ import { action, addListOptions, collect } from '../run.ts';
 import { tasksOfRemoved, untilEnded } from '../wait/ended.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../wait/flags.ts';
 import { registerLogs } from './logs.ts';
-import { loopingServices, printServices } from './service/service.ts';
+import { serviceNotes, printServices } from './service/service.ts';
 import {
   deployFromGit,
-  readFollowing,
-  readGitPlace,
+  parseSyncOptions,
+  parseGitSource,
   registerGit,
-  withFollowOptions,
-  withGitOptions,
+  addSyncOptions,
+  addGitOptions,
   type GitOptions,
 } from './stack-git.ts';
 import { printPlannedBuilds, withBuiltImages, withExistingImages } from './stack-builds.ts';
 import { readInput, type FileOptions, type StackInput } from './stack-input.ts';
 import { printDeferred, renderPlan } from './stack-plan.ts';
-import { readTemplate, tellMade, type TemplateInput, type TemplateOptions } from './stack-template.ts';
+import {
+  readTemplate,
+  printGeneratedPasswords,
+  type TemplateInput,
+  type TemplateOptions,
+} from './stack-template.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from './task.ts';
 import { noteRemainingVolumes } from './volume/placements.ts';
 
@@ -41,7 +46,7 @@ export function registerStack(program: Command): void {
   const stack = program.command('stack').description('manage stacks');
   registerDeployAndPlan(stack);
   registerRollback(stack);
-  registerShowing(stack);
+  registerLists(stack);
   registerRevisions(stack);
   registerGit(stack);
   registerLogs(stack, 'stack');
@@ -70,9 +75,9 @@ export function registerStack(program: Command): void {
   );
 }
 
-const RESET = 'revert drift: undo changes made outside the Compose file since the last deploy';
+const RESET_HELP = 'revert drift: undo changes made outside the Compose file since the last deploy';
 
-function withFileOptions(command: Command): Command {
+function addFileOptions(command: Command): Command {
   return command
     .option(
       '-c, --compose-file <path>',
@@ -94,13 +99,13 @@ function withFileOptions(command: Command): Command {
     .option('--build', 'build the images of services that have a build section, on this host (default)')
     .option('--no-build', 'use existing images instead of building')
     .option('--no-prune', 'keep services that are no longer in the Compose file')
-    .option('--reset', RESET);
+    .option('--reset', RESET_HELP);
 }
 
 /**
  * The options that a plan and its deploy share. Defaults are omitted, because older managers do not know these fields.
  */
-function howOf({ prune, reset }: PlanOptions): { prune?: false; reset?: true } {
+function planOptions({ prune, reset }: PlanOptions): { prune?: false; reset?: true } {
   return { ...(prune === false ? { prune } : {}), ...(reset === true ? { reset } : {}) };
 }
 
@@ -116,8 +121,8 @@ function inputOf(name: string, options: PlanOptions, template: TemplateInput | u
 
 function registerDeployAndPlan(stack: Command): void {
   for (const verb of ['plan', 'diff']) {
-    withGitOptions(
-      withFileOptions(
+    addGitOptions(
+      addFileOptions(
         stack
           .command(`${verb} <stack>`)
           .description(
@@ -131,23 +136,23 @@ function registerDeployAndPlan(stack: Command): void {
         const [name = ''] = args;
         const params = { stack: name };
         const template = await readTemplate(connection, name, options);
-        const place = readGitPlace(options);
-        if (place !== undefined) {
-          const body = { ...place, ...howOf(options) };
-          tellPlan(await connection.client.call('planStackGit', { params, body }));
+        const gitSource = parseGitSource(options);
+        if (gitSource !== undefined) {
+          const body = { ...gitSource, ...planOptions(options) };
+          printPlan(await connection.client.call('planStackGit', { params, body }));
           return;
         }
         const input = inputOf(name, options, template);
         printPlannedBuilds(input);
         const text = await withExistingImages({ connection, stack: name, input });
-        const body = { ...text, ...howOf(options) };
-        tellPlan(await connection.client.call('planStack', { params, body }), input);
+        const body = { ...text, ...planOptions(options) };
+        printPlan(await connection.client.call('planStack', { params, body }), input);
       }),
     );
   }
-  const deploy = withFollowOptions(
-    withGitOptions(
-      withFileOptions(
+  const deploy = addSyncOptions(
+    addGitOptions(
+      addFileOptions(
         stack
           .command('deploy <stack>')
           .description('create or update a stack from Compose files, a Git repository or a template'),
@@ -158,26 +163,30 @@ function registerDeployAndPlan(stack: Command): void {
     action<DeployOptions>(async ({ connection, options, args }) => {
       const [name = ''] = args;
       const template = await readTemplate(connection, name, options);
-      const place = readGitPlace(options);
-      if (place === undefined) {
+      const gitSource = parseGitSource(options);
+      if (gitSource === undefined) {
         const input = inputOf(name, options, template);
         const deploy = { connection, stack: name, input };
-        const text = await withBuiltImages(deploy, howOf(options), options.quiet === true);
+        const text = await withBuiltImages(deploy, planOptions(options), options.quiet === true);
         const { plan } = await connection.client.call('deployStack', {
           params: { stack: name },
           body: {
             ...text,
-            ...howOf(options),
+            ...planOptions(options),
             ...(options.message === undefined ? {} : { message: options.message }),
           },
         });
         print(renderPlan(plan, input.told));
         printDeferred(input.told);
         if (template !== undefined) {
-          tellMade(template);
+          printGeneratedPasswords(template);
         }
       } else {
-        await deployFromGit(connection, name, { ...place, ...howOf(options), ...readFollowing(options) });
+        await deployFromGit(connection, name, {
+          ...gitSource,
+          ...planOptions(options),
+          ...parseSyncOptions(options),
+        });
       }
       const { items } = await connection.client.call('listServices', { query: { stack: name } });
       await afterChange(connection, items, options);
@@ -202,7 +211,7 @@ function registerRollback(stack: Command): void {
     )
     .option('--dry-run', 'show the plan without applying it')
     .option('-m, --message <text>', 'deploy message for the stack history')
-    .option('--reset', RESET);
+    .option('--reset', RESET_HELP);
   addWaitFlags(rollback, 'for the services to converge').action(
     action<RollbackOptions>(async ({ connection, options, args }) => {
       const [name = ''] = args;
@@ -212,9 +221,9 @@ function registerRollback(stack: Command): void {
         options.revision === undefined
           ? revisionBefore(await client.call('getStack', { params }))
           : parseRevision(options.revision);
-      const body = { revision, ...howOf(options) };
+      const body = { revision, ...planOptions(options) };
       if (options.dryRun === true) {
-        tellPlan(await client.call('planStack', { params, body }));
+        printPlan(await client.call('planStack', { params, body }));
         return;
       }
       const { message } = options;
@@ -242,13 +251,13 @@ function parseRevision(text: string): number {
   return revision;
 }
 
-function tellPlan(plan: Plan, { told = [], texts }: Partial<StackInput> = {}): void {
-  print(renderPlan(plan, told, texts));
-  printDeferred(told);
+function printPlan(plan: Plan, { told: warnings = [], texts }: Partial<StackInput> = {}): void {
+  print(renderPlan(plan, warnings, texts));
+  printDeferred(warnings);
   process.exitCode = plan.blockers.length === 0 ? 0 : 2;
 }
 
-function registerShowing(stack: Command): void {
+function registerLists(stack: Command): void {
   addListOptions(stack.command('ls').description('list stacks'), 'names').action(
     action<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listStacks', {});
@@ -274,7 +283,7 @@ function registerShowing(stack: Command): void {
   addListOptions(stack.command('services <stack>').description('list the services of a stack')).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const { items } = await connection.client.call('listServices', { query: { stack: args[0] ?? '' } });
-      printServices(items, await loopingServices(connection, items), options);
+      printServices(items, await serviceNotes(connection, items), options);
     }),
   );
   addTaskListOptions(stack.command('ps <stack>').description('list the tasks of a stack')).action(

@@ -43,8 +43,8 @@ export function registerSystem(program: Command): void {
     .action(action(({ connection }) => runDoctor(connection)));
 }
 
-function addFormatFlag(command: Command, forms: string): Command {
-  return command.option('--format <format>', `output format: ${forms}`, 'table');
+function addFormatFlag(command: Command, formats: string): Command {
+  return command.option('--format <format>', `output format: ${formats}`, 'table');
 }
 
 async function printVersions(connection: Connection, { format = 'table' }: ListOptions): Promise<void> {

@@ -48,18 +48,18 @@ export async function printTasks(
     allPages((paging) => connection.client.call('listNodes', { query: paging })),
   ]);
   const byId = new Map(nodes.map((node) => [node.id, node]));
-  const named = (id: string): Node | undefined => byId.get(id);
+  const nodeById = (id: string): Node | undefined => byId.get(id);
   const nodeOf = ({ nodeId = '' }: Task): string =>
-    named(nodeId)?.description?.hostname ?? named(nodeId)?.id ?? '';
-  const isAmong = (
-    wanted: readonly string[] | undefined,
-    ...facts: readonly (string | undefined)[]
-  ): boolean => wanted === undefined || wanted.some((text) => facts.includes(text));
+    nodeById(nodeId)?.description?.hostname ?? nodeById(nodeId)?.id ?? '';
+  const matches = (
+    filter: readonly string[] | undefined,
+    ...values: readonly (string | undefined)[]
+  ): boolean => filter === undefined || filter.some((text) => values.includes(text));
   const tasks = items
     .filter(
       (task) =>
-        isAmong(onNodes, nodeOf(task), task.nodeId) &&
-        isAmong(ofServices, task.serviceName, task.serviceId) &&
+        matches(onNodes, nodeOf(task), task.nodeId) &&
+        matches(ofServices, task.serviceName, task.serviceId) &&
         (states === undefined || states.some((state) => isInState(task, state))),
     )
     .sort(bySlot);
@@ -69,7 +69,7 @@ export async function printTasks(
   const isRaw = !isTruncated || (options.format ?? 'table') !== 'table';
   const reader = terminalReader(nowMs);
   const errorOf = (task: Task): string =>
-    (isRaw ? undefined : troubleOf(task, { nodeOf: named, nowMs, reader })) ?? task.status.err ?? '';
+    (isRaw ? undefined : describeProblem(task, { nodeOf: nodeById, nowMs, reader })) ?? task.status.err ?? '';
   printList<Task>(
     {
       items: tasks,
@@ -79,8 +79,8 @@ export async function printTasks(
         taskName(task, nodeOf(task)),
         isRaw ? task.spec.container.image : imageTitle(task.spec.container.image),
         nodeOf(task),
-        capital(task.desiredState),
-        `${capital(task.status.state)} ${ago(task.status.atMs, nowMs)}`,
+        capitalize(task.desiredState),
+        `${capitalize(task.status.state)} ${ago(task.status.atMs, nowMs)}`,
         errorOf(task),
       ],
       id: ({ id }) => (isTruncated ? shortId(id) : id),
@@ -88,17 +88,21 @@ export async function printTasks(
     options,
   );
   if (options.quiet !== true && (options.format ?? 'table') === 'table') {
-    await showLoops(connection, loops.slice(0, SHOWN_LOOPS_MAX), { reader, nodeOf: named });
+    await printCrashLoops(connection, loops.slice(0, SHOWN_LOOPS_MAX), { reader, nodeOf: nodeById });
   }
 }
 
 /** Prints the restart count, start time and last log lines of each crash loop. */
-async function showLoops(connection: Connection, loops: readonly Trouble[], telling: Telling): Promise<void> {
+async function printCrashLoops(
+  connection: Connection,
+  loops: readonly Trouble[],
+  context: Telling,
+): Promise<void> {
   for (const loop of loops) {
     const lines = await lastLines(connection, loop.task);
-    print(`\n${tell(loop, telling)}`);
+    print(`\n${tell(loop, context)}`);
     if (lines.length > 0) {
-      print(`  ${telling.reader.texts.labels.lines}`);
+      print(`  ${context.reader.texts.labels.lines}`);
       lines.forEach((line) => print(`    ${line}`));
     }
   }
@@ -108,14 +112,17 @@ function taskName(task: Task, node: string): string {
   return task.slot > 0 ? nameOf(task) : `${task.serviceName}.${node === '' ? (task.nodeId ?? '') : node}`;
 }
 
-interface Beside {
+interface ProblemContext {
   readonly nodeOf: NodeLookup;
   readonly nowMs: number;
   readonly reader: Reader;
 }
 
 /** Returns the headline of a task's problem. Crash loops are reported separately, below the table. */
-function troubleOf({ loop: _loop, ...task }: Task, { nodeOf, nowMs, reader }: Beside): string | undefined {
+function describeProblem(
+  { loop: _loop, ...task }: Task,
+  { nodeOf, nowMs, reader }: ProblemContext,
+): string | undefined {
   const finding = taskProblem(taskFacts(task), nodeOf, nowMs);
   return finding === undefined ? undefined : explainFinding(finding, reader).headline;
 }
@@ -134,7 +141,7 @@ function bySlot(a: Task, b: Task): number {
       : a.slot - b.slot || b.createdAtMs - a.createdAtMs;
 }
 
-function capital(text: string): string {
+function capitalize(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1);
 }
 

@@ -2,7 +2,7 @@ import type { NodeUsage, QueryOf, ServiceUsage, TaskUsage } from '@skep/contract
 import { SwarmError, formatBytes } from '@skep/kernel';
 
 type Value = string | number | undefined;
-type ContainerFigure = NonNullable<NonNullable<QueryOf<'listTaskUsage'>>['sort']>;
+type ContainerMetric = NonNullable<NonNullable<QueryOf<'listTaskUsage'>>['sort']>;
 
 /** A table column. An unknown value is shown as a dash and sorts last. */
 export interface Column<T> {
@@ -10,7 +10,7 @@ export interface Column<T> {
   readonly value: (item: T) => Value;
   readonly cell?: (item: T) => string | undefined;
   /** The metric by which the managers sort tasks, since the list can be very long. */
-  readonly figure?: ContainerFigure;
+  readonly figure?: ContainerMetric;
 }
 
 const UNKNOWN = '-';
@@ -26,7 +26,7 @@ export function cellOf<T>({ value, cell }: Column<T>, item: T): string {
 }
 
 /** Finds a column by its `--sort` name. @throws SwarmError `invalid_argument` that lists the columns. */
-export function columnOf<T>(columns: readonly Column<T>[], name: string): Column<T> {
+export function findColumn<T>(columns: readonly Column<T>[], name: string): Column<T> {
   const column = columns.find(({ title }) => columnName(title) === name.toLowerCase());
   if (column === undefined) {
     const names = columns.map(({ title }) => columnName(title)).join(', ');
@@ -37,7 +37,7 @@ export function columnOf<T>(columns: readonly Column<T>[], name: string): Column
 
 /** Sorts numbers in descending order and text in ascending order. */
 export function sortByColumn<T>(items: readonly T[], columns: readonly Column<T>[], name: string): T[] {
-  const { value } = columnOf(columns, name);
+  const { value } = findColumn(columns, name);
   return [...items].sort((a, b) => compare(value(a), value(b)));
 }
 
@@ -55,7 +55,7 @@ function rate<T>(title: string, value: (item: T) => number | undefined): Column<
 }
 
 /** Formats `1.5 GiB / 4 GiB`, or only the usage if there is no capacity. */
-function share(used = 0, size: number | undefined): string {
+function formatUsage(used = 0, size: number | undefined): string {
   return size === undefined ? formatBytes(used) : `${formatBytes(used)} / ${formatBytes(size)}`;
 }
 
@@ -67,7 +67,7 @@ export function reservedPercent({ memoryReservedBytes, memoryTotalBytes }: NodeU
   return memoryTotalBytes === 0 ? 0 : Math.round((memoryReservedBytes / memoryTotalBytes) * 100);
 }
 
-function busyShare({ usage }: NodeUsage): number | undefined {
+function cpuFraction({ usage }: NodeUsage): number | undefined {
   return usage?.cpusUsed === undefined || usage.cpus === undefined ? undefined : usage.cpusUsed / usage.cpus;
 }
 
@@ -75,17 +75,17 @@ export const NODE_COLUMNS: readonly Column<NodeUsage>[] = [
   { title: 'NODE', value: ({ name }) => name },
   { title: 'STATE', value: ({ state }) => state },
   { title: 'TASKS', value: ({ tasks }) => tasks },
-  { title: 'CPU', value: busyShare, cell: (node) => percent(busyShare(node) ?? 0) },
+  { title: 'CPU', value: cpuFraction, cell: (node) => percent(cpuFraction(node) ?? 0) },
   { title: 'LOAD', value: ({ usage }) => usage?.load1, cell: ({ usage }) => usage?.load1?.toFixed(2) },
   {
     title: 'MEMORY',
     value: ({ usage }) => usage?.memoryUsedBytes,
-    cell: ({ usage }) => share(usage?.memoryUsedBytes, usage?.memoryBytes),
+    cell: ({ usage }) => formatUsage(usage?.memoryUsedBytes, usage?.memoryBytes),
   },
   {
     title: 'DISK',
     value: ({ usage }) => usage?.diskUsedBytes,
-    cell: ({ usage }) => share(usage?.diskUsedBytes, usage?.diskBytes),
+    cell: ({ usage }) => formatUsage(usage?.diskUsedBytes, usage?.diskBytes),
   },
   rate('RECEIVED', ({ usage }) => usage?.receivedBytesPerSecond),
   rate('SENT', ({ usage }) => usage?.sentBytesPerSecond),
@@ -97,28 +97,28 @@ export const NODE_COLUMNS: readonly Column<NodeUsage>[] = [
 ];
 
 /** The part that service and task rows share. */
-interface Used {
+interface WithUsage {
   readonly usage?: ServiceUsage['usage'];
 }
 
 /** As in `docker stats`, 100 % is one CPU. */
-const CPU: Column<Used> = {
+const CPU: Column<WithUsage> = {
   title: 'CPU',
   figure: 'cpusUsed',
   value: ({ usage }) => usage?.cpusUsed,
   cell: ({ usage }) => percent(usage?.cpusUsed ?? 0),
 };
 
-const FLOWS: readonly Column<Used>[] = [
-  flow('RECEIVED', 'receivedBytesPerSecond'),
-  flow('SENT', 'sentBytesPerSecond'),
-  flow('READ', 'readBytesPerSecond'),
-  flow('WRITTEN', 'writtenBytesPerSecond'),
+const COUNTER_COLUMNS: readonly Column<WithUsage>[] = [
+  rateColumn('RECEIVED', 'receivedBytesPerSecond'),
+  rateColumn('SENT', 'sentBytesPerSecond'),
+  rateColumn('READ', 'readBytesPerSecond'),
+  rateColumn('WRITTEN', 'writtenBytesPerSecond'),
   { title: 'PIDS', figure: 'pids', value: ({ usage }) => usage?.pids },
 ];
 
-function flow(title: string, figure: ContainerFigure): Column<Used> {
-  return { ...rate(title, ({ usage }: Used) => usage?.[figure]), figure };
+function rateColumn(title: string, metric: ContainerMetric): Column<WithUsage> {
+  return { ...rate(title, ({ usage }: WithUsage) => usage?.[metric]), figure: metric };
 }
 
 export const SERVICE_COLUMNS: readonly Column<ServiceUsage>[] = [
@@ -130,7 +130,7 @@ export const SERVICE_COLUMNS: readonly Column<ServiceUsage>[] = [
     value: ({ usage }) => usage?.memoryUsedBytes,
     cell: ({ usage }) => formatBytes(usage?.memoryUsedBytes ?? 0),
   },
-  ...FLOWS,
+  ...COUNTER_COLUMNS,
 ];
 
 export const TASK_COLUMNS: readonly Column<TaskUsage>[] = [
@@ -141,7 +141,7 @@ export const TASK_COLUMNS: readonly Column<TaskUsage>[] = [
     title: 'MEMORY',
     figure: 'memoryUsedBytes',
     value: ({ usage }) => usage?.memoryUsedBytes,
-    cell: ({ usage, memoryLimitBytes }) => share(usage?.memoryUsedBytes, memoryLimitBytes),
+    cell: ({ usage, memoryLimitBytes }) => formatUsage(usage?.memoryUsedBytes, memoryLimitBytes),
   },
-  ...FLOWS,
+  ...COUNTER_COLUMNS,
 ];

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { createClient, type Client, type UsageHistoryView } from '@skep/contract';
 
-import { rangeOf, showHistory, sparkline } from './top-history.ts';
+import { parseRange, showHistory, sparkline } from './top-history.ts';
 
 const MIB = 2 ** 20;
 const line = (values: (number | null)[]): { avg: (number | null)[]; max: (number | null)[] } => ({
@@ -13,7 +13,7 @@ const line = (values: (number | null)[]): { avg: (number | null)[]; max: (number
 function history(
   name: string,
   cpus: (number | null)[],
-  more: Partial<UsageHistoryView> = {},
+  overrides: Partial<UsageHistoryView> = {},
 ): UsageHistoryView {
   return {
     target: { kind: 'service', id: `id-${name}`, name },
@@ -23,15 +23,15 @@ function history(
     reserved: {},
     limit: {},
     annotations: [],
-    ...more,
+    ...overrides,
   };
 }
 
-let asked: URLSearchParams[];
+let queries: URLSearchParams[];
 let printed: string;
 
 beforeEach(() => {
-  asked = [];
+  queries = [];
   printed = '';
   vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
     printed += String(text);
@@ -51,7 +51,7 @@ function client(histories: readonly UsageHistoryView[], names: readonly string[]
     const query = new URLSearchParams(search);
     const found = histories.find(({ target }) => target.id === query.get('service'));
     if (address.endsWith('/usage/history')) {
-      asked.push(query);
+      queries.push(query);
     }
     const items = all.map((name) => ({ id: `id-${name}`, name, tasks: 1, tasksMeasured: 1 }));
     const body = address.endsWith('/usage/services') ? { items, rev: 1 } : found;
@@ -80,7 +80,7 @@ test('prints one row per service, busiest first, with its average and peak', asy
     'web      ▃█▃  50.0 %       200.0 %   ███     100 MiB         200 MiB',
     'idle     ▁▁·  0.0 %        0.0 %     ▁▁·     0 B             0 B',
   ]);
-  expect(asked[0]?.get('range')).toBe('1440m');
+  expect(queries[0]?.get('range')).toBe('1440m');
 });
 
 test('prints the recommendation and its command below the table', async () => {
@@ -115,10 +115,10 @@ test('asks for an upgrade when the managers are too old', async () => {
 });
 
 test('parses --since as a duration from 1m to 31d', () => {
-  expect(rangeOf('1h30m')).toBe('90m');
-  expect(rangeOf('31d')).toBe('44640m');
-  for (const wrong of ['yesterday', '5s', '32d', '']) {
-    expect(() => rangeOf(wrong)).toThrow(`--since "${wrong}"; use a duration from 1m to 31d`);
+  expect(parseRange('1h30m')).toBe('90m');
+  expect(parseRange('31d')).toBe('44640m');
+  for (const invalid of ['yesterday', '5s', '32d', '']) {
+    expect(() => parseRange(invalid)).toThrow(`--since "${invalid}"; use a duration from 1m to 31d`);
   }
 });
 

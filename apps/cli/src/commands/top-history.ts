@@ -10,12 +10,12 @@ const MINUTES_MAX = 31 * 24 * 60;
 /** Maximum width of a sparkline. */
 const POINTS = 30;
 /** Each row costs one request. */
-const LINES_MAX = 100;
-const QUESTIONS_AT_ONCE = 8;
+const ROWS_MAX = 100;
+const REQUEST_BATCH_SIZE = 8;
 
 type Target = Pick<QueryOf<'getUsageHistory'>, 'node' | 'service' | 'task'>;
 
-interface Wanted {
+interface HistoryRequest {
   readonly names: readonly string[];
   readonly sort: string | undefined;
   readonly since: string;
@@ -27,19 +27,19 @@ interface Wanted {
  */
 export async function showHistory(
   client: Client,
-  what: string,
-  { names, sort, since }: Wanted,
+  kind: string,
+  { names, sort, since }: HistoryRequest,
   options: ListOptions,
 ): Promise<void> {
-  const range = rangeOf(since);
-  const targets = await targetsOf(client, what, names);
-  if (targets.length > LINES_MAX) {
+  const range = parseRange(since);
+  const targets = await targetsOf(client, kind, names);
+  if (targets.length > ROWS_MAX) {
     note(
-      `showing the first ${String(LINES_MAX)} of ${String(targets.length)} ${what}; specify names to see others`,
+      `showing the first ${String(ROWS_MAX)} of ${String(targets.length)} ${kind}; specify names to see others`,
     );
   }
-  const found = await histories(client, targets.slice(0, LINES_MAX), range);
-  const columns = columnsOf(what);
+  const found = await fetchHistories(client, targets.slice(0, ROWS_MAX), range);
+  const columns = columnsOf(kind);
   const items = sortByColumn(found, columns, sort ?? 'cpu-average');
   const header = columns.map(({ title }) => title);
   const row = (item: UsageHistoryView): string[] => columns.map((column) => cellOf(column, item));
@@ -49,13 +49,13 @@ export async function showHistory(
     return;
   }
   print(renderTable(header, items.map(row)));
-  items.flatMap(adviceOf).forEach((line) => {
+  items.flatMap(formatRecommendation).forEach((line) => {
     print(line);
   });
 }
 
 /** Converts a duration to the API's range, in minutes. */
-export function rangeOf(since: string): string {
+export function parseRange(since: string): string {
   const parsed = parseDurationMs(since);
   const minutes = parsed.ok ? Math.round(parsed.value / MINUTE_MS) : 0;
   if (minutes < 1 || minutes > MINUTES_MAX) {
@@ -67,9 +67,9 @@ export function rangeOf(since: string): string {
   return `${String(minutes)}m`;
 }
 
-async function targetsOf(client: Client, what: string, names: readonly string[]): Promise<Target[]> {
+async function targetsOf(client: Client, kind: string, names: readonly string[]): Promise<Target[]> {
   const query = names.length === 0 ? {} : { name: [...names] };
-  switch (what) {
+  switch (kind) {
     case 'nodes':
       return (await client.call('listNodeUsage', { query })).items.map(({ id }) => ({ node: id }));
     case 'services':
@@ -77,21 +77,21 @@ async function targetsOf(client: Client, what: string, names: readonly string[])
     case 'tasks':
       return (await client.call('listTaskUsage', { query })).items.map(({ id }) => ({ task: id }));
     default:
-      throw new SwarmError('invalid_argument', `swarm top "${what}": use nodes, services or tasks`);
+      throw new SwarmError('invalid_argument', `swarm top "${kind}": use nodes, services or tasks`);
   }
 }
 
-async function histories(
+async function fetchHistories(
   client: Client,
   targets: readonly Target[],
   range: string,
 ): Promise<UsageHistoryView[]> {
   const found: UsageHistoryView[] = [];
-  for (let first = 0; first < targets.length; first += QUESTIONS_AT_ONCE) {
-    const answers = targets
-      .slice(first, first + QUESTIONS_AT_ONCE)
-      .map((target) => historyOf(client, { ...target, range, points: POINTS }));
-    found.push(...(await Promise.all(answers)).filter((answer) => answer !== undefined));
+  for (let first = 0; first < targets.length; first += REQUEST_BATCH_SIZE) {
+    const responses = targets
+      .slice(first, first + REQUEST_BATCH_SIZE)
+      .map((target) => fetchHistory(client, { ...target, range, points: POINTS }));
+    found.push(...(await Promise.all(responses)).filter((response) => response !== undefined));
   }
   if (found.length === 0 && targets.length > 0) {
     throw new SwarmError(
@@ -103,7 +103,7 @@ async function histories(
 }
 
 /** Returns undefined if the object was removed or the managers are too old. */
-async function historyOf(
+async function fetchHistory(
   client: Client,
   query: QueryOf<'getUsageHistory'>,
 ): Promise<UsageHistoryView | undefined> {
@@ -119,11 +119,11 @@ async function historyOf(
 
 const TITLES = { nodes: 'NODE', services: 'SERVICE', tasks: 'TASK' } as const;
 
-function columnsOf(what: string): readonly Column<UsageHistoryView>[] {
+function columnsOf(kind: string): readonly Column<UsageHistoryView>[] {
   return [
-    { title: TITLES[what as keyof typeof TITLES], value: ({ target }) => target.name },
-    ...figure('CPU', 'cpusUsed', (value, item) => `${(cpuShare(value, item) * 100).toFixed(1)} %`),
-    ...figure('MEMORY', 'memoryUsedBytes', (value) => formatBytes(Math.round(value))),
+    { title: TITLES[kind as keyof typeof TITLES], value: ({ target }) => target.name },
+    ...metricColumns('CPU', 'cpusUsed', (value, item) => `${(cpuShare(value, item) * 100).toFixed(1)} %`),
+    ...metricColumns('MEMORY', 'memoryUsedBytes', (value) => formatBytes(Math.round(value))),
   ];
 }
 
@@ -132,18 +132,18 @@ function cpuShare(cpus: number, { target, limit }: UsageHistoryView): number {
   return target.kind === 'node' ? cpus / (limit.cpus ?? 1) : cpus;
 }
 
-function figure(
+function metricColumns(
   title: string,
   name: 'cpusUsed' | 'memoryUsedBytes',
   format: (value: number, item: UsageHistoryView) => string,
 ): Column<UsageHistoryView>[] {
   const average = ({ series }: UsageHistoryView): number | undefined => {
-    const known = series[name]?.avg.filter((value) => value !== null) ?? [];
-    return known.length === 0 ? undefined : known.reduce((sum, value) => sum + value, 0) / known.length;
+    const values = series[name]?.avg.filter((value) => value !== null) ?? [];
+    return values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0) / values.length;
   };
   const peak = ({ series }: UsageHistoryView): number | undefined => {
-    const known = series[name]?.max.filter((value) => value !== null) ?? [];
-    return known.length === 0 ? undefined : Math.max(...known);
+    const values = series[name]?.max.filter((value) => value !== null) ?? [];
+    return values.length === 0 ? undefined : Math.max(...values);
   };
   return [
     { title, value: average, cell: ({ series }) => sparkline(series[name]?.avg ?? []) },
@@ -156,25 +156,25 @@ const BARS = '▁▂▃▄▅▆▇█';
 
 /** Renders one bar per value, scaled from zero to the maximum. A missing value is a dot. */
 export function sparkline(values: readonly (number | null)[]): string {
-  const most = Math.max(...values.map((value) => value ?? 0));
+  const max = Math.max(...values.map((value) => value ?? 0));
   return values
     .map((value) =>
       value === null
         ? '·'
-        : BARS.charAt(most === 0 ? 0 : Math.min(BARS.length - 1, Math.floor((value / most) * BARS.length))),
+        : BARS.charAt(max === 0 ? 0 : Math.min(BARS.length - 1, Math.floor((value / max) * BARS.length))),
     )
     .join('');
 }
 
 /** Formats a service's resource recommendation, its basis, and the command that applies it. */
-export function adviceOf({ target, recommendation }: UsageHistoryView): string[] {
+export function formatRecommendation({ target, recommendation }: UsageHistoryView): string[] {
   if (recommendation === undefined) {
     return [];
   }
   const { cpus, memoryBytes } = recommendation;
   const lines = [
-    ...sentences('CPUs', cpus, String, 'cpu'),
-    ...sentences('memory', memoryBytes, formatBytes, 'memory'),
+    ...describeResource('CPUs', cpus, String, 'cpu'),
+    ...describeResource('memory', memoryBytes, formatBytes, 'memory'),
   ];
   const flags = [...flagsOf('cpu', cpus), ...flagsOf('memory', memoryBytes)];
   return [
@@ -185,7 +185,7 @@ export function adviceOf({ target, recommendation }: UsageHistoryView): string[]
   ];
 }
 
-function sentences(
+function describeResource(
   name: string,
   recommendation: ResourceProposal | undefined,
   format: (value: number) => string,

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { API_PREFIX, createClient, type Client, type NodeUsage, type TaskUsage } from '@skep/contract';
 
-import { load } from './top.ts';
+import { loadUsage } from './top.ts';
 
 const GIB = 2 ** 30;
 const measured = { atMs: 1_700_000_000_000, intervalMs: 10_000 };
@@ -29,24 +29,24 @@ const NODES: readonly NodeUsage[] = [
 ];
 
 function task(name: string, usage?: Partial<NonNullable<TaskUsage['usage']>>): TaskUsage {
-  const facts = { id: name, name, serviceId: 's', serviceName: 'web', nodeId: 'n1', nodeName: 'host-1' };
-  return usage === undefined ? facts : { ...facts, usage: { ...measured, ...usage } };
+  const base = { id: name, name, serviceId: 's', serviceName: 'web', nodeId: 'n1', nodeName: 'host-1' };
+  return usage === undefined ? base : { ...base, usage: { ...measured, ...usage } };
 }
 
-let asked: string[];
+let paths: string[];
 let printed: string;
-let told: string;
+let stderr: string;
 
 beforeEach(() => {
-  asked = [];
+  paths = [];
   printed = '';
-  told = '';
+  stderr = '';
   vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
     printed += String(text);
     return true;
   });
   vi.spyOn(process.stderr, 'write').mockImplementation((text) => {
-    told += String(text);
+    stderr += String(text);
     return true;
   });
 });
@@ -55,10 +55,10 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-function client(answers: Readonly<Record<string, readonly unknown[]>>): Client {
+function client(responses: Readonly<Record<string, readonly unknown[]>>): Client {
   return createClient((request) => {
-    asked.push(request.path);
-    const items = answers[request.path.replace(/\?.*/, '').slice(API_PREFIX.length)];
+    paths.push(request.path);
+    const items = responses[request.path.replace(/\?.*/, '').slice(API_PREFIX.length)];
     const body =
       items === undefined
         ? {
@@ -78,7 +78,7 @@ function client(answers: Readonly<Record<string, readonly unknown[]>>): Client {
 }
 
 test('shows unknown node usage as a dash, not zero', async () => {
-  const loaded = await load(client({ '/usage/nodes': NODES }), 'nodes', { names: [], sort: undefined });
+  const loaded = await loadUsage(client({ '/usage/nodes': NODES }), 'nodes', { names: [], sort: undefined });
   expect(loaded.table().split('\n')).toEqual([
     'NODE    STATE  TASKS  CPU     LOAD  MEMORY           DISK  RECEIVED  SENT  MEMORY RESERVED',
     'host-1  ready  12     25.0 %  0.50  1.5 GiB / 4 GiB  -     2 KiB/s   -     25 %',
@@ -87,7 +87,7 @@ test('shows unknown node usage as a dash, not zero', async () => {
 });
 
 test('keeps the JSON and template fields of 0.1.0', async () => {
-  const loaded = await load(client({ '/usage/nodes': NODES }), 'nodes', { names: [], sort: undefined });
+  const loaded = await loadUsage(client({ '/usage/nodes': NODES }), 'nodes', { names: [], sort: undefined });
   loaded.print({ format: 'json' });
   expect(JSON.parse(printed)).toMatchObject([
     { node: 'host-1', state: 'ready', tasks: 12, memoryReservedPercent: 25 },
@@ -105,7 +105,7 @@ test('sorts tasks by CPU or the given column, and filters them by name', async (
     task('web.2', { cpusUsed: 1.5, memoryUsedBytes: 200 }),
   ];
   const order = async (sort?: string): Promise<string> => {
-    const loaded = await load(client({ '/usage/tasks': tasks }), 'tasks', { names: ['web'], sort });
+    const loaded = await loadUsage(client({ '/usage/tasks': tasks }), 'tasks', { names: ['web'], sort });
     printed = '';
     loaded.print({ quiet: true });
     return printed.trim().replaceAll('\n', ' ');
@@ -113,9 +113,9 @@ test('sorts tasks by CPU or the given column, and filters them by name', async (
   expect(await order()).toBe('web.2 web.1 web.10');
   expect(await order('memory')).toBe('web.1 web.2 web.10');
   expect(await order('task')).toBe('web.1 web.2 web.10');
-  expect(asked[0]).toContain('name=web');
+  expect(paths[0]).toContain('name=web');
   await expect(order('colour')).rejects.toThrow('--sort "colour": use one of task, node, cpu, memory');
-  await expect(load(client({}), 'web', { names: [], sort: undefined })).rejects.toThrow(
+  await expect(loadUsage(client({}), 'web', { names: [], sort: undefined })).rejects.toThrow(
     'use nodes, services or tasks',
   );
 });
@@ -134,7 +134,7 @@ test('falls back to reservations on a 0.1.0 manager', async () => {
       engine: { version: '0.1.0' },
     },
   };
-  const held = {
+  const runningTask = {
     ...meta,
     id: 't1',
     serviceId: 's1',
@@ -147,11 +147,11 @@ test('falls back to reservations on a 0.1.0 manager', async () => {
     desiredState: 'running',
     networks: [],
   };
-  const loaded = await load(client({ '/nodes': [node], '/tasks': [held] }), 'nodes', {
+  const loaded = await loadUsage(client({ '/nodes': [node], '/tasks': [runningTask] }), 'nodes', {
     names: [],
     sort: undefined,
   });
   loaded.print({ format: '{{.Node}} {{.Tasks}} {{.CPU}} {{.MemoryReserved}}' });
   expect(printed).toBe('host-1 1 - 25 %\n');
-  expect(told).toContain('upgraded');
+  expect(stderr).toContain('upgraded');
 });

@@ -12,7 +12,7 @@ import {
   SERVICE_COLUMNS,
   TASK_COLUMNS,
   cellOf,
-  columnOf,
+  findColumn,
   reservedPercent,
   sortByColumn,
   type Column,
@@ -22,7 +22,7 @@ import { showHistory } from './top-history.ts';
 const REFRESH_MS = 2_000;
 const TASKS_MAX = 1_000;
 /** ANSI sequences that redraw the screen in place. */
-const TO_TOP = '\u001b[H';
+const CURSOR_HOME = '\u001b[H';
 const CLEAR_BELOW = '\u001b[J';
 const CLEAR_LINE = '\u001b[K';
 
@@ -46,16 +46,16 @@ export function registerTop(program: Command): void {
       .option('--no-stream', 'print once instead of refreshing'),
     'names',
   ).action(
-    action<TopOptions>(({ connection: { client }, options, args: [what = 'nodes', ...names] }) => {
+    action<TopOptions>(({ connection: { client }, options, args: [kind = 'nodes', ...names] }) => {
       const { sort, since } = options;
       return since === undefined
-        ? showTop(() => load(client, what, { names, sort }), options)
-        : showHistory(client, what, { names, sort, since }, options);
+        ? showTop(() => loadUsage(client, kind, { names, sort }), options)
+        : showHistory(client, kind, { names, sort, since }, options);
     }),
   );
 }
 
-async function showTop(read: () => Promise<Loaded>, options: TopOptions): Promise<void> {
+async function showTop(read: () => Promise<UsageTable>, options: TopOptions): Promise<void> {
   const { format = 'table', quiet, stream } = options;
   const first = await read();
   if (!stream || format !== 'table' || quiet === true || !process.stdout.isTTY) {
@@ -63,24 +63,24 @@ async function showTop(read: () => Promise<Loaded>, options: TopOptions): Promis
     return;
   }
   process.stdout.write('\u001b[2J');
-  for (let loaded = first, trouble = ''; ;) {
-    drawScreen(loaded.table(), trouble);
+  for (let loaded = first, errorText = ''; ;) {
+    drawScreen(loaded.table(), errorText);
     await delay(REFRESH_MS);
     try {
       loaded = await read();
-      trouble = '';
+      errorText = '';
     } catch (error: unknown) {
       // An election may be in progress, so keep the last table on the screen.
-      trouble = errorMessage(error);
+      errorText = errorMessage(error);
     }
   }
 }
 
-function drawScreen(table: string, trouble: string): void {
+function drawScreen(table: string, errorText: string): void {
   const { rows, columns } = process.stdout;
   // A terminal may report a size of zero.
-  const lines = [...(trouble === '' ? [] : [trouble]), ...table.split('\n')].slice(0, (rows || 24) - 1);
-  process.stdout.write(TO_TOP);
+  const lines = [...(errorText === '' ? [] : [errorText]), ...table.split('\n')].slice(0, (rows || 24) - 1);
+  process.stdout.write(CURSOR_HOME);
   for (const line of lines) {
     process.stdout.write(CLEAR_LINE);
     print(line.slice(0, columns || 80));
@@ -89,44 +89,48 @@ function drawScreen(table: string, trouble: string): void {
 }
 
 /** A usage table of nodes, services or tasks. */
-export interface Loaded {
+export interface UsageTable {
   readonly print: (options: ListOptions) => void;
   readonly table: () => string;
 }
 
-interface Wanted {
+interface UsageRequest {
   readonly names: readonly string[];
   readonly sort: string | undefined;
 }
 
 /** Fetches and sorts the requested usage. @throws SwarmError `invalid_argument` */
-export async function load(client: Client, what: string, { names, sort }: Wanted): Promise<Loaded> {
+export async function loadUsage(
+  client: Client,
+  kind: string,
+  { names, sort }: UsageRequest,
+): Promise<UsageTable> {
   const query = names.length === 0 ? {} : { name: [...names] };
-  switch (what) {
+  switch (kind) {
     case 'nodes': {
       const items = await readNodes(client, query);
-      return toLoaded(sortByColumn(items, NODE_COLUMNS, sort ?? 'node'), NODE_COLUMNS, toReleasedRow);
+      return toUsageTable(sortByColumn(items, NODE_COLUMNS, sort ?? 'node'), NODE_COLUMNS, withLegacyFields);
     }
     case 'services': {
       const { items } = await client.call('listServiceUsage', { query });
-      return toLoaded(sortByColumn(items, SERVICE_COLUMNS, sort ?? 'cpu'), SERVICE_COLUMNS);
+      return toUsageTable(sortByColumn(items, SERVICE_COLUMNS, sort ?? 'cpu'), SERVICE_COLUMNS);
     }
     case 'tasks': {
-      const { figure } = columnOf(TASK_COLUMNS, sort ?? 'cpu');
+      const { figure } = findColumn(TASK_COLUMNS, sort ?? 'cpu');
       const largest = figure === undefined ? {} : { sort: figure, limit: TASKS_MAX };
       const { items } = await client.call('listTaskUsage', { query: { ...query, ...largest } });
-      return toLoaded(sortByColumn(items, TASK_COLUMNS, sort ?? 'cpu'), TASK_COLUMNS);
+      return toUsageTable(sortByColumn(items, TASK_COLUMNS, sort ?? 'cpu'), TASK_COLUMNS);
     }
     default:
-      throw new SwarmError('invalid_argument', `swarm top "${what}": use nodes, services or tasks`);
+      throw new SwarmError('invalid_argument', `swarm top "${kind}": use nodes, services or tasks`);
   }
 }
 
-function toLoaded<T extends { readonly name: string }>(
+function toUsageTable<T extends { readonly name: string }>(
   items: readonly T[],
   columns: readonly Column<T>[],
   toJson: (item: T) => T = (item) => item,
-): Loaded {
+): UsageTable {
   const listing: Listing<T> = {
     items: items.map(toJson),
     header: columns.map(({ title }) => title),
@@ -142,7 +146,7 @@ function toLoaded<T extends { readonly name: string }>(
 }
 
 /** Adds the JSON fields of 0.1.0. */
-function toReleasedRow(item: NodeUsage): NodeUsage {
+function withLegacyFields(item: NodeUsage): NodeUsage {
   return Object.assign({ node: item.name, memoryReservedPercent: reservedPercent(item) }, item);
 }
 
@@ -161,13 +165,13 @@ async function readNodes(client: Client, query: { readonly name?: string[] }): P
     client.call('listTasks', { query: { state: ['running'], limit: 10_000 } }),
   ]);
   return nodes.items.map((node) => {
-    const here = tasks.items.filter(({ nodeId }) => nodeId === node.id);
-    const reserved = here.map(({ spec }) => spec.resources?.reservations?.memoryBytes ?? 0);
+    const nodeTasks = tasks.items.filter(({ nodeId }) => nodeId === node.id);
+    const reserved = nodeTasks.map(({ spec }) => spec.resources?.reservations?.memoryBytes ?? 0);
     return {
       id: node.id,
       name: node.spec.name || (node.description?.hostname ?? node.id),
       state: node.status.state,
-      tasks: here.length,
+      tasks: nodeTasks.length,
       memoryReservedBytes: reserved.reduce((sum, bytes) => sum + bytes, 0),
       memoryTotalBytes: node.description?.resources.memoryBytes ?? 0,
     };

@@ -28,7 +28,7 @@ const NODE_LINES_MAX = 12;
 const NAMES_MAX = 4;
 
 /** Renders a report as text. */
-export function textOf(report: Report, reader: Reader, nowMs: number): string {
+export function renderReport(report: Report, reader: Reader, nowMs: number): string {
   const { name, why, exitCode, error, lines = [], placement } = report;
   const { labels } = reader.texts;
   if (why === undefined) {
@@ -37,7 +37,7 @@ export function textOf(report: Report, reader: Reader, nowMs: number): string {
   const { headline, sinceMs, next, command } = why;
   const meaning = exitCode === undefined ? undefined : exitMeaning(exitCode, reader.texts);
   const age = sinceMs === undefined ? '' : formatDurationMs(Math.max(0, nowMs - sinceMs));
-  const facts: readonly Row[] = [
+  const rows: readonly Row[] = [
     [labels.since, sinceMs === undefined ? undefined : `${reader.time(sinceMs)} (${age})`],
     [labels.exit, meaning === undefined ? undefined : `${String(exitCode)}, ${meaning}`],
     [labels.raw, error],
@@ -47,13 +47,13 @@ export function textOf(report: Report, reader: Reader, nowMs: number): string {
   ];
   return [
     `${name}: ${headline}`,
-    ...columns(facts, '  '),
+    ...columns(rows, '  '),
     ...section(labels.nodes, columns(nodeRows(placement, reader), '    ')),
     ...section(
       labels.lines,
       lines.map((line) => `    ${line}`),
     ),
-    ...(report.others ?? []).map((other) => textOf({ name, why: other }, reader, nowMs)),
+    ...(report.others ?? []).map((other) => renderReport({ name, why: other }, reader, nowMs)),
   ].join('\n');
 }
 
@@ -83,6 +83,6 @@ function nodeRows(placement: Report['placement'], { texts }: Reader): Row[] {
     const names = nodes.slice(0, NAMES_MAX).join(', ');
     return [rest > 0 ? `${names} ${more(rest)}` : names, lacks.join(' ')];
   });
-  const unsaid = groups.slice(NODE_LINES_MAX).flatMap(({ nodes }) => nodes).length;
-  return unsaid === 0 ? rows : [...rows, ['…', more(unsaid)]];
+  const omitted = groups.slice(NODE_LINES_MAX).flatMap(({ nodes }) => nodes).length;
+  return omitted === 0 ? rows : [...rows, ['…', more(omitted)]];
 }

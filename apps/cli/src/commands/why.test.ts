@@ -97,12 +97,12 @@ let webTask = failed;
 let hasQuorum = true;
 let printed = '';
 /** Older managers lack the explain endpoint and return 404. */
-let isNew = true;
-let askedIn: string | undefined;
+let canExplain = true;
+let requestedLanguage: string | undefined;
 
 beforeEach(() => {
   printed = '';
-  isNew = true;
+  canExplain = true;
   [nodes, webTask, hasQuorum] = [[node], failed, true];
   vi.stubEnv('LC_ALL', 'C');
   vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
@@ -117,7 +117,7 @@ afterEach(() => {
 });
 
 /** Responds as a manager with one service, one task and one node. */
-function answer(path: string): unknown {
+function respond(path: string): unknown {
   const page = (items: readonly unknown[]) => ({ items, rev: 1 });
   switch (path.slice(API_PREFIX.length).replace(/\?.*/, '')) {
     case '/nodes':
@@ -131,7 +131,7 @@ function answer(path: string): unknown {
     case '/tasks':
       return page(path.includes('service=') ? [webTask] : [webTask, waiting]);
     case '/tasks/task-db-1/explain':
-      return isNew ? explained : undefined;
+      return canExplain ? explained : undefined;
     case '/logs':
       return {
         tasks: [{ id: failed.id, service: 'web', slot: 1, nodeId: 'node-1', node: 'node-1' }],
@@ -145,8 +145,8 @@ function answer(path: string): unknown {
 async function swarm(...args: string[]): Promise<string> {
   connect.mockReturnValue({
     client: createClient(({ path, headers }) => {
-      askedIn = headers['accept-language'] ?? askedIn;
-      const body = answer(path);
+      requestedLanguage = headers['accept-language'] ?? requestedLanguage;
+      const body = respond(path);
       return Promise.resolve(
         body === undefined
           ? { status: 404, body: JSON.stringify({ status: 404, code: 'not_found', title: 'x', detail: 'x' }) }
@@ -207,7 +207,7 @@ describe('swarm why', () => {
   test('shows the per-node reasons and a suggested fix for a pending task', async () => {
     vi.stubEnv('LC_ALL', 'fr_FR.UTF-8');
     await swarm('why', 'db.1');
-    expect(askedIn).toBe('fr');
+    expect(requestedLanguage).toBe('fr');
     vi.stubEnv('LC_ALL', 'C');
     printed = '';
     const text = await swarm('why', 'db.1');
@@ -220,7 +220,7 @@ describe('swarm why', () => {
     );
   });
   test('prints only the headline when the manager is older', async () => {
-    isNew = false;
+    canExplain = false;
     const text = await swarm('why', 'db.1');
     expect(text).toMatch(/^db\.1: No node satisfies/);
     expect(text).not.toContain('Reasons by node');
@@ -234,9 +234,9 @@ describe('swarm service ps', () => {
   test('prints the headline, or the raw engine error with --no-trunc or a template', async () => {
     expect(await swarm('service', 'ps', 'web')).toContain('Out of memory: the container exceeded');
     printed = '';
-    const whole = await swarm('service', 'ps', '--no-trunc', 'web');
-    expect(whole).toContain('task: non-zero exit (137): out of memory');
-    expect(whole).not.toContain('the container exceeded');
+    const untruncated = await swarm('service', 'ps', '--no-trunc', 'web');
+    expect(untruncated).toContain('task: non-zero exit (137): out of memory');
+    expect(untruncated).not.toContain('the container exceeded');
     printed = '';
     expect(await swarm('service', 'ps', '--format', '{{.Error}}', 'web')).toBe(
       'task: non-zero exit (137): out of memory\n',

@@ -26,9 +26,9 @@ import { lastLines } from '../wait/last-lines.ts';
 import { nameOf } from '../wait/trouble.ts';
 import { findTask } from './find-task.ts';
 import { uncheckedOf } from './why-unchecked.ts';
-import { textOf, type Report } from './why-text.ts';
+import { renderReport, type Report } from './why-text.ts';
 
-const LINES = 20;
+const LOG_LINES = 20;
 const DATA_PATH_FINDINGS_MAX = 8;
 const STATE_NAMES: Readonly<Record<string, string>> = {
   'service.zero': '0 replicas',
@@ -36,7 +36,7 @@ const STATE_NAMES: Readonly<Record<string, string>> = {
 };
 
 /** An object's problem, and the task that shows its cause. */
-interface Answer {
+interface Diagnosis {
   readonly name: string;
   readonly finding: Finding | undefined;
   readonly task?: Task | undefined;
@@ -63,10 +63,10 @@ export function registerWhy(program: Command): void {
         const nowMs = Date.now();
         const reader = terminalReader(nowMs);
         const nodes = (await connection.client.call('listNodes', {})).items;
-        const answer = withDataPath(await answerTo(connection, args[0] ?? '', { nodes, nowMs }), nodes);
-        const report = await reportOn(connection, { ...answer, nodes }, reader);
+        const diagnosis = withDataPath(await diagnose(connection, args[0] ?? '', { nodes, nowMs }), nodes);
+        const report = await buildReport(connection, { ...diagnosis, nodes }, reader);
         if (options.format === 'text') {
-          print(textOf(report, reader, nowMs));
+          print(renderReport(report, reader, nowMs));
         } else {
           printObject(report, options.format);
         }
@@ -75,16 +75,16 @@ export function registerWhy(program: Command): void {
 }
 
 /** Diagnoses the service, task or node with this name, in that order. */
-async function answerTo(
+async function diagnose(
   connection: Connection,
   name: string,
   { nodes, nowMs }: { readonly nodes: readonly Node[]; readonly nowMs: number },
-): Promise<Answer> {
-  const service = await orNone(connection.client.call('getService', { params: { service: name } }));
+): Promise<Diagnosis> {
+  const service = await ignoreNotFound(connection.client.call('getService', { params: { service: name } }));
   if (service !== undefined) {
-    return aboutService(connection, service, { nodes, nowMs });
+    return diagnoseService(connection, service, { nodes, nowMs });
   }
-  const task = await orNone(findTask(connection, name, { isRunning: false }));
+  const task = await ignoreNotFound(findTask(connection, name, { isRunning: false }));
   if (task !== undefined) {
     const finding = taskProblem(taskFacts(task), (id) => nodes.find((node) => node.id === id), nowMs);
     const state = stateOf(
@@ -95,7 +95,7 @@ async function answerTo(
     );
     return { name: nameOf(task), finding, task, state, overlayIds: overlayNodeIds([task]) };
   }
-  const node = await orNone(connection.client.call('getNode', { params: { node: name } }));
+  const node = await ignoreNotFound(connection.client.call('getNode', { params: { node: name } }));
   if (node === undefined) {
     throw new SwarmError(
       'not_found',
@@ -107,21 +107,21 @@ async function answerTo(
   return { name: node.description?.hostname ?? node.id, finding, others, overlayIds: new Set([node.id]) };
 }
 
-async function aboutService(
+async function diagnoseService(
   { client }: Connection,
   service: Service,
   { nodes, nowMs }: { readonly nodes: readonly Node[]; readonly nowMs: number },
-): Promise<Answer> {
+): Promise<Diagnosis> {
   const { items } = await client.call('listTasks', { query: { service: [service.id], limit: 10_000 } });
   const nodeOf = (id: string): Node | undefined => nodes.find((node) => node.id === id);
   const summary = summarise(service, items.map(taskFacts), nodeOf, nowMs);
   const task = items.find(({ id }) => id === summary.culprit?.id);
-  const trouble = serviceProblem(service, summary, nodeOf);
+  const problem = serviceProblem(service, summary, nodeOf);
   const [conflict, ...others] = portConflictFindings(service, nodes);
-  const about = { name: service.spec.name, state: stateOf(summary.state), overlayIds: overlayNodeIds(items) };
-  return trouble === undefined && conflict !== undefined
-    ? { ...about, finding: conflict, others }
-    : { ...about, finding: trouble, task };
+  const base = { name: service.spec.name, state: stateOf(summary.state), overlayIds: overlayNodeIds(items) };
+  return problem === undefined && conflict !== undefined
+    ? { ...base, finding: conflict, others }
+    : { ...base, finding: problem, task };
 }
 
 function stateOf({ family, label }: { readonly family: string; readonly label: string }): string | undefined {
@@ -129,18 +129,27 @@ function stateOf({ family, label }: { readonly family: string; readonly label: s
 }
 
 /** Adds the data path failures that affect the object. Tasks can be running and still be unreachable. */
-function withDataPath(answer: Answer, nodes: readonly Node[]): Answer {
-  const known = [...(answer.finding === undefined ? [] : [answer.finding]), ...(answer.others ?? [])];
-  const failures = dataPathFindings(answer.overlayIds, nodes).filter(
-    ({ code, params }) => !known.some((each) => each.code === code && each.params['node'] === params['node']),
+function withDataPath(diagnosis: Diagnosis, nodes: readonly Node[]): Diagnosis {
+  const existing = [
+    ...(diagnosis.finding === undefined ? [] : [diagnosis.finding]),
+    ...(diagnosis.others ?? []),
+  ];
+  const failures = dataPathFindings(diagnosis.overlayIds, nodes).filter(
+    ({ code, params }) =>
+      !existing.some((each) => each.code === code && each.params['node'] === params['node']),
   );
-  const [finding, ...others] = [...known, ...failures.slice(0, DATA_PATH_FINDINGS_MAX)];
-  return { ...answer, finding, others, task: answer.finding === undefined ? undefined : answer.task };
+  const [finding, ...others] = [...existing, ...failures.slice(0, DATA_PATH_FINDINGS_MAX)];
+  return {
+    ...diagnosis,
+    finding,
+    others,
+    task: diagnosis.finding === undefined ? undefined : diagnosis.task,
+  };
 }
 
-async function orNone<T>(answer: Promise<T>): Promise<T | undefined> {
+async function ignoreNotFound<T>(request: Promise<T>): Promise<T | undefined> {
   try {
-    return await answer;
+    return await request;
   } catch (error) {
     if (isSwarmError(error, 'not_found')) {
       return undefined;
@@ -149,7 +158,7 @@ async function orNone<T>(answer: Promise<T>): Promise<T | undefined> {
   }
 }
 
-async function reportOn(
+async function buildReport(
   connection: Connection,
   {
     name,
@@ -159,7 +168,7 @@ async function reportOn(
     state,
     overlayIds,
     nodes,
-  }: Answer & { readonly nodes: readonly Node[] },
+  }: Diagnosis & { readonly nodes: readonly Node[] },
   reader: Reader,
 ): Promise<Report> {
   if (finding === undefined) {
@@ -184,7 +193,7 @@ async function reportOn(
     task: task.id,
     exitCode: container?.exitCode,
     error: err,
-    lines: hasRun ? await lastLines(connection, task, LINES) : [],
+    lines: hasRun ? await lastLines(connection, task, LOG_LINES) : [],
     placement: task.status.state === 'pending' ? await placementOf(connection, task) : undefined,
   });
 }
@@ -192,6 +201,6 @@ async function reportOn(
 /** Returns the per-node reasons of a pending task, or undefined on older managers. */
 async function placementOf({ client }: Connection, task: Task): Promise<Report['placement']> {
   const headers = { 'accept-language': terminalLanguage() };
-  const explained = await orNone(client.call('explainTask', { params: { task: task.id }, headers }));
+  const explained = await ignoreNotFound(client.call('explainTask', { params: { task: task.id }, headers }));
   return explained?.placement;
 }

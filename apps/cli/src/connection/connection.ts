@@ -11,7 +11,7 @@ import { SwarmError, defined, errorMessage, type ErrorCode } from '@skep/kernel'
 
 import { note } from '../output.ts';
 import { DEFAULT_CONTEXT, readContexts, type Context } from './contexts.ts';
-import { OldNews } from './old-news.ts';
+import { StaleReadWarning } from './old-news.ts';
 import { DEFAULT_SOCKET, parseHost, type Target } from './target.ts';
 import { withTokenCheck } from './token-check.ts';
 
@@ -46,7 +46,7 @@ export interface Connection {
  */
 export function resolveTarget(options: GlobalOptions): Target {
   const explicit = options.host ?? process.env['SKEP_HOST'];
-  const context = explicit === undefined ? chosenContext(options) : undefined;
+  const context = explicit === undefined ? selectedContext(options) : undefined;
   const target = parseHost(explicit ?? context?.host ?? `unix://${DEFAULT_SOCKET}`);
   const token = tokenOf(options, context);
   if (target.kind === 'socket') {
@@ -65,7 +65,7 @@ function tokenOf(options: GlobalOptions, context: Context | undefined): string |
 }
 
 /** Returns the named or current context, or undefined for the default one. */
-function chosenContext(options: GlobalOptions): Context | undefined {
+function selectedContext(options: GlobalOptions): Context | undefined {
   const { current, contexts } = readContexts();
   const name = options.context ?? process.env['SKEP_CONTEXT'] ?? current;
   if (name === DEFAULT_CONTEXT) {
@@ -85,14 +85,14 @@ export function connect(target: Target): Connection {
   };
   const pool = poolFor(target);
   const origin = target.kind === 'socket' ? 'http://localhost' : target.url;
-  const warnings = new OldNews(note);
-  const transport: Transport = async ({ method, path, headers: own, body, signal }) => {
-    const answer = await pool
+  const staleWarning = new StaleReadWarning(note);
+  const transport: Transport = async ({ method, path, headers: requestHeaders, body, signal }) => {
+    const response = await pool
       .request(
         `${origin}${path}`,
         defined({
           method,
-          headers: own,
+          headers: requestHeaders,
           body,
           signal,
         }),
@@ -100,11 +100,11 @@ export function connect(target: Target): Connection {
       .catch((error: unknown) => {
         throw unreachable(target, error);
       });
-    warnings.look(answer.headers['x-skep-known-until']);
-    return { status: answer.statusCode, body: await answer.body.text() };
+    staleWarning.look(response.headers['x-skep-known-until']);
+    return { status: response.statusCode, body: await response.body.text() };
   };
-  const plain: AskPlain = (via, where) => async (method, path, body) => {
-    const answer = await via
+  const jsonClient: JsonClientFactory = (httpPool, endpoint) => async (method, path, body) => {
+    const response = await httpPool
       .request(
         `http://localhost${path}`,
         defined({
@@ -115,100 +115,104 @@ export function connect(target: Target): Connection {
         }),
       )
       .catch((error: unknown) => {
-        throw unreachable(where, error);
+        throw unreachable(endpoint, error);
       });
-    return readPlain(answer.statusCode, await answer.body.text());
+    return parseHostResponse(response.statusCode, await response.body.text());
   };
-  const sendFile: Connection['localFile'] = async (path, file, own) => {
-    const answer = await pool
+  const sendFile: Connection['localFile'] = async (path, file, requestHeaders) => {
+    const response = await pool
       .request(`http://localhost${path}`, {
         method: 'POST',
         body: file,
-        headers: own,
+        headers: requestHeaders,
       })
       .catch((error: unknown) => {
         throw unreachable(target, error);
       });
-    return readPlain(answer.statusCode, await answer.body.text());
+    return parseHostResponse(response.statusCode, await response.body.text());
   };
   return withTokenCheck<Connection>({
     target,
     client: createClient(transport, headers),
     openSocket: (path) => openSocket(target, `${API_PREFIX}${path}`, headers),
-    local: target.kind === 'socket' ? plain(pool, target) : onThisHost,
-    localFile: target.kind === 'socket' ? sendFile : onThisHost,
-    ...engineOf(target, plain),
+    local: target.kind === 'socket' ? jsonClient(pool, target) : requireLocalSocket,
+    localFile: target.kind === 'socket' ? sendFile : requireLocalSocket,
+    ...engineClients(target, jsonClient),
   });
 }
 
-function onThisHost(): never {
+function requireLocalSocket(): never {
   throw new SwarmError(
     'failed_precondition',
     'this command requires the local socket; run it on the host, without --host https://... or a remote context',
   );
 }
 
-type AskPlain = (via: HttpPool, where: Target) => Connection['engine'];
+type JsonClientFactory = (httpPool: HttpPool, endpoint: Target) => Connection['engine'];
 
 /** Creates the clients for the Docker socket, which is in the same directory as Skep's socket. */
-function engineOf(
+function engineClients(
   target: Target,
-  plain: AskPlain,
+  jsonClient: JsonClientFactory,
 ): Pick<Connection, 'engine' | 'engineStream' | 'engineUpgrade'> {
   if (target.kind !== 'socket') {
-    return { engine: onThisHost, engineStream: onThisHost, engineUpgrade: onThisHost };
+    return {
+      engine: requireLocalSocket,
+      engineStream: requireLocalSocket,
+      engineUpgrade: requireLocalSocket,
+    };
   }
   const socketPath = join(dirname(target.socketPath), 'docker.sock');
-  const where: Target = { kind: 'socket', socketPath };
+  const endpoint: Target = { kind: 'socket', socketPath };
   return {
-    engine: plain(poolFor(where), where),
-    engineStream: (path, archive) => openEngineStream(where, path, archive),
-    engineUpgrade: (path, headers) => upgradeEngine(where, path, headers),
+    engine: jsonClient(poolFor(endpoint), endpoint),
+    engineStream: (path, archive) => openEngineStream(endpoint, path, archive),
+    engineUpgrade: (path, headers) => upgradeEngine(endpoint, path, headers),
   };
 }
 
 async function upgradeEngine(
-  where: Target,
+  endpoint: Target,
   path: string,
   headers: Readonly<Record<string, string>>,
 ): Promise<Duplex> {
-  const { socket } = await poolFor(where)
+  const { socket } = await poolFor(endpoint)
     .upgrade(`http://localhost${path}`, {
       method: 'POST',
       protocol: 'h2c',
       headers: { ...headers },
     })
     .catch((error: unknown) => {
-      throw unreachable(where, error);
+      throw unreachable(endpoint, error);
     });
   return socket;
 }
 
 async function openEngineStream(
-  where: Target,
+  endpoint: Target,
   path: string,
   archive: Readable | undefined,
 ): Promise<AsyncIterable<unknown>> {
   const pool = HttpPool.direct({
-    ...(where.kind === 'socket' ? { socketPath: where.socketPath } : {}),
+    ...(endpoint.kind === 'socket' ? { socketPath: endpoint.socketPath } : {}),
     bodyTimeout: 0,
     headersTimeout: 0,
   });
-  const answer = await pool
+  const response = await pool
     .request(`http://localhost${path}`, {
       method: 'POST',
       ...(archive === undefined ? {} : { body: archive, headers: { 'content-type': 'application/x-tar' } }),
     })
     .catch((error: unknown) => {
-      throw unreachable(where, error);
+      throw unreachable(endpoint, error);
     });
-  if (answer.statusCode >= 400) {
-    readPlain(answer.statusCode, await answer.body.text());
+  if (response.statusCode >= 400) {
+    parseHostResponse(response.statusCode, await response.body.text());
   }
-  return linesOf(answer.body);
+  return jsonLines(response.body);
 }
 
-async function* linesOf(body: Readable): AsyncGenerator {
+async function* jsonLines(body: Readable): AsyncGenerator {
   for await (const line of createInterface({ input: body, crlfDelay: Infinity })) {
     if (line.trim() !== '') {
       yield JSON.parse(line);
@@ -236,7 +240,7 @@ function openSocket(target: Target, path: string, headers: Readonly<Record<strin
 }
 
 /** Error codes by HTTP status of the engine API. */
-const CODE_OF: Readonly<Record<number, ErrorCode>> = {
+const CODE_BY_STATUS: Readonly<Record<number, ErrorCode>> = {
   400: 'invalid_argument',
   401: 'unauthenticated',
   404: 'not_found',
@@ -248,7 +252,7 @@ const CODE_OF: Readonly<Record<number, ErrorCode>> = {
  * Parses a response of the host or engine API. @throws SwarmError with the host's error code, which determines the exit
  * code.
  */
-export function readPlain(status: number, text: string): unknown {
+export function parseHostResponse(status: number, text: string): unknown {
   let body: unknown;
   try {
     body = text === '' ? undefined : JSON.parse(text);
@@ -262,17 +266,17 @@ export function readPlain(status: number, text: string): unknown {
     throw fromProblem(status, body);
   }
   const problem = (body ?? {}) as { code?: string; detail?: string; message?: string };
-  const code = CODE_OF[status] ?? 'failed_precondition';
+  const code = CODE_BY_STATUS[status] ?? 'failed_precondition';
   throw new SwarmError(code, problem.detail ?? problem.message ?? `the host returned HTTP ${String(status)}`);
 }
 
 function unreachable(target: Target, error: unknown): SwarmError {
-  const where = target.kind === 'socket' ? target.socketPath : target.url;
+  const address = target.kind === 'socket' ? target.socketPath : target.url;
   const remedy =
     target.kind === 'socket'
       ? 'check that swarmd is running and that you are root or in the group set by its socket-group setting'
       : 'check the address, and provide the CA certificate with --ca-file or "swarm login"';
-  return new SwarmError('unavailable', `cannot reach ${where}: ${errorMessage(error)}; ${remedy}`, {
+  return new SwarmError('unavailable', `cannot reach ${address}: ${errorMessage(error)}; ${remedy}`, {
     cause: error,
   });
 }

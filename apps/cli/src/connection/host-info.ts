@@ -32,7 +32,7 @@ export async function hostInfo(connection: Connection): Promise<HostInfo> {
 }
 
 /** Fetches the host status. On a manager, adds the cluster settings if they are available. */
-export async function hostInfoOfCluster(connection: Connection): Promise<HostInfo> {
+export async function hostInfoWithCluster(connection: Connection): Promise<HostInfo> {
   const info = await hostInfo(connection);
   if (info.state !== 'active' || info.role !== 'manager') {
     return info;
@@ -43,7 +43,7 @@ export async function hostInfoOfCluster(connection: Connection): Promise<HostInf
       volumeFailover = true,
       recovery,
     } = await connection.client.call('getCluster', {
-      signal: AbortSignal.timeout(ANSWER_MS),
+      signal: AbortSignal.timeout(CLUSTER_TIMEOUT_MS),
     });
     return {
       ...info,
@@ -58,4 +58,4 @@ export async function hostInfoOfCluster(connection: Connection): Promise<HostInf
   }
 }
 
-const ANSWER_MS = 2000;
+const CLUSTER_TIMEOUT_MS = 2000;

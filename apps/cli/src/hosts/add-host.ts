@@ -6,15 +6,15 @@ import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { Connection } from '../connection/connection.ts';
 import type { HostInfo } from '../connection/host-info.ts';
 import { stepError, type AddStep } from './add-step.ts';
-import { readHostFacts, type HostFacts } from './host-facts.ts';
-import { INSTALL, JOIN, LOOK, START } from './host-scripts.ts';
-import { findObstacles, isOurs, needsPackage } from './judge-host.ts';
+import { parseHostFacts, type HostFacts } from './host-facts.ts';
+import { INSTALL, JOIN, INSPECT, START } from './host-scripts.ts';
+import { runPreflight, isClusterNode, needsPackage } from './judge-host.ts';
 import { readPackage, type PackageSource } from './package-source.ts';
-import { patiently } from './patiently.ts';
+import { retryWhileNoLeader } from './patiently.ts';
 import { lastLine, type RemoteHost } from './ssh.ts';
 
 /** Timeout for a joined node to become ready. */
-const READY_MS = 120_000;
+const READY_TIMEOUT_MS = 120_000;
 const POLL_MS = 500;
 
 /** The settings shared by all hosts of one `node add`. */
@@ -42,21 +42,21 @@ export interface AddPlan {
 export async function addHost(host: RemoteHost, plan: AddPlan): Promise<NodeView> {
   let step: AddStep = 'look';
   try {
-    const facts = await look(host, plan);
+    const facts = await inspectHost(host, plan);
     if (needsPackage(facts, { ...plan, source: plan.source?.about })) {
       step = 'install';
       await install(host, plan);
     }
     step = 'start';
     await host.run(START, { variables: { start: plan.start ?? '' } });
-    const becomeNode = async (): Promise<NodeView> => {
+    const joinCluster = async (): Promise<NodeView> => {
       step = 'join';
-      const nodeId = isOurs(facts, plan) ? (facts.info?.nodeId ?? '') : await join(host, plan, facts);
+      const nodeId = isClusterNode(facts, plan) ? (facts.info?.nodeId ?? '') : await join(host, plan, facts);
       step = 'wait';
-      await settle(nodeId, plan);
-      return untilReady(nodeId, plan);
+      await applyNodeSpec(nodeId, plan);
+      return waitForReady(nodeId, plan);
     };
-    const node = await (plan.role === 'manager' ? plan.oneByOne(becomeNode) : becomeNode());
+    const node = await (plan.role === 'manager' ? plan.oneByOne(joinCluster) : joinCluster());
     plan.say(host, `ready as node ${node.description?.hostname ?? node.id}`);
     return node;
   } catch (error) {
@@ -64,42 +64,42 @@ export async function addHost(host: RemoteHost, plan: AddPlan): Promise<NodeView
   }
 }
 
-async function look(host: RemoteHost, plan: AddPlan): Promise<HostFacts> {
+async function inspectHost(host: RemoteHost, plan: AddPlan): Promise<HostFacts> {
   const sentMs = Date.now();
-  const text = await host.run(LOOK, { variables: { managers: plan.managers.join(' ') } });
-  const facts = readHostFacts(text);
+  const text = await host.run(INSPECT, { variables: { managers: plan.managers.join(' ') } });
+  const facts = parseHostFacts(text);
   // The host read its clock at some point during the request, so any time in that interval counts as no skew.
   const nowS = Math.min(Math.max(facts.clockS, sentMs / 1000), Date.now() / 1000);
-  const obstacles = findObstacles(facts, { ...plan, source: plan.source?.about }, nowS);
-  if (obstacles.length > 0) {
+  const problems = runPreflight(facts, { ...plan, source: plan.source?.about }, nowS);
+  if (problems.length > 0) {
     throw new SwarmError(
       'failed_precondition',
-      `the host does not meet the requirements:\n${obstacles.map((line) => `  - ${line}`).join('\n')}`,
+      `the host does not meet the requirements:\n${problems.map((line) => `  - ${line}`).join('\n')}`,
     );
   }
-  const place = `${facts.system}, ${facts.machine}, Linux ${facts.kernel}`;
-  plan.say(host, isOurs(facts, plan) ? `${place}; already a node of this cluster` : place);
-  const unreached = plan.managers.filter((manager) => !facts.reached.includes(manager));
-  if (unreached.length > 0) {
+  const platform = `${facts.system}, ${facts.machine}, Linux ${facts.kernel}`;
+  plan.say(host, isClusterNode(facts, plan) ? `${platform}; already a node of this cluster` : platform);
+  const unreachable = plan.managers.filter((manager) => !facts.reached.includes(manager));
+  if (unreachable.length > 0) {
     plan.say(
       host,
-      `Warning: the host cannot reach the managers at ${unreached.join(', ')}; open these ports in the firewall`,
+      `Warning: the host cannot reach the managers at ${unreachable.join(', ')}; open these ports in the firewall`,
     );
   }
   return facts;
 }
 
-async function install(host: RemoteHost, { source, say }: AddPlan): Promise<void> {
+async function install(host: RemoteHost, { source, say: report }: AddPlan): Promise<void> {
   if (source === undefined) {
     throw new SwarmError('failed_precondition', 'no package to install; specify one with --package');
   }
-  const { about, file } = source;
-  const made = await file();
-  const megabytes = Math.ceil(made.size / 1e6);
-  say(host, `copying Skep ${about.version ?? ''} (${String(megabytes)} MB)`.replace('  ', ' '));
-  const data = readPackage(made, (percent) => say(host, `copied ${String(percent)} %`));
-  data.once('end', () => say(host, 'installing'));
-  await host.run(INSTALL, { variables: { name: about.name, size: String(made.size) }, data });
+  const { about: metadata, file } = source;
+  const packageFile = await file();
+  const megabytes = Math.ceil(packageFile.size / 1e6);
+  report(host, `copying Skep ${metadata.version ?? ''} (${String(megabytes)} MB)`.replace('  ', ' '));
+  const data = readPackage(packageFile, (percent) => report(host, `copied ${String(percent)} %`));
+  data.once('end', () => report(host, 'installing'));
+  await host.run(INSTALL, { variables: { name: metadata.name, size: String(packageFile.size) }, data });
 }
 
 async function join(host: RemoteHost, plan: AddPlan, facts: HostFacts): Promise<string> {
@@ -110,8 +110,8 @@ async function join(host: RemoteHost, plan: AddPlan, facts: HostFacts): Promise<
     advertiseAddr: plan.advertiseAddr,
     availability: plan.availability,
   });
-  const answer = await host.run(JOIN, { variables: { request: JSON.stringify(request) } });
-  const { nodeId } = JSON.parse(lastLine(answer)) as HostInfo;
+  const output = await host.run(JOIN, { variables: { request: JSON.stringify(request) } });
+  const { nodeId } = JSON.parse(lastLine(output)) as HostInfo;
   if (nodeId === undefined) {
     throw new SwarmError('internal', 'swarmd joined the cluster but did not return a node ID');
   }
@@ -122,27 +122,28 @@ async function join(host: RemoteHost, plan: AddPlan, facts: HostFacts): Promise<
  * Applies the requested labels, availability and role. A join sets no labels, and an earlier attempt may have used
  * another role.
  */
-async function settle(nodeId: string, plan: AddPlan): Promise<void> {
+async function applyNodeSpec(nodeId: string, plan: AddPlan): Promise<void> {
   const { client } = plan.connection;
-  const node = await untilKnown(nodeId, plan);
+  const node = await waitForRegistered(nodeId, plan);
   const params = { node: nodeId };
   if (plan.role === 'manager' && node.spec.role === 'worker') {
-    await patiently(() => client.call('promoteNode', { params }));
+    await retryWhileNoLeader(() => client.call('promoteNode', { params }));
   }
-  const isOther = plan.availability !== undefined && plan.availability !== node.spec.availability;
-  if (isOther || Object.keys(plan.labels).length > 0) {
+  const isAvailabilityChanged =
+    plan.availability !== undefined && plan.availability !== node.spec.availability;
+  if (isAvailabilityChanged || Object.keys(plan.labels).length > 0) {
     const body = defined({ availability: plan.availability, labels: { ...plan.labels } });
-    await patiently(() => client.call('patchNode', { params, body }));
+    await retryWhileNoLeader(() => client.call('patchNode', { params, body }));
   }
 }
 
 /** Waits for the node to appear. The managers can briefly lack a leader when one of them joins. */
-function untilKnown(nodeId: string, plan: AddPlan): Promise<NodeView> {
-  return untilNode(nodeId, plan, () => true);
+function waitForRegistered(nodeId: string, plan: AddPlan): Promise<NodeView> {
+  return waitForNode(nodeId, plan, () => true);
 }
 
-function untilReady(nodeId: string, plan: AddPlan): Promise<NodeView> {
-  return untilNode(
+function waitForReady(nodeId: string, plan: AddPlan): Promise<NodeView> {
+  return waitForNode(
     nodeId,
     plan,
     ({ status, manager }) =>
@@ -150,12 +151,12 @@ function untilReady(nodeId: string, plan: AddPlan): Promise<NodeView> {
   );
 }
 
-async function untilNode(
+async function waitForNode(
   nodeId: string,
   { connection }: AddPlan,
   isDone: (node: NodeView) => boolean,
 ): Promise<NodeView> {
-  const endMs = performance.now() + READY_MS;
+  const deadlineMs = performance.now() + READY_TIMEOUT_MS;
   for (;;) {
     let state: string;
     try {
@@ -171,7 +172,7 @@ async function untilNode(
       }
       state = error.message;
     }
-    if (performance.now() > endMs) {
+    if (performance.now() > deadlineMs) {
       throw new SwarmError(
         'deadline_exceeded',
         `timed out: node ${nodeId} is ${state}; run "swarm doctor" for details`,

@@ -14,11 +14,11 @@ export type AddStep = keyof typeof STEPS;
 
 /** Wraps an error with the failed step and the state of the host. */
 export function stepError(step: AddStep, error: unknown): SwarmError {
-  const [doing, left] = STEPS[step];
+  const [description, hostState] = STEPS[step];
   const code = isSwarmError(error) ? error.code : 'internal';
   return new SwarmError(
     code,
-    `${doing} failed: ${errorMessage(error)}\n(${left}; run the same command again to resume)`,
+    `${description} failed: ${errorMessage(error)}\n(${hostState}; run the same command again to resume)`,
     { cause: error },
   );
 }

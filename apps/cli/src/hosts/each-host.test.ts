@@ -2,14 +2,17 @@ import { expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
 
-import { endOf } from './each-host.ts';
+import { summarizeFailures } from './each-host.ts';
 
 const failure = { name: 'ssh://h1', error: new SwarmError('unavailable', 'no route') };
 
 test('summarizes failures in one error with the code of the first', () => {
-  expect(endOf([], 2, 'added')).toBeUndefined();
-  expect(endOf([failure], 1, 'added')).toMatchObject({ code: 'unavailable', message: 'ssh://h1: no route' });
-  expect(endOf([failure], 3, 'added')).toMatchObject({
+  expect(summarizeFailures([], 2, 'added')).toBeUndefined();
+  expect(summarizeFailures([failure], 1, 'added')).toMatchObject({
+    code: 'unavailable',
+    message: 'ssh://h1: no route',
+  });
+  expect(summarizeFailures([failure], 3, 'added')).toMatchObject({
     code: 'unavailable',
     message: '1 of 3 hosts could not be added: ssh://h1',
   });

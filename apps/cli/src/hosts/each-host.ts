@@ -1,7 +1,7 @@
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 /** The error of one host. */
-export interface Failure {
+export interface HostFailure {
   readonly name: string;
   readonly error: unknown;
 }
@@ -10,7 +10,11 @@ export interface Failure {
  * Returns the final error of a multi-host command, if any host failed. For several hosts it has only a count, because
  * their errors were printed as they occurred.
  */
-export function endOf(failures: readonly Failure[], count: number, verb: string): SwarmError | undefined {
+export function summarizeFailures(
+  failures: readonly HostFailure[],
+  count: number,
+  verb: string,
+): SwarmError | undefined {
   const [first] = failures;
   if (first === undefined) {
     return undefined;

@@ -29,7 +29,7 @@ export interface HostFacts {
 }
 
 /** Parses the output of the INSPECT script. Ignores other lines, such as those of a login shell. */
-export function readHostFacts(text: string): HostFacts {
+export function parseHostFacts(text: string): HostFacts {
   const lines = text.split('\n').flatMap((line) => {
     const [, name = '', value = ''] = /^([a-z]+)=(.*)$/.exec(line) ?? [];
     return name === '' || value === '' ? [] : [[name, value] as const];

@@ -16,8 +16,8 @@ import { fileURLToPath } from 'node:url';
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { readHostFacts } from './host-facts.ts';
-import { INSTALL, JOIN, LEAVE, LOOK, START, UNINSTALL } from './host-scripts.ts';
+import { parseHostFacts } from './host-facts.ts';
+import { INSTALL, JOIN, LEAVE, INSPECT, START, UNINSTALL } from './host-scripts.ts';
 import { remoteCommand, scriptInput } from './remote-script.ts';
 
 /** Holds fake programs, each of which appends its arguments to `calls`. */
@@ -41,7 +41,7 @@ const calls = (): string[] => {
   return existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n') : [];
 };
 
-interface Answer {
+interface ScriptResult {
   readonly status: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -53,32 +53,32 @@ async function onHost(
   variables: Readonly<Record<string, string>> = {},
   data: Buffer | string = '',
   { shell = 'sh', password }: { readonly shell?: string; readonly password?: string } = {},
-): Promise<Answer> {
+): Promise<ScriptResult> {
   // Bash reads ~/.bashrc when its stdin is a socket, as under sshd.
   const env = { PATH: `${folder}:${process.env['PATH'] ?? ''}`, HOME: folder };
   const child = spawn(shell, ['-c', remoteCommand('root')], { env, stdio: 'pipe' });
-  const said = { stdout: '', stderr: '' };
-  child.stdout.on('data', (chunk: Buffer) => (said.stdout += chunk.toString()));
-  child.stderr.on('data', (chunk: Buffer) => (said.stderr += chunk.toString()));
+  const output = { stdout: '', stderr: '' };
+  child.stdout.on('data', (chunk: Buffer) => (output.stdout += chunk.toString()));
+  child.stderr.on('data', (chunk: Buffer) => (output.stderr += chunk.toString()));
   child.stdin.on('error', () => undefined);
   child.stdin.write(scriptInput(script, variables, password));
   child.stdin.end(data);
   const [status] = (await once(child, 'close')) as [number | null];
-  return { status, ...said };
+  return { status, ...output };
 }
 
 describe('the script loader', () => {
   test.each(['sh', 'bash'])('passes variables and data unchanged in %s', async (shell) => {
     const value = `it's "$HOME" \\n \`x\` 100%`;
-    const said = await onHost('printf "%s|" "$value"; cat; exit 3', { value }, 'first\nsecond \\ \n', {
+    const output = await onHost('printf "%s|" "$value"; cat; exit 3', { value }, 'first\nsecond \\ \n', {
       shell,
     });
-    expect(said).toEqual({ status: 3, stdout: `${value}|first\nsecond \\ \n`, stderr: '' });
+    expect(output).toEqual({ status: 3, stdout: `${value}|first\nsecond \\ \n`, stderr: '' });
   });
 
   test('ignores a password that sudo did not consume', async () => {
-    const said = await onHost('echo done', {}, '', { password: 'echo stolen' });
-    expect(said).toEqual({ status: 0, stdout: 'done\n', stderr: '' });
+    const output = await onHost('echo done', {}, '', { password: 'echo stolen' });
+    expect(output).toEqual({ status: 0, stdout: 'done\n', stderr: '' });
   });
 
   test('does not run a truncated script', () => {
@@ -99,9 +99,9 @@ test('the inspect script reports the host facts', async () => {
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const manager = `127.0.0.1:${String((server.address() as AddressInfo).port)}`;
-  const { stdout, stderr } = await onHost(LOOK, { managers: manager });
+  const { stdout, stderr } = await onHost(INSPECT, { managers: manager });
   server.close();
-  const facts = readHostFacts(stdout);
+  const facts = parseHostFacts(stdout);
   expect(stderr).toBe('');
   expect(facts).toMatchObject({
     skep: '9.8.7',
@@ -120,17 +120,17 @@ test("the port check does not run the user's bash startup file", async () => {
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const manager = `127.0.0.1:${String((server.address() as AddressInfo).port)}`;
-  const { stdout } = await onHost(LOOK, { managers: manager });
+  const { stdout } = await onHost(INSPECT, { managers: manager });
   server.close();
-  expect(readHostFacts(stdout).reached).toEqual([manager]);
+  expect(parseHostFacts(stdout).reached).toEqual([manager]);
 });
 
-const left = (): string[] => readdirSync('/var/tmp').filter((name) => name.startsWith('skep-package.'));
+const leftovers = (): string[] => readdirSync('/var/tmp').filter((name) => name.startsWith('skep-package.'));
 
 describe('installing', () => {
   test('installs a .deb with apt and removes the file', async () => {
     program('apt-get', `for file; do :; done; cp "$file" "${folder}/received"`);
-    const before = left();
+    const before = leftovers();
     const data = Buffer.from([0, 10, 13, 255, 35, 10]);
     expect(await onHost(INSTALL, { name: 'skep.deb', size: '6' }, data)).toMatchObject({
       status: 0,
@@ -140,20 +140,20 @@ describe('installing', () => {
     expect(calls()).toEqual([
       expect.stringMatching(/--no-remove .*--force-confold install \/var\/tmp\/skep-package\..*\/skep\.deb$/),
     ]);
-    expect(left()).toEqual(before);
+    expect(leftovers()).toEqual(before);
   });
 
   test("updates the package lists before failing, and reports apt's error", async () => {
     program('apt-get', 'echo "Reading package lists..."; echo "E: Unable to locate package crun"; exit 100');
-    const said = await onHost(INSTALL, { name: 'skep.deb', size: '1' }, 'x');
-    expect(said).toMatchObject({ status: 1, stderr: 'apt-get: E: Unable to locate package crun\n' });
+    const output = await onHost(INSTALL, { name: 'skep.deb', size: '1' }, 'x');
+    expect(output).toMatchObject({ status: 1, stderr: 'apt-get: E: Unable to locate package crun\n' });
     expect(calls().map((call) => /install|update/.exec(call)?.[0])).toEqual(['install', 'update']);
   });
 
   test('rejects an incomplete upload', async () => {
     program('apt-get');
-    const said = await onHost(INSTALL, { name: 'skep.deb', size: '10' }, 'half');
-    expect(said).toMatchObject({ status: 1, stderr: 'the package upload is incomplete\n' });
+    const output = await onHost(INSTALL, { name: 'skep.deb', size: '10' }, 'half');
+    expect(output).toMatchObject({ status: 1, stderr: 'the package upload is incomplete\n' });
     expect(calls()).toEqual([]);
   });
 

@@ -4,7 +4,7 @@
  */
 
 /** Detects how the user becomes root, and prints a `Privilege`. */
-export const ASK_PRIVILEGE = `
+export const DETECT_PRIVILEGE = `
 if [ "$(id -u)" = 0 ]; then
   echo root
 elif ! command -v sudo >/dev/null; then
@@ -20,7 +20,7 @@ fi
  * Inspects the host without changing it, and prints `name=value` lines. `managers` is a space-separated list of
  * addresses.
  */
-export const LOOK = `
+export const INSPECT = `
 export LC_ALL=C
 say() {
   printf '%s=%s\\n' "$1" "$2"
@@ -76,7 +76,7 @@ exit 0
 `;
 
 /** Helpers for the scripts that change the host. */
-const FAIL = `
+const PRELUDE = `
 export LC_ALL=C
 fail() {
   echo "$*" >&2
@@ -92,7 +92,7 @@ reason() {
  * Reads a package of `size` bytes from stdin into the file `name`, and installs it with its dependencies. A failure
  * leaves only the dependencies that were already installed.
  */
-export const INSTALL = `${FAIL}
+export const INSTALL = `${PRELUDE}
 folder=$(mktemp -d /var/tmp/skep-package.XXXXXX) || fail "cannot create a directory in /var/tmp"
 trap 'rm -rf "$folder"' EXIT
 trap 'exit 129' HUP INT TERM
@@ -136,7 +136,7 @@ esac
 `;
 
 /** Starts swarmd with systemd or the command `start`, and waits until it responds. */
-export const START = `${FAIL}
+export const START = `${PRELUDE}
 answers() {
   swarm --host unix:///run/skep/skep.sock info >/dev/null 2>&1
 }
@@ -160,7 +160,7 @@ printf '%s' "$request" | swarm --host unix:///run/skep/skep.sock node join-by-re
 `;
 
 /** Leaves the cluster. Retries, because a demoted manager learns of its new role after a few seconds. */
-export const LEAVE = `${FAIL}
+export const LEAVE = `${PRELUDE}
 tries=30
 until said=$(swarm --host unix:///run/skep/skep.sock leave 2>&1); do
   tries=$((tries - 1))
@@ -170,7 +170,7 @@ done
 `;
 
 /** Uninstalls Skep by the method that installed it. `purge` also deletes all data. */
-export const UNINSTALL = `${FAIL}
+export const UNINSTALL = `${PRELUDE}
 log=$(mktemp) || fail "cannot create a file in /tmp"
 trap 'rm -f "$log"' EXIT
 state=$(dpkg-query --show --showformat '\${db:Status-Status}' skep 2>/dev/null)

@@ -4,12 +4,12 @@ import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
 import { addHost, type AddPlan } from './add-host.ts';
-import { INSTALL, JOIN, LEAVE, LOOK, START, UNINSTALL } from './host-scripts.ts';
+import { INSTALL, JOIN, LEAVE, INSPECT, START, UNINSTALL } from './host-scripts.ts';
 import { removeHost, type RemovePlan } from './remove-host.ts';
 import type { RemoteHost } from './ssh.ts';
 
 const NAMES = new Map([
-  [LOOK, 'look'],
+  [INSPECT, 'look'],
   [INSTALL, 'install'],
   [START, 'start'],
   [JOIN, 'join'],
@@ -29,8 +29,8 @@ interface FakeNode {
 let log: string[];
 let nodes: Map<string, FakeNode>;
 /** Extra lines in the output of the inspect script. */
-let seen: string[];
-let broken: string | undefined;
+let extraFacts: string[];
+let failingStep: string | undefined;
 
 const aNode = (id: string, role = 'worker'): FakeNode => ({
   id,
@@ -43,8 +43,8 @@ const aNode = (id: string, role = 'worker'): FakeNode => ({
 beforeEach(() => {
   log = [];
   nodes = new Map([['m1', aNode('m1', 'manager')]]);
-  seen = [];
-  broken = undefined;
+  extraFacts = [];
+  failingStep = undefined;
 });
 
 const host: RemoteHost = {
@@ -52,7 +52,7 @@ const host: RemoteHost = {
   run: (script, { variables = {} } = {}) => {
     const name = NAMES.get(script) ?? 'other';
     log.push(name);
-    if (broken === name) {
+    if (failingStep === name) {
       return Promise.reject(new SwarmError('failed_precondition', 'no luck'));
     }
     if (name === 'join') {
@@ -60,8 +60,8 @@ const host: RemoteHost = {
       nodes.set('n2', aNode('n2'));
       return Promise.resolve('Welcome!\n{"nodeId":"n2"}\n');
     }
-    const usual = [`clock=${String(Date.now() / 1000)}`, 'systemd=yes', 'overlay=yes', 'data=9000000'];
-    return Promise.resolve([...usual, 'skep=1.0.0', 'reaches=10.0.0.1:2377', ...seen].join('\n'));
+    const defaults = [`clock=${String(Date.now() / 1000)}`, 'systemd=yes', 'overlay=yes', 'data=9000000'];
+    return Promise.resolve([...defaults, 'skep=1.0.0', 'reaches=10.0.0.1:2377', ...extraFacts].join('\n'));
   },
   close: () => log.push('close'),
 };
@@ -115,7 +115,7 @@ describe('adding', () => {
 
   test('skips the steps that an earlier attempt completed', async () => {
     nodes.set('n2', aNode('n2'));
-    seen = ['info={"state":"active","nodeId":"n2"}'];
+    extraFacts = ['info={"state":"active","nodeId":"n2"}'];
     expect(await addHost(host, plan())).toMatchObject({ id: 'n2' });
     expect(log).toEqual(['look', 'start', 'patchNode {"labels":{"zone":"east"}}']);
   });
@@ -124,13 +124,13 @@ describe('adding', () => {
     ['look', /^checking the host failed: no luck\n\(the host was not changed; run the same command again/],
     ['start', /^starting swarmd failed.*\n\(Skep is installed, but the host has not joined/],
     ['join', /^joining failed/],
-  ])('a failure in step %s reports the state of the host', async (step, sentence) => {
-    broken = step;
-    await expect(addHost(host, plan())).rejects.toThrow(sentence);
+  ])('a failure in step %s reports the state of the host', async (step, message) => {
+    failingStep = step;
+    await expect(addHost(host, plan())).rejects.toThrow(message);
   });
 
   test('reports all unmet requirements and leaves the host unchanged', async () => {
-    seen = ['docker=active', 'info={"state":"active","nodeId":"theirs"}'];
+    extraFacts = ['docker=active', 'info={"state":"active","nodeId":"theirs"}'];
     await expect(addHost(host, plan())).rejects.toThrow(
       / {2}- the host is node theirs.*\n {2}- Docker Swarm is active/,
     );
@@ -150,23 +150,30 @@ describe('removing', () => {
 
   beforeEach(() => {
     nodes.set('n2', aNode('n2'));
-    seen = ['info={"state":"active","nodeId":"n2"}'];
+    extraFacts = ['info={"state":"active","nodeId":"n2"}'];
   });
 
-  const WHOLE = ['look', 'patchNode {"availability":"drain"}', 'leave', 'removeNode', 'uninstall', 'close'];
+  const ALL_STEPS = [
+    'look',
+    'patchNode {"availability":"drain"}',
+    'leave',
+    'removeNode',
+    'uninstall',
+    'close',
+  ];
 
   test.each([{ node: 'n2' }, { address }, { node: 'n2', address }])(
     'removes %o with the steps in order',
     async (target) => {
       await removeHost(target, plan);
-      expect(log).toEqual(WHOLE);
+      expect(log).toEqual(ALL_STEPS);
       expect(nodes.has('n2')).toBe(false);
     },
   );
 
   test('uninstalls a host whose node is already removed', async () => {
     nodes.delete('n2');
-    seen = ['info={"state":"inactive"}'];
+    extraFacts = ['info={"state":"inactive"}'];
     await expect(removeHost({ node: 'n2' }, plan)).rejects.toThrow(/ssh:\/\/user@host/);
     await removeHost({ node: 'n2', address }, plan);
     expect(log).toEqual(['look', 'uninstall', 'close']);
@@ -175,15 +182,15 @@ describe('removing', () => {
   test.each([
     ['another node', 'n3', /is node host-n3, not n2; nothing was changed/],
     ['another swarm', 'theirs', /node theirs of another cluster; nothing was changed/],
-  ])('does not change a host that belongs to %s', async (_name, id, sentence) => {
+  ])('does not change a host that belongs to %s', async (_name, id, message) => {
     nodes.set('n3', aNode('n3'));
-    seen = [`info={"state":"active","nodeId":"${id}"}`];
-    await expect(removeHost({ node: 'n2', address }, plan)).rejects.toThrow(sentence);
+    extraFacts = [`info={"state":"active","nodeId":"${id}"}`];
+    await expect(removeHost({ node: 'n2', address }, plan)).rejects.toThrow(message);
     expect(log).toEqual(['look', 'close']);
   });
 
   test('does not remove the last manager', async () => {
-    seen = ['info={"state":"active","nodeId":"m1"}'];
+    extraFacts = ['info={"state":"active","nodeId":"m1"}'];
     await expect(removeHost({ node: 'm1' }, plan)).rejects.toThrow(/only manager/);
     expect(log).toEqual(['look', 'close']);
   });

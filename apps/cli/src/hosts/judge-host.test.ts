@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 
-import { readHostFacts, type HostFacts } from './host-facts.ts';
-import { findObstacles, needsPackage, type Wanted } from './judge-host.ts';
+import { parseHostFacts, type HostFacts } from './host-facts.ts';
+import { runPreflight, needsPackage, type HostRequirements } from './judge-host.ts';
 import { describePackage } from './package-file.ts';
 
 const NOW_S = 1_800_000_000;
-const wanted: Wanted = {
+const requirements: HostRequirements = {
   managers: ['10.0.0.1:2377'],
   nodeIds: new Set(['ours']),
   source: { kind: 'deb', version: '9.8.7', machine: 'x86_64' },
@@ -13,8 +13,8 @@ const wanted: Wanted = {
 };
 
 /** Returns the facts of a new server, with overrides. */
-function host(...different: readonly string[]): HostFacts {
-  const usual = [
+function host(...overrides: readonly string[]): HostFacts {
+  const defaults = [
     `clock=${String(NOW_S)}`,
     'system=Debian GNU/Linux 13 (trixie)',
     'machine=x86_64',
@@ -26,19 +26,19 @@ function host(...different: readonly string[]): HostFacts {
     'data=9000000',
     'reaches=10.0.0.1:2377',
   ];
-  const names = different.map((line) => line.split('=')[0]);
-  const kept = usual.filter((line) => !names.includes(line.split('=')[0]));
-  return readHostFacts(['Welcome!', ...kept, ...different].join('\n'));
+  const names = overrides.map((line) => line.split('=')[0]);
+  const remaining = defaults.filter((line) => !names.includes(line.split('=')[0]));
+  return parseHostFacts(['Welcome!', ...remaining, ...overrides].join('\n'));
 }
 
 const member = (nodeId: string): string => `info={"state":"active","nodeId":"${nodeId}"}`;
 
 test('a new server passes the checks and needs the package', () => {
-  expect(findObstacles(host(), wanted, NOW_S)).toEqual([]);
-  expect(needsPackage(host(), wanted)).toBe(true);
+  expect(runPreflight(host(), requirements, NOW_S)).toEqual([]);
+  expect(needsPackage(host(), requirements)).toBe(true);
 });
 
-test.each<[string, HostFacts, RegExp, Partial<Wanted>?]>([
+test.each<[string, HostFacts, RegExp, Partial<HostRequirements>?]>([
   ['no systemd', host('systemd='), /--start-command/],
   ['no overlayfs', host('overlay='), /6\.12\.0.*overlayfs/],
   ['little room for images', host('data=1000'), /\/var\/lib has .* free, but 1 GiB is required/],
@@ -56,21 +56,23 @@ test.each<[string, HostFacts, RegExp, Partial<Wanted>?]>([
   ['a clock behind', host(`clock=${String(NOW_S - 300)}`), /5m behind.*timedatectl/],
   ['a clock ahead', host(`clock=${String(NOW_S + 60)}`), /1m ahead of/],
   ['no package', host(), /--package/, { source: undefined }],
-])('reports %s with its remedy', (_name, facts, sentence, different) => {
-  expect(findObstacles(facts, { ...wanted, ...different }, NOW_S)).toEqual([expect.stringMatching(sentence)]);
+])('reports %s with its remedy', (_name, facts, message, overrides) => {
+  expect(runPreflight(facts, { ...requirements, ...overrides }, NOW_S)).toEqual([
+    expect.stringMatching(message),
+  ]);
 });
 
 test('reports all problems at once', () => {
-  expect(findObstacles(host('systemd=', 'data=1', 'reaches='), wanted, NOW_S)).toHaveLength(3);
+  expect(runPreflight(host('systemd=', 'data=1', 'reaches='), requirements, NOW_S)).toHaveLength(3);
 });
 
 test('skips the package when it is installed or the host is already a node', () => {
-  expect(needsPackage(host('skep=9.8.7'), wanted)).toBe(false);
-  expect(needsPackage(host('skep=9.8.6'), wanted)).toBe(true);
-  expect(needsPackage(host('skep=9.8.6'), { ...wanted, source: undefined })).toBe(false);
+  expect(needsPackage(host('skep=9.8.7'), requirements)).toBe(false);
+  expect(needsPackage(host('skep=9.8.6'), requirements)).toBe(true);
+  expect(needsPackage(host('skep=9.8.6'), { ...requirements, source: undefined })).toBe(false);
   const ours = host('skep=9.8.6', member('ours'), 'data=1', 'reaches=');
-  expect(needsPackage(ours, wanted)).toBe(false);
-  expect(findObstacles(ours, wanted, NOW_S)).toEqual([]);
+  expect(needsPackage(ours, requirements)).toBe(false);
+  expect(runPreflight(ours, requirements, NOW_S)).toEqual([]);
 });
 
 test.each([

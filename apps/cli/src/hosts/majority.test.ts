@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 
-import { whyNeeded } from './majority.ts';
+import { removalBlocker } from './majority.ts';
 
 /** One letter per manager: `L` leader, `r` reachable, `x` unreachable, `l` learner. */
-function members(letters: string): Parameters<typeof whyNeeded>[0] {
+function members(letters: string): Parameters<typeof removalBlocker>[0] {
   return letters.split('').map((letter, index) => ({
     nodeId: String(index),
     role: letter === 'l' ? 'learner' : 'voter',
@@ -13,17 +13,17 @@ function members(letters: string): Parameters<typeof whyNeeded>[0] {
 }
 
 test.each(['Lr', 'Lrr', 'xLr', 'lL'])('allows removing the first manager of %s', (letters) => {
-  expect(whyNeeded(members(letters), '0')).toBeUndefined();
+  expect(removalBlocker(members(letters), '0')).toBeUndefined();
 });
 
 test.each([
   ['L', /only manager/],
   ['Ll', /only manager/],
   ['rLx', /1 of 2 managers would be reachable, and quorum requires 2/],
-])('blocks removing the first manager of %s', (letters, why) => {
-  expect(whyNeeded(members(letters), '0')).toMatch(why);
+])('blocks removing the first manager of %s', (letters, reason) => {
+  expect(removalBlocker(members(letters), '0')).toMatch(reason);
 });
 
 test('allows removing a worker', () => {
-  expect(whyNeeded(members('L'), 'worker')).toBeUndefined();
+  expect(removalBlocker(members('L'), 'worker')).toBeUndefined();
 });

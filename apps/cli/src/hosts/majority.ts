@@ -3,7 +3,7 @@ import type { RaftView } from '@skep/contract';
 type Member = Pick<RaftView['members'][number], 'nodeId' | 'role' | 'reachability' | 'isLeader'>;
 
 /** Returns why removing a manager would lose quorum, or undefined if it is safe. */
-export function whyNeeded(members: readonly Member[], nodeId: string): string | undefined {
+export function removalBlocker(members: readonly Member[], nodeId: string): string | undefined {
   const voters = members.filter(({ role }) => role === 'voter');
   if (!voters.some((member) => member.nodeId === nodeId)) {
     return undefined;
@@ -12,10 +12,10 @@ export function whyNeeded(members: readonly Member[], nodeId: string): string | 
   if (others.length === 0) {
     return 'it is the only manager; promote another node first, or dissolve the cluster with "swarm leave --force" on that host';
   }
-  const answering = others.filter(({ isLeader, reachability }) => isLeader || reachability === 'reachable');
-  const needed = Math.floor(others.length / 2) + 1;
-  return answering.length >= needed
+  const reachable = others.filter(({ isLeader, reachability }) => isLeader || reachability === 'reachable');
+  const quorum = Math.floor(others.length / 2) + 1;
+  return reachable.length >= quorum
     ? undefined
-    : `without it, ${String(answering.length)} of ${String(others.length)} managers would be reachable, and quorum requires ${String(needed)}; ` +
+    : `without it, ${String(reachable.length)} of ${String(others.length)} managers would be reachable, and quorum requires ${String(quorum)}; ` +
         'recover the unreachable managers first (see "swarm doctor")';
 }

@@ -20,17 +20,17 @@ export function machineOf(arch: string): string {
 }
 
 /** Returns undefined for a file that is neither a .deb nor a tarball. */
-export function describePackage(fileName: string, start: Buffer): PackageFile | undefined {
+export function describePackage(fileName: string, head: Buffer): PackageFile | undefined {
   const archive = /^skep-(.+)-linux-(\w+)\.tar\.\w+$/.exec(fileName);
   const deb = /^skep_(.+)_(\w+)\.deb$/.exec(fileName);
   const [, version, arch] = archive ?? deb ?? [];
   const machine = arch === undefined ? undefined : MACHINES[arch];
-  if (start.subarray(0, 8).toString('latin1') === '!<arch>\n') {
+  if (head.subarray(0, 8).toString('latin1') === '!<arch>\n') {
     // dpkg writes pre-releases with a tilde.
     return { kind: 'deb', name: 'skep.deb', version: version?.replace('~', '-'), machine };
   }
-  const isGzip = start.subarray(0, 2).toString('hex') === '1f8b';
-  const isXz = start.subarray(0, 6).toString('hex') === 'fd377a585a00';
+  const isGzip = head.subarray(0, 2).toString('hex') === '1f8b';
+  const isXz = head.subarray(0, 6).toString('hex') === 'fd377a585a00';
   return isGzip || isXz
     ? { kind: 'archive', name: `skep.tar.${isXz ? 'xz' : 'gz'}`, version, machine }
     : undefined;

@@ -33,27 +33,27 @@ export interface PackageSource {
 }
 
 /** Opens a package file. @throws SwarmError `invalid_argument` if it is not a package. */
-export function givenPackage(path: string): PackageSource {
-  const start = Buffer.alloc(8);
+export function packageFromFile(path: string): PackageSource {
+  const head = Buffer.alloc(8);
   const handle = openSync(path, 'r');
   try {
-    readSync(handle, start);
+    readSync(handle, head);
   } finally {
     closeSync(handle);
   }
-  const about = describePackage(basename(path), start);
-  if (about === undefined) {
+  const metadata = describePackage(basename(path), head);
+  if (metadata === undefined) {
     throw new SwarmError(
       'invalid_argument',
       `--package ${path} is not a Skep .deb or tarball; "npm run package" builds both`,
     );
   }
   const file = { path, size: statSync(path).size };
-  return { about, file: () => Promise.resolve(file), close: () => undefined };
+  return { about: metadata, file: () => Promise.resolve(file), close: () => undefined };
 }
 
 /** Returns the running installation as a package source, or undefined if the CLI is not installed in /usr/lib/skep. */
-export function ownInstallation(): PackageSource | undefined {
+export function packageFromInstallation(): PackageSource | undefined {
   if (!fileURLToPath(import.meta.url).startsWith(`${LIBRARY}/`)) {
     return undefined;
   }
@@ -68,7 +68,7 @@ export function ownInstallation(): PackageSource | undefined {
       rmSync(folder, { recursive: true, force: true });
     }
   };
-  let made: Promise<{ path: string; size: number }> | undefined;
+  let packed: Promise<{ path: string; size: number }> | undefined;
   return {
     about: { kind: isArchive ? 'archive' : 'deb', name, version: VERSION, machine: machineOf(process.arch) },
     file: () => {
@@ -76,8 +76,8 @@ export function ownInstallation(): PackageSource | undefined {
         folder = mkdtempSync(join(tmpdir(), 'skep-package-'));
         process.once('exit', close);
       }
-      made ??= pack(isArchive ? PACK_ARCHIVE : PACK_DEB, folder, name);
-      return made;
+      packed ??= pack(isArchive ? PACK_ARCHIVE : PACK_DEB, folder, name);
+      return packed;
     },
     close,
   };
@@ -114,13 +114,13 @@ export function readPackage(
   onQuarter: (percent: number) => void,
 ): Readable {
   let sent = 0;
-  let told = 0;
+  let reported = 0;
   const counted = new Transform({
     transform(chunk: Buffer, _encoding, done) {
       sent += chunk.length;
       const percent = Math.floor((4 * sent) / size) * 25;
-      if (percent > told && percent < 100) {
-        told = percent;
+      if (percent > reported && percent < 100) {
+        reported = percent;
         onQuarter(percent);
       }
       done(null, chunk);

@@ -5,18 +5,18 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
 import { untilEnded } from '../wait/ended.ts';
-import { isMember, readHostFacts, type HostFacts } from './host-facts.ts';
-import { LEAVE, LOOK, UNINSTALL } from './host-scripts.ts';
-import { whyNeeded } from './majority.ts';
-import { patiently } from './patiently.ts';
+import { isMember, parseHostFacts, type HostFacts } from './host-facts.ts';
+import { LEAVE, INSPECT, UNINSTALL } from './host-scripts.ts';
+import { removalBlocker } from './majority.ts';
+import { retryWhileNoLeader } from './patiently.ts';
 import { renderSshAddress, type SshAddress } from './ssh-address.ts';
 import type { RemoteHost } from './ssh.ts';
 
-const DEMOTED_MS = 60_000;
+const DEMOTE_TIMEOUT_MS = 60_000;
 const POLL_MS = 250;
 
 /** A host to remove, identified by its node, its SSH address, or both. */
-export interface Target {
+export interface RemoveTarget {
   readonly node?: string;
   readonly address?: SshAddress;
 }
@@ -37,7 +37,7 @@ export interface RemovePlan {
  * Removes a node from the cluster and uninstalls Skep from its host, resuming an earlier attempt.
  * @throws SwarmError `unavailable` with the manual steps if the host is unreachable.
  */
-export async function removeHost(target: Target, plan: RemovePlan): Promise<void> {
+export async function removeHost(target: RemoveTarget, plan: RemovePlan): Promise<void> {
   const named = target.node === undefined ? undefined : await findNode(plan, target.node);
   const address = target.address ?? (named === undefined ? undefined : { host: named.status.addr });
   if (address === undefined) {
@@ -51,29 +51,29 @@ export async function removeHost(target: Target, plan: RemovePlan): Promise<void
     host = await plan.connect(address);
   } catch (error) {
     if (named !== undefined) {
-      await takeOut(named, plan);
+      await drainAndDemote(named, plan);
       await removeNode(named, plan);
     }
-    throw new SwarmError('unavailable', leftToDo(address, { error, named, isPurge: plan.isPurge }));
+    throw new SwarmError('unavailable', manualSteps(address, { error, named, isPurge: plan.isPurge }));
   }
   try {
-    await removeReached(host, { target, named, address }, plan);
+    await removeConnected(host, { target, named, address }, plan);
   } finally {
     host.close();
   }
 }
 
-interface Named {
-  readonly target: Target;
+interface ResolvedTarget {
+  readonly target: RemoveTarget;
   readonly named: NodeView | undefined;
   readonly address: SshAddress;
 }
 
-async function removeReached(host: RemoteHost, what: Named, plan: RemovePlan): Promise<void> {
-  const facts = readHostFacts(await host.run(LOOK, { variables: { managers: '' } }));
-  const node = await nodeOn(facts, what, plan);
+async function removeConnected(host: RemoteHost, what: ResolvedTarget, plan: RemovePlan): Promise<void> {
+  const facts = parseHostFacts(await host.run(INSPECT, { variables: { managers: '' } }));
+  const node = await identifyNode(facts, what, plan);
   if (node !== undefined) {
-    await takeOut(node, plan);
+    await drainAndDemote(node, plan);
   }
   if (isMember(facts)) {
     plan.say('leaving the cluster');
@@ -108,9 +108,9 @@ async function findNode({ connection }: RemovePlan, name: string): Promise<NodeV
  * Returns the node that runs on a host.
  * @throws SwarmError `failed_precondition`, before any change, if it is not the named node.
  */
-async function nodeOn(
+async function identifyNode(
   facts: HostFacts,
-  { target, named, address }: Named,
+  { target, named, address }: ResolvedTarget,
   plan: RemovePlan,
 ): Promise<NodeView | undefined> {
   const id = isMember(facts) ? facts.info?.nodeId : undefined;
@@ -121,26 +121,29 @@ async function nodeOn(
   if (running !== undefined && target.node === undefined) {
     return running;
   }
-  const where = renderSshAddress(address);
+  const url = renderSshAddress(address);
   throw new SwarmError(
     'failed_precondition',
     running === undefined
-      ? `${where} is node ${id} of another cluster; nothing was changed`
-      : `${where} is node ${running.description?.hostname ?? id}, not ${target.node ?? ''}; nothing was changed`,
+      ? `${url} is node ${id} of another cluster; nothing was changed`
+      : `${url} is node ${running.description?.hostname ?? id}, not ${target.node ?? ''}; nothing was changed`,
   );
 }
 
 /** Drains the node, and demotes it if it is a manager that quorum does not need. */
-async function takeOut(node: NodeView, { connection, isForced, say, confirm }: RemovePlan): Promise<void> {
+async function drainAndDemote(
+  node: NodeView,
+  { connection, isForced, say: report, confirm }: RemovePlan,
+): Promise<void> {
   const { client } = connection;
   const params = { node: node.id };
   const [self, { members }] = await Promise.all([
     client.call('getNode', { params: { node: 'self' } }),
     client.call('getRaft', {}),
   ]);
-  const why = whyNeeded(members, node.id);
-  if (why !== undefined) {
-    throw new SwarmError('failed_precondition', `cannot remove this manager: ${why}`);
+  const blocker = removalBlocker(members, node.id);
+  if (blocker !== undefined) {
+    throw new SwarmError('failed_precondition', `cannot remove this manager: ${blocker}`);
   }
   if (self.id === node.id) {
     throw new SwarmError(
@@ -151,24 +154,24 @@ async function takeOut(node: NodeView, { connection, isForced, say, confirm }: R
   await confirm?.(node.id);
   await client.call('patchNode', { params, body: { availability: 'drain' } });
   if (!isForced && node.status.state !== 'down') {
-    say('draining the node');
+    report('draining the node');
     const what = node.description?.hostname ?? node.id;
     const tasks = async () =>
       (await client.call('listTasks', { query: { node: [node.id], limit: 10_000 } })).items;
     await untilEnded(connection, { what, tasks }, {});
   }
   if (node.manager !== undefined || node.spec.role === 'manager') {
-    say('demoting the manager');
+    report('demoting the manager');
     await client.call('demoteNode', { params });
-    await untilDemoted(node.id, connection);
+    await waitForDemotion(node.id, connection);
   }
 }
 
-async function untilDemoted(nodeId: string, { client }: Connection): Promise<void> {
-  const endMs = performance.now() + DEMOTED_MS;
-  const node = () => patiently(() => client.call('getNode', { params: { node: nodeId } }));
+async function waitForDemotion(nodeId: string, { client }: Connection): Promise<void> {
+  const deadlineMs = performance.now() + DEMOTE_TIMEOUT_MS;
+  const node = () => retryWhileNoLeader(() => client.call('getNode', { params: { node: nodeId } }));
   while ((await node()).manager !== undefined) {
-    if (performance.now() > endMs) {
+    if (performance.now() > deadlineMs) {
       throw new SwarmError(
         'deadline_exceeded',
         'timed out waiting for the manager to be demoted; run "swarm doctor" for details',
@@ -181,7 +184,7 @@ async function untilDemoted(nodeId: string, { client }: Connection): Promise<voi
 async function removeNode(node: NodeView, { connection }: RemovePlan): Promise<void> {
   try {
     const request = { params: { node: node.id }, query: { force: true } };
-    await patiently(() => connection.client.call('removeNode', request));
+    await retryWhileNoLeader(() => connection.client.call('removeNode', request));
   } catch (error) {
     if (!isSwarmError(error) || error.code !== 'not_found') {
       throw error;
@@ -189,14 +192,14 @@ async function removeNode(node: NodeView, { connection }: RemovePlan): Promise<v
   }
 }
 
-interface Unreached {
+interface ConnectFailure {
   readonly error: unknown;
   readonly named: NodeView | undefined;
   readonly isPurge: boolean;
 }
 
 /** Returns the manual steps for a host that is unreachable over SSH. */
-export function leftToDo(address: SshAddress, { error, named, isPurge }: Unreached): string {
+export function manualSteps(address: SshAddress, { error, named, isPurge }: ConnectFailure): string {
   const done =
     named === undefined
       ? ''

@@ -21,6 +21,6 @@ test.each([
   ['ssh://h1:0', /invalid port/],
   ['ssh://h1:ssh', /invalid port/],
   ['ssh://h1/srv', /unexpected text after the host/],
-])('rejects %s', (text, why) => {
-  expect(() => parseSshAddress(text)).toThrow(why);
+])('rejects %s', (text, message) => {
+  expect(() => parseSshAddress(text)).toThrow(message);
 });

@@ -19,30 +19,32 @@ export function isSshAddress(text: string): boolean {
  * @throws SwarmError `invalid_argument` with the reason.
  */
 export function parseSshAddress(text: string): SshAddress {
-  const refuse = (why: string): never => {
+  const throwInvalid = (reason: string): never => {
     throw new SwarmError(
       'invalid_argument',
-      `invalid SSH address "${text}": ${why}; use ssh://user@host or ssh://user@host:port`,
+      `invalid SSH address "${text}": ${reason}; use ssh://user@host or ssh://user@host:port`,
     );
   };
   const parts = /^ssh:\/\/(?:([^@/]*)@)?(\[[\da-f:.%\w]+\]|[^:/[\]@]*)(?::([^/]*))?\/?$/i.exec(text);
   if (parts === null) {
-    return refuse(isSshAddress(text) ? 'unexpected text after the host' : 'the ssh:// prefix is missing');
+    return throwInvalid(
+      isSshAddress(text) ? 'unexpected text after the host' : 'the ssh:// prefix is missing',
+    );
   }
   const [, user, bracketed = '', port] = parts;
   const host = bracketed.replace(/^\[|\]$/g, '');
   if (user?.includes(':') === true) {
-    return refuse('a password is not allowed in the address (ssh prompts for it, or uses a key)');
+    return throwInvalid('a password is not allowed in the address (ssh prompts for it, or uses a key)');
   }
   // ssh would read a leading dash as a flag.
   if (!/^[\w][\w.:%-]*$/.test(host)) {
-    return refuse(host === '' ? 'the host is missing' : `invalid host "${host}"`);
+    return throwInvalid(host === '' ? 'the host is missing' : `invalid host "${host}"`);
   }
   if (user !== undefined && !/^[\w][\w.@\\-]*$/.test(user)) {
-    return refuse(`invalid user "${user}"`);
+    return throwInvalid(`invalid user "${user}"`);
   }
   if (port !== undefined && !(/^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535)) {
-    return refuse(`invalid port "${port}"`);
+    return throwInvalid(`invalid port "${port}"`);
   }
   return {
     host,

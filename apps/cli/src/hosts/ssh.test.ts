@@ -95,13 +95,13 @@ test('prompts for the sudo password until it is correct', async () => {
   write('sudo', SUDO);
   write('id', '#!/bin/sh\necho 1000\n');
   const host = await SshHost.connect({ host: 'h1' }, { isInteractive: true });
-  const asked: boolean[] = [];
-  await host.becomeRoot((name, isAgain) => {
+  const prompts: boolean[] = [];
+  await host.becomeRoot((name, isRetry) => {
     expect(name).toBe('ssh://h1');
-    asked.push(isAgain);
-    return Promise.resolve(isAgain ? 'right' : 'wrong');
+    prompts.push(isRetry);
+    return Promise.resolve(isRetry ? 'right' : 'wrong');
   });
-  expect(asked).toEqual([false, true]);
+  expect(prompts).toEqual([false, true]);
   expect(await host.run('cat', { data: Readable.from(['data']) })).toBe('data');
   expect(calls().join()).not.toMatch(/right|wrong/);
   host.close();
@@ -112,8 +112,8 @@ test.each([
   ['ada@h1: Permission denied (publickey).', /--identity.*"ssh -p 22 ada@h1"/],
   ['ssh: connect to host h1 port 22: Connection refused', /Connection refused$/],
   ['', /without an error message/],
-])('suggests a remedy for "%s"', (said, remedy) => {
-  expect(sshRemedy(said, { address: { user: 'ada', host: 'h1', port: 22 }, isInteractive: true })).toMatch(
+])('suggests a remedy for "%s"', (stderr, remedy) => {
+  expect(sshRemedy(stderr, { address: { user: 'ada', host: 'h1', port: 22 }, isInteractive: true })).toMatch(
     remedy,
   );
 });

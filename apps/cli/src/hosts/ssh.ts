@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { spawn, waitForExit } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
-import { ASK_PRIVILEGE } from './host-scripts.ts';
+import { DETECT_PRIVILEGE } from './host-scripts.ts';
 import { remoteCommand, scriptInput, type Privilege } from './remote-script.ts';
 import { renderSshAddress, type SshAddress } from './ssh-address.ts';
 
@@ -28,7 +28,7 @@ export interface ScriptOptions {
 }
 
 /** Prompts for the sudo password of a host. `isRetry` is set after a wrong password. */
-export type AskPassword = (host: string, isAgain: boolean) => Promise<string>;
+export type PasswordPrompt = (host: string, isRetry: boolean) => Promise<string>;
 
 /** A host that runs scripts. */
 export interface RemoteHost {
@@ -83,14 +83,14 @@ export class SshHost implements RemoteHost {
       master.kill();
     };
     process.once('exit', cleanUp);
-    const said: string[] = [];
-    master.stderr.on('data', (chunk: Buffer) => said.push(chunk.toString()));
+    const output: string[] = [];
+    master.stderr.on('data', (chunk: Buffer) => output.push(chunk.toString()));
     let failure: string | undefined;
     master.once('error', (error) => {
       failure = `cannot run ssh: ${errorMessage(error)}; install the openssh-client package`;
     });
     master.once('close', () => {
-      failure ??= said.join('').trim();
+      failure ??= output.join('').trim();
     });
     while (!existsSync(socket)) {
       if (failure !== undefined) {
@@ -110,8 +110,8 @@ export class SshHost implements RemoteHost {
    * Detects how later scripts become root.
    * @throws SwarmError `permission_denied` if they cannot.
    */
-  async becomeRoot(askPassword: AskPassword): Promise<void> {
-    const privilege = lastLine(await this.run(ASK_PRIVILEGE)) as Privilege;
+  async becomeRoot(promptPassword: PasswordPrompt): Promise<void> {
+    const privilege = lastLine(await this.run(DETECT_PRIVILEGE)) as Privilege;
     if (privilege === 'none') {
       throw new SwarmError(
         'permission_denied',
@@ -120,8 +120,8 @@ export class SshHost implements RemoteHost {
     }
     this.#privilege = privilege;
     for (let tries = 0; privilege === 'sudo-password'; tries += 1) {
-      this.#password = await askPassword(this.name, tries > 0);
-      const { status, stderr } = await this.#try('true', {});
+      this.#password = await promptPassword(this.name, tries > 0);
+      const { status, stderr } = await this.#exec('true', {});
       if (status === 0) {
         return;
       }
@@ -132,7 +132,7 @@ export class SshHost implements RemoteHost {
   }
 
   async run(script: string, options: ScriptOptions = {}): Promise<string> {
-    const { status, stdout, stderr } = await this.#try(script, options);
+    const { status, stdout, stderr } = await this.#exec(script, options);
     if (status === 0) {
       return stdout;
     }
@@ -144,7 +144,7 @@ export class SshHost implements RemoteHost {
       : new SwarmError('failed_precondition', lastLines(stderr) || `exit code ${String(status)}`);
   }
 
-  async #try(
+  async #exec(
     script: string,
     { variables, data }: ScriptOptions,
   ): Promise<{ readonly status: number; readonly stdout: string; readonly stderr: string }> {
@@ -192,23 +192,23 @@ function lastLines(text: string): string {
 
 /** Returns an ssh error with a remedy for the common cases. */
 export function sshRemedy(
-  said: string,
+  output: string,
   { address, isInteractive }: { readonly address: SshAddress; readonly isInteractive: boolean },
 ): string {
-  const text = lastLines(said) || 'ssh exited without an error message';
-  const sentence = text.replace(/\.$/, '');
+  const text = lastLines(output) || 'ssh exited without an error message';
+  const message = text.replace(/\.$/, '');
   const command = `ssh ${[
     ...(address.port === undefined ? [] : ['-p', String(address.port)]),
     address.user === undefined ? address.host : `${address.user}@${address.host}`,
   ].join(' ')}`;
-  if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(said)) {
+  if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(output)) {
     return `the SSH host key has changed; verify the new key, then run "ssh-keygen -R ${address.host}"`;
   }
-  if (!isInteractive && /host key verification failed/i.test(said)) {
-    return `${sentence}; the host key cannot be confirmed without a terminal, so run "${command}" once first`;
+  if (!isInteractive && /host key verification failed/i.test(output)) {
+    return `${message}; the host key cannot be confirmed without a terminal, so run "${command}" once first`;
   }
-  if (/permission denied/i.test(said)) {
-    return `${sentence}; specify a key with --identity, or check that "${command}" works`;
+  if (/permission denied/i.test(output)) {
+    return `${message}; specify a key with --identity, or check that "${command}" works`;
   }
   return text;
 }

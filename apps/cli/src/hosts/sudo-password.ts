@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 
 import { promptSecret } from '../secret-input.ts';
-import type { AskPassword } from './ssh.ts';
+import type { PasswordPrompt } from './ssh.ts';
 
 /** Whether somebody sits there who can answer questions. */
 export function isInteractive(): boolean {
@@ -9,20 +9,20 @@ export function isInteractive(): boolean {
 }
 
 /** Prompts for the sudo password once for all hosts, and again when a host rejects it. */
-export function passwordForAll(): AskPassword {
-  let known: string | undefined;
-  return async (host, isAgain) => {
+export function sharedPasswordPrompt(): PasswordPrompt {
+  let cached: string | undefined;
+  return async (host, isRetry) => {
     if (!isInteractive()) {
       throw new SwarmError(
         'permission_denied',
         'sudo requires a password, but there is no terminal to prompt on; log in as root, or configure passwordless sudo (NOPASSWD)',
       );
     }
-    if (known === undefined || isAgain) {
-      known = await promptSecret(
-        `Password for sudo on ${host}${isAgain ? ' (incorrect password, try again)' : ''}`,
+    if (cached === undefined || isRetry) {
+      cached = await promptSecret(
+        `Password for sudo on ${host}${isRetry ? ' (incorrect password, try again)' : ''}`,
       );
     }
-    return known;
+    return cached;
   };
 }

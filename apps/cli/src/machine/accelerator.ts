@@ -24,7 +24,7 @@ const REMEDIES: Readonly<Record<Accelerator, string>> = {
   tcg: 'use an image for the CPU architecture of this computer',
 };
 
-export interface Choice {
+export interface AcceleratorChoice {
   readonly accelerator: Accelerator;
   /** How to enable a faster accelerator. */
   readonly remedy?: string;
@@ -49,14 +49,17 @@ export function qemuRemedy(os: NodeJS.Platform, architecture: ImageArchitecture)
  * emulation.
  * @throws SwarmError `failed_precondition` if QEMU is not installed.
  */
-export async function chooseAccelerator(architecture: ImageArchitecture): Promise<Choice> {
-  const wanted = acceleratorFor({ os: process.platform, arch: process.arch }, architecture);
-  const isUnusable = wanted === 'kvm' && lacksHardwareVirtualization(readFileSync('/proc/cpuinfo', 'utf8'));
+export async function chooseAccelerator(architecture: ImageArchitecture): Promise<AcceleratorChoice> {
+  const preferred = acceleratorFor({ os: process.platform, arch: process.arch }, architecture);
+  const isUnusable =
+    preferred === 'kvm' && lacksHardwareVirtualization(readFileSync('/proc/cpuinfo', 'utf8'));
   // The probe always runs, because it also reports a missing qemu.
-  if ((await works(architecture, wanted)) && !isUnusable) {
-    return wanted === 'tcg' ? { accelerator: wanted, remedy: REMEDIES.tcg } : { accelerator: wanted };
+  if ((await probe(architecture, preferred)) && !isUnusable) {
+    return preferred === 'tcg'
+      ? { accelerator: preferred, remedy: REMEDIES.tcg }
+      : { accelerator: preferred };
   }
-  return { accelerator: 'tcg', remedy: REMEDIES[wanted] };
+  return { accelerator: 'tcg', remedy: REMEDIES[preferred] };
 }
 
 /** Returns the output of `qemu --version` for the one accelerator whose CPU model depends on it, and otherwise ''. */
@@ -70,7 +73,7 @@ export function qemuVersionFor(architecture: ImageArchitecture, accelerator: Acc
   return error === undefined ? stdout : '';
 }
 
-async function works(architecture: ImageArchitecture, accelerator: Accelerator): Promise<boolean> {
+async function probe(architecture: ImageArchitecture, accelerator: Accelerator): Promise<boolean> {
   const program = qemuProgram(architecture);
   const args = probeArguments(architecture, accelerator, qemuVersionFor(architecture, accelerator));
   const { exitCode } = await run(program, args, { input: 'quit\n', timeoutMs: PROBE_TIMEOUT_MS }).catch(

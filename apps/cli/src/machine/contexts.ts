@@ -43,8 +43,8 @@ export function leaveContexts(name: string): void {
 
 export function removeContexts(name: string): void {
   const { current, contexts } = readContexts();
-  const { [name]: ours, ...others } = contexts;
-  if (ours?.host === hostOf(name)) {
+  const { [name]: context, ...others } = contexts;
+  if (context?.host === hostOf(name)) {
     writeContexts({ current: current === name ? DEFAULT_CONTEXT : current, contexts: others });
   }
   removeDockerContext(name);

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { runSync, spawn } from '@skep/io/process';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 
-import { ACCELERATOR_NAMES, chooseAccelerator, type Choice } from './accelerator.ts';
+import { ACCELERATOR_NAMES, chooseAccelerator, type AcceleratorChoice } from './accelerator.ts';
 import { passGate } from './gate.ts';
 import { readSecret } from './given.ts';
 import { isAlive, machineFolder, readLastStatus, readStatus, removeStatus, requireRecord } from './places.ts';
@@ -46,7 +46,7 @@ const PHASES: Readonly<Record<MachineStatus['phase'], string>> = {
 export async function startMachine(
   name: string,
   { progress, signal }: { readonly progress: Progress; readonly signal: AbortSignal },
-): Promise<{ readonly status: MachineStatus; readonly choice: Choice }> {
+): Promise<{ readonly status: MachineStatus; readonly choice: AcceleratorChoice }> {
   const record = requireRecord(name);
   const choice = await chooseAccelerator(record.architecture);
   const { accelerator, remedy } = choice;

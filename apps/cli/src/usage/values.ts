@@ -16,7 +16,7 @@ import {
   parseNetworkFlag,
   parsePublishFlag,
   parseUlimit,
-  wordsOf,
+  splitWords,
 } from '../commands/service/parse.ts';
 import { parseHost } from '../connection/target.ts';
 import { compileFormat } from '../output.ts';
@@ -76,7 +76,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   capability: matches(/^[a-z_]+$/i, 'a name such as NET_ADMIN'),
   cidr: matches(/^[\da-f.:]+\/\d{1,3}$/i, 'a subnet such as 10.5.0.0/24'),
   column: given,
-  command: wordsOf,
+  command: splitWords,
   config: (text) => parseFileFlag(text, '/'),
   count: whole,
   cpus: between(0, 100_000),

@@ -6,8 +6,8 @@ import type { ServiceSpec } from '@skep/model';
 import { noteWarnings, print } from '../../output.ts';
 import { action, collect } from '../../run.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
-import { LIST_PARTS, applyLists, changeCapabilities, listHelp } from './list-parts.ts';
-import { environmentOf, parseMode } from './parse.ts';
+import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-parts.ts';
+import { parseEnvironment, parseMode } from './parse.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
 interface CreateFlags extends SpecFlags, WaitFlags {
@@ -33,7 +33,7 @@ export function registerServiceCreate(service: Command): void {
     )
     .option('--env-file <file>', 'read environment variables from a file (repeatable)', collect)
     .option('--add-host <name:ip>', 'same as --host', collect);
-  for (const { name, short, value, what, syntax } of LIST_PARTS) {
+  for (const { name, short, value, what, syntax } of LIST_FLAGS) {
     command.option(
       `${short === undefined ? '' : `${short}, `}--${name} <${value}>`,
       listHelp('add', what, syntax),
@@ -55,17 +55,17 @@ export function registerServiceCreate(service: Command): void {
 }
 
 /** Converts the arguments and flags to a service spec. */
-export function toSpec(image: string, words: readonly string[], flags: CreateFlags): ServiceSpec {
-  const env = environmentOf(undefined, flags.envFile);
+export function toSpec(image: string, args: readonly string[], flags: CreateFlags): ServiceSpec {
+  const env = parseEnvironment(undefined, flags.envFile);
   const update = updateConfigOf('update', flags, undefined);
   const rollback = updateConfigOf('rollback', flags, undefined);
-  const bare: ServiceSpec = defined({
+  const base: ServiceSpec = defined({
     name: flags.name ?? nameFromImage(image),
     mode: parseMode(flags.mode, flags.replicas, flags.maxConcurrent),
     task: {
       container: {
         image,
-        ...(words.length === 0 ? {} : { args: [...words] }),
+        ...(args.length === 0 ? {} : { args: [...args] }),
         ...(env.length === 0 ? {} : { env }),
       },
     },
@@ -75,8 +75,8 @@ export function toSpec(image: string, words: readonly string[], flags: CreateFla
   });
   const all = flags as Readonly<Record<string, unknown>>;
   const hosts = [...((all['host'] as readonly string[] | undefined) ?? []), ...(flags.addHost ?? [])];
-  const listed = applyLists(bare, { ...all, host: hosts }, { add: '' });
-  const spec = changeCapabilities(listed, { add: flags.capAdd, drop: flags.capDrop });
+  const withLists = applyListFlags(base, { ...all, host: hosts }, { add: '' });
+  const spec = changeCapabilities(withLists, { add: flags.capAdd, drop: flags.capDrop });
   return { ...spec, task: applyTaskFlags(spec.task, flags) };
 }
 

@@ -1,12 +1,12 @@
 import type { ContainerSpec, ServiceSpec, TaskSpec } from '@skep/model';
 
 import {
-  environmentOf,
-  filled,
+  parseEnvironment,
+  compact,
   hostLine,
   keyValues,
-  numberOf,
-  pairOf,
+  parseNumber,
+  splitPair,
   parseFileFlag,
   parseMountFlag,
   parseNetworkFlag,
@@ -24,7 +24,7 @@ interface ListChange {
  * A list or map in a service spec. `service create` sets it with `--<name>`, and `service update` changes it with
  * `--<name>-add` and `--<name>-rm`.
  */
-export interface ListPart {
+export interface ListFlag {
   readonly name: string;
   /** Short flag of `service create`. */
   readonly short?: string;
@@ -55,7 +55,10 @@ function edit<T>(
 }
 
 /** Edits a list of strings, each of which is its own key. */
-function editTexts(items: readonly string[] | undefined, { add, remove }: ListChange): string[] | undefined {
+function editStrings(
+  items: readonly string[] | undefined,
+  { add, remove }: ListChange,
+): string[] | undefined {
   return edit(items, add, { keyOf: (text) => text, isRemoved: (text) => remove.includes(text) });
 }
 
@@ -64,24 +67,24 @@ function editRecord(
   { add, remove }: ListChange,
 ): Record<string, string> | undefined {
   const merged = Object.entries({ ...record, ...keyValues(add) });
-  const left = merged.filter(([key]) => !remove.includes(key));
-  return left.length === 0 ? undefined : Object.fromEntries(left);
+  const remaining = merged.filter(([key]) => !remove.includes(key));
+  return remaining.length === 0 ? undefined : Object.fromEntries(remaining);
 }
 
 type Changer<T> = (part: T, change: ListChange) => Partial<T>;
 
 const inTask =
-  (changer: Changer<TaskSpec>): ListPart['change'] =>
-  (spec, change) => ({ ...spec, task: without({ ...spec.task, ...changer(spec.task, change) }) });
+  (changer: Changer<TaskSpec>): ListFlag['change'] =>
+  (spec, change) => ({ ...spec, task: omitUndefined({ ...spec.task, ...changer(spec.task, change) }) });
 
-const inContainer = (changer: Changer<ContainerSpec>): ListPart['change'] =>
+const inContainer = (changer: Changer<ContainerSpec>): ListFlag['change'] =>
   inTask((task, change) => ({
-    container: without({ ...task.container, ...changer(task.container, change) }),
+    container: omitUndefined({ ...task.container, ...changer(task.container, change) }),
   }));
 
 /** Drops undefined properties. */
-function without<T extends object>(value: T): T {
-  return filled(value) ?? value;
+function omitUndefined<T extends object>(value: T): T {
+  return compact(value) ?? value;
 }
 
 const payload = (prefix: '' | '/') => (text: string) => {
@@ -89,13 +92,13 @@ const payload = (prefix: '' | '/') => (text: string) => {
   return { name, file };
 };
 
-const dns = (field: 'nameservers' | 'search' | 'options'): ListPart['change'] =>
+const dns = (field: 'nameservers' | 'search' | 'options'): ListFlag['change'] =>
   inContainer(({ dns: before }, change) => ({
-    dns: filled({ ...before, [field]: editTexts(before?.[field], change) }),
+    dns: compact({ ...before, [field]: editStrings(before?.[field], change) }),
   }));
 
 /** Whether a `--publish-rm` value matches a port by its target (`80`, `80/udp`) or published port. */
-function isPort(
+function matchesPort(
   text: string,
   port: { targetPort: number; publishedPort?: number | undefined; protocol: string },
 ): boolean {
@@ -107,7 +110,7 @@ function isPort(
   );
 }
 
-export const LIST_PARTS: readonly ListPart[] = [
+export const LIST_FLAGS: readonly ListFlag[] = [
   {
     name: 'env',
     short: '-e',
@@ -115,9 +118,9 @@ export const LIST_PARTS: readonly ListPart[] = [
     key: 'name',
     what: 'an environment variable',
     change: inContainer(({ env }, { add, remove }) => ({
-      env: edit(env, environmentOf(add, undefined), {
-        keyOf: (item) => pairOf(item)[0],
-        isRemoved: (item) => remove.includes(pairOf(item)[0]),
+      env: edit(env, parseEnvironment(add, undefined), {
+        keyOf: (item) => splitPair(item)[0],
+        isRemoved: (item) => remove.includes(splitPair(item)[0]),
       }),
     })),
   },
@@ -131,9 +134,9 @@ export const LIST_PARTS: readonly ListPart[] = [
     change: (spec, { add, remove }) => {
       const ports = edit(spec.endpoint?.ports, add.flatMap(parsePublishFlag), {
         keyOf: ({ targetPort, protocol, publishedPort }) => [targetPort, protocol, publishedPort].join('/'),
-        isRemoved: (port) => remove.some((text) => isPort(text, port)),
+        isRemoved: (port) => remove.some((text) => matchesPort(text, port)),
       });
-      return { ...spec, endpoint: filled({ ...spec.endpoint, ports }) };
+      return { ...spec, endpoint: compact({ ...spec.endpoint, ports }) };
     },
   },
   {
@@ -197,7 +200,7 @@ export const LIST_PARTS: readonly ListPart[] = [
     what: 'a placement constraint',
     syntax: 'node.role==worker',
     change: inTask(({ placement }, change) => ({
-      placement: filled({ ...placement, constraints: editTexts(placement?.constraints, change) }),
+      placement: compact({ ...placement, constraints: editStrings(placement?.constraints, change) }),
     })),
   },
   {
@@ -210,8 +213,8 @@ export const LIST_PARTS: readonly ListPart[] = [
       const attributes = (texts: readonly string[]): string[] =>
         texts.map((text) => text.replace(/^spread=/, ''));
       const before = placement?.preferences?.map(({ spread }) => spread);
-      const after = editTexts(before, { add: attributes(add), remove: attributes(remove) });
-      return { placement: filled({ ...placement, preferences: after?.map((spread) => ({ spread })) }) };
+      const after = editStrings(before, { add: attributes(add), remove: attributes(remove) });
+      return { placement: compact({ ...placement, preferences: after?.map((spread) => ({ spread })) }) };
     }),
   },
   {
@@ -220,7 +223,7 @@ export const LIST_PARTS: readonly ListPart[] = [
     value: 'key=value',
     key: 'key',
     what: 'a service label',
-    change: (spec, change) => without({ ...spec, labels: editRecord(spec.labels, change) }),
+    change: (spec, change) => omitUndefined({ ...spec, labels: editRecord(spec.labels, change) }),
   },
   {
     name: 'container-label',
@@ -258,7 +261,7 @@ export const LIST_PARTS: readonly ListPart[] = [
     value: 'group',
     key: 'group',
     what: 'a supplementary group',
-    change: inContainer(({ groups }, change) => ({ groups: editTexts(groups, change) })),
+    change: inContainer(({ groups }, change) => ({ groups: editStrings(groups, change) })),
   },
   {
     name: 'sysctl',
@@ -289,13 +292,13 @@ export const LIST_PARTS: readonly ListPart[] = [
       const generic = edit(
         resources?.reservations?.generic,
         add.map((text) => {
-          const [kind, count] = pairOf(text);
-          return { kind, value: numberOf('--generic-resource', count ?? '') ?? 0 };
+          const [kind, count] = splitPair(text);
+          return { kind, value: parseNumber('--generic-resource', count ?? '') ?? 0 };
         }),
         { keyOf: ({ kind }) => kind, isRemoved: ({ kind }) => remove.includes(kind) },
       );
-      const reservations = filled({ ...resources?.reservations, generic });
-      return { resources: filled({ ...resources, reservations }) };
+      const reservations = compact({ ...resources?.reservations, generic });
+      return { resources: compact({ ...resources, reservations }) };
     }),
   },
 ];
@@ -309,27 +312,29 @@ export function changeCapabilities(
   }: { readonly add?: readonly string[] | undefined; readonly drop?: readonly string[] | undefined },
 ): ServiceSpec {
   const change = inContainer(({ capabilityAdd, capabilityDrop }) => ({
-    capabilityAdd: editTexts(capabilityAdd, { add, remove: drop }),
-    capabilityDrop: editTexts(capabilityDrop, { add: drop, remove: add }),
+    capabilityAdd: editStrings(capabilityAdd, { add, remove: drop }),
+    capabilityDrop: editStrings(capabilityDrop, { add: drop, remove: add }),
   }));
   return add.length + drop.length === 0 ? spec : change(spec, { add: [], remove: [] });
 }
 
 /** Applies the list flags to a spec. The suffixes are empty for `create`, and `-add` and `-rm` for `update`. */
-export function applyLists(
+export function applyListFlags(
   spec: ServiceSpec,
   flags: Readonly<Record<string, unknown>>,
-  forms: { readonly add: string; readonly remove?: string },
+  suffixes: { readonly add: string; readonly remove?: string },
 ): ServiceSpec {
-  return LIST_PARTS.reduce((before, { name, change }) => {
+  return LIST_FLAGS.reduce((before, { name, change }) => {
     const texts = (suffix: string | undefined): readonly string[] =>
-      suffix === undefined ? [] : ((flags[camel(`${name}${suffix}`)] as readonly string[] | undefined) ?? []);
-    const [add, remove] = [texts(forms.add), texts(forms.remove)];
+      suffix === undefined
+        ? []
+        : ((flags[camelCase(`${name}${suffix}`)] as readonly string[] | undefined) ?? []);
+    const [add, remove] = [texts(suffixes.add), texts(suffixes.remove)];
     return add.length + remove.length === 0 ? before : change(before, { add, remove });
   }, spec);
 }
 
 /** Returns the property name that commander derives from a flag. */
-function camel(flag: string): string {
+function camelCase(flag: string): string {
   return flag.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }

@@ -16,40 +16,40 @@ import {
 
 import { readEnvLines } from './env-lines.ts';
 
-function refuse(message: string): never {
+function throwInvalid(message: string): never {
   throw new SwarmError('invalid_argument', message);
 }
 
-function must<T>(flag: string, result: Result<T>): T {
-  return result.ok ? result.value : refuse(`${flag}: ${result.error.message}`);
+function unwrapFlag<T>(flag: string, result: Result<T>): T {
+  return result.ok ? result.value : throwInvalid(`${flag}: ${result.error.message}`);
 }
 
-export const bytesOf = (flag: string, text: string | undefined): number | undefined =>
-  text === undefined ? undefined : must(flag, parseBytes(text));
-export const durationNs = (flag: string, text: string | undefined): number | undefined =>
-  text === undefined ? undefined : Math.round(must(flag, parseDurationMs(text)) * 1e6);
+export const parseBytesFlag = (flag: string, text: string | undefined): number | undefined =>
+  text === undefined ? undefined : unwrapFlag(flag, parseBytes(text));
+export const parseDurationNs = (flag: string, text: string | undefined): number | undefined =>
+  text === undefined ? undefined : Math.round(unwrapFlag(flag, parseDurationMs(text)) * 1e6);
 
 /** Parses a non-negative number. */
-export function numberOf(flag: string, text: string | undefined): number | undefined {
+export function parseNumber(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) {
     return undefined;
   }
   const value = Number(text);
   return text.trim() === '' || !Number.isFinite(value) || value < 0
-    ? refuse(`${flag}: "${text}" is not a non-negative number`)
+    ? throwInvalid(`${flag}: "${text}" is not a non-negative number`)
     : value;
 }
 
 /** Parses a non-negative integer. */
-export function countOf(flag: string, text: string | undefined): number | undefined {
-  const value = numberOf(flag, text);
+export function parseCount(flag: string, text: string | undefined): number | undefined {
+  const value = parseNumber(flag, text);
   return value === undefined || Number.isSafeInteger(value)
     ? value
-    : refuse(`${flag}: "${text ?? ''}" is not an integer`);
+    : throwInvalid(`${flag}: "${text ?? ''}" is not an integer`);
 }
 
 /** Splits `key=value` at the first `=`. Without one, the value is undefined. */
-export function pairOf(text: string): readonly [key: string, value: string | undefined] {
+export function splitPair(text: string): readonly [key: string, value: string | undefined] {
   const split = text.indexOf('=');
   return split === -1 ? [text, undefined] : [text.slice(0, split), text.slice(split + 1)];
 }
@@ -58,8 +58,8 @@ export function pairOf(text: string): readonly [key: string, value: string | und
 export function keyValues(items: readonly string[] | undefined): Record<string, string> {
   return Object.fromEntries(
     (items ?? []).map((item): [string, string] => {
-      const [key, value = ''] = pairOf(item);
-      return key === '' ? refuse(`"${item}" has no key; expected key=value`) : [key, value];
+      const [key, value = ''] = splitPair(item);
+      return key === '' ? throwInvalid(`"${item}" has no key; expected key=value`) : [key, value];
     }),
   );
 }
@@ -74,7 +74,7 @@ function csvFields(text: string): string[] {
 /** Every value of a key that can be repeated. */
 function valuesOf(text: string, key: string): string[] {
   return csvFields(text)
-    .map(pairOf)
+    .map(splitPair)
     .filter(([name]) => name.toLowerCase() === key)
     .map(([, value = '']) => value);
 }
@@ -82,13 +82,13 @@ function valuesOf(text: string, key: string): string[] {
 /**
  * Parses the `key=value,key=value` syntax of --mount, --publish and --secret. Rejects keys that are not in `allowed`.
  */
-function commaPairs(flag: string, text: string, known: readonly string[]): Record<string, string> {
+function commaPairs(flag: string, text: string, allowed: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     csvFields(text).map((part): [string, string] => {
-      const [key, value = 'true'] = pairOf(part);
-      return known.includes(key.toLowerCase())
+      const [key, value = 'true'] = splitPair(part);
+      return allowed.includes(key.toLowerCase())
         ? [key.toLowerCase(), value]
-        : refuse(`${flag} "${text}": unknown key "${key}"; use ${known.join(', ')}`);
+        : throwInvalid(`${flag} "${text}": unknown key "${key}"; use ${allowed.join(', ')}`);
     }),
   );
 }
@@ -99,14 +99,14 @@ const MOUNT_KEYS = [
   ...['volume-driver', 'volume-label', 'volume-opt', 'tmpfs-size', 'tmpfs-mode'],
 ];
 
-const isYes = (text: string | undefined): boolean => ['true', '1'].includes(text ?? '');
+const isTrue = (text: string | undefined): boolean => ['true', '1'].includes(text ?? '');
 
 /** Parses --mount. */
 export function parseMountFlag(text: string): Mount {
   const pairs = commaPairs('--mount', text, MOUNT_KEYS);
   const target = pairs['target'] ?? pairs['dst'] ?? pairs['destination'];
   if (target === undefined) {
-    return refuse(`--mount "${text}": target is required, as in type=volume,source=data,target=/data`);
+    return throwInvalid(`--mount "${text}": target is required, as in type=volume,source=data,target=/data`);
   }
   const source = pairs['source'] ?? pairs['src'];
   const type = pairs['type'] ?? 'volume';
@@ -114,14 +114,14 @@ export function parseMountFlag(text: string): Mount {
     type,
     target,
     ...(source === undefined ? {} : { source }),
-    ...(isYes(pairs['readonly'] ?? pairs['ro']) ? { readOnly: true } : {}),
+    ...(isTrue(pairs['readonly'] ?? pairs['ro']) ? { readOnly: true } : {}),
     ...(pairs['consistency'] === undefined ? {} : { consistency: pairs['consistency'] }),
     ...mountOptions(text, pairs),
   };
   const checked = Mount.safeParse(mount, PLAIN_LIMITS);
   if (!checked.success) {
     const [issue] = checked.error.issues;
-    return refuse(`--mount "${text}": ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);
+    return throwInvalid(`--mount "${text}": ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);
   }
   return checked.data;
 }
@@ -129,12 +129,12 @@ export function parseMountFlag(text: string): Mount {
 function mountOptions(text: string, pairs: Readonly<Record<string, string>>): Partial<Mount> {
   const recursive = BIND_RECURSIVE.find((word) => word === (pairs['bind-recursive'] ?? 'enabled'));
   if (recursive === undefined) {
-    return refuse(`--mount "${text}": bind-recursive must be one of ${BIND_RECURSIVE.join(', ')}`);
+    return throwInvalid(`--mount "${text}": bind-recursive must be one of ${BIND_RECURSIVE.join(', ')}`);
   }
-  const bind = filled({
+  const bind = compact({
     propagation: pairs['bind-propagation'],
     ...bindRecursion(recursive),
-    ...(isYes(pairs['bind-nonrecursive']) ? { nonRecursive: true } : {}),
+    ...(isTrue(pairs['bind-nonrecursive']) ? { nonRecursive: true } : {}),
   });
   // Labels and options can be repeated, so read them from the text instead of `pairs`.
   const listed = (key: string): Record<string, string> | undefined => {
@@ -142,16 +142,16 @@ function mountOptions(text: string, pairs: Readonly<Record<string, string>>): Pa
     return items.length === 0 ? undefined : keyValues(items);
   };
   const options = listed('volume-opt');
-  const driver = filled({ name: pairs['volume-driver'] ?? (options && 'local'), options });
-  const volume = filled({
-    noCopy: isYes(pairs['volume-nocopy']) || undefined,
+  const driver = compact({ name: pairs['volume-driver'] ?? (options && 'local'), options });
+  const volume = compact({
+    noCopy: isTrue(pairs['volume-nocopy']) || undefined,
     subpath: pairs['volume-subpath'],
     labels: listed('volume-label'),
     driver,
   });
   const mode = pairs['tmpfs-mode'] === undefined ? undefined : Number.parseInt(pairs['tmpfs-mode'], 8);
-  const tmpfs = filled({ sizeBytes: bytesOf('--mount tmpfs-size', pairs['tmpfs-size']), mode });
-  return (filled({ bind, volume, tmpfs }) as Partial<Mount> | undefined) ?? {};
+  const tmpfs = compact({ sizeBytes: parseBytesFlag('--mount tmpfs-size', pairs['tmpfs-size']), mode });
+  return (compact({ bind, volume, tmpfs }) as Partial<Mount> | undefined) ?? {};
 }
 
 const PORT_KEYS = ['published', 'target', 'protocol', 'mode', 'name'];
@@ -159,14 +159,14 @@ const PORT_KEYS = ['published', 'target', 'protocol', 'mode', 'name'];
 /** Parses --publish in its short (8080:80/udp) and long (published=8080,target=80,mode=host) form. */
 export function parsePublishFlag(text: string): PortConfig[] {
   if (!text.includes('=')) {
-    return must('--publish', parseShortPort(text));
+    return unwrapFlag('--publish', parseShortPort(text));
   }
   const pairs = commaPairs('--publish', text, PORT_KEYS);
-  const target = numberOf('--publish target', pairs['target']);
+  const target = parseNumber('--publish target', pairs['target']);
   if (target === undefined) {
-    return refuse(`--publish "${text}": target is required`);
+    return throwInvalid(`--publish "${text}": target is required`);
   }
-  const published = numberOf('--publish published', pairs['published']);
+  const published = parseNumber('--publish published', pairs['published']);
   const checked = PortConfig.safeParse(
     defined({
       protocol: pairs['protocol'] ?? 'tcp',
@@ -177,7 +177,7 @@ export function parsePublishFlag(text: string): PortConfig[] {
   );
   if (!checked.success) {
     const [issue] = checked.error.issues;
-    return refuse(`--publish "${text}": ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);
+    return throwInvalid(`--publish "${text}": ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);
   }
   return [checked.data];
 }
@@ -193,7 +193,7 @@ export function parseFileFlag(
     : { source: text };
   const name = pairs['source'] ?? pairs['src'];
   if (name === undefined || name === '') {
-    return refuse(`${flag} "${text}": source is required, as in source=name,target=file`);
+    return throwInvalid(`${flag} "${text}": source is required, as in source=name,target=file`);
   }
   const { mode = '444' } = pairs;
   return {
@@ -204,7 +204,7 @@ export function parseFileFlag(
       gid: pairs['gid'] ?? '0',
       mode: /^[0-7]{1,5}$/.test(mode)
         ? Number.parseInt(mode, 8)
-        : refuse(`${flag} "${text}": mode "${mode}" must be octal, such as 0400`),
+        : throwInvalid(`${flag} "${text}": mode "${mode}" must be octal, such as 0400`),
     },
   };
 }
@@ -212,13 +212,14 @@ export function parseFileFlag(
 /** Parses --network: a name, or name=...,alias=...,ip=..., where ip is the service's VIP. */
 export function parseNetworkFlag(text: string): NetworkAttachmentConfig {
   if (!text.includes('=')) {
-    return text === '' ? refuse('--network requires a name') : { target: text };
+    return text === '' ? throwInvalid('--network requires a name') : { target: text };
   }
   const pairs = commaPairs('--network', text, ['name', 'alias', 'driver-opt', 'ip']);
   const aliases = valuesOf(text, 'alias');
   const driverOpts = valuesOf(text, 'driver-opt');
   return {
-    target: pairs['name'] ?? refuse(`--network "${text}": name is required, as in name=front,alias=web`),
+    target:
+      pairs['name'] ?? throwInvalid(`--network "${text}": name is required, as in name=front,alias=web`),
     ...(aliases.length === 0 ? {} : { aliases }),
     ...(driverOpts.length === 0 ? {} : { driverOpts: keyValues(driverOpts) }),
     ...(pairs['ip'] === undefined ? {} : { ipv4Address: pairs['ip'] }),
@@ -231,10 +232,10 @@ export function parseMode(
   replicas: string | undefined,
   maxConcurrent?: string,
 ): ServiceMode {
-  const count = countOf('--replicas', replicas);
-  const atOnce = countOf('--max-concurrent', maxConcurrent);
-  if (atOnce !== undefined && mode !== 'replicated-job') {
-    refuse('--max-concurrent can only be used with --mode replicated-job');
+  const count = parseCount('--replicas', replicas);
+  const concurrency = parseCount('--max-concurrent', maxConcurrent);
+  if (concurrency !== undefined && mode !== 'replicated-job') {
+    throwInvalid('--max-concurrent can only be used with --mode replicated-job');
   }
   switch (mode ?? 'replicated') {
     case 'replicated':
@@ -242,21 +243,21 @@ export function parseMode(
     case 'replicated-job':
       return {
         type: 'replicated-job',
-        maxConcurrent: atOnce ?? Math.max(1, count ?? 1),
-        totalCompletions: count ?? atOnce ?? 1,
+        maxConcurrent: concurrency ?? Math.max(1, count ?? 1),
+        totalCompletions: count ?? concurrency ?? 1,
       };
     case 'global':
     case 'global-job':
       return count === undefined
         ? { type: mode as 'global' }
-        : refuse('--replicas can only be used with replicated services');
+        : throwInvalid('--replicas can only be used with replicated services');
     default:
-      return refuse(`--mode "${mode ?? ''}": use replicated, global, replicated-job or global-job`);
+      return throwInvalid(`--mode "${mode ?? ''}": use replicated, global, replicated-job or global-job`);
   }
 }
 
 /** Environment from --env and --env-file; a bare name takes its value from the caller's environment. */
-export function environmentOf(
+export function parseEnvironment(
   env: readonly string[] | undefined,
   files: readonly string[] | undefined,
 ): string[] {
@@ -267,10 +268,10 @@ export function environmentOf(
     }
   }
   for (const item of env ?? []) {
-    const [key, given] = pairOf(item);
-    const value = given ?? process.env[key];
+    const [key, explicit] = splitPair(item);
+    const value = explicit ?? process.env[key];
     if (key === '') {
-      refuse(`--env "${item}" has no name; expected name=value`);
+      throwInvalid(`--env "${item}" has no name; expected name=value`);
     }
     if (value !== undefined) {
       merged.set(key, value);
@@ -283,7 +284,7 @@ function readText(flag: string, file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (error) {
-    return refuse(`${flag}: cannot read "${file}": ${errorMessage(error)}`);
+    return throwInvalid(`${flag}: cannot read "${file}": ${errorMessage(error)}`);
   }
 }
 
@@ -291,7 +292,7 @@ function readText(flag: string, file: string): string {
 export function hostLine(text: string): string {
   const split = text.indexOf(':');
   return split <= 0 || split === text.length - 1
-    ? refuse(`host "${text}" must be name:ip`)
+    ? throwInvalid(`host "${text}" must be name:ip`)
     : `${text.slice(split + 1)} ${text.slice(0, split)}`;
 }
 
@@ -299,7 +300,7 @@ export function hostLine(text: string): string {
 export function parseUlimit(text: string): NonNullable<ContainerSpec['ulimits']>[number] {
   const match = /^([a-z]+)=(-?\d+)(?::(-?\d+))?$/.exec(text);
   return match === null
-    ? refuse(`--ulimit "${text}" must be name=soft[:hard], such as nofile=1024:2048`)
+    ? throwInvalid(`--ulimit "${text}" must be name=soft[:hard], such as nofile=1024:2048`)
     : { name: match[1] ?? '', soft: Number(match[2]), hard: Number(match[3] ?? match[2]) };
 }
 
@@ -307,7 +308,7 @@ export function parseUlimit(text: string): NonNullable<ContainerSpec['ulimits']>
 const WORD_PART = /'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|([^\s'"\\]+)/y;
 
 /** Splits a command line into words, with shell quoting rules. */
-export function wordsOf(text: string): string[] {
+export function splitWords(text: string): string[] {
   const words: string[] = [];
   let position = 0;
   let isInWord = false;
@@ -315,7 +316,7 @@ export function wordsOf(text: string): string[] {
     WORD_PART.lastIndex = position;
     const match = WORD_PART.exec(text);
     if (match === null) {
-      isInWord = /\s/.test(text[position] ?? '') ? false : refuse(`"${text}": unterminated quote`);
+      isInWord = /\s/.test(text[position] ?? '') ? false : throwInvalid(`"${text}": unterminated quote`);
       position += 1;
       continue;
     }
@@ -329,7 +330,7 @@ export function wordsOf(text: string): string[] {
 }
 
 /** Drops undefined properties. Returns undefined if none remain. */
-export function filled<T extends object>(value: T): T | undefined {
+export function compact<T extends object>(value: T): T | undefined {
   const entries = Object.entries(value).filter(([, item]) => item !== undefined);
   return entries.length === 0 ? undefined : (Object.fromEntries(entries) as T);
 }

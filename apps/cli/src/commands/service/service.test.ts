@@ -2,26 +2,26 @@ import type { Client } from '@skep/contract';
 import type { Task } from '@skep/model';
 import { expect, test } from 'vitest';
 
-import { loopingServices } from './service.ts';
+import { serviceNotes } from './service.ts';
 
 const why = { code: 'service.looping', headline: '' } as never;
 
 test('service notes list the tasks of unhealthy services only, in batches of 100', async () => {
-  const asked: number[] = [];
+  const batchSizes: number[] = [];
   const call = (_operation: string, { query }: { query: { service: string[] } }) => {
-    asked.push(query.service.length);
+    batchSizes.push(query.service.length);
     return Promise.resolve({ items: query.service.map((serviceId) => taskOf(serviceId)) });
   };
   const client = { call } as unknown as Client;
 
-  const well = Array.from({ length: 6000 }, (_, index) => ({ id: `well${String(index)}` }));
-  expect(await loopingServices({ client }, well)).toEqual(new Map());
-  expect(asked).toEqual([]);
+  const healthy = Array.from({ length: 6000 }, (_, index) => ({ id: `well${String(index)}` }));
+  expect(await serviceNotes({ client }, healthy)).toEqual(new Map());
+  expect(batchSizes).toEqual([]);
 
-  const ill = Array.from({ length: 250 }, (_, index) => ({ id: `ill${String(index)}`, why }));
-  const notes = await loopingServices({ client }, [...well, ...ill]);
-  expect(asked).toEqual([100, 100, 50]);
-  expect([...notes.keys()]).toEqual(ill.map(({ id }) => id));
+  const unhealthy = Array.from({ length: 250 }, (_, index) => ({ id: `ill${String(index)}`, why }));
+  const notes = await serviceNotes({ client }, [...healthy, ...unhealthy]);
+  expect(batchSizes).toEqual([100, 100, 50]);
+  expect([...notes.keys()]).toEqual(unhealthy.map(({ id }) => id));
 });
 
 /** A task whose slot has failed three times in the last minute. */

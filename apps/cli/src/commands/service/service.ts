@@ -25,11 +25,11 @@ import { registerLogs } from '../logs.ts';
 import { addTaskListOptions, printServiceTasks, type TaskListOptions } from '../task.ts';
 import { noteRemainingVolumes } from '../volume/placements.ts';
 import { registerServiceCreate } from './create.ts';
-import { countOf } from './parse.ts';
+import { parseCount } from './parse.ts';
 import { registerRollout } from './rollout.ts';
 import { rolloutNote } from './rollout-notes.ts';
 import { registerServiceUpdate } from './update.ts';
-import { registerVersions } from './versions.ts';
+import { registerRevisions } from './versions.ts';
 
 const FILTERS = ['name', 'id', 'label', 'mode'];
 
@@ -41,7 +41,7 @@ export function registerService(program: Command): void {
   registerLs(service);
   registerInspectAndPs(service);
   registerScale(service);
-  registerVersions(service);
+  registerRevisions(service);
   registerRollout(service);
   registerRestartAndRm(service);
   registerLogs(service, 'service');
@@ -55,24 +55,24 @@ function registerLs(service: Command): void {
         connection.client.call('listServices', { query: { ...filters, ...paging } }),
       );
       const notes =
-        options.quiet === true ? new Map<string, string>() : await loopingServices(connection, items);
+        options.quiet === true ? new Map<string, string>() : await serviceNotes(connection, items);
       printServices(items, notes, options);
     }),
   );
 }
 
 /** Services per task query, limited because their IDs are part of the URL. */
-const ASKED_MAX = 100;
+const BATCH_SIZE = 100;
 
 /** Returns a note, by service id, for each crash loop, stalled rollout and failed job. Skips the tasks of healthy services. */
-export async function loopingServices(
+export async function serviceNotes(
   { client }: Pick<Connection, 'client'>,
   all: readonly Pick<ServiceView, 'id' | 'why'>[],
 ): Promise<ReadonlyMap<string, string>> {
-  const ill = all.filter(({ why }) => why !== undefined).map(({ id }) => id);
+  const unhealthy = all.filter(({ why }) => why !== undefined).map(({ id }) => id);
   const tasks: Task[] = [];
-  for (let first = 0; first < ill.length; first += ASKED_MAX) {
-    const service = ill.slice(first, first + ASKED_MAX);
+  for (let first = 0; first < unhealthy.length; first += BATCH_SIZE) {
+    const service = unhealthy.slice(first, first + BATCH_SIZE);
     const query = { service, desiredState: ['running' as const, 'ready' as const] };
     const found = await allPages((paging) => client.call('listTasks', { query: { ...query, ...paging } }));
     found.forEach((task) => tasks.push(task));
@@ -96,7 +96,7 @@ export function printServices(
   options: ListOptions,
 ): void {
   const hasNotes = items.some(({ id }) => notes.has(id));
-  const isForPeople = (options.format ?? 'table') === 'table';
+  const isTable = (options.format ?? 'table') === 'table';
   printList<ServiceView>(
     {
       items,
@@ -106,7 +106,7 @@ export function printServices(
         spec.name,
         spec.mode.type,
         replicasOf(spec.mode, tasks),
-        isForPeople ? imageTitle(spec.task.container.image) : spec.task.container.image,
+        isTable ? imageTitle(spec.task.container.image) : spec.task.container.image,
         (endpoint?.ports ?? []).map(formatPort).join(', '),
         ...(hasNotes ? [notes.get(id) ?? ''] : []),
       ],
@@ -169,7 +169,7 @@ function registerScale(service: Command): void {
   const command = service.command('scale <service=replicas...>').description('scale replicated services');
   addWaitFlags(command, 'for the services to converge').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
-      const wanted = args.map((text) => {
+      const targets = args.map((text) => {
         const [name = '', count = ''] = text.split(/=(?=[^=]*$)/);
         if (name === '' || count === '') {
           throw new SwarmError(
@@ -177,10 +177,10 @@ function registerScale(service: Command): void {
             `invalid argument "${text}"; expected <service>=<replicas>, such as web=3`,
           );
         }
-        return { name, replicas: countOf(`"${text}"`, count) ?? 0 };
+        return { name, replicas: parseCount(`"${text}"`, count) ?? 0 };
       });
       const scaled: ServiceView[] = [];
-      for (const { name, replicas } of wanted) {
+      for (const { name, replicas } of targets) {
         const params = { service: name };
         const { item, warnings } = await connection.client.call('scaleService', {
           params,

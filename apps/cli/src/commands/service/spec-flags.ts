@@ -3,7 +3,15 @@ import type { Command } from 'commander';
 import type { TaskSpec, UpdateConfig } from '@skep/model';
 
 import { collect } from '../../run.ts';
-import { bytesOf, countOf, durationNs, filled, keyValues, numberOf, wordsOf } from './parse.ts';
+import {
+  parseBytesFlag,
+  parseCount,
+  parseDurationNs,
+  compact,
+  keyValues,
+  parseNumber,
+  splitWords,
+} from './parse.ts';
 
 /** The spec flags that `create` and `update` share, named as in Docker. */
 export interface SpecFlags {
@@ -131,36 +139,36 @@ export function addSpecFlags(command: Command): Command {
 /** Applies flags to a task spec. Fields without a flag keep their values. */
 export function applyTaskFlags(task: TaskSpec, flags: SpecFlags): TaskSpec {
   const nanos = (flag: string, text: string | undefined): number | undefined => {
-    const cpus = numberOf(flag, text);
+    const cpus = parseNumber(flag, text);
     return cpus === undefined ? undefined : Math.round(cpus * 1e9);
   };
-  const limits = filled({
+  const limits = compact({
     ...task.resources?.limits,
-    ...filled({
-      memoryBytes: bytesOf('--limit-memory', flags.limitMemory),
+    ...compact({
+      memoryBytes: parseBytesFlag('--limit-memory', flags.limitMemory),
       nanoCpus: nanos('--limit-cpu', flags.limitCpu),
-      pids: countOf('--limit-pids', flags.limitPids),
+      pids: parseCount('--limit-pids', flags.limitPids),
     }),
   });
-  const reservations = filled({
+  const reservations = compact({
     ...task.resources?.reservations,
-    ...filled({
-      memoryBytes: bytesOf('--reserve-memory', flags.reserveMemory),
+    ...compact({
+      memoryBytes: parseBytesFlag('--reserve-memory', flags.reserveMemory),
       nanoCpus: nanos('--reserve-cpu', flags.reserveCpu),
     }),
   });
   return {
     ...task,
     container: { ...task.container, ...containerPart(task, flags) },
-    ...filled({ resources: filled({ limits, reservations }) }),
-    ...filled({ restart: filled({ ...task.restart, ...restartPart(flags) }) }),
-    ...filled({
-      placement: filled({
+    ...compact({ resources: compact({ limits, reservations }) }),
+    ...compact({ restart: compact({ ...task.restart, ...restartPart(flags) }) }),
+    ...compact({
+      placement: compact({
         ...task.placement,
-        ...filled({ maxReplicasPerNode: countOf('--replicas-max-per-node', flags.replicasMaxPerNode) }),
+        ...compact({ maxReplicasPerNode: parseCount('--replicas-max-per-node', flags.replicasMaxPerNode) }),
       }),
     }),
-    ...filled({
+    ...compact({
       logDriver:
         flags.logDriver === undefined
           ? task.logDriver
@@ -171,18 +179,18 @@ export function applyTaskFlags(task: TaskSpec, flags: SpecFlags): TaskSpec {
 
 function containerPart(task: TaskSpec, flags: SpecFlags): Partial<TaskSpec['container']> {
   return {
-    ...filled({
+    ...compact({
       user: flags.user,
       dir: flags.workdir,
       hostname: flags.hostname,
-      command: flags.entrypoint === undefined ? undefined : wordsOf(flags.entrypoint),
+      command: flags.entrypoint === undefined ? undefined : splitWords(flags.entrypoint),
       stopSignal: flags.stopSignal,
-      stopGracePeriodNs: durationNs('--stop-grace-period', flags.stopGracePeriod),
+      stopGracePeriodNs: parseDurationNs('--stop-grace-period', flags.stopGracePeriod),
       readOnly: flags.readOnly,
       init: flags.init,
       tty: flags.tty,
     }),
-    ...filled({ healthcheck: healthPart(task, flags) }),
+    ...compact({ healthcheck: healthPart(task, flags) }),
   };
 }
 
@@ -190,25 +198,25 @@ function healthPart(task: TaskSpec, flags: SpecFlags): TaskSpec['container']['he
   if ((flags as { healthcheck?: boolean }).healthcheck === false) {
     return { test: ['NONE'] };
   }
-  return filled({
+  return compact({
     ...task.container.healthcheck,
-    ...filled({
+    ...compact({
       test: flags.healthCmd === undefined ? undefined : ['CMD-SHELL', flags.healthCmd],
-      intervalNs: durationNs('--health-interval', flags.healthInterval),
-      timeoutNs: durationNs('--health-timeout', flags.healthTimeout),
-      retries: countOf('--health-retries', flags.healthRetries),
-      startPeriodNs: durationNs('--health-start-period', flags.healthStartPeriod),
-      startIntervalNs: durationNs('--health-start-interval', flags.healthStartInterval),
+      intervalNs: parseDurationNs('--health-interval', flags.healthInterval),
+      timeoutNs: parseDurationNs('--health-timeout', flags.healthTimeout),
+      retries: parseCount('--health-retries', flags.healthRetries),
+      startPeriodNs: parseDurationNs('--health-start-period', flags.healthStartPeriod),
+      startIntervalNs: parseDurationNs('--health-start-interval', flags.healthStartInterval),
     }),
   });
 }
 
 function restartPart(flags: SpecFlags): TaskSpec['restart'] {
-  return filled({
+  return compact({
     condition: flags.restartCondition as 'any' | undefined,
-    delayNs: durationNs('--restart-delay', flags.restartDelay),
-    maxAttempts: countOf('--restart-max-attempts', flags.restartMaxAttempts),
-    windowNs: durationNs('--restart-window', flags.restartWindow),
+    delayNs: parseDurationNs('--restart-delay', flags.restartDelay),
+    maxAttempts: parseCount('--restart-max-attempts', flags.restartMaxAttempts),
+    windowNs: parseDurationNs('--restart-window', flags.restartWindow),
   });
 }
 
@@ -220,13 +228,13 @@ export function updateConfigOf(
 ): UpdateConfig | undefined {
   const all = flags as unknown as Record<string, string | undefined>;
   const flag = (name: string): string | undefined => all[`${phase}${name}`];
-  const ratio = numberOf(`--${phase}-max-failure-ratio`, flag('MaxFailureRatio'));
-  return filled({
+  const ratio = parseNumber(`--${phase}-max-failure-ratio`, flag('MaxFailureRatio'));
+  return compact({
     ...before,
-    ...filled({
-      parallelism: countOf(`--${phase}-parallelism`, flag('Parallelism')),
-      delayNs: durationNs(`--${phase}-delay`, flag('Delay')),
-      monitorNs: durationNs(`--${phase}-monitor`, flag('Monitor')),
+    ...compact({
+      parallelism: parseCount(`--${phase}-parallelism`, flag('Parallelism')),
+      delayNs: parseDurationNs(`--${phase}-delay`, flag('Delay')),
+      monitorNs: parseDurationNs(`--${phase}-monitor`, flag('Monitor')),
       failureAction: flag('FailureAction') as 'pause' | undefined,
       maxFailurePerMille: ratio === undefined ? undefined : Math.round(ratio * 1000),
       order: flag('Order') as 'stop-first' | undefined,

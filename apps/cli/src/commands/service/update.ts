@@ -8,8 +8,8 @@ import type { Connection } from '../../connection/connection.ts';
 import { noteWarnings, print } from '../../output.ts';
 import { action, collect } from '../../run.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
-import { LIST_PARTS, applyLists, changeCapabilities, listHelp } from './list-parts.ts';
-import { countOf, wordsOf } from './parse.ts';
+import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-parts.ts';
+import { parseCount, splitWords } from './parse.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
 interface UpdateFlags extends SpecFlags, WaitFlags {
@@ -32,7 +32,7 @@ export function registerServiceUpdate(service: Command): void {
     .option('--max-concurrent <count>', 'maximum number of concurrent tasks of a replicated job')
     .option('--force', 'replace all tasks even if nothing changed')
     .option('--rollback', 'roll back to the previous revision');
-  for (const { name, value, key, what, syntax } of LIST_PARTS) {
+  for (const { name, value, key, what, syntax } of LIST_FLAGS) {
     command.option(`--${name}-add <${value}>`, listHelp('add or update', what, syntax), collect);
     command.option(`--${name}-rm <${key}>`, listHelp('remove', what), collect);
   }
@@ -40,7 +40,7 @@ export function registerServiceUpdate(service: Command): void {
   command.action(
     action<UpdateFlags>(async ({ connection, options, args }) => {
       const [name = ''] = args;
-      const { item, warnings } = await change(connection, name, options);
+      const { item, warnings } = await updateService(connection, name, options);
       noteWarnings(warnings);
       print(name);
       await afterChange(connection, [item], options);
@@ -48,7 +48,7 @@ export function registerServiceUpdate(service: Command): void {
   );
 }
 
-async function change(
+async function updateService(
   { client }: Connection,
   name: string,
   options: UpdateFlags,
@@ -64,11 +64,11 @@ async function change(
     ids.set(network.spec.name, network.id);
   }
   const query = { version: before.version };
-  return client.call('putService', { params, query, body: changed(before.spec, options, ids) });
+  return client.call('putService', { params, query, body: applyUpdateFlags(before.spec, options, ids) });
 }
 
 /** Applies flags to a spec. `networkIds` resolves `--network-rm` names, because the spec stores IDs. */
-export function changed(
+export function applyUpdateFlags(
   spec: ServiceSpec,
   flags: UpdateFlags,
   networkIds: ReadonlyMap<string, string>,
@@ -78,13 +78,13 @@ export function changed(
     name,
     networkIds.get(name) ?? name,
   ]);
-  const listed = applyLists(spec, { ...all, networkRm: removed }, { add: '-add', remove: '-rm' });
-  const next = changeCapabilities(listed, { add: flags.capAdd, drop: flags.capDrop });
+  const withLists = applyListFlags(spec, { ...all, networkRm: removed }, { add: '-add', remove: '-rm' });
+  const next = changeCapabilities(withLists, { add: flags.capAdd, drop: flags.capDrop });
   const { task } = next;
   const container = {
     ...task.container,
     ...(flags.image === undefined ? {} : { image: flags.image }),
-    ...(flags.args === undefined ? {} : { args: wordsOf(flags.args) }),
+    ...(flags.args === undefined ? {} : { args: splitWords(flags.args) }),
   };
   const update = updateConfigOf('update', flags, spec.update);
   const rollback = updateConfigOf('rollback', flags, spec.rollback);
@@ -92,7 +92,7 @@ export function changed(
   return {
     ...next,
     task: applyTaskFlags({ ...task, ...forceUpdate, container }, flags),
-    mode: scaled(spec.mode, flags),
+    mode: applyModeFlags(spec.mode, flags),
     ...(update === undefined ? {} : { update }),
     ...(rollback === undefined ? {} : { rollback }),
     ...(flags.endpointMode === undefined
@@ -101,16 +101,16 @@ export function changed(
   };
 }
 
-function scaled(mode: ServiceMode, flags: UpdateFlags): ServiceMode {
-  const replicas = countOf('--replicas', flags.replicas);
-  const atOnce = countOf('--max-concurrent', flags.maxConcurrent);
+function applyModeFlags(mode: ServiceMode, flags: UpdateFlags): ServiceMode {
+  const replicas = parseCount('--replicas', flags.replicas);
+  const concurrency = parseCount('--max-concurrent', flags.maxConcurrent);
   if (replicas !== undefined && mode.type !== 'replicated' && mode.type !== 'replicated-job') {
     throw new SwarmError(
       'invalid_argument',
       `--replicas cannot be used with a ${mode.type} service, which runs one task per node`,
     );
   }
-  if (atOnce !== undefined && mode.type !== 'replicated-job') {
+  if (concurrency !== undefined && mode.type !== 'replicated-job') {
     throw new SwarmError('invalid_argument', '--max-concurrent can only be used with a replicated-job');
   }
   if (mode.type === 'replicated') {
@@ -119,7 +119,7 @@ function scaled(mode: ServiceMode, flags: UpdateFlags): ServiceMode {
   return mode.type === 'replicated-job'
     ? {
         ...mode,
-        maxConcurrent: atOnce ?? mode.maxConcurrent,
+        maxConcurrent: concurrency ?? mode.maxConcurrent,
         totalCompletions: replicas ?? mode.totalCompletions,
       }
     : mode;

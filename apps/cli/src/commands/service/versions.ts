@@ -7,18 +7,18 @@ import type { Connection } from '../../connection/connection.ts';
 import { ago, noteWarnings, print, printList, type ListOptions } from '../../output.ts';
 import { action, addListOptions } from '../../run.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
-import { countOf } from './parse.ts';
+import { parseCount } from './parse.ts';
 
 interface RollbackOptions extends WaitFlags {
   readonly revision?: string;
 }
 
 /** Registers `swarm service history` and `rollback`. */
-export function registerVersions(service: Command): void {
-  const versions = service
+export function registerRevisions(service: Command): void {
+  const history = service
     .command('history <service>')
     .description('list the revisions of a service, newest first (requires the history database)');
-  addListOptions(versions, 'revision IDs').action(
+  addListOptions(history, 'revision IDs').action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const { items } = await connection.client.call('listServiceRevisions', {
         params: { service: args[0] ?? '' },
@@ -54,8 +54,8 @@ export function registerVersions(service: Command): void {
   addWaitFlags(rollback, 'for the rollback to complete').action(
     action<RollbackOptions>(async ({ connection, options, args }) => {
       const [name = ''] = args;
-      const wanted = countOf('--revision', options.revision);
-      const revision = wanted === undefined ? undefined : await findRevision(connection, name, wanted);
+      const requested = parseCount('--revision', options.revision);
+      const revision = requested === undefined ? undefined : await findRevision(connection, name, requested);
       const { item, warnings } = await connection.client.call('rollbackService', {
         params: { service: name },
         body: revision === undefined ? {} : { revision },
@@ -67,29 +67,29 @@ export function registerVersions(service: Command): void {
   );
 }
 
-async function findRevision({ client }: Connection, service: string, wanted: number): Promise<number> {
+async function findRevision({ client }: Connection, service: string, requested: number): Promise<number> {
   const { items } = await client.call('listServiceRevisions', {
     params: { service },
     query: { limit: 1000 },
   });
-  return chosenRevision(items, wanted);
+  return resolveRevision(items, requested);
 }
 
 /**
  * Resolves a revision number (1, 2, 3) or revision ID to the ID.
  * @throws SwarmError `invalid_argument` if the value is the number of one revision and the ID of another.
  */
-export function chosenRevision(
+export function resolveRevision(
   items: readonly Pick<ServiceRevisionView, 'number' | 'revision'>[],
-  wanted: number,
+  requested: number,
 ): number {
-  const byNumber = items.find(({ number }) => number === wanted);
-  const byRevision = items.find(({ revision }) => revision === wanted);
+  const byNumber = items.find(({ number }) => number === requested);
+  const byRevision = items.find(({ revision }) => revision === requested);
   if (byNumber !== undefined && byRevision !== undefined && byNumber !== byRevision) {
     throw new SwarmError(
       'invalid_argument',
-      `--revision ${String(wanted)} is ambiguous; use ${String(byNumber.revision)} for revision number ${String(wanted)}, or ${String(byRevision.number)} for revision ID ${String(wanted)}`,
+      `--revision ${String(requested)} is ambiguous; use ${String(byNumber.revision)} for revision number ${String(requested)}, or ${String(byRevision.number)} for revision ID ${String(requested)}`,
     );
   }
-  return (byNumber ?? byRevision)?.revision ?? wanted;
+  return (byNumber ?? byRevision)?.revision ?? requested;
 }

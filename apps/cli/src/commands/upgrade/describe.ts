@@ -42,39 +42,39 @@ const versionsOf = (nodes: readonly UpgradeNode[]): string =>
   [...new Set(nodes.map(({ targetVersion }) => targetVersion))].join(', ');
 
 /** Describes the remaining work. Printed once, at the start. */
-export function beginningOf({ nodes, parallel }: UpgradeView): string {
-  const left = nodes.filter(({ step }) => step !== 'done');
-  const how = parallel === 1 ? 'one at a time' : `${String(parallel)} workers at a time`;
-  return `Upgrading ${plural(left.length, 'node')} to ${versionsOf(left)}, ${how}: ${namesOf(left)}`;
+export function describeStart({ nodes, parallel }: UpgradeView): string {
+  const remaining = nodes.filter(({ step }) => step !== 'done');
+  const pace = parallel === 1 ? 'one at a time' : `${String(parallel)} workers at a time`;
+  return `Upgrading ${plural(remaining.length, 'node')} to ${versionsOf(remaining)}, ${pace}: ${namesOf(remaining)}`;
 }
 
 /** Describes the current step in one line. */
-export function progressOf({ nodes, monitorMs }: UpgradeView, nowMs: number): string {
+export function describeProgress({ nodes, monitorMs }: UpgradeView, nowMs: number): string {
   const isFetching = ({ step }: UpgradeNode): boolean => step === 'waiting' || step === 'fetching';
   const fetching = nodes.filter(isFetching);
   if (fetching.length > 0) {
-    const there = nodes.length - fetching.length;
-    return `package downloaded on ${String(there)} of ${plural(nodes.length, 'node')}, nothing installed yet; waiting for ${namesOf(fetching)}`;
+    const downloaded = nodes.length - fetching.length;
+    return `package downloaded on ${String(downloaded)} of ${plural(nodes.length, 'node')}, nothing installed yet; waiting for ${namesOf(fetching)}`;
   }
   const busy = nodes.filter(({ step }) => step === 'installing' || step === 'watching');
   return busy.length === 0
     ? 'waiting for all managers to be reachable'
-    : busy.map((node) => workOf(node, { monitorMs, nowMs })).join(', ');
+    : busy.map((node) => describeNodeStep(node, { monitorMs, nowMs })).join(', ');
 }
 
-function workOf(
+function describeNodeStep(
   { name, step, targetVersion, sinceMs }: UpgradeNode,
   { monitorMs, nowMs }: { readonly monitorMs: number; readonly nowMs: number },
 ): string {
-  const tookMs = nowMs - sinceMs;
+  const elapsedMs = nowMs - sinceMs;
   const duration = (ms: number): string => formatDurationMs(Math.max(1_000, ms));
   return step === 'installing'
-    ? `${name}: installing ${targetVersion} (${duration(tookMs)})`
-    : `${name}: monitoring ${targetVersion} (${duration(monitorMs - tookMs)} left)`;
+    ? `${name}: installing ${targetVersion} (${duration(elapsedMs)})`
+    : `${name}: monitoring ${targetVersion} (${duration(monitorMs - elapsedMs)} left)`;
 }
 
 /** The last line of a successful upgrade. */
-export const endOf = ({ nodes }: UpgradeView): string =>
+export const describeCompletion = ({ nodes }: UpgradeView): string =>
   `Upgrade complete: ${plural(nodes.length, 'node')} ${nodes.length === 1 ? 'runs' : 'run'} ${versionsOf(nodes)}`;
 
 /** Returns a line for each node that has finished since the last poll. */
@@ -89,14 +89,16 @@ export function newlyDone(before: ReadonlySet<string>, { nodes }: UpgradeView): 
 }
 
 /** Explains why an upgrade stopped and how to proceed. */
-export function whyStopped({ nodes }: UpgradeView): string {
+export function describeFailure({ nodes }: UpgradeView): string {
   const failed = nodes.filter(({ failure }) => failure !== undefined);
-  const begun = nodes.some(({ step }) => step === 'installing' || step === 'watching' || step === 'done');
+  const hasStarted = nodes.some(
+    ({ step }) => step === 'installing' || step === 'watching' || step === 'done',
+  );
   return [
     ...failed.map(({ name, failure = '' }) => `the upgrade stopped at ${name}: ${failure}`),
-    begun ? 'The other nodes keep running, with mixed versions.' : 'Nothing was changed on any node.',
+    hasStarted ? 'The other nodes keep running, with mixed versions.' : 'Nothing was changed on any node.',
     'After fixing the problem: swarm upgrade resume',
-    ...(begun ? ['To downgrade: swarm upgrade FILE, with the package of the previous version'] : []),
+    ...(hasStarted ? ['To downgrade: swarm upgrade FILE, with the package of the previous version'] : []),
     'To keep the current versions: swarm upgrade cancel',
   ].join('\n');
 }
@@ -105,8 +107,8 @@ export function whyStopped({ nodes }: UpgradeView): string {
 export function renderPlan({ nodes, missing, blockers }: UpgradePlanView): string {
   const order = nodes.map((node, index) => {
     const next = node.package?.version;
-    const what = next === undefined ? `${node.version} (unchanged)` : `${node.version} -> ${next}`;
-    return `${String(index + 1).padStart(3)}. ${node.name}: ${what}`;
+    const change = next === undefined ? `${node.version} (unchanged)` : `${node.version} -> ${next}`;
+    return `${String(index + 1).padStart(3)}. ${node.name}: ${change}`;
   });
   return [
     ...order,

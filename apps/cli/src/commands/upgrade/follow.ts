@@ -4,7 +4,13 @@ import { LINEARIZABLE, type Client, type UpgradeView } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, isSwarmError } from '@skep/kernel';
 
 import type { ProgressLine } from '../../wait/progress-line.ts';
-import { beginningOf, endOf, newlyDone, progressOf, whyStopped } from './describe.ts';
+import {
+  describeStart,
+  describeCompletion,
+  newlyDone,
+  describeProgress,
+  describeFailure,
+} from './describe.ts';
 
 /** Tolerated outage, since the upgrade also restarts this host's swarmd and manager. */
 const OUTAGE_MS = 180_000;
@@ -20,15 +26,15 @@ export interface FollowOptions {
  * Shows the progress of an upgrade until it ends. The upgrade continues if the command exits.
  * @throws SwarmError `failed_precondition` with the reason and next steps if it stops, `cancelled` if it is cancelled.
  */
-export async function follow(
+export async function followUpgrade(
   client: Client,
   { line, pollMs = 1_000, outageMs = OUTAGE_MS, nowMs = Date.now }: FollowOptions,
 ): Promise<void> {
   const done = new Set<string>();
-  let heardMs = performance.now();
-  let isTold = false;
+  let lastResponseMs = performance.now();
+  let isStartPrinted = false;
   for (;;) {
-    const upgrade = await look(client, performance.now() - heardMs < outageMs);
+    const upgrade = await pollUpgrade(client, performance.now() - lastResponseMs < outageMs);
     if (upgrade === 'gone') {
       line.end(
         'The connected manager now runs a version without "swarm upgrade". Check the versions with "swarm node ls".',
@@ -36,34 +42,34 @@ export async function follow(
       return;
     }
     if (upgrade !== undefined) {
-      heardMs = performance.now();
-      if (!isTold && upgrade.state === 'running') {
-        isTold = true;
-        line.end(beginningOf(upgrade));
+      lastResponseMs = performance.now();
+      if (!isStartPrinted && upgrade.state === 'running') {
+        isStartPrinted = true;
+        line.end(describeStart(upgrade));
       }
       newlyDone(done, upgrade).forEach((text) => {
         line.end(text);
       });
       upgrade.nodes.filter(({ step }) => step === 'done').forEach(({ nodeId }) => done.add(nodeId));
-      if (isOver(upgrade, line)) {
+      if (reportIfEnded(upgrade, line)) {
         return;
       }
-      line.show(progressOf(upgrade, nowMs()));
+      line.show(describeProgress(upgrade, nowMs()));
     }
     await delay(pollMs);
   }
 }
 
-function isOver(upgrade: UpgradeView, line: FollowOptions['line']): boolean {
+function reportIfEnded(upgrade: UpgradeView, line: FollowOptions['line']): boolean {
   switch (upgrade.state) {
     case 'running':
       return false;
     case 'done':
-      line.end(endOf(upgrade));
+      line.end(describeCompletion(upgrade));
       return true;
     case 'paused':
       line.clear();
-      throw new SwarmError('failed_precondition', whyStopped(upgrade));
+      throw new SwarmError('failed_precondition', describeFailure(upgrade));
     case 'cancelled':
       line.clear();
       throw new SwarmError('cancelled', 'the upgrade was cancelled; nodes keep their current versions');
@@ -73,7 +79,7 @@ function isOver(upgrade: UpgradeView, line: FollowOptions['line']): boolean {
 /**
  * Returns undefined while the manager is unreachable, and `gone` if it was downgraded to a version without upgrades.
  */
-async function look(client: Client, isPatient: boolean): Promise<UpgradeView | 'gone' | undefined> {
+async function pollUpgrade(client: Client, canRetry: boolean): Promise<UpgradeView | 'gone' | undefined> {
   try {
     // The upgrade restarts this manager too. Until it has caught up with the leader, its own state can lack the upgrade.
     const { item } = await client.call('getUpgrade', { headers: LINEARIZABLE });
@@ -82,7 +88,7 @@ async function look(client: Client, isPatient: boolean): Promise<UpgradeView | '
     if (isSwarmError(error) && (error.code === 'not_found' || error.code === 'unimplemented')) {
       return 'gone';
     }
-    if (isSwarmError(error) && ERROR_MAPPINGS[error.code].isRetryable && isPatient) {
+    if (isSwarmError(error) && ERROR_MAPPINGS[error.code].isRetryable && canRetry) {
       return undefined;
     }
     throw error;

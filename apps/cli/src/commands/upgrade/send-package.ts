@@ -33,14 +33,14 @@ export async function sendPackage(
       line.show(`${name}: ${String(Math.floor((100 * offset) / sizeBytes))}% uploaded`);
       const { bytesRead } = await file.read(buffer, 0, buffer.length, offset);
       const data = buffer.toString('base64', 0, bytesRead);
-      const answer = await client.call('uploadUpgradePackage', {
+      const response = await client.call('uploadUpgradePackage', {
         params: { digest },
         body: { sizeBytes, offset, data },
       });
-      if (answer.package !== undefined) {
-        return answer.package;
+      if (response.package !== undefined) {
+        return response.package;
       }
-      offset = answer.receivedBytes;
+      offset = response.receivedBytes;
     }
   } catch (error) {
     throw error instanceof SwarmError && error.code === 'invalid_argument' && !error.message.startsWith(path)

@@ -8,7 +8,7 @@ import { SwarmError } from '@skep/kernel';
 import { afterAll, expect, test } from 'vitest';
 
 import { renderPlan } from './describe.ts';
-import { follow } from './follow.ts';
+import { followUpgrade } from './follow.ts';
 import { sendPackage } from './send-package.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'skep-send-'));
@@ -54,12 +54,12 @@ function anUpgrade(state: UpgradeView['state'], steps: readonly Step[], failure?
 }
 
 /** Follows an upgrade through these poll results and returns the output. An error is a failed poll. */
-async function told(...seen: readonly (UpgradeView | SwarmError)[]): Promise<string[]> {
+async function followOutput(...polls: readonly (UpgradeView | SwarmError)[]): Promise<string[]> {
   const lines: string[] = [];
-  const left = [...seen];
+  const remaining = [...polls];
   const client = {
     call: () => {
-      const next = left.shift();
+      const next = remaining.shift();
       return next instanceof SwarmError ? Promise.reject(next) : Promise.resolve({ rev: 1, item: next });
     },
   } as unknown as Client;
@@ -68,19 +68,19 @@ async function told(...seen: readonly (UpgradeView | SwarmError)[]): Promise<str
     end: (text: string) => lines.push(`${text}.`),
     clear: () => undefined,
   };
-  await follow(client, { line, pollMs: 0, nowMs: () => 4_000 }).catch((error: unknown) => {
+  await followUpgrade(client, { line, pollMs: 0, nowMs: () => 4_000 }).catch((error: unknown) => {
     lines.push(String(error));
   });
   return lines;
 }
 
 test('prints a line for each node, across a restart of the connected manager', async () => {
-  const away = new SwarmError('unavailable', 'cannot reach the manager');
+  const unavailable = new SwarmError('unavailable', 'cannot reach the manager');
   expect(
-    await told(
+    await followOutput(
       anUpgrade('running', ['ready', 'fetching']),
       anUpgrade('running', ['installing', 'ready']),
-      away,
+      unavailable,
       anUpgrade('running', ['done', 'watching']),
       anUpgrade('done', ['done', 'done']),
     ),
@@ -107,19 +107,19 @@ test('a manager that is still replaying its log after a restart does not end the
       ),
   } as unknown as Client;
   const line = { show: () => undefined, end: () => undefined, clear: () => undefined };
-  await expect(follow(client, { line, pollMs: 0 })).rejects.toThrow('dpkg: no');
+  await expect(followUpgrade(client, { line, pollMs: 0 })).rejects.toThrow('dpkg: no');
 });
 
 test('a stopped upgrade reports the node, the reason and the next steps', async () => {
-  const [said = ''] = await told(anUpgrade('paused', ['installing', 'ready'], 'dpkg: no'));
-  expect(said).toMatch(
+  const [output = ''] = await followOutput(anUpgrade('paused', ['installing', 'ready'], 'dpkg: no'));
+  expect(output).toMatch(
     /stopped at host-0: dpkg: no\n.*\n.*swarm upgrade resume\nTo downgrade.*\n.*swarm upgrade cancel$/,
   );
 });
 
 test('handles a downgrade to a manager without the upgrade endpoint', async () => {
   const unknown = new SwarmError('not_found', 'there is nothing at this path');
-  expect(await told(unknown)).toEqual([expect.stringContaining('swarm node ls')]);
+  expect(await followOutput(unknown)).toEqual([expect.stringContaining('swarm node ls')]);
 });
 
 test("uploads a package in parts and resumes at the leader's offset", async () => {
@@ -127,13 +127,13 @@ test("uploads a package in parts and resumes at the leader's offset", async () =
   const data = Buffer.alloc(2 * UPLOAD_PART_BYTES + 5, 'x');
   writeFileSync(path, data);
   const offsets: number[] = [];
-  const held = Buffer.alloc(data.length);
+  const received = Buffer.alloc(data.length);
   const client = {
     call: (_: string, { params, body }: { params: object; body: { offset: number; data: string } }) => {
       offsets.push(body.offset);
       expect(params).toEqual({ digest: createHash('sha256').update(data).digest('hex') });
       const part = Buffer.from(body.data, 'base64');
-      part.copy(held, body.offset);
+      part.copy(received, body.offset);
       // An earlier attempt uploaded the first half.
       const end = body.offset === 0 ? UPLOAD_PART_BYTES + 5 : body.offset + part.length;
       return Promise.resolve(

@@ -6,8 +6,8 @@ import { SwarmError, defined, parseDurationMs } from '@skep/kernel';
 import { ago, note, print, printList, type ListOptions } from '../../output.ts';
 import { action, addListOptions } from '../../run.ts';
 import { ProgressLine } from '../../wait/progress-line.ts';
-import { LEGACY_STEPS, renderPlan, stepOf, whyStopped } from './describe.ts';
-import { follow } from './follow.ts';
+import { LEGACY_STEPS, renderPlan, stepOf, describeFailure } from './describe.ts';
+import { followUpgrade } from './follow.ts';
 import { sendPackage } from './send-package.ts';
 
 interface UpgradeFlags {
@@ -21,7 +21,7 @@ interface UpgradeFlags {
 
 /** Registers `swarm upgrade`. */
 export function registerUpgrade(program: Command): void {
-  const noun = program
+  const group = program
     .command('upgrade <file...>')
     .description(
       'upgrade or downgrade all nodes from packages (.deb or tarball), with the leader last; containers keep running',
@@ -36,7 +36,7 @@ export function registerUpgrade(program: Command): void {
       action<UpgradeFlags>(({ connection, options, args }) => upgrade(connection.client, args, options)),
     );
   addListOptions(
-    noun.command('status').description('show the progress of the last upgrade on each node'),
+    group.command('status').description('show the progress of the last upgrade on each node'),
   ).action(
     action<ListOptions>(async ({ connection, options }) => {
       const { item } = await connection.client.call('getUpgrade');
@@ -46,17 +46,17 @@ export function registerUpgrade(program: Command): void {
       printStatus(item, options);
     }),
   );
-  noun
+  group
     .command('resume')
     .description('resume a stopped upgrade and retry the failed step')
     .option('-d, --detach', 'do not wait for the upgrade to complete')
     .action(
       action<UpgradeFlags>(async ({ connection: { client }, options }) => {
         await client.call('resumeUpgrade');
-        await afterwards(client, options);
+        await followUnlessDetached(client, options);
       }),
     );
-  noun
+  group
     .command('cancel')
     .description('cancel an upgrade; nodes keep their current versions')
     .action(
@@ -91,7 +91,7 @@ async function upgrade(client: Client, files: readonly string[], options: Upgrad
   item.skipped.forEach(({ name, reason }) => {
     note(`Skipping ${name}: ${reason}`);
   });
-  await afterwards(client, options);
+  await followUnlessDetached(client, options);
 }
 
 /** The option parser has validated the text. */
@@ -100,12 +100,12 @@ function durationOf(text: string | undefined): number | undefined {
   return parsed?.ok === true ? parsed.value : undefined;
 }
 
-async function afterwards(client: Client, { detach }: UpgradeFlags): Promise<void> {
+async function followUnlessDetached(client: Client, { detach }: UpgradeFlags): Promise<void> {
   if (detach === true) {
     note('The upgrade continues in the background. Check it with: swarm upgrade status');
     return;
   }
-  await follow(client, { line: new ProgressLine(true) });
+  await followUpgrade(client, { line: new ProgressLine(true) });
 }
 
 function printStatus(item: UpgradeView, options: ListOptions): void {
@@ -124,6 +124,6 @@ function printStatus(item: UpgradeView, options: ListOptions): void {
     options,
   );
   if (item.state === 'paused' && options.quiet !== true) {
-    note(whyStopped(item));
+    note(describeFailure(item));
   }
 }

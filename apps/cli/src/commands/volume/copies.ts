@@ -72,11 +72,11 @@ export async function readInventory(
   try {
     const signal = query.measure === true ? undefined : AbortSignal.timeout(CLUSTER_TIMEOUT_MS);
     const inventory = await readCluster(client, query, signal);
-    const own = inventory.missing.find((node) => node.nodeId === nodeId);
-    if (own === undefined) {
+    const missingLocal = inventory.missing.find((node) => node.nodeId === nodeId);
+    if (missingLocal === undefined) {
       return { ...inventory, ...local };
     }
-    note(`warning: using the volumes of this host only: ${own.reason}`);
+    note(`warning: using the volumes of this host only: ${missingLocal.reason}`);
   } catch (error) {
     if (!isSwarmError(error, 'not_found')) {
       note(`warning: using the volumes of this host only: ${errorMessage(error)}`);
@@ -89,23 +89,23 @@ async function readCluster(client: Client, query: CopyQuery, signal?: AbortSigna
   const records = (await readPlacements(client, signal))?.items ?? [];
   const nodes = query.nodes === undefined ? undefined : await resolveNodes(client, query.nodes, records);
   const missing = new Map<string, MissingNode>();
-  const asked = nodes?.existing;
+  const nodeIds = nodes?.existing;
   const name = query.names?.map((each) => `=${each}`);
   const views =
-    asked?.length === 0
+    nodeIds?.length === 0
       ? []
       : await allPages(async (paging) => {
           const page = await client.call('listVolumes', {
-            query: { ...paging, node: asked, name, measure: query.measure },
+            query: { ...paging, node: nodeIds, name, measure: query.measure },
             ...(signal === undefined ? {} : { signal }),
           });
           page.missing.forEach((node) => missing.set(node.nodeId, node));
           return page;
         });
-  const wanted = records.filter(
+  const selected = records.filter(
     (record) => (query.names?.includes(record.name) ?? true) && (nodes?.all.has(record.nodeId) ?? true),
   );
-  return { copies: mergeCopies(views, wanted, new Set(missing.keys())), missing: [...missing.values()] };
+  return { copies: mergeCopies(views, selected, new Set(missing.keys())), missing: [...missing.values()] };
 }
 
 /**
@@ -137,7 +137,7 @@ export async function resolveNodes(
 function mergeCopies(
   views: readonly VolumeView[],
   records: readonly VolumePlacementView[],
-  silentNodeIds: ReadonlySet<string>,
+  unresponsiveNodeIds: ReadonlySet<string>,
 ): Copy[] {
   const keyOf = ({ nodeId, name }: Pick<Copy, 'nodeId' | 'name'>): string => `${nodeId}/${name}`;
   const recordOf = new Map(records.map((record) => [keyOf(record), record]));
@@ -145,18 +145,20 @@ function mergeCopies(
   const present = views.map((view): Copy => {
     const record = recordOf.get(keyOf(view));
     const isFree = record === undefined || record.state === 'unused';
-    const ofTasks = view.usedBy.flatMap(({ serviceName }) => serviceName ?? []);
+    const taskServices = view.usedBy.flatMap(({ serviceName }) => serviceName ?? []);
     return {
       type: 'volume',
       ...record,
       ...view,
       state: isFree ? (view.isUnused ? 'unused' : 'in-use') : record.state,
-      services: record === undefined ? [...new Set(ofTasks)] : boundServices(record),
+      services: record === undefined ? [...new Set(taskServices)] : boundServices(record),
     };
   });
   const unreported = records
     .filter((record) => !reported.has(keyOf(record)))
-    .filter((record) => record.type === 'directory' || isNodeLost(record) || silentNodeIds.has(record.nodeId))
+    .filter(
+      (record) => record.type === 'directory' || isNodeLost(record) || unresponsiveNodeIds.has(record.nodeId),
+    )
     .map((record): Copy => ({ ...record, services: boundServices(record) }));
   return [...present, ...unreported].sort(
     (a, b) => a.name.localeCompare(b.name) || a.node.localeCompare(b.node),

@@ -3,7 +3,7 @@ import { SwarmError, formatBytes, formatDurationMs, isSwarmError } from '@skep/k
 import { isTransferActive } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
-import { patiently } from '../../hosts/patiently.ts';
+import { retryWhileNoLeader } from '../../hosts/patiently.ts';
 import { note, print, shortId } from '../../output.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
 import { afterChange, timeoutMs, type WaitFlags } from '../../wait/flags.ts';
@@ -38,7 +38,7 @@ export async function followTransfers(
     started.forEach(({ id }) => print(id));
     return;
   }
-  const ended = await untilTransfersEnd(connection, started, flags);
+  const ended = await waitForTransfers(connection, started, flags);
   const completed = ended.filter(({ phase }) => phase === 'completed');
   const failures = ended.filter(({ phase }) => phase !== 'completed').map(failureText);
   completed.forEach((transfer) => print(resultText(transfer)));
@@ -61,7 +61,7 @@ export async function followTransfers(
 }
 
 /** Shows progress until no transfer is active, and returns their final states. */
-export async function untilTransfersEnd(
+export async function waitForTransfers(
   { client }: Connection,
   started: readonly Transfer[],
   flags: WaitFlags,
@@ -113,7 +113,7 @@ export async function waitForServices(
   for (const service of flags.detach === true ? [] : new Set(names)) {
     try {
       const request = { params: { service }, headers: LINEARIZABLE };
-      services.push(await patiently(() => connection.client.call('getService', request)));
+      services.push(await retryWhileNoLeader(() => connection.client.call('getService', request)));
     } catch (error) {
       if (!isSwarmError(error, 'not_found')) {
         throw error;

@@ -50,7 +50,7 @@ export function registerVolumeList(volume: Command): void {
       const found = args.map((name) =>
         inventory === undefined
           ? connection.engine('GET', enginePath(name))
-          : details(connection, inventory, name),
+          : inspectVolume(connection, inventory, name),
       );
       printObjects(await Promise.all(found), options);
     }),
@@ -126,16 +126,16 @@ function copyRow(copy: Copy): string[] {
 }
 
 function stateText({ state, stale, nodeState = 'ready', transferId }: Copy): string {
-  const remarks = [
+  const notes = [
     ...(stale === undefined ? [] : [stale.reason]),
     ...(nodeState === 'ready' ? [] : [`node ${nodeState}`]),
     ...(transferId === undefined ? [] : ['in transfer']),
   ];
-  return remarks.length === 0 ? state : `${state} (${remarks.join(', ')})`;
+  return notes.length === 0 ? state : `${state} (${notes.join(', ')})`;
 }
 
 /** Returns one object per name. Its Docker fields describe the local copy, or else the one that services use. */
-async function details(
+async function inspectVolume(
   connection: Connection,
   { copies, localNodeId }: Inventory,
   name: string,

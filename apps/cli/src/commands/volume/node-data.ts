@@ -7,7 +7,7 @@ import type { Connection } from '../../connection/connection.ts';
 import { hostInfo } from '../../connection/host-info.ts';
 import { note, noteWarnings } from '../../output.ts';
 import { listEngineVolumes, resolveNodes } from './copies.ts';
-import { ADVICE_TIMEOUT_MS, boundServices, copyTitle, isNodeLost, readPlacements } from './placements.ts';
+import { WARNING_TIMEOUT_MS, boundServices, copyTitle, isNodeLost, readPlacements } from './placements.ts';
 
 export interface NodeDeparture {
   /** The prompt, such as `Drain h2 anyway?`. */
@@ -45,11 +45,11 @@ export async function confirmHostData(connection: Connection, departure: NodeDep
   if (state !== 'active' || nodeId === undefined) {
     return;
   }
-  const ofCluster =
+  const clusterLines =
     role === 'manager'
       ? await clusterWarning(connection, [nodeId], departure).catch(() => undefined)
       : undefined;
-  await warnAndConfirm(ofCluster ?? (await hostWarning(connection).catch(() => [])), departure);
+  await warnAndConfirm(clusterLines ?? (await hostWarning(connection).catch(() => [])), departure);
 }
 
 async function warnAndConfirm(lines: readonly string[], { question, yes }: NodeDeparture): Promise<void> {
@@ -65,7 +65,7 @@ async function clusterWarning(
   refs: readonly string[],
   { isPurge = false }: NodeDeparture,
 ): Promise<string[] | undefined> {
-  const placements = await readPlacements(client, AbortSignal.timeout(ADVICE_TIMEOUT_MS));
+  const placements = await readPlacements(client, AbortSignal.timeout(WARNING_TIMEOUT_MS));
   if (placements === undefined) {
     return undefined;
   }

@@ -6,7 +6,7 @@ import { note } from '../../output.ts';
 export type Placements = ResponseOf<'listVolumePlacements'>;
 
 /** Bounds the delay that a warning adds to its command. */
-export const ADVICE_TIMEOUT_MS = 5000;
+export const WARNING_TIMEOUT_MS = 5000;
 
 /** Whether an error can mean that the manager is older than the endpoint. */
 export function isMissingEndpoint(error: unknown): boolean {
@@ -58,7 +58,7 @@ export async function noteRemainingVolumes(client: Client, removed: readonly Ser
     return;
   }
   const names = new Set(removed.map(({ spec }) => spec.name));
-  const placements = await readPlacements(client, AbortSignal.timeout(ADVICE_TIMEOUT_MS)).catch(
+  const placements = await readPlacements(client, AbortSignal.timeout(WARNING_TIMEOUT_MS)).catch(
     () => undefined,
   );
   const remaining = (placements?.items ?? []).filter(({ users }) =>

@@ -11,7 +11,7 @@ import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 
 import { confirmOnTerminal } from '../../confirm.ts';
 import type { Connection } from '../../connection/connection.ts';
-import { patiently } from '../../hosts/patiently.ts';
+import { retryWhileNoLeader } from '../../hosts/patiently.ts';
 import { ago, noteWarnings, print, renderTable } from '../../output.ts';
 import { action } from '../../run.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
@@ -103,7 +103,7 @@ async function recover(
   if (options.yes !== true) {
     await confirmOnTerminal('Start the recovery?');
   }
-  const imageError = images && (await tryImages(client, { ...images, passphrase }, options));
+  const imageError = images && (await tryRestoreImages(client, { ...images, passphrase }, options));
   const started = await client.call('recoverVolumes', { body });
   noteWarnings(started.warnings.filter((warning) => !plan.warnings.includes(warning)));
   await followTransfers(connection, started.items, options);
@@ -136,7 +136,7 @@ async function imageBackupOf(
 }
 
 /** Returns the error instead of throwing it, so that missing images do not block the data restore. */
-async function tryImages(
+async function tryRestoreImages(
   client: Client,
   choice: Parameters<typeof restoreImages>[1],
   flags: WaitFlags,
@@ -185,7 +185,9 @@ async function checkResult(
   before: readonly VolumePlacementView[],
 ): Promise<void> {
   const nodes = node === undefined ? undefined : await resolveNodes(client, [node], before);
-  const after = await patiently(() => client.call('listVolumePlacements', { headers: LINEARIZABLE }));
+  const after = await retryWhileNoLeader(() =>
+    client.call('listVolumePlacements', { headers: LINEARIZABLE }),
+  );
   const lost = after.items.filter(
     ({ state, nodeId }) => state === 'lost' && (nodes?.all.has(nodeId) ?? true),
   );

@@ -56,7 +56,7 @@ async function removeFromCluster(
     return;
   }
   if (copy.type === 'directory' || isNodeLost(copy)) {
-    await forget(connection, copy, options);
+    await removeRecord(connection, copy, options);
     return;
   }
   const risks = await risksOf(connection, copy);
@@ -77,9 +77,12 @@ async function removeFromCluster(
 
 /** Throws for a missing volume unless `--force` is set, and always if the named node did not respond. */
 function checkAbsent({ missing }: Inventory, name: string, { node, force }: RemoveOptions): void {
-  const [silent] = node === undefined ? [] : missing;
-  if (silent !== undefined) {
-    throw new SwarmError('unavailable', `cannot list the volumes of ${silent.node}: ${silent.reason}`);
+  const [unresponsive] = node === undefined ? [] : missing;
+  if (unresponsive !== undefined) {
+    throw new SwarmError(
+      'unavailable',
+      `cannot list the volumes of ${unresponsive.node}: ${unresponsive.reason}`,
+    );
   }
   if (force !== true) {
     throw new SwarmError('not_found', `volume ${name} not found${node === undefined ? '' : ` on ${node}`}`);
@@ -150,7 +153,11 @@ async function risksOf({ client }: Connection, copy: Copy): Promise<string[]> {
   return hasOther === true ? bound : [...bound, `${copyTitle(copy)} is the only copy and has no backup`];
 }
 
-async function forget({ client }: Connection, copy: Copy, { force = false }: RemoveOptions): Promise<void> {
+async function removeRecord(
+  { client }: Connection,
+  copy: Copy,
+  { force = false }: RemoveOptions,
+): Promise<void> {
   const { name, nodeId, node, services, lastBackup, state } = copy;
   const isLost = isNodeLost(copy) && state !== 'stale';
   noteWarnings([

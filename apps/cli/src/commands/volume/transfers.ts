@@ -7,7 +7,7 @@ import { isTransferActive } from '@skep/model';
 import { ago, noteWarnings, print, printList, shortId, type ListOptions } from '../../output.ts';
 import { action, addListOptions } from '../../run.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
-import { followTransfers, transferTitle, untilTransfersEnd, waitForServices } from './follow.ts';
+import { followTransfers, transferTitle, waitForTransfers, waitForServices } from './follow.ts';
 import { boundServices, copyTitle, requirePlacements } from './placements.ts';
 
 interface MoveOptions extends WaitFlags {
@@ -93,7 +93,7 @@ export function registerVolumeTransfers(volume: Command): void {
         requested.push((await client.call('cancelVolumeTransfer', { params: { transfer: id } })).item);
       }
       const ended =
-        options.detach === true ? requested : await untilTransfersEnd(connection, requested, options);
+        options.detach === true ? requested : await waitForTransfers(connection, requested, options);
       const late = ended.filter(({ phase }) => phase === 'completed');
       ended.filter((each) => !late.includes(each)).forEach(({ id }) => print(shortId(id)));
       if (late.length > 0) {

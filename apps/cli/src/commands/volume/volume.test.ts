@@ -35,12 +35,12 @@ function reported({ name, node }: VolumePlacementView): VolumeView {
 }
 
 /** Returns the routes of manager h1 in a cluster with these copies. */
-function cluster(items: readonly VolumePlacementView[], more: object = {}): Routes {
+function cluster(items: readonly VolumePlacementView[], extra: object = {}): Routes {
   const present = items.filter(({ type, nodeState }) => type === 'volume' && nodeState === 'ready');
   const local = { Name: 'data', Driver: 'local', Mountpoint: '/var/data' };
   return {
     'GET /local/v1/info': { state: 'active', role: 'manager', nodeId: 'id-h1' },
-    'GET /volume-placements': { rev: 1, items, isFailoverEnabled: false, ...more },
+    'GET /volume-placements': { rev: 1, items, isFailoverEnabled: false, ...extra },
     'GET /volumes': { rev: 1, items: present.map(reported), missing: [] },
     'GET /docker/volumes': { Volumes: [local] },
     'GET /docker/volumes/data': local,
@@ -143,12 +143,12 @@ describe('volume rm', () => {
     ],
   ])('without a terminal %s', async (_title, copies, { flags = '', exit = 0, writes, says }) => {
     const routes = cluster(copies);
-    const asked = copies.filter(
+    const reporting = copies.filter(
       ({ node, nodeState }) => nodeState === 'ready' && (!flags.includes('--node') || node === 'h2'),
     );
     const manager = await fakeManager({
       ...routes,
-      'GET /volumes': { rev: 1, items: asked.map(reported), missing: [] },
+      'GET /volumes': { rev: 1, items: reporting.map(reported), missing: [] },
     });
     const { exitCode, stderr } = await manager.swarm(`volume rm data${flags}`);
     expect({ exitCode, writes: manager.writes }).toEqual({ exitCode: exit, writes });
@@ -372,8 +372,8 @@ describe('doctor', () => {
     ['a lost volume', [placed('h1', { ...LOST, ...saved })], {}, /swarm recover h1/],
     ['a stale copy', [placed('h1', STALE), placed('h2')], {}, /volume rm data --node h1/],
     ['a recovery', [], { recoverySinceMs: 0 }, /swarm recover/],
-  ])('%s', (_title, items, more, expected) => {
-    const findings = checkVolumes({ rev: 1, items, isFailoverEnabled: false, ...more }, 5000);
+  ])('%s', (_title, items, extra, expected) => {
+    const findings = checkVolumes({ rev: 1, items, isFailoverEnabled: false, ...extra }, 5000);
     const texts = findings.filter(({ isOk, isHint }) => !isOk || isHint).map(({ text }) => text);
     expect(texts.filter((text) => !text.includes('no backup includes'))).toEqual(
       expected === undefined ? [] : [expect.stringMatching(expected)],

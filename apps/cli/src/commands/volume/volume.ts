@@ -38,7 +38,7 @@ function registerVolumeCreate(volume: Command): void {
     .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
     .action(
       action<VolumeOptions>(async ({ connection, options, args }) => {
-        const made = (await connection.engine(
+        const created = (await connection.engine(
           'POST',
           '/volumes/create',
           defined({
@@ -48,7 +48,7 @@ function registerVolumeCreate(volume: Command): void {
             Labels: keyValues(options.label),
           }),
         )) as { Name?: string };
-        print(made.Name ?? args[0] ?? '');
+        print(created.Name ?? args[0] ?? '');
       }),
     );
 }
