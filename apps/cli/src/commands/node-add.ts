@@ -5,8 +5,7 @@ import { Mutex } from '@skep/io/concurrency';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
-import { addHost, type AddPlan } from '../hosts/add-host.ts';
-import { stepError } from '../hosts/add-step.ts';
+import { addHost, stepError, type AddPlan } from '../hosts/add-host.ts';
 import { hostConnector } from '../hosts/connect-host.ts';
 import { summarizeFailures, type HostFailure } from '../hosts/each-host.ts';
 import { packageFromFile, packageFromInstallation } from '../hosts/package-source.ts';

@@ -14,9 +14,11 @@ import {
   summarise,
   taskFacts,
   taskProblem,
+  unprobedNodes,
   type Finding,
   type Reader,
 } from '@skep/reasons';
+import type { Client } from '@skep/contract';
 
 import type { Connection } from '../connection/connection.ts';
 import { print, printObject } from '../output.ts';
@@ -25,8 +27,8 @@ import { terminalLanguage, terminalReader } from '../terminal-reader.ts';
 import { lastLines } from '../wait/last-lines.ts';
 import { nameOf } from '../wait/trouble.ts';
 import { findTask } from './find-task.ts';
-import { uncheckedOf } from './why-unchecked.ts';
 import { renderReport, type Report } from './why-text.ts';
+import { formatNodeNames } from './doctor-network.ts';
 
 const LOG_LINES = 20;
 const DATA_PATH_FINDINGS_MAX = 8;
@@ -203,4 +205,20 @@ async function placementOf({ client }: Connection, task: Task): Promise<Report['
   const headers = { 'accept-language': terminalLanguage() };
   const explained = await ignoreNotFound(client.call('explainTask', { params: { task: task.id }, headers }));
   return explained?.placement;
+}
+
+/** Lists what `swarm why` could not verify for an object that runs on the nodes `ids`. */
+async function uncheckedOf(
+  client: Client,
+  { ids, nodes }: { readonly ids: ReadonlySet<string>; readonly nodes: readonly Node[] },
+  { texts: { labels } }: Reader,
+): Promise<string[]> {
+  const unprobed = unprobedNodes(nodes).filter(({ id }) => ids.has(id));
+  const { hasQuorum } = await client.call('getRaft', {});
+  return [
+    ...(hasQuorum ? [] : [labels.uncheckedQuorum]),
+    ...(unprobed.length === 0
+      ? []
+      : [labels.uncheckedDataPath.replace('{nodes}', () => formatNodeNames(unprobed))]),
+  ];
 }

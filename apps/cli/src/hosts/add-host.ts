@@ -1,17 +1,39 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import type { NodeView } from '@skep/contract';
-import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import { SwarmError, defined, isSwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
 import type { HostInfo } from '../connection/host-info.ts';
-import { stepError, type AddStep } from './add-step.ts';
 import { parseHostFacts, type HostFacts } from './host-facts.ts';
 import { INSTALL, JOIN, INSPECT, START } from './host-scripts.ts';
 import { runPreflight, isClusterNode, needsPackage } from './judge-host.ts';
 import { readPackage, type PackageSource } from './package-source.ts';
 import { retryWhileNoLeader } from './patiently.ts';
 import { lastLine, type RemoteHost } from './ssh.ts';
+
+/** For each step of adding a host: its description, and the state of the host if it fails. */
+const STEPS = {
+  connect: ['connecting', 'the host was not changed'],
+  look: ['checking the host', 'the host was not changed'],
+  install: ['installing Skep', 'Skep is not installed, but some of its dependencies may be'],
+  start: ['starting swarmd', 'Skep is installed, but the host has not joined'],
+  join: ['joining', 'Skep is installed and running, but the host has not joined'],
+  wait: ['waiting for the node', 'the host has joined'],
+} as const;
+
+export type AddStep = keyof typeof STEPS;
+
+/** Wraps an error with the failed step and the state of the host. */
+export function stepError(step: AddStep, error: unknown): SwarmError {
+  const [description, hostState] = STEPS[step];
+  const code = isSwarmError(error) ? error.code : 'internal';
+  return new SwarmError(
+    code,
+    `${description} failed: ${errorMessage(error)}\n(${hostState}; run the same command again to resume)`,
+    { cause: error },
+  );
+}
 
 /** Timeout for a joined node to become ready. */
 const READY_TIMEOUT_MS = 120_000;

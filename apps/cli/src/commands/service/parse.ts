@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-import { parseShortPort } from '@skep/compose';
+import { parseShortPort, withoutComment } from '@skep/compose';
 import { SwarmError, defined, errorMessage, parseBytes, parseDurationMs, type Result } from '@skep/kernel';
 import {
   PLAIN_LIMITS,
@@ -13,8 +13,6 @@ import {
   type NetworkAttachmentConfig,
   type ServiceMode,
 } from '@skep/model';
-
-import { readEnvLines } from './env-lines.ts';
 
 function throwInvalid(message: string): never {
   throw new SwarmError('invalid_argument', message);
@@ -333,4 +331,19 @@ export function splitWords(text: string): string[] {
 export function compact<T extends object>(value: T): T | undefined {
   const entries = Object.entries(value).filter(([, item]) => item !== undefined);
   return entries.length === 0 ? undefined : (Object.fromEntries(entries) as T);
+}
+
+/** Parses an env file: `KEY=value` lines, `#` comments, an optional `export`, and quotes around values. */
+function readEnvLines(text: string): [string, string][] {
+  return text.split(/\r?\n/).flatMap((line): [string, string][] => {
+    const split = line.indexOf('=');
+    const key = /^(?:export\s+)?([A-Za-z_][A-Za-z0-9_.-]*)$/.exec(line.slice(0, split).trim())?.[1];
+    if (split === -1 || key === undefined) {
+      return [];
+    }
+    const value = line.slice(split + 1).trim();
+    const quote = value.charAt(0);
+    const isQuoted = value.length > 1 && (quote === '"' || quote === "'") && value.endsWith(quote);
+    return [[key, isQuoted ? value.slice(1, -1) : withoutComment(value)]];
+  });
 }
