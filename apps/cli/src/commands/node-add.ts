@@ -7,7 +7,7 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { Connection } from '../connection/connection.ts';
 import { addHost, stepError, type AddPlan } from '../hosts/add-host.ts';
 import { hostConnector } from '../hosts/connect-host.ts';
-import { summarizeFailures, type HostFailure } from '../hosts/each-host.ts';
+import { summarizeFailures, type HostFailure } from '../hosts/host-failures.ts';
 import { packageFromFile, packageFromInstallation } from '../hosts/package-source.ts';
 import { parseSshAddress, renderSshAddress, type SshAddress } from '../hosts/ssh-address.ts';
 import type { SshHost } from '../hosts/ssh.ts';

@@ -4,7 +4,7 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
 import { hostConnector } from '../hosts/connect-host.ts';
-import { summarizeFailures, type HostFailure } from '../hosts/each-host.ts';
+import { summarizeFailures, type HostFailure } from '../hosts/host-failures.ts';
 import { removeHost, type RemoveTarget } from '../hosts/remove-host.ts';
 import { isSshAddress, parseSshAddress, renderSshAddress } from '../hosts/ssh-address.ts';
 import { note, print } from '../output.ts';

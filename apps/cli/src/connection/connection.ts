@@ -11,7 +11,7 @@ import { SwarmError, defined, errorMessage, type ErrorCode } from '@skep/kernel'
 
 import { note } from '../output.ts';
 import { DEFAULT_CONTEXT, readContexts, type Context } from './contexts.ts';
-import { StaleReadWarning } from './old-news.ts';
+import { StaleReadWarning } from './stale-read-warning.ts';
 import { DEFAULT_SOCKET, parseHost, type Target } from './target.ts';
 import { withTokenCheck } from './token-check.ts';
 

@@ -7,8 +7,8 @@ import type { Connection } from '../connection/connection.ts';
 import { untilEnded } from '../wait/ended.ts';
 import { isMember, parseHostFacts, type HostFacts } from './host-facts.ts';
 import { LEAVE, INSPECT, UNINSTALL } from './host-scripts.ts';
-import { removalBlocker } from './majority.ts';
-import { retryWhileNoLeader } from './patiently.ts';
+import { removalBlocker } from './quorum.ts';
+import { retryWhileNoLeader } from '../connection/retry.ts';
 import { renderSshAddress, type SshAddress } from './ssh-address.ts';
 import type { RemoteHost } from './ssh.ts';
 

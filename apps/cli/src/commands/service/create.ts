@@ -6,7 +6,7 @@ import type { ServiceSpec } from '@skep/model';
 import { noteWarnings, print } from '../../output.ts';
 import { action, collect } from '../../run.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
-import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-parts.ts';
+import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { parseEnvironment, parseMode } from './parse.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 

@@ -29,7 +29,7 @@ import { parseCount } from './parse.ts';
 import { registerRollout } from './rollout.ts';
 import { rolloutNote } from './rollout-notes.ts';
 import { registerServiceUpdate } from './update.ts';
-import { registerRevisions } from './versions.ts';
+import { registerRevisions } from './revisions.ts';
 
 const FILTERS = ['name', 'id', 'label', 'mode'];
 

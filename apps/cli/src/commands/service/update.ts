@@ -8,7 +8,7 @@ import type { Connection } from '../../connection/connection.ts';
 import { noteWarnings, print } from '../../output.ts';
 import { action, collect } from '../../run.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
-import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-parts.ts';
+import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { parseCount, splitWords } from './parse.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 

@@ -3,7 +3,7 @@ import { SwarmError, formatBytes, formatDurationMs, isSwarmError } from '@skep/k
 import { isTransferActive } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
-import { retryWhileNoLeader } from '../../hosts/patiently.ts';
+import { retryWhileNoLeader } from '../../connection/retry.ts';
 import { note, print, shortId } from '../../output.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
 import { afterChange, timeoutMs, type WaitFlags } from '../../wait/flags.ts';

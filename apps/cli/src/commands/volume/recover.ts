@@ -11,7 +11,7 @@ import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 
 import { confirmOnTerminal } from '../../confirm.ts';
 import type { Connection } from '../../connection/connection.ts';
-import { retryWhileNoLeader } from '../../hosts/patiently.ts';
+import { retryWhileNoLeader } from '../../connection/retry.ts';
 import { ago, noteWarnings, print, renderTable } from '../../output.ts';
 import { action } from '../../run.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';

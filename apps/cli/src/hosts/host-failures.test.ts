@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
 
-import { summarizeFailures } from './each-host.ts';
+import { summarizeFailures } from './host-failures.ts';
 
 const failure = { name: 'ssh://h1', error: new SwarmError('unavailable', 'no route') };
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { parseHostFacts, type HostFacts } from './host-facts.ts';
-import { runPreflight, needsPackage, type HostRequirements } from './judge-host.ts';
+import { runPreflight, needsPackage, type HostRequirements } from './preflight.ts';
 import { describePackage } from './package-file.ts';
 
 const NOW_S = 1_800_000_000;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { resolveRevision } from './versions.ts';
+import { resolveRevision } from './revisions.ts';
 
 const revisions = [
   { number: 3, revision: 90 },

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
 
-import { retryWhileNoLeader } from './patiently.ts';
+import { retryWhileNoLeader } from './retry.ts';
 
 test('retries while there is no leader, until the timeout', async () => {
   let attempts = 0;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { removalBlocker } from './majority.ts';
+import { removalBlocker } from './quorum.ts';
 
 /** One letter per manager: `L` leader, `r` reachable, `x` unreachable, `l` learner. */
 function members(letters: string): Parameters<typeof removalBlocker>[0] {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { StaleReadWarning } from './old-news.ts';
+import { StaleReadWarning } from './stale-read-warning.ts';
 
 test('warns once about stale responses', () => {
   const messages: string[] = [];
