@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 const SWARMD = fileURLToPath(new URL('../../../dist/swarmd.mjs', import.meta.url));
 const START_DEADLINE_MS = 60_000;
 
-/** Makes a host of a fresh network namespace: loopback, one uplink, a default route. `/run` is its own. */
+/** Sets up a new network namespace as a host: loopback, one uplink, a default route and a private `/run`. */
 const HOST_SCRIPT = [
   'ip link set lo up',
   'ip link add up0 type veth peer name up1',
@@ -36,16 +36,16 @@ export class BenchHost {
   private constructor(name: string, root: string) {
     this.name = name;
     this.#root = root;
-    // Not below /run: that is another one inside.
+    // Not below /run, which is a private mount in the engine's namespace.
     this.#socket = join(root, 'run', 'docker.sock');
   }
 
-  /** Starts Skep's engine as it is built. */
+  /** Starts the bundled swarmd. */
   static async skep(root: string, registryConfig?: string): Promise<BenchHost> {
     const host = new BenchHost('skep', root);
     await host.#start(
       [process.execPath, SWARMD, `--data-root=${root}/data`, `--run-root=${root}/run`].concat([
-        // Not the settings of a Skep that is installed here.
+        // Ignore the configuration of an installed Skep.
         '--config=/dev/null',
         `--cgroup-parent=/${basename(root)}`,
         '--log-level=error',
@@ -56,7 +56,7 @@ export class BenchHost {
     return host;
   }
 
-  /** Starts Docker's engine as the distribution brings it. */
+  /** Starts the distribution's dockerd. */
   static async docker(root: string, registryConfig?: string): Promise<BenchHost> {
     const host = new BenchHost('docker', root);
     await host.#start(
@@ -75,7 +75,7 @@ export class BenchHost {
 
   async #start(engine: readonly string[], registryConfig?: string): Promise<void> {
     await mkdir(join(this.#root, 'run'), { recursive: true });
-    // In memory, as /run is on every host.
+    // A tmpfs, like /run on a real host.
     await this.run(['mount', '-t', 'tmpfs', 'tmpfs', join(this.#root, 'run')]);
     const isolated = ['--mount', '--net', '--propagation', 'private', '--', 'sh', '-c', HOST_SCRIPT, 'sh'];
     const daemon = spawn('unshare', [...isolated, ...engine], { stdio: ['ignore', 'ignore', 'pipe'] });
@@ -108,7 +108,7 @@ export class BenchHost {
     return `unix://${this.#socket}`;
   }
 
-  /** A command line inside the engine's namespaces. */
+  /** Wraps a command so that it runs in the engine's namespaces. */
   enter(argv: readonly string[]): string[] {
     return ['nsenter', '--target', String(this.#children[0]?.pid ?? 0), '--mount', '--net', '--', ...argv];
   }
@@ -122,7 +122,7 @@ export class BenchHost {
     return output.trim();
   }
 
-  /** Runs a program to its end. */
+  /** Runs a program to completion. */
   run(argv: readonly string[]): Promise<{ readonly code: number; readonly output: string }> {
     const child = spawn(argv[0] ?? '', argv.slice(1), { stdio: ['ignore', 'pipe', 'pipe'] });
     let output = '';
@@ -139,7 +139,7 @@ export class BenchHost {
     });
   }
 
-  /** One request to the Engine API. */
+  /** Sends a request to the Engine API. */
   call(method: string, path: string, body?: unknown): Promise<EngineAnswer> {
     const payload = body === undefined ? '' : JSON.stringify(body);
     const headers = { host: 'docker', 'content-type': 'application/json', 'content-length': payload.length };
@@ -159,7 +159,7 @@ export class BenchHost {
     });
   }
 
-  /** Resident memory in MB of the engine's own processes, and of what stands beside each container. */
+  /** Returns the resident memory in MB of the engine's processes and of the per-container helper processes. */
   memory(): { readonly engineMb: number; readonly perContainerMb: number } {
     const engine = ['swarmd.mjs', 'dockerd', 'containerd ', 'containerd-archive'];
     const watchers = ['conmon', 'containerd-shim', 'docker-proxy'];
@@ -170,7 +170,7 @@ export class BenchHost {
       if (!command.includes(this.#root)) {
         continue;
       }
-      // Shared pages are counted in parts, so that sums are true.
+      // PSS divides shared pages among their processes, so the values can be summed.
       const pss = Number(/^Pss:\s+(\d+)/m.exec(textOf(`/proc/${pid}/smaps_rollup`))?.[1] ?? 0) / 1024;
       const program = basename(command.split(' ')[0] ?? '');
       if (watchers.some((name) => program.startsWith(name))) {
@@ -182,7 +182,7 @@ export class BenchHost {
     return { engineMb, perContainerMb: watchersMb };
   }
 
-  /** The ids of the containers that run, or of all. */
+  /** Returns the IDs of the running containers, or of all containers. */
   async containers(...options: readonly '--all'[]): Promise<readonly string[]> {
     return (await this.docker('ps', '--quiet', ...options)).split('\n').filter((id) => id !== '');
   }
@@ -193,7 +193,7 @@ export class BenchHost {
     }
   }
 
-  /** Removes all containers, ends the engine and takes its files away. */
+  /** Removes all containers, stops the engine and deletes its files. */
   async stop(): Promise<void> {
     await this.remove(await this.containers('--all'));
     await this.#takeDown();
@@ -231,7 +231,7 @@ function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {
-    // The process has ended between the listing and the reading.
+    // The process exited after it was listed.
     return '';
   }
 }

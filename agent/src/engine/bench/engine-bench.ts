@@ -11,28 +11,28 @@ import { buildArchive, buildBusyboxImage, buildImage } from '@skep/oci/testing';
 import { BenchHost } from './bench-host.ts';
 
 /**
- * The engine beside Docker's, on this machine, in the same run. With `--scale`
- * everything is measured once more at so many times its size: cost is to grow no faster than the work.
+ * Benchmarks the engine against dockerd on the same host. `--scale` repeats each measurement at a multiple of its size,
+ * to check that cost grows at most linearly.
  */
 const SECTIONS = ['run', 'burst', 'pull', 'ps', 'memory'] as const;
 type Section = (typeof SECTIONS)[number];
 
 const RUNS = 15;
-/** Containers that lie there while others run, for each step of the scale. */
+/** Number of idle containers per unit of scale. */
 const LYING = 100;
 const BURST = 100;
 const LISTED = 500;
 const LAYERS = 10;
 const LAYER_BYTES = 20_000_000;
 const PULLS = 3;
-/** What an engine still does after its answer must not count for the other. */
+/** Keeps one engine's background work out of the other engine's measurement. */
 const SETTLE_MS = 300;
-/** Until memory of what was measured before has been given back. */
+/** Time for the engines to release the memory of earlier measurements. */
 const CALM_MS = 65_000;
-/** What one running container may need with either engine: more of them than fit would measure the swapping. */
+/** Upper estimate of the memory per running container. A burst that does not fit would measure swapping. */
 const CONTAINER_BYTES = 12_000_000;
 
-/** One measured figure; `goal` as the issue words it. */
+/** One result and its target. */
 interface Figure {
   readonly name: string;
   readonly unit: 'ms' | '/s' | 'MB';
@@ -51,7 +51,7 @@ const wanted = new Set(flags.only);
 const { scale } = flags;
 const sizes = scale === 1 ? [1] : [1, scale];
 const figures: Figure[] = [];
-/** Containers of the last burst. */
+/** Number of containers in the last burst. */
 let running = 0;
 
 function bigImage(size: number): string {
@@ -74,7 +74,7 @@ function rowOf({ name, unit, goal, values }: Figure): BenchFigure {
   return { work: name, unit, goal, value: skep, ...peer };
 }
 
-/** Something that a reader should know and that is no figure. */
+/** Prints a remark, except in JSON mode. */
 function note(text: string): void {
   if (!flags.json) {
     console.log(text);
@@ -87,7 +87,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - started;
 }
 
-/** Runs one measurement on each host in turn, several times, and answers the median of each. */
+/** Runs a measurement `count` times, alternating between the hosts. Returns each host's median. */
 async function compare(
   hosts: readonly BenchHost[],
   count: number,
@@ -121,7 +121,7 @@ async function measureRun(hosts: readonly BenchHost[], size: number): Promise<vo
   }
 }
 
-/** Creates containers until there are so many. */
+/** Creates containers until `count` exist. */
 async function fill(host: BenchHost, count: number): Promise<void> {
   const there = (await host.containers('--all')).length;
   for (let index = there; index < count; index += 1) {
@@ -130,7 +130,7 @@ async function fill(host: BenchHost, count: number): Promise<void> {
   }
 }
 
-/** Creates containers, then starts all at one time through the API. They stay for the sections that follow. */
+/** Creates containers and starts them concurrently through the API. They keep running for later sections. */
 async function measureBurst(hosts: readonly BenchHost[], size: number): Promise<void> {
   const count = BURST * size;
   // A bridge has no more than 1,023 ports.
@@ -196,7 +196,7 @@ async function measureMemory(hosts: readonly BenchHost[]): Promise<void> {
   });
 }
 
-/** A registry's folder and configuration that both hosts serve, each in its own network. */
+/** Writes the registry configuration. Each host serves the same storage in its own network namespace. */
 function prepareRegistry(root: string): string {
   const config = join(root, 'registry.yml');
   const lines = ['version: 0.1', 'log: {level: error, accesslog: {disabled: true}}'];

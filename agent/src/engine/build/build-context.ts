@@ -25,7 +25,7 @@ export interface OpenedContext {
   readonly directory: string;
   /** The content of a URL that is not an archive. */
   readonly text?: string;
-  /** Known content keys of inputs. */
+  /** Cached content keys of inputs. */
   readonly digests?: Map<string, string>;
 }
 

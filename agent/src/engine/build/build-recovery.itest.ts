@@ -38,7 +38,7 @@ function buildInChild(path: string): EngineProcess {
 }
 
 test('a build ends with its daemon, and the next start removes what is left of it', async () => {
-  // The comment makes the process one of this fixture, wherever leftovers are looked for.
+  // The shell comment lets the leak check attribute the process to this fixture.
   const path = await writeContext(`FROM busybox\nRUN touch /made\nRUN sleep 1000; true # ${fixture.root}`);
   await fixture.close();
   child = buildInChild(path);

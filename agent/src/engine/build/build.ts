@@ -11,7 +11,7 @@ import type { FilePool } from './files/file-pool.ts';
 import type { BuildProgress } from './progress.ts';
 import type { Workspace } from './workspace.ts';
 
-/** What all builds of an engine share. */
+/** State that all builds of an engine share. */
 export interface Builder {
   readonly context: EngineContext;
   readonly images: ImageApi;
@@ -30,7 +30,7 @@ export interface Build extends Builder {
   readonly request: BuildRequest;
   readonly workspace: Workspace;
   readonly progress: BuildProgress;
-  /** Aborted when the client leaves or a stage fails. */
+  /** Aborted when the client disconnects or a stage fails. */
   readonly signal: AbortSignal;
   readonly fail: (error: unknown) => void;
   /** The ids of the cache records that it uses, and the descriptions of the cache mounts. */

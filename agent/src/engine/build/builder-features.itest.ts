@@ -14,7 +14,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { BuildEvent, BuildRequest, BuildSource } from '../api/build-api.ts';
 import { EngineFixture } from '../testing/engine-fixture.ts';
 
-/** What clients of BuildKit ask of a build, by the builder of this host. */
+/** Tests the builder features that BuildKit clients use. */
 describe('the builder', () => {
   let fixture: EngineFixture;
 
@@ -299,7 +299,7 @@ describe('the builder', () => {
     expect(names.split('\n')).not.toContain('f');
     await files.close();
     expect(await fixture.remaining()).toEqual([]);
-    // The engine ends, or is opened after a crash, with one still open.
+    // The engine closes while a view is still open.
     await fixture.engine.builds.openFiles(imageId);
     await fixture.close();
     expect(await fixture.remaining()).toEqual([]);

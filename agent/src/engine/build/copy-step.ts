@@ -90,7 +90,7 @@ async function isTarArchive(path: string): Promise<boolean> {
       }
     }
   } catch (error: unknown) {
-    // Corrupt data is no archive, but a missing decompressor must not change the image.
+    // Corrupt data is treated as a plain file, but a missing decompressor must not change the image.
     if (isSwarmError(error, 'failed_precondition')) {
       throw error;
     }

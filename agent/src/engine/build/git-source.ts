@@ -62,7 +62,7 @@ function splitCredentials(repository: string): { repository: string; environment
   return { repository: `${url.origin}${url.pathname}${url.search}`, environment };
 }
 
-/** Runs git without any configuration of this host, without asking anybody, and without hooks. */
+/** Runs git without the host's configuration, prompts or hooks. */
 async function git(
   args: readonly string[],
   signal: AbortSignal | undefined,

@@ -4,7 +4,7 @@ const PROTOCOLS: readonly string[] = ['http:', 'https:', 'git:', 'ssh:'];
 const SWITCHES: readonly string[] = ['keep-git-dir', 'submodules'];
 const OPTIONS: readonly string[] = ['ref', 'branch', 'tag', 'subdir', 'checksum', 'commit', ...SWITCHES];
 
-/** A git URL as `docker build` takes it. */
+/** A parsed git URL of `docker build`. */
 export interface GitSource {
   readonly repository: string;
   /** A branch, tag or commit. Empty for the default branch. */

@@ -72,7 +72,7 @@ export class ImageBuilds implements BuildApi {
     };
   }
 
-  /** Loads the cache, and starts to remove what interrupted builds left. */
+  /** Loads the cache, and cleans up after interrupted builds in the background. */
   async open(): Promise<void> {
     const { context, steps } = this.#builder;
     const { builds } = context.paths;

@@ -8,7 +8,7 @@ import { mountReadOnly } from '../container/rootfs.ts';
 import { unmount } from '../runtime/system-calls.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 
-/** Shows the files of images, each in a directory of its own below `paths.views`. */
+/** Mounts read-only views of images below `paths.views`. */
 export class ImageViews {
   readonly #context: Pick<EngineContext, 'images' | 'paths' | 'pool'>;
   readonly #open = new Set<() => Promise<void>>();
@@ -17,7 +17,7 @@ export class ImageViews {
     this.#context = context;
   }
 
-  /** Removes what an engine left that was cut off. */
+  /** Removes the views that a crash left. */
   async clean(): Promise<void> {
     const { views } = this.#context.paths;
     await mkdir(views, { recursive: true, mode: 0o700 });
@@ -40,7 +40,7 @@ export class ImageViews {
     };
     this.#open.add(close);
     try {
-      // Two layers are the fewest that can be mounted without a place for changes.
+      // Without an upper directory, an overlay needs at least two layers.
       const empty = [join(root, 'empty'), join(root, 'nothing')];
       for (const path of [...empty, directory]) {
         await mkdir(path, { recursive: true, mode: 0o755 });

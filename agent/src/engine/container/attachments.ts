@@ -14,7 +14,7 @@ const WAITING_MAX = 64;
 /** How long a slow client can delay the exit status. Docker has the same limit. */
 const DRAIN_TIMEOUT_MS = 2000;
 
-/** Attaches to running containers, and to those that are yet to start: then nothing of their output is missed. */
+/** Attaches clients to containers. A client can attach before the start, so that it misses no output. */
 export class Attachments {
   readonly #paths: EnginePaths;
   readonly #waiting = new Map<string, Set<WaitingAttachment>>();
@@ -55,7 +55,7 @@ export class Attachments {
     return attachment.streams;
   }
 
-  /** The container's process exists and waits: connects those who came before it. It may go when this resolves. */
+  /** Connects the waiting clients to a created process. The process may start once this resolves. */
   async created(entry: ContainerEntry): Promise<void> {
     const waiting = this.#waiting.get(entry.record.id);
     this.#waiting.delete(entry.record.id);
@@ -69,7 +69,7 @@ export class Attachments {
     await Promise.all(accepted);
   }
 
-  /** The container did not start, or is gone: those who still wait get an end. */
+  /** Closes the streams of waiting clients after a failed start or a removal. */
   ended(entry: ContainerEntry): void {
     const waiting = this.#waiting.get(entry.record.id);
     this.#waiting.delete(entry.record.id);
@@ -109,7 +109,7 @@ export class Attachments {
   }
 }
 
-/** Streams that are connected later. What is written before that waits for a reader. */
+/** Streams that are connected when the container starts. Writes to stdin block until then. */
 class WaitingAttachment {
   readonly options: AttachOptions;
   readonly streams: AttachedStreams;

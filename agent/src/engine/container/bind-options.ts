@@ -3,23 +3,23 @@ import { fail, ok, type Result } from '@skep/kernel';
 import type { ResolvedMount } from '../state/container-record.ts';
 
 interface MountSurroundings {
-  /** What the mount of the source is on the host: `ro`, `nosuid`... Runtimes would give the container more. */
+  /** Flags of the host mount that contains the source, such as `ro` and `nosuid`. Runtimes would drop them. */
   readonly sourceWords: readonly string[];
-  /** A file has nothing below it; crun 1.8 cannot mount one with a recursive option. */
+  /** A file has no submounts, and crun 1.8 cannot mount one with a recursive option. */
   readonly isFolder: boolean;
-  /** As uname(2) has it: `6.1.0-18-amd64`. */
+  /** From uname(2), such as `6.1.0-18-amd64`. */
   readonly kernelRelease: string;
-  /** Whether the runtime knows `rro`. */
+  /** Whether the runtime supports `rro`. */
   readonly runtimeProtectsSubmounts: boolean;
 }
 
-/** Whether mounts can be made read-only together with all below them: mount_setattr(2) came with Linux 5.12. */
+/** Whether the kernel supports recursive read-only mounts. mount_setattr(2) was added in Linux 5.12. */
 function protectsSubmounts(kernelRelease: string): boolean {
   const [major = 0, minor = 0] = kernelRelease.split('.').map((part) => Number.parseInt(part, 10));
   return major > 5 || (major === 5 && minor >= 12);
 }
 
-/** The options by which the runtime mounts a volume or a directory of the host into a container. */
+/** Returns the OCI mount options of a volume or bind mount. */
 export function bindOptions(
   mount: Pick<ResolvedMount, 'destination' | 'isReadOnly' | 'isRecursive' | 'propagation' | 'submounts'>,
   { sourceWords, isFolder, kernelRelease, runtimeProtectsSubmounts }: MountSurroundings,
@@ -40,7 +40,7 @@ export function bindOptions(
     ? [isDeep ? 'rro' : 'ro', ...sourceWords.filter((word) => word !== 'ro')]
     : sourceWords;
   const propagation = mount.propagation === '' ? 'rprivate' : mount.propagation;
-  // A recursive propagation would make crun bring what is mounted below as well.
+  // With a recursive propagation mode, crun would also mount the submounts.
   return ok([
     isRecursive ? 'rbind' : 'bind',
     ...access,

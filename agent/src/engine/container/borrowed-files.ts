@@ -18,7 +18,7 @@ interface Loan {
   readonly release: () => void;
 }
 
-/** Lends the files of containers, running or not, to whoever reads or writes them from outside. */
+/** Gives the host access to the files of running and stopped containers. */
 export class BorrowedFiles {
   readonly #context: EngineContext;
   readonly #lifecycle: ContainerLifecycle;
@@ -29,9 +29,9 @@ export class BorrowedFiles {
   }
 
   /**
-   * Works on a container's files as it sees them, or, without a path, on all that are its own. What is not there for the host is
-   * mounted for the work; when a stream comes out of it, until the stream has ended. A path in one of the volumes of
-   * a stopped container leads there.
+   * Runs `work` on the container's view of `path` or, without a path, on its root filesystem without mounts. Mounts
+   * what is needed until `work` ends or the stream that it returns closes. A path in a volume of a stopped container
+   * resolves to that volume.
    */
   async use<T>(
     wanted: { readonly entry: ContainerEntry; readonly path?: string },
@@ -61,7 +61,7 @@ export class BorrowedFiles {
 
   #borrow(entry: ContainerEntry, path: string | undefined): Promise<Loan> {
     return this.#lifecycle.exclusive(entry, async () => {
-      // What it has mounted over its files would hide them.
+      // The mounts of a prepared process would hide the container's files.
       await unmake(this.#context, entry);
       const { name, idMap } = entry.record;
       const owners = { containerName: name, ...(idMap === undefined ? {} : { idMap }) };

@@ -9,26 +9,26 @@ import type { PathStat } from '../api/container-api.ts';
 const S_IFMT = 0o170000;
 const S_IFDIR = 0o040000;
 
-/** The root of a container's files and what is mounted into it. */
+/** The root directory for archive operations on a container. */
 export interface ArchiveRoot {
   readonly containerName: string;
-  /** Where the container's own view of its files is: its mounted root, or /proc/<pid>/root while it runs. */
+  /** The container's mounted root filesystem, or /proc/<pid>/root while it runs. */
   readonly root: string;
-  /** The map between the owners that the container sees and those of the host. */
+  /** Maps the container's user and group IDs to the host's. */
   readonly idMap?: IdMap;
-  /** Where in the container the root is, when it is a volume and not the whole. */
+  /** The mount point in the container, if `root` is a volume or another mount. */
   readonly mountedAt?: string;
   readonly isReadOnly?: boolean;
   /** Whether a resolved path of the running container is on a read-only mount. */
   readonly isReadOnlyAt?: (path: string) => boolean;
 }
 
-/** Looks at a path; a symbolic link at the end is shown as itself. */
+/** Stats a path without following a final symbolic link. */
 export async function statArchivePath(pool: ArchivePool, at: ArchiveRoot, path: string): Promise<PathStat> {
   return toPathStat(at, path, await find(pool, at, path));
 }
 
-/** A tar of a path. The archive's first part is the path's last name, as `docker cp` expects. */
+/** Returns a path as a tar stream. The top-level entry is the path's base name, as `docker cp` expects. */
 export async function getArchive(
   pool: ArchivePool,
   at: ArchiveRoot,
@@ -104,7 +104,7 @@ async function find(pool: ArchivePool, at: ArchiveRoot, path: string): Promise<C
   return stat;
 }
 
-/** A path of the container as it is called below the root. */
+/** Converts a container path to a path below `root`. */
 function placeIn({ mountedAt }: ArchiveRoot, clean: string): string {
   return mountedAt === undefined ? clean : `/${clean.slice(mountedAt.length).replace(/^\//, '')}`;
 }

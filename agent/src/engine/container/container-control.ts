@@ -7,16 +7,16 @@ import { cgroupsPathOf, type EngineContext } from '../state/engine-context.ts';
 import { parseSignal } from '../state/signals.ts';
 
 export const SIGKILL = 9;
-/** INT, QUIT, ABRT and TERM: whoever sends one wants the end. The others may tell a program to do something else. */
+/** INT, QUIT, ABRT, KILL and TERM request termination. Other signals may have application-defined meanings. */
 const ENDING_SIGNALS: readonly number[] = [2, 3, 6, SIGKILL, 15];
 
-/** Whether a signal asks a container to end, so that its restart policy must not bring it back. */
+/** Whether a signal requests termination, in which case the restart policy does not apply. */
 export function asksToEnd(signal: number, record: Pick<ContainerRecord, 'effective'>): boolean {
   const stopSignal = parseSignal(record.effective.stopSignal);
   return ENDING_SIGNALS.includes(signal) || (stopSignal.ok && stopSignal.value === signal);
 }
 
-/** Signals the container's first process, never another one that has got its number meanwhile. */
+/** Signals the container's main process. Checks the start time to guard against PID reuse. */
 export function signalContainer(entry: ContainerEntry, signal: number): void {
   const { pid, pidStartTicks } = entry.record.state;
   if (pid <= 0 || processStartTicks(pid) !== pidStartTicks) {
@@ -39,13 +39,13 @@ export async function freeze(context: EngineContext, entry: ContainerEntry): Pro
 
 export async function thaw(context: EngineContext, entry: ContainerEntry): Promise<void> {
   await setFrozen(context.cgroups, cgroupsPathOf(context, entry.record), false);
-  // One that was killed while it was frozen may have ended by now.
+  // A container that was killed while frozen may have exited by now.
   if (entry.record.state.status === 'paused') {
     await context.containers.updateState(entry, { status: 'running' });
   }
 }
 
-/** How a container ended last. */
+/** Returns the status of the container's last exit. */
 export function exitStatusOf(entry: ContainerEntry): ExitStatus {
   const { exitCode, isOomKilled, hasSurvivedOom, finishedAtMs, error } = entry.record.state;
   return {
@@ -57,7 +57,7 @@ export function exitStatusOf(entry: ContainerEntry): ExitStatus {
   };
 }
 
-/** Why a container is not removed without force; undefined when it may go. */
+/** Returns the error for removing this container without force, or undefined if that is allowed. */
 export function removalFault({
   name,
   state,
@@ -75,7 +75,7 @@ export function removalFault({
   }
 }
 
-/** False for a container that runs. @throws SwarmError `failed_precondition` when it cannot be started. */
+/** Returns false if the container is running. @throws SwarmError `failed_precondition` if it cannot be started. */
 export function mustBeStarted({ record }: ContainerEntry): boolean {
   const { status } = record.state;
   if (status === 'paused') {
@@ -87,7 +87,10 @@ export function mustBeStarted({ record }: ContainerEntry): boolean {
   return status !== 'running';
 }
 
-/** @throws SwarmError `failed_precondition` (Docker status 409) unless the container runs; `whenPaused` says why not. */
+/**
+ * @throws SwarmError `failed_precondition` (Docker status 409) unless the container is running. `whenPaused` completes
+ * the message for a paused one.
+ */
 export function requireRunning(
   { id, state }: Pick<ContainerRecord, 'id' | 'state'>,
   whenPaused: string,

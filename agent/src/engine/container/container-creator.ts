@@ -44,12 +44,12 @@ import { bindSourceOf } from './usual-socket.ts';
 
 const NAME_ATTEMPTS_MAX = 20;
 
-/** Makes a container out of a config: checks everything that can be checked, then writes it down. */
+/** Validates a config, prepares the container's directories and volumes, and stores its record. */
 export async function createContainer(
   context: EngineContext,
   requested: ContainerConfig,
 ): Promise<{ readonly entry: ContainerEntry; readonly warnings: readonly string[] }> {
-  // Most containers are started at once.
+  // Most containers are started right after they are created.
   void context.cgroupLock.warmUp();
   const image = context.images.get(requested.image);
   checkPlatform(image, requested);
@@ -74,7 +74,7 @@ export async function createContainer(
     for (const directory of [paths.upper, paths.work, paths.merged]) {
       mkdirSync(directory, { recursive: true, mode: 0o755 });
     }
-    // The root of the container looks as its upper directory does.
+    // The container's root directory takes its owner from the upper directory.
     chownSync(paths.upper, hostRoot(idMap).uid, hostRoot(idMap).gid);
     const record = {
       ...makeRecord({ id, name, image, given, effective, lower, mounts, files, context }),
@@ -123,7 +123,7 @@ function makeRecord(parts: RecordParts): ContainerRecord {
   };
 }
 
-/** Tells the world about a container: labels, name and image are in each of its events. */
+/** Publishes a container event with the container's labels, name and image. */
 export function publishContainerEvent(
   context: Pick<EngineContext, 'events'>,
   entry: ContainerEntry,
@@ -155,7 +155,10 @@ function chooseName(context: EngineContext, given: string | undefined): string {
   return newHexId(randomBytes).slice(0, 24);
 }
 
-/** Refuses at once what would fail at start only; answers the config without what this host's kernel cannot do. */
+/**
+ * Rejects settings that would otherwise fail only at start. Returns the config without the limits that the kernel does
+ * not support.
+ */
 function checkConfig(
   context: EngineContext,
   config: ContainerConfig,
@@ -193,9 +196,9 @@ function checkConfig(
 }
 
 /**
- * References become those that last: names of containers whose namespaces are to be joined become ids, and each network
- * has one reference only. The owner of a shared network may be made later.
- * @throws SwarmError `invalid_argument`: clients take "not found" for a missing image.
+ * Makes references stable: replaces container names in namespace modes with IDs, and gives each network one canonical
+ * reference. The owner of a shared network namespace may be created later.
+ * @throws SwarmError `invalid_argument` for an unknown container, because clients treat `not_found` as a missing image.
  */
 function withSettledReferences(
   { containers, networks }: EngineContext,
@@ -233,7 +236,8 @@ function withSettledReferences(
 }
 
 /**
- * The runtime behind a name. Clients say `runc` for "the usual one", which is the default where runc is not installed.
+ * Resolves a runtime name. Clients send `runc` to mean the default, so it falls back to the default runtime if runc is
+ * not installed.
  */
 function chooseRuntime({ runtimes, defaultRuntime }: EngineContext, wanted: string | undefined): string {
   const name = wanted === 'io.containerd.runc.v2' ? 'runc' : (wanted ?? defaultRuntime);
@@ -246,7 +250,7 @@ function chooseRuntime({ runtimes, defaultRuntime }: EngineContext, wanted: stri
   throw new SwarmError('invalid_argument', `unknown or invalid runtime name: ${name.slice(0, 60)}`);
 }
 
-/** An image of another platform than the wanted one is as good as none: clients then pull the right one. */
+/** Treats an image for another platform as missing, so that clients pull the right one. */
 function checkPlatform(image: StoredImage, { platform, image: reference }: ContainerConfig): void {
   if (platform === undefined || platform === '') {
     return;

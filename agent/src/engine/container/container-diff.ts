@@ -7,10 +7,12 @@ import type { FilesystemChange } from '../api/container-api.ts';
 
 const CHANGES_MAX = 200_000;
 
-/** Files that the engine mounts into each container; the runtime makes empty ones in the upper layer to mount on. */
+/**
+ * Files that the engine mounts into each container. The runtime creates empty mount points for them in the upper layer.
+ */
 const ENGINE_FILES: readonly string[] = ['/etc/hosts', '/etc/hostname', '/etc/resolv.conf'];
 
-/** Paths that are in an upper layer only because something was mounted there. */
+/** Returns the paths that are in an upper layer only as mount points. */
 export function mountPointPaths(mountTargets: readonly string[]): readonly string[] {
   return [...ENGINE_FILES, ...mountTargets];
 }
@@ -58,7 +60,7 @@ async function namesIn(layer: string, relative: string): Promise<string[]> {
   return (await realpath(path).catch(() => undefined)) === path ? readdir(path).catch(() => []) : [];
 }
 
-/** Whether layers, uppermost first, together have something at a path; a whiteout hides what is below it. */
+/** Whether a path exists in the merged view of layers (uppermost first). A whiteout hides the layers below it. */
 export async function existsBelow(lower: readonly string[], path: string): Promise<boolean> {
   for (const layer of lower) {
     const stats = await lstat(join(layer, path)).catch(() => undefined);

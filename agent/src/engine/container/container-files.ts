@@ -37,7 +37,7 @@ const LOCALHOST_LINES = [
   'ff02::2\tip6-allrouters',
 ];
 
-/** `/etc/hosts` of a container: localhost, `--add-host`, then the network's names. */
+/** Renders a container's `/etc/hosts`: localhost, `--add-host`, then the network's names. */
 export function renderHosts(
   entries: readonly HostsEntry[],
   extraHosts: readonly string[],
@@ -54,14 +54,14 @@ export function renderHosts(
   return `${[...LOCALHOST_LINES, ...extra, ...own].join('\n')}\n`;
 }
 
-/** Files that can be mounted before it is known what is to be in them. */
+/** Creates the network files empty, so that they can be mounted before their content is known. */
 export function makeNetworkFiles(paths: ContainerPaths): void {
   for (const path of [paths.hosts, paths.hostname, paths.resolvConf]) {
     closeSync(openSync(path, 'a', 0o644));
   }
 }
 
-/** Writes `hosts`, `hostname` and `resolv.conf`; they are edited in place later, because they are bind mounts. */
+/** Writes `hosts`, `hostname` and `resolv.conf` in place, because they are bind-mounted. */
 export function writeNetworkFiles(
   paths: ContainerPaths,
   record: ContainerRecord,
@@ -89,7 +89,7 @@ export function writeNetworkFiles(
   giveNetworkFiles(paths, record.idMap);
 }
 
-/** Its root may edit them, as in any container. */
+/** Lets the root user of a user namespace edit the files. */
 function giveNetworkFiles(paths: ContainerPaths, idMap: IdMap | undefined): void {
   if (idMap !== undefined) {
     const { uid, gid } = hostRoot(idMap);
@@ -99,7 +99,7 @@ function giveNetworkFiles(paths: ContainerPaths, idMap: IdMap | undefined): void
   }
 }
 
-/** The container's full name comes before its host name, so that `hostname -f` finds it. */
+/** Puts the FQDN before the hostname, so that `hostname -f` finds it. */
 function withDomain(
   entries: readonly HostsEntry[],
   { config: { domainname = '' }, effective: { hostname } }: ContainerRecord,
@@ -117,7 +117,7 @@ export function readOptional(path: string): string {
   return existsSync(path) ? readFileSync(path, 'utf8') : '';
 }
 
-/** The bind mounts of the three files, unless the user mounts something there. */
+/** Returns the bind mounts of the three network files. */
 export function networkFileMounts(paths: ContainerPaths, isReadOnly = false): OciMount[] {
   const options = ['rbind', 'rprivate', ...(isReadOnly ? ['ro', ...mountWordsOf(paths.root)] : [])];
   return [
@@ -127,7 +127,7 @@ export function networkFileMounts(paths: ContainerPaths, isReadOnly = false): Oc
   ];
 }
 
-/** Makes the ramfs that holds secrets; unlike tmpfs it is never swapped to a disk. Mounted already is fine. */
+/** Mounts the ramfs for secrets. Unlike tmpfs, it is never swapped to disk. Idempotent. */
 export function mountSecretsRoot(directory: string): void {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   if (statSync(directory).dev === statSync(dirname(directory)).dev) {
@@ -135,19 +135,19 @@ export function mountSecretsRoot(directory: string): void {
       source: 'skep',
       target: directory,
       type: 'ramfs',
-      // Whether a file may be run is said by its own mount.
+      // No MS_NOEXEC: each file's bind mount decides whether it is executable.
       flags: MS_NOSUID | MS_NODEV,
       data: 'mode=0700',
     });
   }
 }
 
-/** Removes the ramfs when no container has files in it. */
+/** Unmounts the ramfs. Call only when no container has files in it. */
 export function unmountSecretsRoot(directory: string): void {
   unmount(directory);
 }
 
-/** Puts secrets and configs into the container's directory in the ramfs, replacing what was there. */
+/** Writes secrets and configs to the container's directory in the ramfs, replacing its content. */
 export function storeFiles(
   paths: ContainerPaths,
   files: readonly InjectedFile[],
@@ -197,7 +197,7 @@ function absoluteTarget(file: InjectedFile): string {
   return file.kind === 'secret' ? `${SECRETS_DIRECTORY}/${file.target}` : `/${file.target}`;
 }
 
-/** The mounts that make stored files visible: one for the whole of `/run/secrets`, one for each other file. */
+/** Returns the mounts of stored files: one for `/run/secrets`, and one for each file outside it. */
 export function injectedFileMounts(paths: ContainerPaths, files: readonly InjectedFileRecord[]): OciMount[] {
   const options = ['rbind', 'ro', 'nosuid', 'nodev', 'rprivate'];
   const hasSecrets = files.some((file) => file.storedAs.startsWith('secrets/'));

@@ -33,20 +33,20 @@ import { startFailureExitCode } from './runtime-errors.ts';
 const STARTS_MAX = 6;
 const KILL_DEADLINE_MS = 15_000;
 const STOP_TIMEOUT_SECONDS_DEFAULT = 10;
-/** How long the answer to a signal waits for the end that was asked for; the program may refuse it. */
+/** How long `kill` waits for the exit after a termination signal, which the process may ignore. */
 const END_GRACE_MS = 500;
 
-/** Who wants to know when containers start and end. */
+/** Observes container starts and exits. */
 export interface LifecycleListener {
-  /** The process exists and waits: the last moment to attach without missing output. */
+  /** The process is created but not started. This is the last moment to attach without missing output. */
   created(entry: ContainerEntry): Promise<void> | void;
   started(entry: ContainerEntry): void;
   ended(entry: ContainerEntry): void;
 }
 
 /**
- * Starts, stops and removes containers, and deals with their ends. All changes of one container happen one after
- * another; nobody waits for a process to end while holding others up.
+ * Starts, stops and removes containers, and handles their exits. Changes to one container are serialized by a lock,
+ * which is never held while waiting for a process to exit.
  */
 export class ContainerLifecycle {
   readonly waiters = new ExitWaiters();
@@ -56,7 +56,7 @@ export class ContainerLifecycle {
   readonly #limitStarts: Limiter = limitConcurrency(STARTS_MAX);
   readonly #restartTimers = new Map<string, NodeJS.Timeout>();
   readonly #backoffs = new Map<string, number>();
-  /** Containers that are stopped only to be started again: they stay, whatever is to happen at their end. */
+  /** Containers that `restart` is stopping. They are exempt from auto-removal. */
   readonly #returning = new Set<string>();
   readonly #removal: ContainerRemoval;
   #isClosed = false;
@@ -70,12 +70,12 @@ export class ContainerLifecycle {
     this.#listeners.push(listener);
   }
 
-  /** Keeps the image layers of a container from being collected as long as it exists. */
+  /** Protects the container's image layers from garbage collection until it is removed. */
   hold(entry: ContainerEntry): void {
     this.#removal.hold(entry);
   }
 
-  /** Runs work on a container when no other change of it is under way. */
+  /** Runs `work` while holding the container's lock. */
   exclusive<T>(entry: ContainerEntry, work: () => Promise<T>): Promise<T> {
     return this.#mutex.run(entry.record.id, work);
   }
@@ -85,7 +85,7 @@ export class ContainerLifecycle {
     return this.#context.volumes.gate.pass(volumeNamesOf(entry.record), () => this.exclusive(entry, work));
   }
 
-  /** Makes the process of a container that was never started; it goes again when `until` comes before the start. */
+  /** Creates the process of a container that was never started. Rolls back if `until` aborts before the start. */
   async makeReady(entry: ContainerEntry, until?: AbortSignal): Promise<void> {
     await this.#starting(entry, () =>
       this.#limitStarts(async () => {
@@ -102,7 +102,7 @@ export class ContainerLifecycle {
     }
   }
 
-  /** Starts a container that does not run; false when it runs. */
+  /** Starts a container. Returns false if it is already running. */
   async start(entry: ContainerEntry, files?: readonly InjectedFile[]): Promise<boolean> {
     this.#cancelRestart(entry);
     return this.#starting(entry, async () => {
@@ -120,8 +120,8 @@ export class ContainerLifecycle {
   }
 
   /**
-   * Sends the stop signal, waits, then kills; answers when nothing of the run is left. False when the container did not
-   * run.
+   * Sends the stop signal, then SIGKILL after the timeout. Resolves after teardown. Returns false if the container was
+   * not running.
    */
   async stop(
     entry: ContainerEntry,
@@ -158,7 +158,7 @@ export class ContainerLifecycle {
     return true;
   }
 
-  /** Stops a container, if it runs, and starts it; one that is removed at its end is kept. */
+  /** Stops a container if it is running, and starts it. An auto-remove container is not removed in between. */
   async restart(
     entry: ContainerEntry,
     options?: { readonly signal?: string; readonly timeoutSeconds?: number },
@@ -174,8 +174,8 @@ export class ContainerLifecycle {
   }
 
   /**
-   * Sends a signal. SIGKILL is answered when the container has ended; a signal that asks for the end, when it has or
-   * seems to go on. `failed_precondition` (Docker status 409) when the container does not run.
+   * Sends a signal. After SIGKILL, waits for the exit; after another termination signal, waits for it briefly.
+   * @throws SwarmError `failed_precondition` (Docker status 409) if the container is not running.
    */
   async kill(entry: ContainerEntry, signalText = 'SIGKILL'): Promise<void> {
     const signal = parseSignal(signalText);
@@ -230,7 +230,7 @@ export class ContainerLifecycle {
     });
   }
 
-  /** Removes a container with its files; a running one only by force. */
+  /** Removes a container and its files. A running container requires `force`. */
   async remove(
     entry: ContainerEntry,
     options: { readonly force?: boolean; readonly removeVolumes?: boolean } = {},
@@ -258,7 +258,7 @@ export class ContainerLifecycle {
     });
   }
 
-  /** Deals with the end of a container's process, if it has ended. Safe to be called at any time. */
+  /** Handles the exit of a container's process, if it has exited. Safe to call at any time. */
   async noticeExit(containerId: string): Promise<void> {
     const entry = this.#context.containers.find(containerId);
     if (entry === undefined || this.#isClosed) {
@@ -276,7 +276,7 @@ export class ContainerLifecycle {
     });
   }
 
-  /** Records an end that nobody wrote down (conmon was killed); the exit code is that of SIGKILL. */
+  /** Records an exit that has no exit file because conmon was killed. Uses the exit code of SIGKILL. */
   async declareLost(entry: ContainerEntry): Promise<void> {
     await this.exclusive(entry, async () => {
       if (!isAlive(entry.record.state.status)) {
@@ -287,14 +287,14 @@ export class ContainerLifecycle {
     });
   }
 
-  /** Takes over a container that runs since before this process. */
+  /** Notifies the listeners of a container that survived an engine restart. */
   adopted(entry: ContainerEntry): void {
     for (const listener of this.#listeners) {
       listener.started(entry);
     }
   }
 
-  /** Starts a container after the pause that its restart policy asks for. */
+  /** Restarts a container after the backoff of its restart policy. */
   scheduleRestart(entry: ContainerEntry, backoffMs: number): void {
     const { id } = entry.record;
     this.#backoffs.set(id, backoffMs);
@@ -317,7 +317,7 @@ export class ContainerLifecycle {
     return this.#restartTimers.has(entry.record.id);
   }
 
-  /** Stops timers; containers go on. */
+  /** Cancels timers and waits. Containers keep running. */
   close(): void {
     this.#isClosed = true;
     for (const timer of this.#restartTimers.values()) {
@@ -362,7 +362,7 @@ export class ContainerLifecycle {
     for (const listener of this.#listeners) {
       listener.started(entry);
     }
-    // It may have ended before its record said that it runs.
+    // It may have exited before its start was recorded.
     void this.noticeExit(entry.record.id);
   }
 
@@ -390,7 +390,7 @@ export class ContainerLifecycle {
       this.#settleEnd(entry);
     }
     if (entry.record.config.autoRemove === true) {
-      // Clients of `--rm` wait for the removal, also when nothing ever ran.
+      // Clients of `--rm` wait for the removal even after a failed start.
       await this.#removal.remove(entry, true);
     }
   }
@@ -412,7 +412,7 @@ export class ContainerLifecycle {
       restart === undefined && record.config.autoRemove === true && !this.#returning.has(record.id);
     const status = restart === undefined ? 'exited' : 'restarting';
     const end = { status, pid: 0, exitCode, finishedAtMs, ...oom } as const;
-    // Of one that goes now only that is written down: until then its exit file tells.
+    // For an auto-removed container only the removal is persisted. Until then, the exit file records the exit.
     const saved = isLeaving ? undefined : this.#context.containers.updateState(entry, end);
     if (isLeaving) {
       entry.record = { ...record, state: { ...state, ...end } };
@@ -456,7 +456,7 @@ export class ContainerLifecycle {
     }
   }
 
-  /** Sends a signal that is to end a container; a paused one must go on to get it. */
+  /** Sends a termination signal. A paused container is thawed so that it receives the signal. */
   async #askToEnd(entry: ContainerEntry, signal: number): Promise<void> {
     publishContainerEvent(this.#context, entry, 'kill', { signal: String(signal) });
     signalContainer(entry, signal);
@@ -471,8 +471,8 @@ export class ContainerLifecycle {
   }
 
   /**
-   * Makes an end that was asked for last: takes back a restart that has been decided, and waits until the last step of
-   * the end is done, so that ports and, with `--rm`, the name are free.
+   * Makes a requested stop final. Cancels a pending restart and waits for the teardown, so that the ports and, with
+   * `--rm`, the name are free.
    */
   async #stayEnded(entry: ContainerEntry): Promise<void> {
     this.#cancelRestart(entry);
@@ -485,7 +485,7 @@ export class ContainerLifecycle {
     });
   }
 
-  /** Tells all who wait that a container has ended and is not started again by itself. */
+  /** Notifies waiters that a container has exited and will not restart. */
   #settleEnd(entry: ContainerEntry): void {
     this.waiters.settle(entry.record.id, 'exit', exitStatusOf(entry));
     this.waiters.settle(entry.record.id, 'stopped', exitStatusOf(entry));

@@ -7,8 +7,8 @@ import type { ContainerStore } from '../state/container-store.ts';
 import { linkVariables } from './link-variables.ts';
 
 /**
- * Checks the links of a container that is made. On the default bridge a target must exist; on networks of the user's own
- * a link is a name, which is found once somebody has it.
+ * Validates the links of a new container. On the default bridge the target must exist. On user-defined networks a link
+ * is only a DNS alias, so the target may be created later.
  */
 export function checkLinks(containers: ContainerStore, attachments: readonly NetworkAttachment[]): void {
   for (const { network, links = [] } of attachments) {
@@ -29,8 +29,9 @@ interface LinkedContainer extends Link {
 }
 
 /**
- * What a container is linked to on the default bridge, where nobody answers names.
- * @throws SwarmError as Docker does when a container starts and a target does not run; to one that runs it may be gone.
+ * Resolves a container's links on the default bridge, which has no embedded DNS. A running container skips targets that
+ * are gone.
+ * @throws SwarmError as in Docker, if a target is not running when the container starts.
  */
 function linkedContainers(containers: ContainerStore, record: ContainerRecord): readonly LinkedContainer[] {
   const onBridge = (record.config.network?.attachments ?? []).filter(({ network }) => network === 'bridge');
@@ -54,7 +55,7 @@ function linkedContainers(containers: ContainerStore, record: ContainerRecord): 
     });
 }
 
-/** Lines of `/etc/hosts` for what a container is linked to, as of its start. */
+/** Returns the `/etc/hosts` entries of a container's links. */
 export function linkedHosts(containers: ContainerStore, record: ContainerRecord): readonly HostsEntry[] {
   return linkedContainers(containers, record).map(({ address, alias, record: other }) => ({
     address,
@@ -62,7 +63,7 @@ export function linkedHosts(containers: ContainerStore, record: ContainerRecord)
   }));
 }
 
-/** The variables by which a container finds what it is linked to, as of its start. */
+/** Returns the environment variables of a container's links. */
 export function linkedEnvironment(containers: ContainerStore, record: ContainerRecord): readonly string[] {
   return linkedContainers(containers, record).flatMap(({ address, alias, record: other }) => {
     const { env, exposedPorts } = other.effective;

@@ -31,7 +31,7 @@ export function parseLogLine(line: Buffer): LogRecord | undefined {
   return { stream, timestamp: toUtc(timestamp), timeMs, data };
 }
 
-/** Milliseconds since the epoch with fractions, from RFC 3339 with nanoseconds. */
+/** Converts RFC 3339 with nanoseconds to fractional milliseconds since the epoch. */
 export function parseTimestampMs(timestamp: string): number {
   const match = /^(.*?T\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:\d\d)$/.exec(timestamp);
   if (match === null) {
@@ -52,9 +52,9 @@ function toUtc(timestamp: string): string {
 
 export interface LogSource {
   readonly path: string;
-  /** Whether more may come. Asked before each last look. */
+  /** Whether more output may follow. Checked before each read that could be the last. */
   readonly isLive: () => boolean;
-  /** Calls back when the container has ended; answers a function that ends the interest. */
+  /** Calls `callback` when the container stops. Returns a function that unsubscribes. */
   readonly onEnd: (callback: () => void) => () => void;
   /** Start time of the latest run. No line continues across it. */
   readonly startedAtMs?: () => number;
@@ -218,7 +218,7 @@ async function countRead(files: readonly LogFile[], lastLine: Buffer | undefined
   return Math.max(0, files.length - 1);
 }
 
-/** Waits until the log may have grown, the container has ended, or the reader has gone. */
+/** Waits until the log may have grown, the container has stopped, or the reader has aborted. */
 class NewsWaiter {
   #wake: (() => void) | undefined;
   #hasNews = false;

@@ -54,13 +54,12 @@ import { publishNetworkEvents } from './network-events.ts';
 import { settledReference, uniteAttachments } from './network-references.ts';
 import { cgroupPids, readProcessTable } from './process-table.ts';
 
-/** The containers of one engine: the public face over lifecycle, files, logs and streams. */
+/** Implements {@link ContainerApi} on top of the lifecycle, file access, logs and attachments. */
 export class ContainerManager implements ContainerApi {
   readonly attachments: Attachments;
   readonly #context: EngineContext;
   readonly #lifecycle: ContainerLifecycle;
   readonly #execIdsOf: (containerId: string) => readonly string[];
-  /** Files of containers, also of those that do not run. */
   readonly #files: BorrowedFiles;
 
   constructor(
@@ -342,7 +341,7 @@ export class ContainerManager implements ContainerApi {
 
   async exportArchive(ref: string): Promise<Readable> {
     const entry = this.#resolve(ref);
-    // The overlay as the engine sees it: /proc, /sys, /dev and volumes are mounted in the container only.
+    // Packs only the overlay. /proc, /sys, /dev and volumes are mounted only inside the container.
     const { id, idMap } = entry.record;
     const root = this.#context.paths.container(id).merged;
     const whole = { kind: 'pack', root, path: '', name: '', asLayer: false } as const;

@@ -12,7 +12,7 @@ import { injectedFileMounts } from './container-files.ts';
 import { acquireVolume, publishVolumeEvent } from './container-volumes.ts';
 import { mountImage } from './image-mounts.ts';
 
-/** Volumes and bind mounts, made ready, as the runtime is to mount them; secrets and configs too. */
+/** Prepares a container's volumes, image mounts, bind mounts, secrets and configs, and returns their OCI mounts. */
 export async function prepareMounts(
   context: EngineContext,
   record: ContainerRecord,

@@ -15,7 +15,7 @@ const HOST: NamespaceChoice = { kind: 'host' };
 const CONTAINER_PREFIX = 'container:';
 const SHM_BYTES_DEFAULT = 64 * 1024 * 1024;
 
-/** What the engine asks a network provider for; undefined when the container's mode needs none. */
+/** Returns the request for the network provider, or undefined if the container's network mode needs none. */
 export function networkRequest(record: ContainerRecord): NetworkRequest | undefined {
   const network = record.config.network ?? {};
   const mode =
@@ -28,7 +28,7 @@ export function networkRequest(record: ContainerRecord): NetworkRequest | undefi
     containerName: record.name,
     hostname: record.effective.hostname,
     mode,
-    // An empty list is that of a container which was taken off its last network.
+    // The list is empty for a container that was disconnected from its last network.
     attachments: network.attachments ?? [{ network: mode }],
     publications: network.publications ?? [],
     publishAllPorts: network.publishAllPorts ?? false,
@@ -40,16 +40,16 @@ export function networkRequest(record: ContainerRecord): NetworkRequest | undefi
   };
 }
 
-/** Namespaces that the runtime is to join. */
+/** Namespaces for the runtime to join. */
 export interface MadeNamespaces {
-  /** Undefined when nobody makes a network for the container. */
+  /** Undefined if the container has no provider network. */
   readonly networkPath: string | undefined;
   readonly userNamespacePath: string | undefined;
-  /** Its interfaces may come later: settles when nothing is missing, which must be before the process is let go. */
+  /** Resolves when the interfaces are configured. The process must not start before that. */
   readonly network: Promise<PreparedNetwork | undefined>;
 }
 
-/** The namespaces that must be there before the runtime makes the others: network and, with a map of owners, user. */
+/** Creates the namespaces that must exist before the runtime runs: network and, with an ID mapping, user. */
 export async function makeNamespaces(context: EngineContext, entry: ContainerEntry): Promise<MadeNamespaces> {
   const { record } = entry;
   const request = networkRequest(record);
@@ -66,7 +66,7 @@ export async function makeNamespaces(context: EngineContext, entry: ContainerEnt
     return { networkPath: prepared?.netnsPath, userNamespacePath, network: Promise.resolve(prepared) };
   };
   if (record.idMap === undefined) {
-    // The runtime sets those, and they may be an interface's.
+    // The runtime sets the sysctls, which may refer to an interface.
     const hasSysctls = Object.keys(request?.sysctls ?? {}).length > 0;
     return request === undefined || hasSysctls ? complete() : whenOpened(prepare);
   }
@@ -85,7 +85,7 @@ export async function makeNamespaces(context: EngineContext, entry: ContainerEnt
   }
 }
 
-/** Goes on when the network's namespace is there. */
+/** Resolves as soon as the network namespace exists. */
 async function whenOpened(
   prepare: (namespacePath: undefined, opened: (path: string) => void) => Promise<PreparedNetwork | undefined>,
 ): Promise<MadeNamespaces> {
@@ -107,7 +107,7 @@ function requireProvider(context: EngineContext): NonNullable<EngineContext['net
   return context.networks;
 }
 
-/** The namespaces of a container's process; joins other containers' where it was asked to. */
+/** Selects the namespaces of a container's process, including those that it shares with other containers. */
 export function chooseNamespaces(
   context: EngineContext,
   record: ContainerRecord,
@@ -131,8 +131,8 @@ export function chooseNamespaces(
 }
 
 /**
- * The running container whose user namespace one with a map must be in: namespaces that are shared belong to the user
- * namespace they were made in. Undefined: it gets one of its own.
+ * Returns the running container whose user namespace a remapped container must join, or undefined if it gets a new one.
+ * A shared namespace is owned by the user namespace in which it was created.
  */
 export function userNamespaceOwner(
   context: EngineContext,
@@ -185,7 +185,7 @@ export function joinedContainer(context: EngineContext, wish: string): Container
   return record;
 }
 
-/** The directory that becomes /dev/shm: shared ones are mounted on the host; undefined means a tmpfs of its own. */
+/** Returns the host directory for a shared /dev/shm, or undefined for a private tmpfs. */
 export function prepareShm(context: EngineContext, record: ContainerRecord): string | undefined {
   const mode = record.config.namespaces?.ipc ?? '';
   if (mode === 'host') {

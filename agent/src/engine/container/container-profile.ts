@@ -3,7 +3,7 @@ import type { ProfileWish } from '../runtime/apparmor.ts';
 import { parseSecurityOptions } from '../spec/oci-spec.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 
-/** What a container says of AppArmor. */
+/** Returns the AppArmor profile that a container's security options request. */
 export function profileWish(security: SecurityConfig = {}): ProfileWish {
   const options = parseSecurityOptions(security);
   return {
@@ -13,8 +13,8 @@ export function profileWish(security: SecurityConfig = {}): ProfileWish {
 }
 
 /**
- * The AppArmor profile for a start, which is loaded then. Without AppArmor there is none, also for a container that was
- * made with one: its host may have had it.
+ * Loads and returns the AppArmor profile for a start. Returns undefined without AppArmor, even if the container names a
+ * profile: the host may have had AppArmor when the container was created.
  */
 export function prepareProfile({ appArmor }: EngineContext, security?: SecurityConfig): string | undefined {
   const wish = profileWish(security);

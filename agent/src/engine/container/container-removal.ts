@@ -11,7 +11,7 @@ import { removeAnonymousVolumes } from './container-volumes.ts';
 import type { ExitWaiters } from './exit-waiters.ts';
 import { tellNetworks } from './network-events.ts';
 
-/** Takes containers out of the engine, with all that is theirs alone. */
+/** Removes containers and the resources that they own. */
 export class ContainerRemoval {
   readonly #context: EngineContext;
   readonly #waiters: ExitWaiters;
@@ -24,14 +24,14 @@ export class ContainerRemoval {
     this.#trash = new ContainerTrash(context.paths.scratch, context.log);
   }
 
-  /** Keeps the image layers of a container from being collected as long as it exists. */
+  /** Protects the container's image layers from garbage collection until it is removed. */
   hold(entry: ContainerEntry): void {
     const { id, chainIds, mounts } = entry.record;
     const mounted = mounts.flatMap(({ layers }) => layers?.chainIds ?? []);
     this.#pins.set(id, this.#context.images.pin([...chainIds, ...mounted]));
   }
 
-  /** Removes a container that does not run; answers when that lasts. */
+  /** Removes a stopped container. Resolves once the removal is durable. */
   async remove(entry: ContainerEntry, removeVolumes: boolean): Promise<void> {
     await teardown(this.#context, entry);
     await this.#context.containers.remove(entry);
@@ -40,12 +40,11 @@ export class ContainerRemoval {
   }
 
   /**
-   * Removes a container that goes with its process (`--rm`). Whoever waits for that goes on when its name, addresses,
-   * ports and volumes are free: the rest needs no witness. It need not be on the disk either, because a container that is
-   * found there after a failure, although it has ended, is removed then.
+   * Removes an auto-remove (`--rm`) container after its exit. Waiters are notified as soon as its name, addresses,
+   * ports and volumes are free. The removal need not be durable by then, because recovery removes such a container too.
    */
   async leave(entry: ContainerEntry): Promise<void> {
-    // With the first process of a pid namespace all others have ended.
+    // When PID 1 of a private PID namespace exits, the kernel kills all other processes in it.
     const areAllGone = entry.record.config.namespaces?.pid === undefined;
     if (!areAllGone) {
       await endProcesses(this.#context, entry, { hasEnded: true });
@@ -61,7 +60,7 @@ export class ContainerRemoval {
       );
     });
     this.#announce(entry);
-    // The answers go out first.
+    // Let the responses go out first.
     await nextTurn();
     if (areAllGone) {
       await endProcesses(this.#context, entry, { hasEnded: true });
@@ -71,7 +70,7 @@ export class ContainerRemoval {
     await written;
   }
 
-  /** From here on everything left belongs to nobody and is collected at the next open at the latest. */
+  /** From here on, the remaining files are orphans, which the next startup removes at the latest. */
   #announce(entry: ContainerEntry): void {
     const { id } = entry.record;
     this.#pins.get(id)?.();

@@ -29,7 +29,7 @@ const SECCOMP_FILTER_ANNOTATION = 'run.oci.seccomp_bpf_data';
 const SECCOMP_MODE_FILTER = '2';
 const INIT_TARGET = '/sbin/docker-init';
 
-/** The runtime's spec of a container whose root, network and mounts are made. */
+/** Builds the OCI spec of a container whose root filesystem, network and mounts are prepared. */
 export function makeSpec(
   context: EngineContext,
   record: ContainerRecord,
@@ -98,7 +98,7 @@ export function readUserDatabase(rootfs: string): UserDatabase {
   };
 }
 
-/** A privileged container has all of the host, but where it asks for one under the name of another. */
+/** A privileged container gets all host devices, except where a requested device has the same path. */
 function grantedDevices({ resources, security }: ContainerConfig, gpus: GpuParts): GrantedDevice[] {
   const devices = resolveDevices([...(resources?.devices ?? []), ...gpus.devices]);
   const named = new Set(devices.map(({ device }) => device.path));
@@ -106,18 +106,18 @@ function grantedDevices({ resources, security }: ContainerConfig, gpus: GpuParts
   return [...others.filter(({ device }) => !named.has(device.path)), ...devices];
 }
 
-/** Nothing is read for containers that ask for none. */
+/** Reads the CDI files only if the container requests devices. */
 function gpuParts(requests: readonly GpuRequest[]): GpuParts {
   return partsOf(requests.length === 0 ? [] : unwrap(chooseGpus(requests, readCdiFiles())));
 }
 
-/** The namespace has its map already: newer runtimes read it there. */
+/** The user namespace already has its mapping, and newer runtimes read it from there. */
 function withoutKnownMap(context: EngineContext, record: ContainerRecord, spec: OciSpec): OciSpec {
   const { uidMappings: _uids, gidMappings: _gids, ...linux } = spec.linux;
   return runtimeOf(context, record).abilities.readsIdMap ? { ...spec, linux } : spec;
 }
 
-/** Who takes it is given the compiled filter; other runtimes compile the profile themselves. */
+/** Passes the precompiled seccomp filter to a runtime that supports it. Other runtimes compile the profile. */
 export function withCompiledSeccomp(
   context: EngineContext,
   { name, abilities }: OciRuntime,
@@ -136,9 +136,9 @@ export function withCompiledSeccomp(
 }
 
 /**
- * Looks whether a process that waits to be let go has the filter that its spec asks for, whatever the runtime said.
- * With `no-new-privileges` nothing can be seen yet: then the runtime sets it just before the program.
- * @throws SwarmError `failed_precondition` when system calls would not be filtered.
+ * Verifies that a created process has the seccomp filter of its spec. Skipped with `no-new-privileges`, where the
+ * runtime installs the filter just before exec.
+ * @throws SwarmError `failed_precondition` if the filter is missing.
  */
 export function requireFilter(spec: OciSpec, { pid, runtime }: { pid: number; runtime: string }): void {
   const isFiltered =
@@ -155,7 +155,7 @@ export function requireFilter(spec: OciSpec, { pid, runtime }: { pid: number; ru
   }
 }
 
-/** Empty for a process that has been killed meanwhile. */
+/** Returns an empty string if the process has been killed. */
 function statusOf(pid: number): string {
   try {
     return readFileSync(`/proc/${String(pid)}/status`, 'utf8');

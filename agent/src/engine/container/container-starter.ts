@@ -23,15 +23,14 @@ import { mountRootfs } from './rootfs.ts';
 import { translateRuntimeError } from './runtime-errors.ts';
 import { unmountImages } from './image-mounts.ts';
 
-/** A container whose process has been made and waits for `start`. */
+/** A container process that is created and waits for `start`. */
 export interface CreatedProcess {
   readonly pid: number;
   readonly pidStartTicks: number;
 }
 
 /**
- * Makes everything a container needs to run and lets `conmon` create its process, which then waits. On failure all
- * that was made is unmade.
+ * Prepares a container's root filesystem, network and mounts, and has conmon create its process. Rolls back on failure.
  */
 export async function createProcess(context: EngineContext, entry: ContainerEntry): Promise<CreatedProcess> {
   const { record } = entry;
@@ -57,7 +56,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
     writeFileSync(join(paths.bundle, 'config.json'), JSON.stringify(spec), { mode: 0o600 });
     const waiting = conmon;
     conmon = undefined;
-    // The interfaces come while the runtime loads: only the process needs them, and it waits to be let go.
+    // Configure the interfaces while the runtime loads. Only the process needs them, and it has not started yet.
     const connected = network.then((prepared) => {
       writeNetworkFiles(paths, record, prepared, linkedHosts(context.containers, record));
     });
@@ -79,7 +78,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
   }
 }
 
-/** What both answer, or the first one's error when neither is at work any more: nothing is unmade that is still being made. */
+/** Like `Promise.all`, but rejects only after both have settled, so that the teardown cannot race with either. */
 async function bothEnded<T, U>(first: Promise<T>, second: Promise<U>): Promise<[T, U]> {
   await Promise.allSettled([first, second]);
   return Promise.all([first, second]);
@@ -105,8 +104,8 @@ function conmonRequest(context: EngineContext, record: ContainerRecord): ConmonR
 }
 
 /**
- * Gives a waiting process its standard streams: the pipes are the host root's, who is nobody in its user namespace, so
- * that it could not open /dev/stdout. The runtime does this where it may.
+ * Changes the owner of a created process's stdio pipes. They belong to the host's root, which is unmapped in the user
+ * namespace, so the process could not open /dev/stdout. The runtime does this itself where it has permission.
  */
 function giveStdio(pid: number, owner: ReturnType<typeof toHostOwner>): void {
   for (const fd of owner.ok ? [0, 1, 2] : []) {
@@ -117,7 +116,7 @@ function giveStdio(pid: number, owner: ReturnType<typeof toHostOwner>): void {
   }
 }
 
-/** Lets the waiting process go. */
+/** Starts a created process. */
 export async function letGo(context: EngineContext, entry: ContainerEntry): Promise<void> {
   try {
     await startContainer(runtimeOf(context, entry.record), entry.record.id);

@@ -7,11 +7,11 @@ import { isErrno } from '@skep/oci';
 import type { ContainerStats, InterfaceStats } from '../api/container-api.ts';
 import { cgroupDirectory, type CgroupHost } from '../runtime/cgroup-host.ts';
 
-/** Clock ticks a second: fixed at 100 on every Linux that Node runs on. */
+/** USER_HZ is 100 on every Linux platform that Node supports. */
 const NANOS_PER_TICK = 10_000_000;
 const NANOS_PER_MICRO = 1000;
 
-/** Reads one sample of a running container's cgroup and network. What the host does not count is 0. */
+/** Reads a usage sample from a running container's cgroup and network namespace. Unavailable counters are 0. */
 export async function readStats(host: CgroupHost, cgroupsPath: string, pid: number): Promise<ContainerStats> {
   const [group, hostCpuNano, interfaces] = await Promise.all([
     host.version === 2 ? readVersion2(host, cgroupsPath) : readVersion1(host, cgroupsPath),
@@ -120,7 +120,7 @@ function sumIo(operations: readonly (readonly [string, number])[]): {
 
 async function readHostCpu(): Promise<number> {
   const first = (await readOptional('/proc/stat')).split('\n', 1)[0] ?? '';
-  // user nice system idle iowait irq softirq steal: guests are counted in user already.
+  // user nice system idle iowait irq softirq steal. Guest time is included in user.
   const fields = first.trim().split(/\s+/).slice(1, 9).map(Number);
   return fields.reduce((sum, ticks) => sum + ticks, 0) * NANOS_PER_TICK;
 }
@@ -163,7 +163,7 @@ async function readOptional(path: string): Promise<string> {
   }
 }
 
-/** `max` and absent count as 0. */
+/** Returns 0 for `max` and for a missing value. */
 function number(text: string): number {
   const value = Number(text.trim());
   return Number.isFinite(value) ? value : 0;

@@ -13,9 +13,8 @@ import { letRootGo } from './own-roots.ts';
 import { unmountImages } from './image-mounts.ts';
 
 /**
- * Unmakes what `createProcess` made: processes, cgroup, mounts, network, bundle. Idempotent; goes on after a
- * failure and logs it, because what is left is collected when the engine opens the next time. `hasEnded` says that the
- * container's first process is known to have ended.
+ * Undoes `createProcess`: processes, cgroup, mounts, network and bundle. Idempotent. Logs failures and continues,
+ * because the next startup removes leftovers. Set `hasEnded` if the main process is known to have exited.
  */
 export async function teardown(
   context: EngineContext,
@@ -27,7 +26,7 @@ export async function teardown(
   await removeBundle(context, entry);
 }
 
-/** The part of {@link teardown} that ends what still runs, and removes the cgroup and what the runtime knows. */
+/** The first phase of {@link teardown}: kills remaining processes, and removes the cgroup and the runtime's state. */
 export async function endProcesses(
   context: EngineContext,
   entry: ContainerEntry,
@@ -46,7 +45,10 @@ export async function endProcesses(
   }
 }
 
-/** The part of {@link teardown} that others may be waiting for: addresses, ports, volumes, mounts of layers. */
+/**
+ * The second phase of {@link teardown}: releases addresses, ports, volumes and layer mounts, which other containers may
+ * need.
+ */
 export async function giveBack(context: EngineContext, entry: ContainerEntry): Promise<void> {
   const { record } = entry;
   const attempt = attemptsOf(context, entry);
@@ -61,7 +63,7 @@ export async function giveBack(context: EngineContext, entry: ContainerEntry): P
   ]);
 }
 
-/** The rest of {@link teardown}: files that only the runtime and conmon had. */
+/** The last phase of {@link teardown}: removes the files of the runtime and conmon. */
 export async function removeBundle(context: EngineContext, entry: ContainerEntry): Promise<void> {
   const paths = context.paths.container(entry.record.id);
   await attemptsOf(context, entry)('bundle', () => {

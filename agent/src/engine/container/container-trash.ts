@@ -8,14 +8,14 @@ import { isDiskFull } from '@skep/oci';
 
 import { reapLater, startProgram } from '../../process/posix-spawn.ts';
 
-/** Containers often go many at a time. */
+/** Containers are often removed in bursts. */
 const PAUSE_MS = 100;
-/** One program takes so many names. */
+/** Maximum number of paths per `rm` process. */
 const BATCH_MAX = 500;
 
 /**
- * Removes directories in the background, many with one program: file by file it would take several milliseconds of this
- * process for each container. What is left when the process ends goes with `folder` at the next open.
+ * Deletes directories in batches with a background `rm`. Deleting them in this process would cost several milliseconds
+ * per container. The next startup removes whatever is left in `directory`.
  */
 export class ContainerTrash {
   readonly #folder: string;
@@ -28,7 +28,10 @@ export class ContainerTrash {
     this.#log = log;
   }
 
-  /** Takes a directory away at once; its files go later. One that cannot be moved is removed at the next open, or in place if the disk is full. */
+  /**
+   * Moves a directory to the trash. If the disk is full, deletes it in place. After any other failure, the next startup
+   * removes it.
+   */
   async put(directory: string, name: string): Promise<void> {
     const target = join(this.#folder, name);
     try {
@@ -53,7 +56,10 @@ export class ContainerTrash {
     }
   }
 
-  /** At once, for the room on the disk may be what the container was removed for; then what comes meanwhile. */
+  /**
+   * Deletes the pending directories immediately, because the user may need the disk space. Later ones wait for the next
+   * batch.
+   */
   #empty(): void {
     this.#isPausing = true;
     setTimeout(() => {

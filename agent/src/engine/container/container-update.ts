@@ -9,7 +9,7 @@ import { cgroupsPathOf, type EngineContext } from '../state/engine-context.ts';
 import { conflict } from './container-control.ts';
 import { checkLimits, checkUpdate, type AcceptedLimits, type HostLimits } from './limit-checks.ts';
 
-/** The limits after an update, when they fit together and this host. @throws SwarmError that names the container. */
+/** Validates an update and returns the merged limits. @throws SwarmError if they conflict or exceed the host. */
 export function acceptUpdate(
   record: ContainerRecord,
   update: ContainerUpdate,

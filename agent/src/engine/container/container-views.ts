@@ -11,7 +11,7 @@ import type { ContainerEntry, ContainerRecord, ResolvedMount } from '../state/co
 import type { EnginePaths } from '../state/engine-paths.ts';
 import { rootOfProcess } from './own-roots.ts';
 
-/** The state of a container as callers see it. */
+/** Converts a container's state to its API form. */
 export function toState(entry: ContainerEntry): ContainerState {
   const { state, effective } = entry.record;
   return {
@@ -30,7 +30,7 @@ export function toState(entry: ContainerEntry): ContainerState {
   };
 }
 
-/** One line of a listing. */
+/** Returns a container's list entry. */
 export function toSummary(entry: ContainerEntry): ContainerSummary {
   const { record } = entry;
   const prepared = record.network?.prepared;
@@ -70,7 +70,7 @@ function toMountPoint(mount: ResolvedMount): MountPoint {
   });
 }
 
-/** Everything there is to say about a container. */
+/** Returns the result of `inspect`. */
 export function toDetails(
   entry: ContainerEntry,
   paths: EnginePaths,
@@ -107,7 +107,7 @@ export function toDetails(
   };
 }
 
-/** As much of {@link DeclaredConfig} as the record of an older version still tells. */
+/** Reconstructs a {@link DeclaredConfig} for a record of an older version, which does not store it. */
 function rememberedConfig({ config, effective, mounts }: ContainerRecord): DeclaredConfig {
   const wanted = new Set((config.mounts ?? []).map(({ target }) => target));
   const anonymous = mounts.filter(

@@ -9,8 +9,8 @@ import type { EngineContext } from '../state/engine-context.ts';
 import { hostRoot } from '../state/user-namespaces.ts';
 
 /**
- * Makes a volume of a container ready and answers its directory: mounted if it has to be, and filled from the image at
- * its first use. Whoever `holder` is gives it back with `release`.
+ * Acquires a volume for `holder` and returns its directory. Mounts it if necessary, and populates it from the image on
+ * first use. The holder must release it.
  */
 export async function acquireVolume(
   context: EngineContext,
@@ -32,7 +32,7 @@ export async function acquireVolume(
   });
 }
 
-/** Gives back the volumes that a container ran with. Idempotent. */
+/** Releases a container's volumes. Idempotent. */
 export async function releaseVolumes(context: EngineContext, { id, mounts }: ContainerRecord): Promise<void> {
   const volumes = mounts.filter(({ type }) => type === 'volume');
   for (const name of new Set(volumes.map((mount) => mount.name ?? ''))) {
@@ -44,7 +44,7 @@ export async function releaseVolumes(context: EngineContext, { id, mounts }: Con
   }
 }
 
-/** Tells that a container has begun or ceased to use a volume; one that has it at two places is told of twice. */
+/** Publishes a volume's mount or unmount event. There is one event per mount point. */
 export function publishVolumeEvent(
   { events }: Pick<EngineContext, 'events'>,
   mount: ResolvedMount,
@@ -63,7 +63,7 @@ export function publishVolumeEvent(
   });
 }
 
-/** A directory of our own in which nothing is yet belongs to the root of the first container that has it. */
+/** Gives a new, empty volume to the remapped root user of the first container that mounts it. */
 function takeFreshVolume(directory: string, { idMap }: ContainerRecord): void {
   const { uid, gid } = statSync(directory);
   if (idMap !== undefined && uid === 0 && gid === 0 && readdirSync(directory).length === 0) {
@@ -71,7 +71,7 @@ function takeFreshVolume(directory: string, { idMap }: ContainerRecord): void {
   }
 }
 
-/** An empty volume gets what the image has at its mount point: content, owner and mode. */
+/** Copies the image's content, owner and mode at the mount point into an empty volume. */
 async function populateVolume(
   context: EngineContext,
   copy: { readonly rootfs: string; readonly target: string; readonly directory: string },
@@ -103,7 +103,7 @@ async function populateVolume(
   await context.pool.adjust({ kind: 'adjust', root: directory, directories: [{ path: '', mode, uid, gid }] });
 }
 
-/** Removes the volumes that were made for a container alone. One that cannot go is kept. */
+/** Removes a container's anonymous volumes. Failures are only logged. */
 export async function removeAnonymousVolumes(
   context: EngineContext,
   { mounts }: ContainerRecord,

@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 
 import type { ExitStatus } from '../api/container-api.ts';
 
-/** `exit`: the process has ended, whatever follows; `stopped`: and no restart follows. */
+/** `exit`: the process has exited. `stopped`: it has exited and will not restart. */
 type Moment = 'exit' | 'stopped' | 'removed';
 
 interface Waiter {
@@ -21,7 +21,7 @@ interface RecentExit {
   readonly expiresAtMs: number;
 }
 
-/** People and parts that wait for containers to end or to be removed. */
+/** Tracks the callers that wait for containers to exit or to be removed. */
 export class ExitWaiters {
   readonly #waiters = new Map<string, Set<Waiter>>();
   readonly #recent: RecentExit[] = [];
@@ -40,7 +40,7 @@ export class ExitWaiters {
     return found !== undefined && performance.now() < found.expiresAtMs ? found.status : undefined;
   }
 
-  /** Settles at the next of `moments` of this container. */
+  /** Resolves at the container's next event among `moments`. */
   wait(containerId: string, moments: readonly Moment[], signal?: AbortSignal): Promise<ExitStatus> {
     return new Promise((resolve, reject) => {
       const waiters = this.#waiters.get(containerId) ?? new Set<Waiter>();
@@ -76,7 +76,7 @@ export class ExitWaiters {
     });
   }
 
-  /** Tells all who wait for this moment. */
+  /** Resolves all waiters for this event. */
   settle(containerId: string, moment: Moment, status: ExitStatus): void {
     for (const waiter of [...(this.#waiters.get(containerId) ?? [])]) {
       if (waiter.moments.includes(moment)) {
@@ -85,7 +85,7 @@ export class ExitWaiters {
     }
   }
 
-  /** Ends all waits, when the engine closes. */
+  /** Rejects all waiters. Called when the engine closes. */
   close(): void {
     for (const waiters of [...this.#waiters.values()]) {
       for (const waiter of [...waiters]) {

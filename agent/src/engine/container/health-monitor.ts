@@ -8,7 +8,7 @@ const PROBES_KEPT = 5;
 const OUTPUT_BYTES_MAX = 4096;
 const DEFAULT_SHELL: readonly string[] = ['/bin/sh', '-c'];
 
-/** Health after one more probe: the rule that Docker follows. Pure. */
+/** Returns the health state after a probe, by Docker's rules. */
 export function nextHealth(
   before: HealthState,
   probe: HealthProbe,
@@ -18,7 +18,7 @@ export function nextHealth(
   if (probe.exitCode === 0) {
     return { status: 'healthy', failingStreak: 0, log };
   }
-  // While it starts, a failing probe tells nothing, unless the container has been healthy already.
+  // Failures in the start period do not count, unless the container has already been healthy.
   if (facts.isInStartPeriod && before.status === 'starting') {
     return { ...before, log };
   }
@@ -43,7 +43,7 @@ export class HealthMonitor {
     this.#options = options;
   }
 
-  /** Begins to probe a container that has just started (or was adopted). */
+  /** Starts probing a container that was started or adopted. */
   start(entry: ContainerEntry): void {
     const check = entry.record.effective.healthcheck;
     this.stop(entry.record.id);

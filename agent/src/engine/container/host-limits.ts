@@ -10,7 +10,7 @@ const MEMORY_NODES_ONLINE = '/sys/devices/system/node/online';
 
 let observed: HostLimits | undefined;
 
-/** What this host's kernel can limit; looked at once, because it stays the same while a host is up. */
+/** Detects the CPUs, memory nodes and limits that the host supports. */
 export function observeHostLimits(cgroups: CgroupHost): HostLimits {
   observed ??= {
     cpuCount: cpus().length,
@@ -26,8 +26,8 @@ function readList(path: string): string {
 }
 
 /**
- * Whether the kernel can weigh input and output of groups. The root of a v2 hierarchy has no weight of its own, and the
- * groups below it have theirs only when they are handed the controller: until then the root's settings tell of it.
+ * Whether the kernel supports block I/O weights. The root of a v2 hierarchy has no weight file, and its children have
+ * one only once the io controller is enabled for them. Until then, `io.cost.qos` in the root indicates support.
  */
 export function canWeighBlockIo({ version, hierarchies }: CgroupHost): boolean {
   if (version === 1) {

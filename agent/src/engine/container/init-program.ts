@@ -5,9 +5,9 @@ import { SwarmError } from '@skep/kernel';
 
 /** Packages have a static tini next to the bundled agent. A checkout uses the one that `npm start` installs. */
 const SHIPPED = join(import.meta.dirname, `tini-${process.arch}`);
-/** Programs that forward signals and reap children, as their packages call them; best first. */
+/** Names of init programs that forward signals and reap children, in order of preference. */
 const NAMES: readonly string[] = ['docker-init', 'tini-static', 'catatonit', 'tini'];
-/** Distributions put them where people look for programs, or where other engines do. */
+/** Standard binary directories, and those of other container engines. */
 const DIRECTORIES: readonly string[] = [
   ...['/usr/bin', '/usr/sbin', '/usr/local/bin', '/usr/local/sbin', '/sbin'],
   ...['libexec', 'lib'].flatMap((kind) =>
@@ -17,13 +17,13 @@ const DIRECTORIES: readonly string[] = [
     ]),
   ),
 ];
-/** The program headers follow the file's own. */
+/** Enough for the ELF header and the program headers that follow it. */
 const HEADER_BYTES = 4096;
 const PT_INTERP = 3;
 
 /**
- * Finds the program that becomes process 1 with `--init`. It must be static to run in any image.
- * @throws SwarmError `failed_precondition` with the package that brings one.
+ * Finds the program that becomes PID 1 with `--init`. It must be static to run in any image.
+ * @throws SwarmError `failed_precondition` that names the package to install.
  */
 export function findInitProgram(searchPath: string = process.env['PATH'] ?? ''): string {
   const directories = [...searchPath.split(':').filter((path) => path.startsWith('/')), ...DIRECTORIES];
@@ -51,7 +51,7 @@ function readHeader(path: string): Buffer {
   }
 }
 
-/** Whether a file begins as a program of ELF that asks for no loader. */
+/** Whether `header` belongs to an ELF executable without an interpreter. */
 export function isStaticProgram(header: Buffer): boolean {
   if (header.length < 64 || header.toString('latin1', 0, 4) !== '\x7fELF') {
     return false;

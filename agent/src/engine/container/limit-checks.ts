@@ -9,22 +9,22 @@ const CPU_MICROS_MIN = 1000;
 const CPU_PERIOD_MICROS_MAX = 1_000_000;
 const CPU_NUMBER_MAX = 8192;
 
-/** What this host has to give, and what its kernel can limit. */
+/** The host's resources, and the limits that its kernel supports. */
 export interface HostLimits {
   readonly cpuCount: number;
-  /** A list of the processors that are on, such as `0-3`. */
+  /** The online CPUs, such as `0-3`. */
   readonly cpusOnline: string;
   readonly memoryNodesOnline: string;
   readonly canWeighBlockIo: boolean;
 }
 
 export interface AcceptedLimits {
-  /** Without what the kernel cannot do. */
+  /** Without the limits that the kernel does not support. */
   readonly resources: ResourceConfig;
   readonly warnings: readonly string[];
 }
 
-/** Refuses limits that contradict each other or this host, in Docker's words. */
+/** Rejects limits that conflict or exceed the host, with Docker's messages. */
 export function checkLimits(resources: ResourceConfig, host: HostLimits): Result<AcceptedLimits> {
   const fault =
     memoryFault(resources) ??
@@ -52,7 +52,7 @@ export function checkLimits(resources: ResourceConfig, host: HostLimits): Result
   return ok({ resources: accepted, warnings });
 }
 
-/** Refuses an update that does not fit what the container has already; the merged limits are checked besides. */
+/** Rejects an update that conflicts with the current limits. The merged limits are validated separately. */
 export function checkUpdate(current: ResourceConfig, update: ResourceConfig): Result<undefined> {
   const had = withZeros(current);
   const wanted = withZeros(update);
@@ -103,7 +103,7 @@ const ZEROS = {
   cpuQuotaMicros: 0,
 };
 
-/** Zero is Docker's word for a limit that is not set. */
+/** Fills in zero, which Docker uses for an unset limit. */
 function withZeros(resources: ResourceConfig): ResourceConfig & typeof ZEROS {
   return { ...ZEROS, ...resources };
 }
@@ -189,7 +189,7 @@ function otherFault({ oomScoreAdj = 0, blkioWeight = 0 }: ResourceConfig): strin
   return undefined;
 }
 
-/** `0-2,5` as numbers; undefined when it is written otherwise. */
+/** Parses a list such as `0-2,5`. Returns undefined if it is malformed. */
 export function parseNumberList(text: string): ReadonlySet<number> | undefined {
   const numbers = new Set<number>();
   for (const part of text.trim().split(',')) {
@@ -223,7 +223,7 @@ const LOG_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   none: [],
 };
 
-/** Refuses drivers and options that Docker refuses. `none` takes options and has no use for them, as in Docker. */
+/** Rejects the drivers and options that Docker rejects. As in Docker, `none` ignores its options. */
 export function checkLogging(logging: LoggingConfig | undefined): Result<undefined> {
   const driver = logging?.driver === undefined || logging.driver === '' ? 'json-file' : logging.driver;
   const known = Object.hasOwn(LOG_OPTIONS, driver) ? LOG_OPTIONS[driver] : undefined;

@@ -4,7 +4,7 @@ interface LinkFacts {
   readonly alias: string;
   /** The container that has the link. */
   readonly containerName: string;
-  /** Of the container that it leads to, as the rest. */
+  /** This and the following fields describe the target container. */
   readonly address: string;
   readonly exposedPorts: readonly string[];
   readonly env: readonly string[];
@@ -15,14 +15,14 @@ interface Port {
   readonly protocol: string;
 }
 
-/** Ports in a row that are worth variables for the row. */
+/** Minimum number of consecutive ports for range variables. */
 const ROW_MIN = 3;
-/** Every image sets them, and they say nothing about the service. */
+/** Every image sets these, and they do not describe the service. */
 const UNTOLD: readonly string[] = ['HOME', 'PATH'];
 
 /**
- * The environment variables of an old link: `DB_PORT=tcp://172.17.0.2:5432`, `DB_PORT_5432_TCP_ADDR=172.17.0.2`,
- * `DB_ENV_VERSION=9`. Programs from before networks had names configure themselves by them.
+ * Returns the environment variables of a legacy link, such as `DB_PORT=tcp://172.17.0.2:5432`,
+ * `DB_PORT_5432_TCP_ADDR=172.17.0.2` and `DB_ENV_VERSION=9`. Programs that predate DNS service discovery read them.
  */
 export function linkVariables({
   alias,
@@ -58,7 +58,7 @@ export function linkVariables({
   ];
 }
 
-/** By number, TCP before others of the same one. */
+/** Sorted by number, with TCP first. */
 function portsOf(exposed: readonly string[]): readonly Port[] {
   return exposed
     .flatMap((text) => {
@@ -68,7 +68,7 @@ function portsOf(exposed: readonly string[]): readonly Port[] {
     .sort((a, b) => a.number - b.number || (a.protocol === 'tcp' ? -1 : 1));
 }
 
-/** First and last of each row of neighbouring ports of one protocol. */
+/** Returns the first and last port of each range of consecutive ports with one protocol. */
 function rowsOf(ports: readonly Port[]): readonly (readonly [Port, Port])[] {
   const rows: Port[][] = [];
   for (const port of ports) {

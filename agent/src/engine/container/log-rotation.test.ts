@@ -13,7 +13,7 @@ test.each([
   [{ options: { 'max-size': '1k' } }, { bytesMax: 1024, filesMax: 1 }],
   [{ options: { 'max-size': '1m', 'max-file': '3' } }, { bytesMax: 1024 ** 2, filesMax: 3 }],
   [{ options: { 'max-file': '3' } }, undefined],
-  // Docker's driver for the disk has limits of its own.
+  // Docker's `local` driver has default limits.
   [{ driver: 'local' }, { bytesMax: 20 * 1024 ** 2, filesMax: 5 }],
   [{ driver: 'local', options: { 'max-size': '-1' } }, undefined],
 ])('the limits of %o', (logging, limits) => {

@@ -7,24 +7,24 @@ import { parseBytes } from '@skep/kernel';
 import type { LoggingConfig } from '../api/container-config.ts';
 import { writeControl } from './container-logs.ts';
 
-/** How much of a container's output is kept. */
+/** Retention limits of a container's log. */
 export interface LogLimits {
-  /** A file that has reached this is followed by a new one. */
+  /** A file is rotated when it reaches this size. */
   readonly bytesMax: number;
-  /** How many files there are, the newest included. */
+  /** Number of files, including the current one. */
   readonly filesMax: number;
 }
 
-/** What Docker keeps where nothing is said. */
+/** Docker's default. */
 const FILES_DEFAULT = 1;
 const LOCAL_DEFAULTS: LogLimits = { bytesMax: 20 * 1024 ** 2, filesMax: 5 };
 
-/** How soon a log that had to be rotated is looked at again. */
+/** Delay before checking a log again after a rotation. */
 const AGAIN_MS = 50;
 const NEWLINE = 0x0a;
 const LINE_SEARCH_BYTES = 64 * 1024;
 
-/** The limits of a container's log; undefined: it has none. */
+/** Returns the limits of a container's log, or undefined if it is unlimited. */
 export function logLimits(logging: LoggingConfig | undefined): LogLimits | undefined {
   const defaults = logging?.driver === 'local' ? LOCAL_DEFAULTS : undefined;
   const { 'max-size': size, 'max-file': files } = logging?.options ?? {};
@@ -38,8 +38,8 @@ export function logLimits(logging: LoggingConfig | undefined): LogLimits | undef
 }
 
 /**
- * Where conmon itself begins its file anew, whoever looks or does not: nothing that a container writes between two looks
- * can take more room than all its files together.
+ * Returns the size at which conmon itself starts a new file. It bounds the output between two checks, even while swarmd
+ * is down.
  */
 export function hardLimit({ bytesMax, filesMax }: LogLimits): number {
   return bytesMax * filesMax;
@@ -50,7 +50,7 @@ interface ContainerLog {
   readonly controlPath: string;
 }
 
-/** Rotates the logs of containers: at a look now and then, and closely while one grows fast. */
+/** Rotates container logs. The engine checks each log periodically, and a fast-growing log is rechecked sooner. */
 export class LogRotation {
   /** Containers whose next check is scheduled or, without a timer, in progress. Checks of one log never overlap. */
   readonly #timers = new Map<string, NodeJS.Timeout | undefined>();
@@ -109,8 +109,8 @@ async function enforceLimits(log: ContainerLog, limits: LogLimits): Promise<bool
 }
 
 /**
- * Rotates a log that has grown beyond `bytesMax`: `log` becomes `log.1` and so on, at most `filesMax` files in all.
- * conmon is told through its control fifo to open the log anew.
+ * Rotates a log that exceeds `bytesMax`: `log` becomes `log.1` and so on, up to `filesMax` files. A message on conmon's
+ * control FIFO makes it reopen the log.
  */
 async function rotateLog(log: ContainerLog, limits: LogLimits): Promise<boolean> {
   const { bytesMax, filesMax } = limits;
@@ -168,7 +168,7 @@ async function trimRotated(log: ContainerLog, { bytesMax, filesMax }: LogLimits)
   }
 }
 
-/** Shortens a log to its last whole lines of at most `bytes`. */
+/** Truncates a log to the complete lines in its last `bytes`. */
 async function keepEnd(path: string, bytes: number): Promise<void> {
   const start = await startOfEnd(path, bytes);
   const shorter = `${path}.new`;
@@ -181,7 +181,7 @@ async function keepEnd(path: string, bytes: number): Promise<void> {
   }
 }
 
-/** Where the first line begins that is whole within the last `bytes`. */
+/** Returns the offset of the first complete line in the last `bytes`. */
 async function startOfEnd(path: string, bytes: number): Promise<number> {
   const file = await open(path, 'r');
   try {

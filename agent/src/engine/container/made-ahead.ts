@@ -5,15 +5,15 @@ import { createProcess, type CreatedProcess } from './container-starter.ts';
 import { teardown } from './container-teardown.ts';
 
 /**
- * Processes that were made before they may start, with what their containers were then. Nothing is written down of them:
- * what is left when this process ends is undone at the next open, like every start that was cut off.
+ * Processes that were created ahead of their start, each with the container record that it was created from. They are
+ * not persisted: after a crash, recovery rolls them back like any interrupted start.
  */
 const waiting = new WeakMap<
   ContainerEntry,
   { readonly made: CreatedProcess; readonly of: ContainerRecord }
 >();
 
-/** Makes the process of a container that was never started; it waits for {@link takeProcess}. */
+/** Creates the process of a container that was never started. {@link takeProcess} returns it later. */
 export async function makeAhead(context: EngineContext, entry: ContainerEntry): Promise<void> {
   const { status, error } = entry.record.state;
   if (status === 'created' && error === '' && !waiting.has(entry)) {
@@ -22,7 +22,7 @@ export async function makeAhead(context: EngineContext, entry: ContainerEntry): 
   }
 }
 
-/** The process that a start lets go: the one that waits, unless it was killed or the container has changed since. */
+/** Returns the prepared process. Creates a new one if there is none, it was killed, or the container has changed. */
 export async function takeProcess(context: EngineContext, entry: ContainerEntry): Promise<CreatedProcess> {
   const found = waiting.get(entry);
   waiting.delete(entry);
@@ -36,7 +36,7 @@ export async function takeProcess(context: EngineContext, entry: ContainerEntry)
   return createProcess(context, entry);
 }
 
-/** Unmakes a process that still waits for its start. */
+/** Tears down a prepared process that was not started. */
 export async function unmake(context: EngineContext, entry: ContainerEntry): Promise<void> {
   if (waiting.delete(entry)) {
     await teardown(context, entry);

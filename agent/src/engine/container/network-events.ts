@@ -2,7 +2,7 @@ import type { AttachedInterface } from '../api/network-provider.ts';
 import type { ContainerRecord } from '../state/container-record.ts';
 import type { EventBus } from '../state/event-bus.ts';
 
-/** Tells that a container has joined or left all networks it has. */
+/** Publishes a connect or disconnect event for each of a container's networks. */
 export function tellNetworks(
   events: EventBus,
   record: Pick<ContainerRecord, 'id' | 'network'>,
@@ -11,7 +11,7 @@ export function tellNetworks(
   publishNetworkEvents(events, record, { action, interfaces: record.network?.prepared.interfaces ?? [] });
 }
 
-/** Tells that a container has joined or left networks. */
+/** Publishes a connect or disconnect event for each of the given interfaces. */
 export function publishNetworkEvents(
   events: EventBus,
   container: Pick<ContainerRecord, 'id'>,

@@ -1,6 +1,6 @@
 import type { NetworkAttachment, NetworkProvider } from '../api/network-provider.ts';
 
-/** The one reference that is kept for a network, whatever a user wrote; a network that is not known stays as written. */
+/** Returns the canonical reference of a network. An unknown network keeps the given reference. */
 export function settledReference(
   provider: Pick<NetworkProvider, 'referenceOf'> | undefined,
   reference: string,
@@ -9,8 +9,8 @@ export function settledReference(
 }
 
 /**
- * Each network once, by its settled reference. What was said of one under several references is joined: names add up, of
- * other values the last one counts.
+ * Merges attachments to the same network under its canonical reference. Aliases and links accumulate; for other fields
+ * the last value wins.
  */
 export function uniteAttachments(
   provider: Pick<NetworkProvider, 'referenceOf'> | undefined,

@@ -7,23 +7,24 @@ import { isAlive, type ContainerRecord } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { isMounted, mountChanges, mountRootfs, unmountRootfs } from './rootfs.ts';
 
-/** Of containers whose process has a root that the host does not see: where it is, and what keeps it. */
+/**
+ * Root filesystems that are mounted only in their container's namespace, by container ID. `fd` keeps the mount alive.
+ */
 const own = new Map<string, { readonly path: string; readonly fd: number }>();
-/** How many read or write a container's files where the host sees them. */
+/** Reference counts of the host mounts that {@link acquireHostMount} made, by container ID. */
 const borrowers = new Map<string, number>();
 
 /**
- * Takes a container's root away from the mounts of the host as soon as its process has it: the kernel copies all of them for
- * each new container, and the runtime reads their list, so that each start would take longer than the one before.
- * It is held open until {@link letRootGo}: whoever is the last to leave waits until the disk has everything, and that
- * must not be the process that ends.
+ * Unmounts a container's root from the host once its process has it. The kernel copies every host mount for each new
+ * container and the runtime parses the list, so starts would otherwise slow down linearly. The root stays open until
+ * {@link releaseRootfs}: dropping the last reference syncs the disk, which must not delay the process's exit.
  */
 export function leaveRootTo(
   pid: number,
   context: Pick<EngineContext, 'paths'>,
   { id, idMap }: ContainerRecord,
 ): void {
-  // With owners of its own it could not be mounted a second time for those who take files out.
+  // An ID-mapped root could not be mounted a second time for file access.
   if (idMap !== undefined || own.has(id) || borrowers.has(id)) {
     return;
   }
@@ -32,7 +33,7 @@ export function leaveRootTo(
     own.set(id, { path, fd: openSync(path, constants.O_RDONLY | constants.O_DIRECTORY) });
   } catch (error: unknown) {
     if (isErrno(error, 'ENOENT') || isErrno(error, 'ESRCH')) {
-      return; // It was killed: what is mounted goes with all the rest.
+      return; // The process was killed. The teardown removes the mount.
     }
     throw error;
   }
@@ -40,8 +41,8 @@ export function leaveRootTo(
 }
 
 /**
- * Lets go of the root of a container that has ended, wherever it is. The kernel first writes down what was changed, and
- * whatever else waits for the same disk; not so for a passing one.
+ * Releases the root filesystem of an exited container. Unless the mount is volatile, the kernel first syncs the entire
+ * underlying filesystem, so this runs in the background.
  */
 export async function letRootGo(
   { paths }: Pick<EngineContext, 'paths'>,
@@ -67,12 +68,12 @@ export async function letRootGo(
   }
 }
 
-/** The root of a container as its process sees it, with all that is mounted there; undefined when there is no process. */
+/** Returns the root as the container's process sees it, including its mounts. Undefined without a process. */
 export function rootOfProcess({ id, state }: ContainerRecord): string | undefined {
   return own.get(id)?.path ?? (isAlive(state.status) ? `/proc/${String(state.pid)}/root` : undefined);
 }
 
-/** Mounts a container's own files, without what is mounted among them, where the host sees them, until {@link giveRootBack}. */
+/** Mounts a container's root filesystem on the host, without its other mounts, until {@link releaseHostMount}. */
 export function lendRoot(context: EngineContext, record: ContainerRecord): string {
   const { id } = record;
   const rootfs = own.has(id) ? mountChanges(context.paths, record) : mountRootfs(context, record);
@@ -80,7 +81,7 @@ export function lendRoot(context: EngineContext, record: ContainerRecord): strin
   return rootfs;
 }
 
-/** The last one who gives it back unmounts it, unless the container has been started with it. */
+/** Unmounts the root with the last reference, unless a running container uses that mount. */
 export function giveRootBack(context: EngineContext, { id, state }: ContainerRecord): void {
   const left = (borrowers.get(id) ?? 1) - 1;
   if (left > 0) {

@@ -9,10 +9,10 @@ import type { ProcessTable } from '../api/container-api.ts';
 import { cgroupDirectory, type CgroupHost } from '../runtime/cgroup-host.ts';
 
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
-/** More would not fit into one argument with certainty. */
+/** A longer PID list may not fit in one argument. */
 const LISTED_MAX = 4096;
 
-/** Pids of all processes in a cgroup and below it, as the host numbers them. */
+/** Returns the host PIDs of all processes in a cgroup and its descendants. */
 export async function cgroupPids(host: CgroupHost, cgroupsPath: string): Promise<ReadonlySet<number>> {
   const root = cgroupDirectory(host, host.version === 2 ? 'unified' : 'pids', cgroupsPath);
   const pids = new Set<number>();
@@ -40,15 +40,15 @@ export async function cgroupPids(host: CgroupHost, cgroupsPath: string): Promise
 }
 
 /**
- * The processes of a container by the host's `ps` with the caller's options, as `docker top` does it: the table must
- * have a column PID, by which foreign processes are taken out.
+ * Lists a container's processes with the host's `ps`, as `docker top` does. The output needs a PID column, which is
+ * used to filter out other processes.
  */
 export async function readProcessTable(pids: ReadonlySet<number>, psOptions: string): Promise<ProcessTable> {
   const options = psOptions.trim() === '' ? ['-ef'] : psOptions.trim().split(/\s+/);
   let output: string;
   try {
-    // Options that select nothing (`-o pid,args`) mean the caller's own processes: those of the container, which
-    // may be another user's, are named, unless other options forbid it.
+    // Without a selection option (as with `-o pid,args`), ps lists only the caller's processes. Pass the container's
+    // PIDs, unless other options conflict with that.
     const isListable = pids.size > 0 && pids.size <= LISTED_MAX && !options.includes('-ef');
     output =
       (isListable ? await ps([...options, `-q${[...pids].join(',')}`]).catch(() => undefined) : undefined) ??

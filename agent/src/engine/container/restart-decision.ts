@@ -4,7 +4,7 @@ import type { RestartPolicy } from '../api/container-config.ts';
 
 const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 60_000;
-/** A run that lasted this long makes the next back-off start from the beginning. */
+/** A run of this length resets the backoff. */
 const STEADY_RUN_MS = 10_000;
 
 export interface RestartInput {
@@ -13,11 +13,11 @@ export interface RestartInput {
   readonly isStoppedByUser: boolean;
   readonly restartCount: number;
   readonly ranForMs: number;
-  /** The back-off before the run that has ended; 0 for the first. */
+  /** The backoff before the previous run, or 0 for the first run. */
   readonly lastBackoffMs: number;
 }
 
-/** Whether a container that ended is started again, and after what pause; undefined: it stays ended. Docker's rules. */
+/** Applies a restart policy to an exit, by Docker's rules. Returns undefined for no restart. */
 export function decideRestart(input: RestartInput): { readonly backoffMs: number } | undefined {
   const { policy } = input;
   if (input.isStoppedByUser || policy.name === 'no') {
@@ -37,17 +37,17 @@ export function decideRestart(input: RestartInput): { readonly backoffMs: number
   };
 }
 
-/** What is known of a container that does not run when the engine opens. */
+/** The state of a stopped container at engine startup. */
 export interface ReturnInput {
   readonly policy: RestartPolicy;
-  /** It ran, or was about to be started again, when the engine or its host ended. */
+  /** It was running or restarting when the engine or the host stopped. */
   readonly wasUp: boolean;
   readonly exitCode: number;
   readonly isStoppedByUser: boolean;
   readonly restartCount: number;
 }
 
-/** Whether a container that does not run is started when the engine opens (after a reboot, say). Docker's rules. */
+/** Whether a stopped container starts with the engine, for example after a reboot. Follows Docker's rules. */
 export function startsWithEngine(input: ReturnInput): boolean {
   const { policy, isStoppedByUser } = input;
   switch (policy.name) {

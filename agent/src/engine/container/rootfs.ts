@@ -9,9 +9,9 @@ import type { EngineContext } from '../state/engine-context.ts';
 import type { EnginePaths } from '../state/engine-paths.ts';
 import { isInitLayer } from './init-layer.ts';
 
-/** mount(2) takes one page of options. */
+/** mount(2) limits the options to one page. */
 const OPTION_BYTES_MAX = 4000;
-/** Layers are whole copies of changed files here, which `diff`, `commit` and other hosts rely on. */
+/** Makes the upper layer hold complete copies of changed files, which `diff`, `commit` and other hosts rely on. */
 const OVERLAY_OPTIONS = 'redirect_dir=off,metacopy=off,index=off';
 
 interface Overlay {
@@ -19,14 +19,14 @@ interface Overlay {
   readonly upper: string;
   readonly work: string;
   readonly merged: string;
-  /** Nothing written needs to last when the host fails: the kernel need not bring it to the disk at the end. */
+  /** Mount with `volatile`: the data need not survive a host crash, so the kernel skips the sync at unmount. */
   readonly isPassing: boolean;
 }
 
 /**
- * Mounts a container's root file system and answers its path. Mounted already is fine. With a map of owners the layers
- * lie below it as the container is to see them: they are mounted mapped for a moment, and the overlay keeps what it was
- * given. Its own directory has the owners of the host. `isPassing` is for one that does not outlive this run.
+ * Mounts a container's root filesystem and returns its path. Idempotent. With an ID mapping, the lower layers are
+ * temporary ID-mapped mounts, which the overlay keeps referencing; the upper directory stores host IDs. Set `isPassing`
+ * for a container that does not outlive this run.
  */
 export function mountRootfs(
   { paths, userNamespaces }: Pick<EngineContext, 'paths' | 'userNamespaces'>,
@@ -54,7 +54,8 @@ export function withMappedLayers(
     use(lower);
     return;
   }
-  // A mapped directory on the way must have owners that the map knows: the directories above these two need not.
+  // Every directory on a path through an ID-mapped mount needs a mapped owner, so map only the layers' immediate
+  // parents.
   const trees = [
     ...new Set(lower.map((path) => (isInitLayer(path, paths.initLayer) ? path : dirname(path)))),
   ];
@@ -76,7 +77,7 @@ function layersOf({ lower }: ContainerRecord, root: string): readonly string[] {
   return [empty];
 }
 
-/** Mounts what a running container has made of its image, to be read only; the container goes on with its own mount. */
+/** Mounts a second, read-only view of a running container's root filesystem. */
 export function mountChanges(paths: EnginePaths, record: ContainerRecord): string {
   const { root, upper, merged } = paths.container(record.id);
   if (!isMounted(merged)) {
@@ -87,14 +88,14 @@ export function mountChanges(paths: EnginePaths, record: ContainerRecord): strin
 
 export function mountOverlay({ lower, upper, work, merged, isPassing }: Overlay): void {
   const data = `upperdir=${upper},workdir=${work},`;
-  // The kernel's mark that such a mount was there: it mounts over none.
+  // A volatile mount leaves this marker, and the kernel rejects the next mount while it exists.
   rmSync(join(work, 'work', 'incompat'), { recursive: true, force: true });
   if (isPassing) {
     try {
       mountLayers(lower, merged, { data: `${data}volatile,`, flags: 0 });
       return;
     } catch (error: unknown) {
-      // Linux before 5.10 does not know the word.
+      // Linux before 5.10 does not support `volatile`.
       if (!isSwarmError(error) || error.details['errno'] !== 'EINVAL') {
         throw error;
       }
@@ -103,7 +104,7 @@ export function mountOverlay({ lower, upper, work, merged, isPassing }: Overlay)
   mountLayers(lower, merged, { data, flags: 0 });
 }
 
-/** Mounts layers, the highest first, so that nobody can write to them. */
+/** Mounts layers read-only, uppermost first. */
 export function mountReadOnly(lower: readonly string[], target: string): void {
   mountLayers(lower, target, { data: '', flags: MS_RDONLY });
 }
@@ -129,8 +130,8 @@ function mountLayers(
 }
 
 /**
- * Calls back with paths that are short whatever the directories are called, and that last as long as the call: all
- * layers that an image may have fit into the page.
+ * Calls `use` with short /proc/self/fd aliases of the directories, so that the maximum number of layers fits in the
+ * mount options. The aliases are valid only during the call.
  */
 function withShortPaths(directories: readonly string[], use: (paths: readonly string[]) => void): void {
   const opened: number[] = [];
@@ -151,7 +152,7 @@ export function unmountRootfs(paths: EnginePaths, containerId: string): void {
   unmount(paths.container(containerId).merged);
 }
 
-/** Whether something is mounted on a directory. */
+/** Whether a directory is a mount point. */
 export function isMounted(directory: string): boolean {
   const own = statSync(directory, { throwIfNoEntry: false });
   const parent = statSync(dirname(directory), { throwIfNoEntry: false });

@@ -1,8 +1,8 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
 /**
- * Why a program cannot be run. Each fault is named once, here: in Docker's words, by which its clients choose their own
- * exit code, by that code, and by the reason that people read (see `refusalReason` of the worker).
+ * The reasons why an executable cannot run. Each has Docker's message, from which Docker clients derive their exit
+ * code; the exit code; and the reason code that the worker reports for a task.
  */
 const FAULTS = {
   missing: { words: 'executable file not found in $PATH', exitCode: 127, reason: 'start.command' },
@@ -16,7 +16,7 @@ const DURING = {
   exec: 'OCI runtime exec failed: exec failed: unable to start container process',
 } as const;
 
-/** The refusal of a program, when a container is created or one more program is to run in it. */
+/** Returns the error for an executable that cannot run, during container creation or exec. */
 export function programFault(
   fault: keyof typeof FAULTS,
   program: string,
@@ -33,12 +33,15 @@ export function programFault(
   );
 }
 
-/** As {@link programFault}, for whatever else keeps a program from being run in a container. */
+/** Returns the error for any other exec failure. */
 export function execFault(words: string): SwarmError {
   return new SwarmError('invalid_argument', `${DURING.exec}: ${words}`);
 }
 
-/** What `crun` and `runc` say of a program that cannot be run, as a {@link programFault}; other errors as they are. */
+/**
+ * Converts a crun or runc error about the executable to an {@link executableError}. Other errors are returned
+ * unchanged.
+ */
 export function translateRuntimeError(error: unknown, program: string): unknown {
   if (!isSwarmError(error, 'failed_precondition')) {
     return error;
@@ -51,7 +54,7 @@ export function translateRuntimeError(error: unknown, program: string): unknown 
   if (missing !== undefined) {
     return programFault('missing', missing, how);
   }
-  // crun says of a directory that opening it is not permitted.
+  // crun reports a directory as "operation not permitted".
   if (/is a directory/i.test(message) || /open executable: operation not permitted/i.test(message)) {
     return programFault('directory', program, how);
   }
@@ -60,12 +63,12 @@ export function translateRuntimeError(error: unknown, program: string): unknown 
     : error;
 }
 
-/** The exit code of what could not be started: 128 unless its program was at fault. */
+/** Returns the exit code of a failed start: 128, unless the executable was the cause. */
 export function startFailureExitCode(error: unknown): number {
   const { exitCode } = isSwarmError(error) ? error.details : {};
   if (typeof exitCode === 'number') {
     return exitCode;
   }
-  // Docker goes by the words for everything else that a runtime says.
+  // For other runtime errors, Docker matches on the message.
   return isSwarmError(error) && /no such file or directory/i.test(error.message) ? 127 : 128;
 }

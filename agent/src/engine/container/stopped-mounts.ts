@@ -8,7 +8,7 @@ import type { EngineContext } from '../state/engine-context.ts';
 import { acquireVolume } from './container-volumes.ts';
 import { mountImage, unmountImages } from './image-mounts.ts';
 
-/** The volume or bound directory that a path of a container lies in; the innermost when they lie in each other. */
+/** Returns the innermost mount, other than a tmpfs, that contains a container path. */
 export function mountOfPath(mounts: readonly ResolvedMount[], path: string): ResolvedMount | undefined {
   const clean = posix.normalize(`/${path}`);
   const holding = mounts.filter(
@@ -22,7 +22,7 @@ export function mountOfPath(mounts: readonly ResolvedMount[], path: string): Res
   );
 }
 
-/** A mount of a container that does not run, as a directory of this host. */
+/** A mount of a stopped container, opened as a host directory. */
 export interface OpenedMount {
   readonly root: string;
   readonly destination: string;
@@ -31,8 +31,8 @@ export interface OpenedMount {
 }
 
 /**
- * Makes what is mounted at a path of a stopped container ready to be read and written; undefined when nothing is and
- * the path lies in the container's own root. A new volume is filled from the image first, as at a start.
+ * Opens the mount that contains a path of a stopped container. Returns undefined for a path in the root filesystem. A
+ * new volume is first populated from the image, as on start.
  */
 export async function openMountOfPath(
   context: EngineContext,

@@ -2,7 +2,7 @@ import { fail, ok, type Result } from '@skep/kernel';
 
 import type { ContainerConfig } from '../api/container-config.ts';
 
-/** Refuses what cannot be had in a user namespace of the container's own, in words of Docker. */
+/** Rejects options that are incompatible with a user namespace, with Docker's messages. */
 export function checkUserMode(config: ContainerConfig, isRemapped: boolean): Result<void> {
   const mode = config.namespaces?.user ?? '';
   if (mode !== '' && mode !== 'host') {

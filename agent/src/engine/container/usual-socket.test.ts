@@ -7,9 +7,9 @@ const own = '/run/skep/docker.sock';
 test.each([
   ['/var/run/docker.sock', own, false, own],
   ['/run/docker.sock', own, false, own],
-  // Another engine has it.
+  // Another engine owns the default socket.
   ['/var/run/docker.sock', own, true, '/var/run/docker.sock'],
-  // An engine that is served nowhere.
+  // The engine has no API socket.
   ['/var/run/docker.sock', undefined, false, '/var/run/docker.sock'],
   ['/srv/run/docker.sock', own, false, '/srv/run/docker.sock'],
   ['/var/run', own, false, '/var/run'],

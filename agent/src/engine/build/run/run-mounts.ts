@@ -21,7 +21,7 @@ export class RunMounts {
   readonly mounts: OciMount[] = [];
   /** Secrets that are passed as environment variables. */
   readonly env: string[] = [];
-  /** The caches that the step needs for itself. */
+  /** The caches that the step needs exclusively. */
   readonly locks: string[] = [];
   readonly #build: Build;
   readonly #directory: string;
