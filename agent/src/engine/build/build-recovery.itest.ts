@@ -37,7 +37,7 @@ function buildInChild(path: string): EngineProcess {
   return new EngineProcess(fixture, [{ call: 'builds.build', args: [request] }]);
 }
 
-test('a build ends with its daemon, and the next start removes what is left of it', async () => {
+test('a build dies with its daemon, and the next start cleans up after it', async () => {
   // The shell comment lets the leak check attribute the process to this fixture.
   const path = await writeContext(`FROM busybox\nRUN touch /made\nRUN sleep 1000; true # ${fixture.root}`);
   await fixture.close();
@@ -64,7 +64,7 @@ test('a build ends with its daemon, and the next start removes what is left of i
   expect(readdirSync(`${fixture.root}/run/engine/files`)).toEqual([]);
 });
 
-test('the cache keeps to its bound', async () => {
+test('keeps the cache within its size limit', async () => {
   expect(await fixture.destroy()).toEqual([]);
   fixture = await EngineFixture.create({ buildCacheBytesMax: 6_000_000 });
   await fixture.loadBusybox();

@@ -108,7 +108,7 @@ describe('the builder', () => {
     expect((await build(run('cat /busy/file'))).output).toBe('kept\n');
   });
 
-  test('secrets are there for their step alone, as files and as variables', async () => {
+  test('exposes secrets as files and variables, only to their step', async () => {
     const secrets: Readonly<Record<string, Buffer>> = {
       token: Buffer.from('s3cr3t\n'),
       'key.p12': Buffer.from([1, 0, 2]),
@@ -146,7 +146,7 @@ describe('the builder', () => {
     expect(error.message).toContain('--secret id=x,src=FILE');
   });
 
-  test('the SSH socket leads to the agent, and only its step has it', async () => {
+  test('forwards the SSH agent, only to the step that mounts it', async () => {
     const seen: string[] = [];
     await build(
       [
@@ -204,7 +204,7 @@ describe('the builder', () => {
     expect(await fixture.remaining()).toEqual([]);
   });
 
-  test('concurrent builds of one Dockerfile give one image, even if the cache is pruned meanwhile', async () => {
+  test('concurrent builds of one Dockerfile produce one image, even if the cache is pruned meanwhile', async () => {
     const lines = ['FROM busybox', 'RUN cat /proc/sys/kernel/random/uuid >/id', 'RUN cat /id'];
     const onEvent = async ({ kind }: BuildEvent): Promise<void> => {
       await (kind === 'output' ? fixture.engine.builds.pruneCache({ all: true }) : undefined);
@@ -213,7 +213,7 @@ describe('the builder', () => {
     expect(second.imageId).toBe(first.imageId);
   });
 
-  test('contexts take the place of images and stages, and none leads out of itself', async () => {
+  test('named contexts override images and stages', async () => {
     const { imageId } = await build(['FROM busybox', 'ENV FROM_IMAGE=yes', 'RUN echo image > /from']);
     const contexts = {
       files: archive({ 'dir/f': 'from files' }),
@@ -242,7 +242,7 @@ describe('the builder', () => {
     });
   });
 
-  test('an address gives an archive or a Dockerfile', async () => {
+  test('builds from the URL of an archive or a Dockerfile', async () => {
     const served: Record<string, Buffer> = {
       '/Dockerfile': Buffer.from('FROM busybox\nRUN echo from an address'),
       '/context.tar.gz': gzipSync(
@@ -283,7 +283,7 @@ describe('the builder', () => {
     }
   });
 
-  test('the files of an image can be taken out, without a trace', async () => {
+  test('opens a read-only view of an image and cleans it up', async () => {
     const { imageId } = await build([
       'FROM busybox',
       'RUN echo one > /f; mkdir /d; echo two > /d/g',
@@ -306,7 +306,7 @@ describe('the builder', () => {
     await fixture.open();
   });
 
-  test('files of cache mounts last, are counted and pruned, and their ids lead nowhere', async () => {
+  test('cache mounts persist, are listed and pruned, and accept an ID that looks like a path', async () => {
     const lines = (step: string): string[] => [
       'FROM busybox',
       `RUN --mount=type=cache,id=../../../../etc,target=/cache,sharing=private echo ${step} >> /cache/log; cat /cache/log`,
@@ -326,7 +326,7 @@ describe('the builder', () => {
     expect((await build(lines('three'))).output).toBe('three\n');
   });
 
-  test('documents are scripts and files, and what fails has its lines', async () => {
+  test('runs heredocs as scripts, copies them as files, and reports the lines of a failure', async () => {
     const { output } = await build(
       [
         'FROM busybox AS one',
@@ -368,7 +368,7 @@ describe('the builder', () => {
     });
   });
 
-  test('mounts lie where the step works, and leave the image as it was', async () => {
+  test('resolves mount targets against WORKDIR and leaves no mount points in the image', async () => {
     const { output, imageId } = await build(
       [
         'FROM busybox',
@@ -395,7 +395,7 @@ describe('the builder', () => {
     }
   });
 
-  test('files keep their folders', async () => {
+  test('COPY --parents preserves directories', async () => {
     const files = { 'p/a/package.json': 'a', 'p/.b/package.json': 'b', 'p/a/other': '', 'q/x/y/f': 'f' };
     const lines = [
       'FROM busybox',
@@ -408,7 +408,7 @@ describe('the builder', () => {
     expect(await failure(missing, { isFiltered: true }, files)).toMatchObject({ details: { lines: [2, 2] } });
   });
 
-  test('a step that mounts files is done again when they have changed', async () => {
+  test('reruns a step when the files that it mounts change', async () => {
     const lines = [
       'FROM busybox AS made',
       'COPY f /f',
@@ -422,7 +422,7 @@ describe('the builder', () => {
     expect((await build(lines, {}, { f: 'new\n' })).output).toBe('new\nnew\n');
   });
 
-  test('builds at the same time do not meet, and one that is cancelled ends alone', async () => {
+  test('isolates concurrent builds, and cancelling one does not affect the others', async () => {
     const abort = new AbortController();
     const cancelled = failure(['FROM busybox', 'RUN echo started; sleep 1000'], {
       signal: abort.signal,

@@ -24,7 +24,7 @@ test.each([
 });
 
 test.each(['file:///etc', 'ext::sh -c true', '/etc', 'git://host/a#--upload-pack=x', 'git://host/a#m:../x'])(
-  '%s is refused',
+  '%s is rejected',
   (text) => {
     expect(() => parseGitUrl(text)).toThrow(/repository/);
   },

@@ -133,7 +133,7 @@ describe('isolation from the host', () => {
   });
 
   test.each(['crun', 'runc'])(
-    '%s starts a container of that image with directories in the place of the links',
+    '%s starts a container of that image with the links replaced by directories',
     async (runtime) => {
       const { containers } = fixture.engine;
       const script = 'test -c /dev/null && test -d /proc/self && ! test -L /dev && test -L /etc/mtab';

@@ -37,7 +37,7 @@ test.each([
   expect(bindOptions({ ...MOUNT, ...change }, surroundings)).toEqual({ ok: true, value: options });
 });
 
-test('who insists on it is told where it cannot be', () => {
+test('fails if submounts must be read-only and the kernel or runtime cannot enforce it', () => {
   expect(bindOptions({ ...MOUNT, submounts: 'readonly' }, OLD)).toMatchObject({
     ok: false,
     error: { message: expect.stringContaining('requires Linux 5.12 (this host runs 5.10.0-28-amd64)') },

@@ -16,12 +16,12 @@ test.each([
   [1, 'SIGHUP', true],
   [10, 'SIGTERM', false],
   [28, 'SIGWINCH', true],
-])('signal %i, with %s to stop, asks for the end: %s', (signal, stopSignal, isEnd) => {
+])('signal %i with the stop signal %s counts as termination: %s', (signal, stopSignal, isEnd) => {
   const effective = { stopSignal } as ContainerRecord['effective'];
   expect(asksToEnd(signal, { effective })).toBe(isEnd);
 });
 
-describe('a container is', () => {
+describe('container status checks', () => {
   test.each<[Status, string | undefined]>([
     ['created', undefined],
     ['exited', undefined],
@@ -29,7 +29,7 @@ describe('a container is', () => {
     ['running', 'container is running: stop the container before removing or force remove'],
     ['paused', 'container is paused and must be unpaused first'],
     ['restarting', 'container is restarting: stop the container before removing or force remove'],
-  ])('%s: removed without force unless %s', (status, fault) => {
+  ])('removing a %s container without force reports: %s', (status, fault) => {
     const message = fault === undefined ? undefined : `cannot remove container "/web": ${fault}`;
     expect(removalFault(record(status))?.message).toBe(message);
   });
@@ -38,7 +38,7 @@ describe('a container is', () => {
     ['paused', 'Container c1 is already paused'],
     ['restarting', 'Container c1 is restarting, wait until the container is running'],
     ['exited', 'container c1 is not running'],
-  ])('%s: refused what needs it running', (status, message) => {
+  ])('rejects a %s container where a running one is required', (status, message) => {
     expect(() => {
       requireRunning(record(status), 'is already paused');
     }).toThrow(message);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { renderHosts } from './container-files.ts';
 
-test('hosts', () => {
+test('renders extra hosts, resolving host-gateway, before the network entries', () => {
   expect(
     renderHosts(
       [{ address: '10.0.0.2', names: ['box', 'alias'] }],

@@ -12,12 +12,12 @@ describe('links between containers', () => {
     expect(parseLink(text)).toEqual(link);
   });
 
-  test.each(['', ':a', 'a:', 'a:b:c'])('"%s" is refused', (text) => {
+  test.each(['', ':a', 'a:', 'a:b:c'])('rejects "%s"', (text) => {
     expect(() => parseLink(text)).toThrow(/^bad format for links/);
   });
 });
 
-test('variables of an old link', () => {
+test('generates the environment variables of a legacy link', () => {
   const facts = { alias: 'my-db', containerName: 'web', address: '172.17.0.2' };
   expect(
     linkVariables({

@@ -16,7 +16,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { LogOptions } from '../api/container-api.ts';
 import { parseLogLine, readLogs } from './container-logs.ts';
 
-test('log lines', () => {
+test('parses a conmon log line and converts its time to UTC', () => {
   expect(parseLogLine(Buffer.from('2026-11-21T01:28:05.752988088+02:00 stderr P half a line'))).toEqual({
     stream: 'stderr',
     timestamp: '2026-11-20T23:28:05.752988088Z',

@@ -25,7 +25,7 @@ function make(
   return { entry, made: makeNamespaces(context, entry) };
 }
 
-test('a namespace can be joined while its interfaces are being made', async () => {
+test('returns the namespace before its interfaces are ready', async () => {
   const interfaces = Promise.withResolvers<PreparedNetwork>();
   const { entry, made } = make((_request, _namespacePath, opened) => {
     opened?.(PATH);
@@ -38,12 +38,12 @@ test('a namespace can be joined while its interfaces are being made', async () =
   expect(entry.record.network?.prepared).toBe(PREPARED);
 });
 
-test('a network that cannot be made is known before anything joins it', async () => {
+test('rejects if the network fails before its namespace is opened', async () => {
   const refusal = new SwarmError('failed_precondition', 'port is already allocated');
   await expect(make(() => Promise.reject(refusal)).made).rejects.toBe(refusal);
 });
 
-test('system controls may be those of an interface: they wait for it', async () => {
+test('waits for the interfaces if sysctls are set', async () => {
   const { entry, made } = make(
     (_request, _namespacePath, opened) => {
       opened?.(PATH);

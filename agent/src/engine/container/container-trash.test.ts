@@ -10,7 +10,7 @@ afterAll(() => {
   rmSync(root, { recursive: true });
 });
 
-test('directories are gone at once, and their files soon; one that is not there is no error', async () => {
+test('moves directories at once, deletes them in the background, and ignores a missing one', async () => {
   const warn = vi.fn();
   const trash = new ContainerTrash(join(root, 'scratch'), { warn });
   for (const name of ['one', 'two']) {

@@ -11,7 +11,7 @@ describe('health', () => {
   });
   const starting = { status: 'starting', failingStreak: 0, log: [] } as const;
 
-  test('turns with the number of failures, and not while it starts', () => {
+  test('becomes unhealthy after the configured retries, and ignores failures in the start period', () => {
     const facts = { retries: 2, isInStartPeriod: false };
     const once = nextHealth(starting, probe(1), facts);
     expect(once).toMatchObject({ status: 'starting', failingStreak: 1 });

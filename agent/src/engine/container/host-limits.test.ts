@@ -11,7 +11,7 @@ test.each([
   ['weights, seen below the root once io is handed down', ['system.slice/io.weight'], true],
   ['weights of the scheduler BFQ alone', ['init.scope/io.bfq.weight'], true],
   ['weights, and nobody has asked for io yet', ['io.cost.qos'], true],
-])('version 2: %s', (_what, files, expected) => {
+])('detects I/O weight support on cgroup v2: %s', (_what, files, expected) => {
   const root = mkdtempSync(join(tmpdir(), 'skep-limits-'));
   try {
     for (const file of files) {

@@ -16,7 +16,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-test('only programs that need nothing of an image will do', () => {
+test('recognizes only statically linked executables', () => {
   const head = (path: string): Buffer => readFileSync(path).subarray(0, 4096);
   expect(isStaticProgram(head('/bin/busybox'))).toBe(true);
   expect(isStaticProgram(head('/bin/cat'))).toBe(false);
@@ -24,7 +24,7 @@ test('only programs that need nothing of an image will do', () => {
   expect(isStaticProgram(Buffer.alloc(0))).toBe(false);
 });
 
-test('one that needs libraries is passed over for one that does not', () => {
+test('skips a dynamically linked init in favor of a static one', () => {
   copyFileSync('/bin/cat', join(directory, 'docker-init'));
   copyFileSync('/bin/busybox', join(directory, 'tini'));
   expect(findInitProgram(directory)).toBe(join(directory, 'tini'));

@@ -16,7 +16,7 @@ function faultOf(resources: ResourceConfig): string | undefined {
   return checked.ok ? undefined : checked.error.message;
 }
 
-describe('limits of a container', () => {
+describe('resource limit validation', () => {
   test.each<[ResourceConfig, RegExp]>([
     [{ memoryBytes: 4 * MIB }, /^Minimum memory limit allowed is 6MB$/],
     [{ memoryBytes: 32 * MIB, memorySwapBytes: 16 * MIB }, /^Minimum memoryswap limit should be larger/],
@@ -39,17 +39,17 @@ describe('limits of a container', () => {
     [{ cpusetMems: '1' }, /^Requested memory nodes are not available - requested 1, available: 0$/],
     [{ oomScoreAdj: 5000 }, /^Invalid value 5000, range for oom score adj is \[-1000, 1000\]$/],
     [{ blkioWeight: 5 }, /^Range of blkio weight is from 10 to 1000$/],
-  ])('%o is refused', (resources, reason) => {
+  ])('rejects %o', (resources, reason) => {
     expect(faultOf(resources)).toMatch(reason);
   });
 
-  test('limits that fit are accepted as they are', () => {
+  test('accepts valid limits unchanged', () => {
     const resources = { memoryBytes: 64 * MIB, memorySwapBytes: -1, nanoCpus: 2e9, cpusetCpus: '0,1' };
     const checked = checkLimits(resources, HOST);
     expect(checked.ok && checked.value).toEqual({ resources, warnings: [] });
   });
 
-  test('what the kernel cannot do is left out with a warning', () => {
+  test('drops unsupported limits with a warning', () => {
     const checked = checkLimits({ blkioWeight: 500, oomKillDisable: true }, HOST);
     expect(checked.ok && checked.value).toEqual({
       resources: { oomKillDisable: true },
@@ -77,7 +77,7 @@ describe('limits of a container', () => {
     }
   });
 
-  test('lists of numbers', () => {
+  test('parses CPU lists', () => {
     expect([...(parseNumberList('0-2,5') ?? [])]).toEqual([0, 1, 2, 5]);
     for (const text of ['', '2-1', '1-', 'x', '1,,2', '99999']) {
       expect(parseNumberList(text), text).toBeUndefined();
@@ -85,7 +85,7 @@ describe('limits of a container', () => {
   });
 });
 
-describe('logging of a container', () => {
+describe('logging validation', () => {
   test.each([
     [{ driver: 'foo' }, "logger: no log driver named 'foo' is registered"],
     [{ options: { foo: 'bar' } }, "unknown log opt 'foo' for json-file log driver"],
@@ -95,12 +95,12 @@ describe('logging of a container', () => {
       { options: { 'max-size': '1m', 'max-file': '0' } },
       'failed to initialize logging driver: max-file cannot be less than 1',
     ],
-  ])('%o is refused', (logging, reason) => {
+  ])('rejects %o', (logging, reason) => {
     const checked = checkLogging(logging);
     expect(checked.ok ? '' : checked.error.message).toBe(reason);
   });
 
-  test('what Docker accepts is accepted', () => {
+  test('accepts the options that Docker accepts', () => {
     for (const logging of [
       undefined,
       {},

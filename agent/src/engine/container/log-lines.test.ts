@@ -98,7 +98,7 @@ test('tail ignores a record that is still being written', async () => {
   expect(await read({ tail: 1 })).toEqual(['b\n']);
 });
 
-test('a line above the limit comes in parts that split no character', async () => {
+test('splits a line above the limit at character boundaries', async () => {
   const atLimit = `${'x'.repeat(LINE_BYTES_MAX)}\n`;
   write(...recordsOf(atLimit));
   expect(await read({}, { closesLinesAtExit: false })).toEqual([atLimit]);

@@ -20,7 +20,7 @@ test.each([
   expect(logLimits(logging)).toEqual(limits);
 });
 
-test('conmon stops at what all files together may have', () => {
+test('the hard limit is the total size of all files', () => {
   expect(hardLimit({ bytesMax: 100, filesMax: 3 })).toBe(300);
 });
 

@@ -4,7 +4,7 @@ import { uniteAttachments } from './network-references.ts';
 
 const provider = { referenceOf: (ref: string) => (['front', 'f00d'].includes(ref) ? 'front' : undefined) };
 
-test('name and id are one network; what was said under both is joined', () => {
+test('merges attachments that refer to one network by name and by ID', () => {
   const attachments = [
     { network: 'f00d', aliases: ['db'], ipv4Address: '10.0.0.7' },
     { network: 'other' },

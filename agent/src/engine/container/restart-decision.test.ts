@@ -20,7 +20,7 @@ describe('restart policies', () => {
     expect(decided?.backoffMs).toBe(backoffMs);
   });
 
-  test('at the start of the engine', () => {
+  test('decides which containers start with the engine', () => {
     const ended = { wasUp: false, exitCode: 0, isStoppedByUser: true, restartCount: 0 };
     expect(startsWithEngine({ ...ended, policy: { name: 'always' } })).toBe(true);
     expect(startsWithEngine({ ...ended, policy: { name: 'unless-stopped' } })).toBe(false);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { translateRuntimeError } from './runtime-errors.ts';
 
-test('errors of the runtimes are told in words of Docker', () => {
+test("translates runtime errors to Docker's messages", () => {
   const translate = (message: string): string => {
     const error = translateRuntimeError(new SwarmError('failed_precondition', message), '/etc');
     return error instanceof Error ? error.message : '';

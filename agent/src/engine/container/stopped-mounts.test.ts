@@ -28,6 +28,6 @@ test.each([
   ['/database', undefined],
   ['/var', undefined],
   ['/', undefined],
-])('%s lies in %s', (path, expected) => {
+])('%s belongs to the mount %s', (path, expected) => {
   expect(mountOfPath(MOUNTS, path)?.destination).toBe(expected);
 });

@@ -13,7 +13,7 @@ const cases: readonly (readonly [Partial<ContainerConfig>, string])[] = [
 ];
 
 describe('with remapping', () => {
-  test.each(cases)('%j is refused, unless in the namespace of the host', (config, message) => {
+  test.each(cases)('rejects %j, except with --userns=host', (config, message) => {
     const refused = checkUserMode({ image: 'x', ...config }, true);
     expect(refused.ok ? '' : refused.error.message).toContain(message);
     const inHost = { image: 'x', ...config, namespaces: { ...config.namespaces, user: 'host' } };
@@ -22,7 +22,7 @@ describe('with remapping', () => {
   });
 });
 
-test('a mode that is none is refused', () => {
+test('rejects an unknown mode', () => {
   expect(checkUserMode({ image: 'x', namespaces: { user: 'private' } }, false)).toMatchObject({
     ok: false,
     error: { message: 'invalid USER mode: private' },

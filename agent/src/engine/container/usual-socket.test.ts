@@ -13,6 +13,9 @@ test.each([
   ['/var/run/docker.sock', undefined, false, '/var/run/docker.sock'],
   ['/srv/run/docker.sock', own, false, '/srv/run/docker.sock'],
   ['/var/run', own, false, '/var/run'],
-])('%s of an engine at %s, taken: %s, is %s', (source, apiSocket, isTaken, expected) => {
-  expect(bindSourceOf(source, apiSocket, () => isTaken)).toBe(expected);
-});
+])(
+  'bind source %s, API socket %s, default socket exists: %s, resolves to %s',
+  (source, apiSocket, isTaken, expected) => {
+    expect(bindSourceOf(source, apiSocket, () => isTaken)).toBe(expected);
+  },
+);

@@ -34,11 +34,11 @@ test('nesting, size and matching work are limited', () => {
   expect(() => expandWord('${L//*b/c}', large)).toThrow('too long for this variable modifier');
 });
 
-test('a text keeps its quotes and loses backslashes', () => {
+test('text expansion keeps quotes and removes backslashes', () => {
   expect(expandText(String.raw`"$A" '$A' \$A \\ $NO.`, VALUES)).toBe(String.raw`"a.b.c" 'a.b.c' $A \ .`);
 });
 
-test('no pattern takes long', () => {
+test('pattern matching does not backtrack exponentially', () => {
   const long = new Map([['L', 'a'.repeat(2000)]]);
   expect(expandWord(`\${L%${'*a'.repeat(20)}b}`, long)).toBe(long.get('L'));
 });

@@ -12,13 +12,13 @@ describe('pruning', () => {
   }));
   const plan = { all: true, keepBytes: 0, isPrunable: () => true };
 
-  test('takes all, or the oldest until the rest is small enough', () => {
+  test('prunes everything, or the oldest records until the rest fits keepBytes', () => {
     expect(planCachePrune(records, plan)).toHaveLength(4);
     expect(planCachePrune(records, { ...plan, keepBytes: 20 }).map((record) => record.id[0])).toEqual(['1']);
     expect(planCachePrune(records, { ...plan, keepBytes: 1000 })).toEqual([]);
   });
 
-  test('leaves what is in use, what is shared, and what the filter keeps', () => {
+  test('skips records that are in use, shared or excluded by the filter', () => {
     const busy = records.map((record) => ({ ...record, isInUse: true }));
     expect(planCachePrune(busy, plan)).toEqual([]);
     const shared = records.map((record) => ({ ...record, isShared: record.id === id('1') }));
@@ -26,7 +26,7 @@ describe('pruning', () => {
     expect(planCachePrune(records, { ...plan, isPrunable: ({ id }) => id.startsWith('4') })).toHaveLength(1);
   });
 
-  test('never leaves more than asked for when everything may go', () => {
+  test('never leaves more than keepBytes when all records are prunable', () => {
     fc.assert(
       fc.property(
         fc.array(fc.nat(1000), { maxLength: 12 }),
