@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import type { ContainerLifecycle } from './container/container-lifecycle.ts';
 import { teardown } from './container/container-teardown.ts';
 import { unmountImages } from './container/image-mounts.ts';
-import { uniteAttachments } from './container/network-references.ts';
-import { leaveRootTo } from './container/own-roots.ts';
+import { mergeAttachments } from './container/network-references.ts';
+import { detachRootfs } from './container/own-roots.ts';
 import { startsWithEngine } from './container/restart-decision.ts';
 import { isMounted } from './container/rootfs.ts';
 import { endCutOffStart, endLeftExecs } from './runtime/cut-off-start.ts';
@@ -40,7 +40,7 @@ export async function recover(context: EngineContext, lifecycle: ContainerLifecy
     }
     const { pid, pidStartTicks } = entry.record.state;
     if (processStartTicks(pid) === pidStartTicks) {
-      leaveRootTo(pid, context, entry.record);
+      detachRootfs(pid, context, entry.record);
     }
     lifecycle.adopted(entry);
     await lifecycle.noticeExit(entry.record.id);
@@ -79,7 +79,7 @@ async function removeAtOpen(
 async function normalizeAttachments(context: EngineContext, entry: ContainerEntry): Promise<void> {
   const { config, network } = entry.record;
   const stored = config.network?.attachments;
-  const merged = stored && uniteAttachments(context.networks, stored);
+  const merged = stored && mergeAttachments(context.networks, stored);
   if (merged === undefined || JSON.stringify(merged) === JSON.stringify(stored)) {
     return;
   }

@@ -21,7 +21,7 @@ const HOST_SCRIPT = [
   'exec "$@"',
 ].join('; ');
 
-export interface EngineAnswer {
+export interface EngineResponse {
   readonly status: number;
   readonly text: string;
 }
@@ -79,16 +79,16 @@ export class BenchHost {
     await this.run(['mount', '-t', 'tmpfs', 'tmpfs', join(this.#root, 'run')]);
     const isolated = ['--mount', '--net', '--propagation', 'private', '--', 'sh', '-c', HOST_SCRIPT, 'sh'];
     const daemon = spawn('unshare', [...isolated, ...engine], { stdio: ['ignore', 'ignore', 'pipe'] });
-    let complaint = '';
+    let stderrTail = '';
     daemon.stderr.on('data', (chunk: Buffer) => {
-      complaint = (complaint + chunk.toString()).slice(-2000);
+      stderrTail = (stderrTail + chunk.toString()).slice(-2000);
     });
     this.#children.push(daemon);
     const deadline = Date.now() + START_DEADLINE_MS;
     while ((await this.call('GET', '/_ping').catch(() => ({ status: 0 }))).status !== 200) {
       if (daemon.exitCode !== null || Date.now() > deadline) {
-        await this.#takeDown();
-        throw new Error(`${this.name} does not start: ${complaint}`);
+        await this.#teardown();
+        throw new Error(`${this.name} does not start: ${stderrTail}`);
       }
       await delay(50);
     }
@@ -140,7 +140,7 @@ export class BenchHost {
   }
 
   /** Sends a request to the Engine API. */
-  call(method: string, path: string, body?: unknown): Promise<EngineAnswer> {
+  call(method: string, path: string, body?: unknown): Promise<EngineResponse> {
     const payload = body === undefined ? '' : JSON.stringify(body);
     const headers = { host: 'docker', 'content-type': 'application/json', 'content-length': payload.length };
     return new Promise((resolve, reject) => {
@@ -166,12 +166,12 @@ export class BenchHost {
     let engineMb = 0;
     let watchersMb = 0;
     for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
-      const command = textOf(`/proc/${pid}/cmdline`).replaceAll('\0', ' ');
+      const command = readProcFile(`/proc/${pid}/cmdline`).replaceAll('\0', ' ');
       if (!command.includes(this.#root)) {
         continue;
       }
       // PSS divides shared pages among their processes, so the values can be summed.
-      const pss = Number(/^Pss:\s+(\d+)/m.exec(textOf(`/proc/${pid}/smaps_rollup`))?.[1] ?? 0) / 1024;
+      const pss = Number(/^Pss:\s+(\d+)/m.exec(readProcFile(`/proc/${pid}/smaps_rollup`))?.[1] ?? 0) / 1024;
       const program = basename(command.split(' ')[0] ?? '');
       if (watchers.some((name) => program.startsWith(name))) {
         watchersMb += pss;
@@ -196,14 +196,14 @@ export class BenchHost {
   /** Removes all containers, stops the engine and deletes its files. */
   async stop(): Promise<void> {
     await this.remove(await this.containers('--all'));
-    await this.#takeDown();
+    await this.#teardown();
   }
 
-  async #takeDown(): Promise<void> {
-    const living = this.#children.filter(
+  async #teardown(): Promise<void> {
+    const running = this.#children.filter(
       ({ exitCode, signalCode }) => exitCode === null && signalCode === null,
     );
-    for (const child of living.reverse()) {
+    for (const child of running.reverse()) {
       const ended = new Promise((resolve) => child.once('close', resolve));
       child.kill('SIGTERM');
       await ended;
@@ -227,7 +227,7 @@ function removeCgroup(path: string): void {
   rmdirSync(path);
 }
 
-function textOf(path: string): string {
+function readProcFile(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {

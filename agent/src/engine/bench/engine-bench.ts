@@ -19,7 +19,7 @@ type Section = (typeof SECTIONS)[number];
 
 const RUNS = 15;
 /** Number of idle containers per unit of scale. */
-const LYING = 100;
+const IDLE_CONTAINERS = 100;
 const BURST = 100;
 const LISTED = 500;
 const LAYERS = 10;
@@ -28,7 +28,7 @@ const PULLS = 3;
 /** Keeps one engine's background work out of the other engine's measurement. */
 const SETTLE_MS = 300;
 /** Time for the engines to release the memory of earlier measurements. */
-const CALM_MS = 65_000;
+const MEMORY_SETTLE_MS = 65_000;
 /** Upper estimate of the memory per running container. A burst that does not fit would measure swapping. */
 const CONTAINER_BYTES = 12_000_000;
 
@@ -47,7 +47,7 @@ const flags = benchOptions() as {
   readonly scale: number;
   readonly folder: string;
 };
-const wanted = new Set(flags.only);
+const sections = new Set(flags.only);
 const { scale } = flags;
 const sizes = scale === 1 ? [1] : [1, scale];
 const figures: Figure[] = [];
@@ -93,25 +93,25 @@ async function compare(
   count: number,
   work: (host: BenchHost, index: number) => Promise<number>,
 ): Promise<Record<string, number>> {
-  const taken = new Map<string, number[]>(hosts.map(({ name }) => [name, []]));
+  const samples = new Map<string, number[]>(hosts.map(({ name }) => [name, []]));
   for (let index = 0; index < count; index += 1) {
     for (const host of hosts) {
       await delay(hosts.length > 1 ? SETTLE_MS : 0);
-      taken.get(host.name)?.push(await work(host, index));
+      samples.get(host.name)?.push(await work(host, index));
     }
   }
-  return Object.fromEntries([...taken].map(([name, values]) => [name, median(values)]));
+  return Object.fromEntries([...samples].map(([name, values]) => [name, median(values)]));
 }
 
 async function measureRun(hosts: readonly BenchHost[], size: number): Promise<void> {
-  const lying = size === 1 ? 0 : LYING * size;
-  await Promise.all(hosts.map((host) => fill(host, lying)));
+  const idle = size === 1 ? 0 : IDLE_CONTAINERS * size;
+  await Promise.all(hosts.map((host) => fill(host, idle)));
   for (const network of ['bridge', 'none']) {
     const run = (host: BenchHost): Promise<string> =>
       host.docker('run', '--rm', '--network', network, 'busybox', '/bin/true');
     await Promise.all(hosts.map(run));
     const values = await compare(hosts, RUNS, (host) => timed(() => run(host)));
-    const beside = lying === 0 ? '' : `, beside ${String(lying)} containers`;
+    const beside = idle === 0 ? '' : `, beside ${String(idle)} containers`;
     report({
       name: `docker run --rm /bin/true, network ${network}${beside}`,
       unit: 'ms',
@@ -123,8 +123,8 @@ async function measureRun(hosts: readonly BenchHost[], size: number): Promise<vo
 
 /** Creates containers until `count` exist. */
 async function fill(host: BenchHost, count: number): Promise<void> {
-  const there = (await host.containers('--all')).length;
-  for (let index = there; index < count; index += 1) {
+  const existing = (await host.containers('--all')).length;
+  for (let index = existing; index < count; index += 1) {
     const body = { Image: 'busybox', Cmd: ['true'] };
     await host.call('POST', `/containers/create?name=listed${String(index)}`, body);
   }
@@ -142,14 +142,14 @@ async function measureBurst(hosts: readonly BenchHost[], size: number): Promise<
   const body = { Image: 'busybox', Cmd: ['sleep', '100000'], StopSignal: 'SIGKILL' };
   const values = await compare(hosts, 1, async (host) => {
     const names = Array.from({ length: count }, (_, index) => `burst${String(size)}-${String(index)}`);
-    const must = async (path: string, content?: unknown): Promise<void> => {
-      const answer = await host.call('POST', path, content);
-      if (answer.status >= 400) {
-        throw new Error(`${host.name} ${path}: ${answer.text}`);
+    const post = async (path: string, content?: unknown): Promise<void> => {
+      const response = await host.call('POST', path, content);
+      if (response.status >= 400) {
+        throw new Error(`${host.name} ${path}: ${response.text}`);
       }
     };
-    await Promise.all(names.map((name) => must(`/containers/create?name=${name}`, body)));
-    const ms = await timed(() => Promise.all(names.map((name) => must(`/containers/${name}/start`))));
+    await Promise.all(names.map((name) => post(`/containers/create?name=${name}`, body)));
+    const ms = await timed(() => Promise.all(names.map((name) => post(`/containers/${name}/start`))));
     return (count * 1000) / ms;
   });
   running = count;
@@ -180,19 +180,19 @@ async function measureList(hosts: readonly BenchHost[], size: number): Promise<v
 }
 
 async function measureMemory(hosts: readonly BenchHost[]): Promise<void> {
-  await delay(CALM_MS);
-  const taken = hosts.map((host) => [host.name, host.memory()] as const);
+  await delay(MEMORY_SETTLE_MS);
+  const samples = hosts.map((host) => [host.name, host.memory()] as const);
   report({
     name: `engine's memory (PSS) with ${String(running)} containers`,
     unit: 'MB',
     goal: '<= 110 MB',
-    values: Object.fromEntries(taken.map(([name, { engineMb }]) => [name, engineMb])),
+    values: Object.fromEntries(samples.map(([name, { engineMb }]) => [name, engineMb])),
   });
   report({
     name: `beside ${String(running)} containers: conmon, or containerd-shim`,
     unit: 'MB',
     goal: 'reported',
-    values: Object.fromEntries(taken.map(([name, { perContainerMb }]) => [name, perContainerMb])),
+    values: Object.fromEntries(samples.map(([name, { perContainerMb }]) => [name, perContainerMb])),
   });
 }
 
@@ -214,7 +214,7 @@ async function loadImages(hosts: readonly BenchHost[], root: string): Promise<vo
   writeFileSync(busybox, buildArchive(buildBusyboxImage(), ['busybox:latest']));
   await Promise.all(hosts.map((host) => host.docker('load', '-qi', busybox)));
   const [first] = hosts;
-  for (const size of wanted.has('pull') && first !== undefined ? sizes : []) {
+  for (const size of sections.has('pull') && first !== undefined ? sizes : []) {
     const big = join(root, 'big.tar');
     const layers = Array.from({ length: size * LAYERS }, (_, index) => [
       { path: `file-${String(index)}`, type: 'file' as const, content: randomBytes(LAYER_BYTES) },
@@ -247,7 +247,7 @@ async function main(): Promise<void> {
     await loadImages(hosts, root);
     for (const size of sizes) {
       for (const [section, measure] of Object.entries(MEASURES)) {
-        if (wanted.has(section)) {
+        if (sections.has(section)) {
           await measure(hosts, size);
         }
       }

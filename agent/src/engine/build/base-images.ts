@@ -50,13 +50,13 @@ function isFor(platform: Platform | undefined, { config }: StoredImage): boolean
   return platform === undefined || platformDistance(platform, config) !== undefined;
 }
 
-interface Wanted {
+interface PullTarget {
   readonly platform: Platform;
   /** The local image with the same name, if it is for another platform. */
   readonly foreign: StoredImage | undefined;
 }
 
-async function pull(build: Build, name: string, { platform, foreign }: Wanted): Promise<StoredImage> {
+async function pull(build: Build, name: string, { platform, foreign }: PullTarget): Promise<StoredImage> {
   const reference = unwrap(parseReference(name));
   const shown = formatReference(reference);
   try {
@@ -80,7 +80,7 @@ async function pull(build: Build, name: string, { platform, foreign }: Wanted): 
 async function download(
   { context, images, registries, request, signal }: Build,
   reference: ImageReference,
-  { platform, foreign }: Wanted,
+  { platform, foreign }: PullTarget,
 ): Promise<StoredImage> {
   const credentials = await request.credentials?.(reference.domain);
   const options = defined({ credentials, signal, onProgress: request.onProgress });

@@ -64,11 +64,11 @@ export async function openSource(
   switch (source.kind) {
     case 'git': {
       // Docker's classic builder always keeps the repository.
-      const wanted =
+      const keepGitDir =
         request.buildArgs?.['BUILDKIT_CONTEXT_KEEP_GIT_DIR'] ?? String(request.isFiltered !== true);
       return checkOut(build, {
         url: source.url,
-        keepsGitDir: parseBooleanOption(wanted) === true,
+        keepsGitDir: parseBooleanOption(keepGitDir) === true,
         checksum: '',
       });
     }

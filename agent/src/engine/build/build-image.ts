@@ -66,7 +66,7 @@ export function planOptions(build: Build, bases = new Map<string, Promise<Stored
         each.kind === 'image' ? each.reference : undefined,
       ]),
     ),
-    resolveImage: (name, wanted) =>
-      memoized(bases, cacheKey(name, wanted), () => resolveBaseImage(build, name, wanted)),
+    resolveImage: (name, imagePlatform) =>
+      memoized(bases, cacheKey(name, imagePlatform), () => resolveBaseImage(build, name, imagePlatform)),
   };
 }

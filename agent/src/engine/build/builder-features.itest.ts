@@ -40,7 +40,7 @@ describe('the builder', () => {
     return { kind: 'archive', archive: Readable.from([buildTar(entries)]) };
   }
 
-  interface Told {
+  interface BuildOutcome {
     readonly imageId: string;
     readonly events: readonly BuildEvent[];
     readonly output: string;
@@ -50,7 +50,7 @@ describe('the builder', () => {
     lines: readonly string[],
     request: Partial<BuildRequest> = {},
     files: Readonly<Record<string, string>> = {},
-  ): Promise<Told> {
+  ): Promise<BuildOutcome> {
     const events: BuildEvent[] = [];
     const { imageId } = await fixture.engine.builds.build({
       source: archive(files),
@@ -311,7 +311,7 @@ describe('the builder', () => {
       'FROM busybox',
       `RUN --mount=type=cache,id=../../../../etc,target=/cache,sharing=private echo ${step} >> /cache/log; cat /cache/log`,
     ];
-    const kept = async (): Promise<readonly string[]> =>
+    const cacheMounts = async (): Promise<readonly string[]> =>
       (await fixture.engine.builds.cache())
         .filter(({ kind }) => kind === 'mount')
         .map((each) => each.description);
@@ -319,9 +319,9 @@ describe('the builder', () => {
     await fixture.close();
     await fixture.open();
     expect((await build(lines('two'))).output).toBe('one\ntwo\n');
-    expect(await kept()).toEqual(['cached mount /cache with id "../../../../etc"']);
+    expect(await cacheMounts()).toEqual(['cached mount /cache with id "../../../../etc"']);
     await fixture.engine.builds.pruneCache({ isPrunable: ({ kind }) => kind === 'mount' });
-    expect(await kept()).toEqual([]);
+    expect(await cacheMounts()).toEqual([]);
     expect((await fixture.engine.builds.cache()).length).toBeGreaterThan(0);
     expect((await build(lines('three'))).output).toBe('three\n');
   });
@@ -416,7 +416,8 @@ describe('the builder', () => {
       'RUN --mount=target=/src cat /src/f',
       'RUN --mount=from=made,source=/f,target=/f cat /f',
     ];
-    const cachedIn = ({ events }: Told): number => events.filter(({ kind }) => kind === 'cached').length;
+    const cachedIn = ({ events }: BuildOutcome): number =>
+      events.filter(({ kind }) => kind === 'cached').length;
     expect((await build(lines, {}, { f: 'old\n' })).output).toBe('old\nold\n');
     expect(cachedIn(await build(lines, {}, { f: 'old\n' }))).toBe(3);
     expect((await build(lines, {}, { f: 'new\n' })).output).toBe('new\nnew\n');

@@ -26,7 +26,10 @@ export async function exportImage(
   const layers = isRewritten ? await clampFileTimes(build, snapshot, epochMs) : snapshot.layers;
   const epoch = epochMs === undefined ? undefined : formatTime(epochMs);
   const firstTime = snapshot.history.find(({ created }) => created !== '')?.created ?? '';
-  const own = snapshot.history.map((entry) => ({ ...entry, created: epoch ?? (entry.created || firstTime) }));
+  const addedHistory = snapshot.history.map((entry) => ({
+    ...entry,
+    created: epoch ?? (entry.created || firstTime),
+  }));
   // Clients send labels in random order, which must not change the image id.
   const labels = Object.entries({ ...config.labels, ...request.labels }).sort(([a], [b]) => (a < b ? -1 : 1));
   const results = snapshot.results.map((result) => ({
@@ -36,20 +39,20 @@ export async function exportImage(
   const text = renderImageConfig(
     {
       ...config,
-      created: epoch ?? own.at(-1)?.created ?? config.created,
+      created: epoch ?? addedHistory.at(-1)?.created ?? config.created,
       comment: '',
       labels: Object.fromEntries(labels),
       diffIds: diffIdsOf(layers),
-      history: [...snapshot.baseHistory, ...own],
+      history: [...snapshot.baseHistory, ...addedHistory],
     },
     // The keys depend on the original layers, so they would make the image irreproducible.
     isRewritten ? {} : writeInlineCache(results),
   );
-  const known = context.images.find(`sha256:${hash('sha256', text)}`);
+  const existing = context.images.find(`sha256:${hash('sha256', text)}`);
   const files = { configBytes: Buffer.from(text), layers, references: [] };
-  const image = known ?? (await registerImage(context.images, files, (digest) => workspace.pin(digest)));
+  const image = existing ?? (await registerImage(context.images, files, (digest) => workspace.pin(digest)));
   workspace.pin(image.id);
-  return { image, isNew: known === undefined, epochMs };
+  return { image, isNew: existing === undefined, epochMs };
 }
 
 /** The layers of the base image keep their digests. */

@@ -6,7 +6,7 @@ import { SwarmError } from '@skep/kernel';
 
 import type { GitSource } from './git-url.ts';
 
-const KEPT_BYTES_MAX = 1000;
+const STDERR_BYTES_MAX = 1000;
 const STALL_SECONDS = 300;
 
 /** Fetches one commit of a repository into `directory`, with its submodules, and returns the commit's id. */
@@ -93,7 +93,7 @@ async function git(
     throw signal?.aborted === true ? new SwarmError('cancelled', 'the build was cancelled') : error;
   });
   if (exitCode !== 0) {
-    throw new SwarmError('failed_precondition', describeFailure(exitCode, stderr.slice(-KEPT_BYTES_MAX)));
+    throw new SwarmError('failed_precondition', describeFailure(exitCode, stderr.slice(-STDERR_BYTES_MAX)));
   }
 }
 

@@ -34,7 +34,7 @@ import { removeBuildCgroup } from './run/run-step.ts';
 import { Workspace, removeWorkspaces } from './workspace.ts';
 
 /** A full cache is reduced to this share of its limits, so that not every build has to prune it. */
-const KEPT_SHARE = 0.8;
+const PRUNE_TARGET_SHARE = 0.8;
 const CACHE_RECORDS_MAX = 5000;
 /** With less of the disk free, a failed build does not keep its steps. */
 const FREE_SHARE_MIN = 0.05;
@@ -223,9 +223,9 @@ export class ImageBuilds implements BuildApi {
     const oldest = (keepBytes: number): readonly BuildCacheRecord[] =>
       planCachePrune(records, { all: true, keepBytes, isPrunable: () => true });
     if (sizeOf(records) > this.#cacheBytesMax) {
-      await this.#remove(oldest(this.#cacheBytesMax * KEPT_SHARE));
+      await this.#remove(oldest(this.#cacheBytesMax * PRUNE_TARGET_SHARE));
     } else if (records.length > CACHE_RECORDS_MAX) {
-      await this.#remove(oldest(0).slice(0, records.length - CACHE_RECORDS_MAX * KEPT_SHARE));
+      await this.#remove(oldest(0).slice(0, records.length - CACHE_RECORDS_MAX * PRUNE_TARGET_SHARE));
     } else {
       await this.#builder.steps.collectReplaced();
     }

@@ -112,11 +112,11 @@ export class Solver {
   async #applySetting({ stage, step, parent }: Position, followsCached: boolean): Promise<Outcome> {
     const snapshot = withStep(parent, step.createdBy);
     const key = cacheKey(snapshot.key, step.createdBy ?? step.text);
-    const isKnown =
+    const wasBuilt =
       this.#build.steps.useSetting(key) ||
       this.#sources.imported.hasHistory([...snapshot.baseHistory, ...snapshot.history]);
-    await (await this.#start(stage, step)).finish(key, followsCached && isKnown);
-    return { snapshot, isCached: followsCached && isKnown };
+    await (await this.#start(stage, step)).finish(key, followsCached && wasBuilt);
+    return { snapshot, isCached: followsCached && wasBuilt };
   }
 
   async #solveStep(at: Position, operation: Operation): Promise<Outcome> {
@@ -140,11 +140,11 @@ export class Solver {
   ): Promise<Outcome> {
     const { stage, step, parent, network } = at;
     const definitionKey = await this.#keys.definition(parent.key, stage, step);
-    const known = this.#keys.trustsDefinition(stage, step)
+    const hit = this.#keys.trustsDefinition(stage, step)
       ? await this.#find(definitionKey, parent)
       : undefined;
-    if (known !== undefined) {
-      return { snapshot: this.#record(at, known, definitionKey), isCached: true };
+    if (hit !== undefined) {
+      return { snapshot: this.#record(at, hit, definitionKey), isCached: true };
     }
     sourcesOf(stage.steps.slice(stage.steps.indexOf(step))).forEach((source) => void this.#snapshot(source));
     const contentKey = await this.#keys.content(parent.key, stage, step);

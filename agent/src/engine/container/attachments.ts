@@ -115,20 +115,20 @@ class WaitingAttachment {
   readonly streams: AttachedStreams;
   readonly #stdout = new PassThrough();
   readonly #stderr: PassThrough | undefined;
-  readonly #forget: () => void;
+  readonly #unregister: () => void;
   #connected: AttachedStreams | undefined;
   #onConnected: (() => void) | undefined;
   #isDetached = false;
 
-  constructor(entry: ContainerEntry, options: AttachOptions, forget: () => void) {
+  constructor(entry: ContainerEntry, options: AttachOptions, unregister: () => void) {
     this.options = options;
-    this.#forget = forget;
+    this.#unregister = unregister;
     this.#stderr = entry.record.config.tty === true ? undefined : new PassThrough();
     const wantsStdin = (options.stdin ?? false) && (entry.record.config.openStdin ?? false);
     this.streams = {
       stdout: this.#stdout,
       stderr: this.#stderr,
-      stdin: wantsStdin ? this.#lateStdin() : undefined,
+      stdin: wantsStdin ? this.#deferredStdin() : undefined,
       detach: () => {
         this.#detach();
       },
@@ -148,7 +148,7 @@ class WaitingAttachment {
     this.#onConnected?.();
   }
 
-  #lateStdin(): Writable {
+  #deferredStdin(): Writable {
     const target = async (): Promise<NodeJS.WritableStream | undefined> => {
       if (this.#connected === undefined && !this.#isDetached) {
         await new Promise<void>((resolve) => {
@@ -180,7 +180,7 @@ class WaitingAttachment {
 
   #detach(): void {
     this.#isDetached = true;
-    this.#forget();
+    this.#unregister();
     this.#onConnected?.();
     this.#connected?.detach();
     this.#stdout.end();

@@ -33,8 +33,8 @@ test.each([
     { ...NEW, sourceWords: ['ro', 'nodev'] },
     ['rbind', 'rro', 'nodev', 'rprivate'],
   ],
-] as const)('%s', (_name, change, surroundings, options) => {
-  expect(bindOptions({ ...MOUNT, ...change }, surroundings)).toEqual({ ok: true, value: options });
+] as const)('%s', (_name, change, environment, options) => {
+  expect(bindOptions({ ...MOUNT, ...change }, environment)).toEqual({ ok: true, value: options });
 });
 
 test('fails if submounts must be read-only and the kernel or runtime cannot enforce it', () => {

@@ -2,7 +2,7 @@ import { fail, ok, type Result } from '@skep/kernel';
 
 import type { ResolvedMount } from '../state/container-record.ts';
 
-interface MountSurroundings {
+interface MountEnvironment {
   /** Flags of the host mount that contains the source, such as `ro` and `nosuid`. Runtimes would drop them. */
   readonly sourceWords: readonly string[];
   /** A file has no submounts, and crun 1.8 cannot mount one with a recursive option. */
@@ -22,22 +22,24 @@ function protectsSubmounts(kernelRelease: string): boolean {
 /** Returns the OCI mount options of a volume or bind mount. */
 export function bindOptions(
   mount: Pick<ResolvedMount, 'destination' | 'isReadOnly' | 'isRecursive' | 'propagation' | 'submounts'>,
-  { sourceWords, isFolder, kernelRelease, runtimeProtectsSubmounts }: MountSurroundings,
+  { sourceWords, isFolder, kernelRelease, runtimeProtectsSubmounts }: MountEnvironment,
 ): Result<readonly string[]> {
   const { isReadOnly, isRecursive = true, submounts } = mount;
-  const hasMore = isRecursive && isFolder;
-  const kernelCan = protectsSubmounts(kernelRelease);
-  const canProtect = kernelCan && runtimeProtectsSubmounts;
-  if (isReadOnly && hasMore && submounts === 'readonly' && !canProtect) {
-    const lack = kernelCan ? 'crun 1.4 or runc 1.1' : `Linux 5.12 (this host runs ${kernelRelease})`;
+  const mayHaveSubmounts = isRecursive && isFolder;
+  const hasKernelSupport = protectsSubmounts(kernelRelease);
+  const canProtect = hasKernelSupport && runtimeProtectsSubmounts;
+  if (isReadOnly && mayHaveSubmounts && submounts === 'readonly' && !canProtect) {
+    const requirement = hasKernelSupport
+      ? 'crun 1.4 or runc 1.1'
+      : `Linux 5.12 (this host runs ${kernelRelease})`;
     return fail(
       'failed_precondition',
-      `the mount ${mount.destination} cannot be recursively read-only: this requires ${lack}`,
+      `the mount ${mount.destination} cannot be recursively read-only: this requires ${requirement}`,
     );
   }
-  const isDeep = hasMore && canProtect && submounts !== 'writable';
+  const isRecursivelyReadOnly = mayHaveSubmounts && canProtect && submounts !== 'writable';
   const access = isReadOnly
-    ? [isDeep ? 'rro' : 'ro', ...sourceWords.filter((word) => word !== 'ro')]
+    ? [isRecursivelyReadOnly ? 'rro' : 'ro', ...sourceWords.filter((flag) => flag !== 'ro')]
     : sourceWords;
   const propagation = mount.propagation === '' ? 'rprivate' : mount.propagation;
   // With a recursive propagation mode, crun would also mount the submounts.

@@ -9,17 +9,17 @@ import type { EngineContext } from '../state/engine-context.ts';
 import type { ArchiveRoot } from './container-archive.ts';
 import type { ContainerLifecycle } from './container-lifecycle.ts';
 import { readUserDatabase } from './container-spec.ts';
-import { unmake } from './made-ahead.ts';
-import { giveRootBack, lendRoot, rootOfProcess } from './own-roots.ts';
+import { discardPreparedProcess } from './made-ahead.ts';
+import { releaseHostMount, acquireHostMount, rootOfProcess } from './own-roots.ts';
 import { openMountOfPath } from './stopped-mounts.ts';
 
-interface Loan {
+interface RootLease {
   readonly at: ArchiveRoot;
   readonly release: () => void;
 }
 
 /** Gives the host access to the files of running and stopped containers. */
-export class BorrowedFiles {
+export class FileAccessor {
   readonly #context: EngineContext;
   readonly #lifecycle: ContainerLifecycle;
 
@@ -34,11 +34,11 @@ export class BorrowedFiles {
    * resolves to that volume.
    */
   async use<T>(
-    wanted: { readonly entry: ContainerEntry; readonly path?: string },
+    target: { readonly entry: ContainerEntry; readonly path?: string },
     work: (at: ArchiveRoot) => Promise<T>,
     streamOf?: (result: T) => Readable,
   ): Promise<T> {
-    const { at, release } = await this.#borrow(wanted.entry, wanted.path);
+    const { at, release } = await this.#acquire(target.entry, target.path);
     let stream: Readable | undefined;
     try {
       const result = await work(at);
@@ -59,10 +59,10 @@ export class BorrowedFiles {
     );
   }
 
-  #borrow(entry: ContainerEntry, path: string | undefined): Promise<Loan> {
+  #acquire(entry: ContainerEntry, path: string | undefined): Promise<RootLease> {
     return this.#lifecycle.exclusive(entry, async () => {
       // The mounts of a prepared process would hide the container's files.
-      await unmake(this.#context, entry);
+      await discardPreparedProcess(this.#context, entry);
       const { name, idMap } = entry.record;
       const owners = { containerName: name, ...(idMap === undefined ? {} : { idMap }) };
       const running = rootOfProcess(entry.record);
@@ -71,8 +71,8 @@ export class BorrowedFiles {
           mountWordsOf(`${running}${resolved}`).includes('ro');
         return { at: { ...owners, root: running, isReadOnlyAt }, release: () => undefined };
       }
-      const rootfs = lendRoot(this.#context, entry.record);
-      const release = once(() => void this.#giveBack(entry));
+      const rootfs = acquireHostMount(this.#context, entry.record);
+      const release = once(() => void this.#release(entry));
       try {
         const opened =
           path === undefined
@@ -93,9 +93,9 @@ export class BorrowedFiles {
     });
   }
 
-  #giveBack(entry: ContainerEntry): Promise<void> {
+  #release(entry: ContainerEntry): Promise<void> {
     return this.#lifecycle.exclusive(entry, () => {
-      giveRootBack(this.#context, entry.record);
+      releaseHostMount(this.#context, entry.record);
       return Promise.resolve();
     });
   }

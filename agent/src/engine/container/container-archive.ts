@@ -39,14 +39,14 @@ export async function getArchive(
   const isContentOnly = path.endsWith('/.') || clean === '/';
   const base = posix.basename(clean);
   if (clean.replace(/(.)\/$/, '$1') === at.mountedAt) {
-    const whole = { kind: 'pack', root: at.root, path: '/', asLayer: false, ...mapOf(at) } as const;
-    const tar = pool.pack({ ...whole, name: isContentOnly ? '.' : base });
+    const packRoot = { kind: 'pack', root: at.root, path: '/', asLayer: false, ...mapOf(at) } as const;
+    const tar = pool.pack({ ...packRoot, name: isContentOnly ? '.' : base });
     return { stat: toPathStat(at, path, stat), tar };
   }
-  const parent = placeIn(at, isContentOnly ? clean : posix.dirname(clean));
+  const parent = pathInRoot(at, isContentOnly ? clean : posix.dirname(clean));
   const [directory] = await pool.stat({ kind: 'stat', root: at.root, paths: [parent] });
   const real = isContentOnly
-    ? (directory?.resolvedPath ?? placeIn(at, clean))
+    ? (directory?.resolvedPath ?? pathInRoot(at, clean))
     : posix.join(directory?.resolvedPath ?? parent, base);
   const name = isContentOnly ? (clean === '/' ? '' : '.') : base;
   const tar = pool.pack({ kind: 'pack', root: at.root, path: real, name, asLayer: false, ...mapOf(at) });
@@ -96,7 +96,7 @@ function mapOf({ idMap }: ArchiveRoot): { readonly idMap?: IdMap } {
 }
 
 async function find(pool: ArchivePool, at: ArchiveRoot, path: string): Promise<ConfinedStat> {
-  const clean = placeIn(at, posix.normalize(`/${path}`));
+  const clean = pathInRoot(at, posix.normalize(`/${path}`));
   const [stat] = await pool.stat({ kind: 'stat', root: at.root, paths: [clean] });
   if (stat === undefined) {
     throw new SwarmError('not_found', `Could not find the file ${path} in container ${at.containerName}`);
@@ -105,7 +105,7 @@ async function find(pool: ArchivePool, at: ArchiveRoot, path: string): Promise<C
 }
 
 /** Converts a container path to a path below `root`. */
-function placeIn({ mountedAt }: ArchiveRoot, clean: string): string {
+function pathInRoot({ mountedAt }: ArchiveRoot, clean: string): string {
   return mountedAt === undefined ? clean : `/${clean.slice(mountedAt.length).replace(/^\//, '')}`;
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { INITIAL_STATE, type ContainerRecord } from '../state/container-record.ts';
-import { asksToEnd, removalFault, requireRunning } from './container-control.ts';
+import { isTerminationSignal, removalError, requireRunning } from './container-control.ts';
 
 type Status = ContainerRecord['state']['status'];
 
@@ -16,9 +16,9 @@ test.each([
   [1, 'SIGHUP', true],
   [10, 'SIGTERM', false],
   [28, 'SIGWINCH', true],
-])('signal %i with the stop signal %s counts as termination: %s', (signal, stopSignal, isEnd) => {
+])('signal %i with the stop signal %s counts as termination: %s', (signal, stopSignal, expected) => {
   const effective = { stopSignal } as ContainerRecord['effective'];
-  expect(asksToEnd(signal, { effective })).toBe(isEnd);
+  expect(isTerminationSignal(signal, { effective })).toBe(expected);
 });
 
 describe('container status checks', () => {
@@ -31,7 +31,7 @@ describe('container status checks', () => {
     ['restarting', 'container is restarting: stop the container before removing or force remove'],
   ])('removing a %s container without force reports: %s', (status, fault) => {
     const message = fault === undefined ? undefined : `cannot remove container "/web": ${fault}`;
-    expect(removalFault(record(status))?.message).toBe(message);
+    expect(removalError(record(status))?.message).toBe(message);
   });
 
   test.each<[Status, string]>([

@@ -8,12 +8,12 @@ import { parseSignal } from '../state/signals.ts';
 
 export const SIGKILL = 9;
 /** INT, QUIT, ABRT, KILL and TERM request termination. Other signals may have application-defined meanings. */
-const ENDING_SIGNALS: readonly number[] = [2, 3, 6, SIGKILL, 15];
+const TERMINATION_SIGNALS: readonly number[] = [2, 3, 6, SIGKILL, 15];
 
 /** Whether a signal requests termination, in which case the restart policy does not apply. */
-export function asksToEnd(signal: number, record: Pick<ContainerRecord, 'effective'>): boolean {
+export function isTerminationSignal(signal: number, record: Pick<ContainerRecord, 'effective'>): boolean {
   const stopSignal = parseSignal(record.effective.stopSignal);
-  return ENDING_SIGNALS.includes(signal) || (stopSignal.ok && stopSignal.value === signal);
+  return TERMINATION_SIGNALS.includes(signal) || (stopSignal.ok && stopSignal.value === signal);
 }
 
 /** Signals the container's main process. Checks the start time to guard against PID reuse. */
@@ -58,7 +58,7 @@ export function exitStatusOf(entry: ContainerEntry): ExitStatus {
 }
 
 /** Returns the error for removing this container without force, or undefined if that is allowed. */
-export function removalFault({
+export function removalError({
   name,
   state,
 }: Pick<ContainerRecord, 'name' | 'state'>): SwarmError | undefined {
@@ -76,7 +76,7 @@ export function removalFault({
 }
 
 /** Returns false if the container is running. @throws SwarmError `failed_precondition` if it cannot be started. */
-export function mustBeStarted({ record }: ContainerEntry): boolean {
+export function needsStart({ record }: ContainerEntry): boolean {
   const { status } = record.state;
   if (status === 'paused') {
     throw conflict('cannot start a paused container, try unpause instead');

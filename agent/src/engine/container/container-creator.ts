@@ -35,10 +35,10 @@ import { checkLinks } from './container-links.ts';
 import { observeHostLimits } from './host-limits.ts';
 import { resolveImageMount } from './image-mounts.ts';
 import { withInitLayer } from './init-layer.ts';
-import { profileWish } from './container-profile.ts';
+import { profileRequest } from './container-profile.ts';
 import { findInitProgram } from './init-program.ts';
 import { checkLimits, checkLogging } from './limit-checks.ts';
-import { uniteAttachments } from './network-references.ts';
+import { mergeAttachments } from './network-references.ts';
 import { checkUserMode } from './user-mode.ts';
 import { bindSourceOf } from './usual-socket.ts';
 
@@ -53,7 +53,7 @@ export async function createContainer(
   void context.cgroupLock.warmUp();
   const image = context.images.get(requested.image);
   checkPlatform(image, requested);
-  const { config: given, warnings } = checkConfig(context, withSettledReferences(context, requested));
+  const { config: given, warnings } = checkConfig(context, withStableReferences(context, requested));
   const id = newHexId(randomBytes);
   const name = chooseName(context, given.name);
   const effective = unwrap(mergeConfig(given, image.config, { containerId: id, hostname: hostname() }));
@@ -165,7 +165,7 @@ function checkConfig(
 ): { readonly config: ContainerConfig; readonly warnings: readonly string[] } {
   const { security = {}, resources = {}, network = {} } = config;
   unwrap(parseSecurityOptions(security));
-  context.appArmor.requireProfile(profileWish(security));
+  context.appArmor.requireProfile(profileRequest(security));
   unwrap(
     chooseCapabilities({
       add: security.capAdd ?? [],
@@ -181,18 +181,18 @@ function checkConfig(
   chooseRuntime(context, config.runtime);
   checkLinks(context.containers, network.attachments ?? []);
   unwrap(checkLogging(config.logging));
-  checkBehaviour(config);
+  checkOptionConflicts(config);
   if (config.init === true) {
     findInitProgram();
   }
   unwrap(checkUserMode(config, context.userNamespaces.remapping !== undefined));
   const cgroup = unwrap(chooseCgroupMode(config.namespaces?.cgroup, context.cgroups.version));
-  const settled = { ...config, namespaces: { ...config.namespaces, cgroup } };
+  const normalized = { ...config, namespaces: { ...config.namespaces, cgroup } };
   if (config.resources === undefined) {
-    return { config: settled, warnings: [] };
+    return { config: normalized, warnings: [] };
   }
   const accepted = unwrap(checkLimits(resources, observeHostLimits(context.cgroups)));
-  return { config: { ...settled, resources: accepted.resources }, warnings: accepted.warnings };
+  return { config: { ...normalized, resources: accepted.resources }, warnings: accepted.warnings };
 }
 
 /**
@@ -200,11 +200,11 @@ function checkConfig(
  * reference. The owner of a shared network namespace may be created later.
  * @throws SwarmError `invalid_argument` for an unknown container, because clients treat `not_found` as a missing image.
  */
-function withSettledReferences(
+function withStableReferences(
   { containers, networks }: EngineContext,
   config: ContainerConfig,
 ): ContainerConfig {
-  const settle = (mode: string | undefined, mayBeMissing: boolean): string | undefined => {
+  const pinContainer = (mode: string | undefined, mayBeMissing: boolean): string | undefined => {
     const [, ref] = /^container:(.+)$/.exec(mode ?? '') ?? [];
     const found = ref === undefined ? undefined : containers.lookUp(ref);
     if (ref !== undefined && found === undefined && !mayBeMissing) {
@@ -214,14 +214,14 @@ function withSettledReferences(
   };
   const { network, namespaces } = config;
   const [mode, pid, ipc] = [
-    settle(network?.mode, true),
-    settle(namespaces?.pid, false),
-    settle(namespaces?.ipc, false),
+    pinContainer(network?.mode, true),
+    pinContainer(namespaces?.pid, false),
+    pinContainer(namespaces?.ipc, false),
   ];
   const attachments =
     network?.attachments === undefined
       ? {}
-      : { attachments: uniteAttachments(networks, network.attachments) };
+      : { attachments: mergeAttachments(networks, network.attachments) };
   return {
     ...config,
     ...(network === undefined
@@ -239,8 +239,8 @@ function withSettledReferences(
  * Resolves a runtime name. Clients send `runc` to mean the default, so it falls back to the default runtime if runc is
  * not installed.
  */
-function chooseRuntime({ runtimes, defaultRuntime }: EngineContext, wanted: string | undefined): string {
-  const name = wanted === 'io.containerd.runc.v2' ? 'runc' : (wanted ?? defaultRuntime);
+function chooseRuntime({ runtimes, defaultRuntime }: EngineContext, requested: string | undefined): string {
+  const name = requested === 'io.containerd.runc.v2' ? 'runc' : (requested ?? defaultRuntime);
   if (runtimes.has(name)) {
     return name;
   }
@@ -255,9 +255,9 @@ function checkPlatform(image: StoredImage, { platform, image: reference }: Conta
   if (platform === undefined || platform === '') {
     return;
   }
-  const wanted = unwrap(parsePlatform(platform));
+  const requested = unwrap(parsePlatform(platform));
   const { os, architecture } = image.config;
-  if (wanted.os !== os || wanted.architecture !== architecture) {
+  if (requested.os !== os || requested.architecture !== architecture) {
     throw new SwarmError(
       'not_found',
       `image with reference ${reference} was found but does not provide the specified platform (${platform})`,
@@ -265,7 +265,7 @@ function checkPlatform(image: StoredImage, { platform, image: reference }: Conta
   }
 }
 
-function checkBehaviour({ autoRemove, restartPolicy, network }: ContainerConfig): void {
+function checkOptionConflicts({ autoRemove, restartPolicy, network }: ContainerConfig): void {
   const onBridge = network?.attachments?.find((each) => each.network === 'bridge');
   if (onBridge?.ipv4Address !== undefined || onBridge?.ipv6Address !== undefined) {
     throw new SwarmError(

@@ -50,12 +50,12 @@ export function renderHosts(
     const resolved = address === 'host-gateway' ? hostGateway : address;
     return name === '' || resolved === undefined || resolved === '' ? [] : [`${resolved}\t${name}`];
   });
-  const own = entries.map((entry) => `${entry.address}\t${entry.names.join(' ')}`);
-  return `${[...LOCALHOST_LINES, ...extra, ...own].join('\n')}\n`;
+  const networkLines = entries.map((entry) => `${entry.address}\t${entry.names.join(' ')}`);
+  return `${[...LOCALHOST_LINES, ...extra, ...networkLines].join('\n')}\n`;
 }
 
 /** Creates the network files empty, so that they can be mounted before their content is known. */
-export function makeNetworkFiles(paths: ContainerPaths): void {
+export function createNetworkFiles(paths: ContainerPaths): void {
   for (const path of [paths.hosts, paths.hostname, paths.resolvConf]) {
     closeSync(openSync(path, 'a', 0o644));
   }
@@ -86,11 +86,11 @@ export function writeNetworkFiles(
   writeFileSync(paths.hosts, hosts, { mode: 0o644 });
   writeFileSync(paths.hostname, `${effective.hostname}\n`, { mode: 0o644 });
   writeFileSync(paths.resolvConf, resolvConf, { mode: 0o644 });
-  giveNetworkFiles(paths, record.idMap);
+  chownNetworkFiles(paths, record.idMap);
 }
 
 /** Lets the root user of a user namespace edit the files. */
-function giveNetworkFiles(paths: ContainerPaths, idMap: IdMap | undefined): void {
+function chownNetworkFiles(paths: ContainerPaths, idMap: IdMap | undefined): void {
   if (idMap !== undefined) {
     const { uid, gid } = hostRoot(idMap);
     for (const path of [paths.hosts, paths.hostname, paths.resolvConf]) {

@@ -8,12 +8,12 @@ import type { EngineContext } from '../state/engine-context.ts';
 import { parseSignal } from '../state/signals.ts';
 import {
   SIGKILL,
-  asksToEnd,
+  isTerminationSignal,
   conflict,
   exitStatusOf,
   freeze,
-  mustBeStarted,
-  removalFault,
+  needsStart,
+  removalError,
   requireRunning,
   signalContainer,
   thaw,
@@ -21,11 +21,11 @@ import {
 import { publishContainerEvent } from './container-creator.ts';
 import { storeFiles } from './container-files.ts';
 import { ContainerRemoval } from './container-removal.ts';
-import { letGo } from './container-starter.ts';
+import { startProcess } from './container-starter.ts';
 import { teardown } from './container-teardown.ts';
 import { ExitWaiters } from './exit-waiters.ts';
-import { makeAhead, takeProcess, unmake } from './made-ahead.ts';
-import { tellNetworks } from './network-events.ts';
+import { prepareProcess, takeProcess, discardPreparedProcess } from './made-ahead.ts';
+import { publishAllNetworkEvents } from './network-events.ts';
 import { oomStateAtExit, unreportedOomMs } from './oom-monitor.ts';
 import { decideRestart } from './restart-decision.ts';
 import { startFailureExitCode } from './runtime-errors.ts';
@@ -34,7 +34,7 @@ const STARTS_MAX = 6;
 const KILL_DEADLINE_MS = 15_000;
 const STOP_TIMEOUT_SECONDS_DEFAULT = 10;
 /** How long `kill` waits for the exit after a termination signal, which the process may ignore. */
-const END_GRACE_MS = 500;
+const EXIT_GRACE_MS = 500;
 
 /** Observes container starts and exits. */
 export interface LifecycleListener {
@@ -57,7 +57,7 @@ export class ContainerLifecycle {
   readonly #restartTimers = new Map<string, NodeJS.Timeout>();
   readonly #backoffs = new Map<string, number>();
   /** Containers that `restart` is stopping. They are exempt from auto-removal. */
-  readonly #returning = new Set<string>();
+  readonly #restarting = new Set<string>();
   readonly #removal: ContainerRemoval;
   #isClosed = false;
 
@@ -81,32 +81,33 @@ export class ContainerLifecycle {
   }
 
   /** Like {@link exclusive}, but first waits until no snapshot or move blocks starts on the container's volumes. */
-  #starting<T>(entry: ContainerEntry, work: () => Promise<T>): Promise<T> {
+  #withStartLock<T>(entry: ContainerEntry, work: () => Promise<T>): Promise<T> {
     return this.#context.volumes.gate.pass(volumeNamesOf(entry.record), () => this.exclusive(entry, work));
   }
 
   /** Creates the process of a container that was never started. Rolls back if `until` aborts before the start. */
   async makeReady(entry: ContainerEntry, until?: AbortSignal): Promise<void> {
-    await this.#starting(entry, () =>
+    await this.#withStartLock(entry, () =>
       this.#limitStarts(async () => {
         if (until?.aborted !== true) {
-          await makeAhead(this.#context, entry);
+          await prepareProcess(this.#context, entry);
         }
       }),
     );
-    const goBack = (): void => void this.exclusive(entry, () => unmake(this.#context, entry));
+    const rollBack = (): void =>
+      void this.exclusive(entry, () => discardPreparedProcess(this.#context, entry));
     if (until?.aborted === true) {
-      goBack();
+      rollBack();
     } else {
-      until?.addEventListener('abort', goBack, { once: true });
+      until?.addEventListener('abort', rollBack, { once: true });
     }
   }
 
   /** Starts a container. Returns false if it is already running. */
   async start(entry: ContainerEntry, files?: readonly InjectedFile[]): Promise<boolean> {
     this.#cancelRestart(entry);
-    return this.#starting(entry, async () => {
-      if (!mustBeStarted(entry)) {
+    return this.#withStartLock(entry, async () => {
+      if (!needsStart(entry)) {
         return false;
       }
       if (files !== undefined) {
@@ -129,7 +130,7 @@ export class ContainerLifecycle {
   ): Promise<boolean> {
     const { record } = entry;
     if (record.state.status === 'restarting') {
-      await this.#stayEnded(entry);
+      await this.#ensureStopped(entry);
       return true;
     }
     if (!isAlive(record.state.status)) {
@@ -142,18 +143,18 @@ export class ContainerLifecycle {
     const seconds =
       options.timeoutSeconds ?? record.config.stopTimeoutSeconds ?? STOP_TIMEOUT_SECONDS_DEFAULT;
     await this.#context.containers.updateState(entry, { isStoppedByUser: true });
-    const ended = this.waiters.wait(record.id, ['exit', 'removed']);
-    ended.catch(() => undefined);
+    const exited = this.waiters.wait(record.id, ['exit', 'removed']);
+    exited.catch(() => undefined);
     if (!isAlive(entry.record.state.status)) {
-      await this.#stayEnded(entry);
+      await this.#ensureStopped(entry);
       return true;
     }
-    await this.#askToEnd(entry, signal.value);
-    const isEnded = seconds < 0 ? (await ended, true) : await resolvesWithin(ended, seconds * 1000);
-    if (!isEnded) {
-      await this.#killAndWait(entry, ended);
+    await this.#terminate(entry, signal.value);
+    const hasExited = seconds < 0 ? (await exited, true) : await resolvesWithin(exited, seconds * 1000);
+    if (!hasExited) {
+      await this.#killAndWait(entry, exited);
     }
-    await this.#stayEnded(entry);
+    await this.#ensureStopped(entry);
     publishContainerEvent(this.#context, entry, 'stop');
     return true;
   }
@@ -164,11 +165,11 @@ export class ContainerLifecycle {
     options?: { readonly signal?: string; readonly timeoutSeconds?: number },
   ): Promise<void> {
     const { id } = entry.record;
-    this.#returning.add(id);
+    this.#restarting.add(id);
     try {
       await this.stop(entry, options);
     } finally {
-      this.#returning.delete(id);
+      this.#restarting.delete(id);
     }
     await this.start(entry);
   }
@@ -184,31 +185,31 @@ export class ContainerLifecycle {
     }
     const { record } = entry;
     if (record.state.status === 'restarting') {
-      await this.#stayEnded(entry);
+      await this.#ensureStopped(entry);
       return;
     }
     if (!isAlive(record.state.status)) {
       throw conflict(`cannot kill container: ${record.id}: container ${record.id} is not running`);
     }
-    if (!asksToEnd(signal.value, record)) {
+    if (!isTerminationSignal(signal.value, record)) {
       signalContainer(entry, signal.value);
       publishContainerEvent(this.#context, entry, 'kill', { signal: String(signal.value) });
       return;
     }
     await this.#context.containers.updateState(entry, { isStoppedByUser: true });
-    const ended = this.waiters.wait(record.id, ['exit', 'removed']);
-    ended.catch(() => undefined);
+    const exited = this.waiters.wait(record.id, ['exit', 'removed']);
+    exited.catch(() => undefined);
     if (isAlive(entry.record.state.status)) {
       if (signal.value === SIGKILL) {
-        await this.#killAndWait(entry, ended);
+        await this.#killAndWait(entry, exited);
       } else {
-        await this.#askToEnd(entry, signal.value);
-        if (!(await resolvesWithin(ended, END_GRACE_MS))) {
+        await this.#terminate(entry, signal.value);
+        if (!(await resolvesWithin(exited, EXIT_GRACE_MS))) {
           return;
         }
       }
     }
-    await this.#stayEnded(entry);
+    await this.#ensureStopped(entry);
   }
 
   async pause(entry: ContainerEntry): Promise<void> {
@@ -236,17 +237,17 @@ export class ContainerLifecycle {
     options: { readonly force?: boolean; readonly removeVolumes?: boolean } = {},
   ): Promise<void> {
     const { id } = entry.record;
-    const fault = removalFault(entry.record);
-    if (fault !== undefined && options.force !== true) {
-      throw fault;
+    const error = removalError(entry.record);
+    if (error !== undefined && options.force !== true) {
+      throw error;
     }
     this.#cancelRestart(entry);
     if (isAlive(entry.record.state.status)) {
       await this.#context.containers.updateState(entry, { isStoppedByUser: true });
-      const ended = this.waiters.wait(id, ['exit', 'removed']);
-      ended.catch(() => undefined);
+      const exited = this.waiters.wait(id, ['exit', 'removed']);
+      exited.catch(() => undefined);
       if (isAlive(entry.record.state.status)) {
-        await this.#killAndWait(entry, ended);
+        await this.#killAndWait(entry, exited);
       }
     }
     await this.exclusive(entry, async () => {
@@ -271,7 +272,7 @@ export class ContainerLifecycle {
       }
       const exit = this.#context.exits.read(containerId);
       if (exit !== undefined) {
-        await this.#finish(entry, exit.exitCode, exit.finishedAtMs);
+        await this.#recordExit(entry, exit.exitCode, exit.finishedAtMs);
       }
     });
   }
@@ -283,7 +284,7 @@ export class ContainerLifecycle {
         return;
       }
       const exit = this.#context.exits.read(entry.record.id);
-      await this.#finish(entry, exit?.exitCode ?? 137, exit?.finishedAtMs ?? Date.now());
+      await this.#recordExit(entry, exit?.exitCode ?? 137, exit?.finishedAtMs ?? Date.now());
     });
   }
 
@@ -300,7 +301,7 @@ export class ContainerLifecycle {
     this.#backoffs.set(id, backoffMs);
     const timer = setTimeout(() => {
       this.#restartTimers.delete(id);
-      this.#starting(entry, async () => {
+      this.#withStartLock(entry, async () => {
         if (entry.record.state.status === 'restarting' && !this.#isClosed) {
           await this.#startNow(entry, entry.record.state.restartCount + 1);
         }
@@ -350,14 +351,14 @@ export class ContainerLifecycle {
           isStoppedByUser: false,
           restartCount,
         });
-        await Promise.all([recorded, letGo(this.#context, entry)]);
+        await Promise.all([recorded, startProcess(this.#context, entry)]);
       });
     } catch (error: unknown) {
       await this.#startFailed(entry, error);
       throw error;
     }
     this.#context.networks?.running?.(entry.record.id, true, entry.record.state.pid);
-    tellNetworks(this.#context.events, entry.record, 'connect');
+    publishAllNetworkEvents(this.#context.events, entry.record, 'connect');
     publishContainerEvent(this.#context, entry, 'start');
     for (const listener of this.#listeners) {
       listener.started(entry);
@@ -387,7 +388,7 @@ export class ContainerLifecycle {
       listener.ended(entry);
     }
     if (!wasCreated) {
-      this.#settleEnd(entry);
+      this.#notifyStopped(entry);
     }
     if (entry.record.config.autoRemove === true) {
       // Clients of `--rm` wait for the removal even after a failed start.
@@ -395,7 +396,7 @@ export class ContainerLifecycle {
     }
   }
 
-  async #finish(entry: ContainerEntry, exitCode: number, finishedAtMs: number): Promise<void> {
+  async #recordExit(entry: ContainerEntry, exitCode: number, finishedAtMs: number): Promise<void> {
     const { record } = entry;
     const { state } = record;
     const unreportedMs = unreportedOomMs(this.#context, entry, finishedAtMs);
@@ -408,13 +409,13 @@ export class ContainerLifecycle {
       ranForMs: finishedAtMs - state.startedAtMs,
       lastBackoffMs: this.#backoffs.get(record.id) ?? 0,
     });
-    const isLeaving =
-      restart === undefined && record.config.autoRemove === true && !this.#returning.has(record.id);
+    const isAutoRemoved =
+      restart === undefined && record.config.autoRemove === true && !this.#restarting.has(record.id);
     const status = restart === undefined ? 'exited' : 'restarting';
     const end = { status, pid: 0, exitCode, finishedAtMs, ...oom } as const;
     // For an auto-removed container only the removal is persisted. Until then, the exit file records the exit.
-    const saved = isLeaving ? undefined : this.#context.containers.updateState(entry, end);
-    if (isLeaving) {
+    const saved = isAutoRemoved ? undefined : this.#context.containers.updateState(entry, end);
+    if (isAutoRemoved) {
       entry.record = { ...record, state: { ...state, ...end } };
     }
     if (unreportedMs !== undefined) {
@@ -430,15 +431,15 @@ export class ContainerLifecycle {
     this.#context.networks?.running?.(record.id, false, 0);
     if (restart === undefined) {
       this.#backoffs.delete(record.id);
-      this.#settleEnd(entry);
+      this.#notifyStopped(entry);
     } else {
       this.waiters.settle(record.id, 'exit', exitStatusOf(entry));
     }
-    if (isLeaving) {
+    if (isAutoRemoved) {
       await this.#removal.leave(entry);
     } else {
       await Promise.all([saved, teardown(this.#context, entry, { hasEnded: true })]);
-      tellNetworks(this.#context.events, entry.record, 'disconnect');
+      publishAllNetworkEvents(this.#context.events, entry.record, 'disconnect');
     }
     this.#context.exits.forget(record.id);
     if (restart !== undefined) {
@@ -446,9 +447,9 @@ export class ContainerLifecycle {
     }
   }
 
-  async #killAndWait(entry: ContainerEntry, ended: Promise<unknown>): Promise<void> {
-    await this.#askToEnd(entry, SIGKILL);
-    if (!(await resolvesWithin(ended, KILL_DEADLINE_MS))) {
+  async #killAndWait(entry: ContainerEntry, exited: Promise<unknown>): Promise<void> {
+    await this.#terminate(entry, SIGKILL);
+    if (!(await resolvesWithin(exited, KILL_DEADLINE_MS))) {
       throw new SwarmError(
         'deadline_exceeded',
         `tried to kill container ${entry.record.id}, but did not receive an exit event`,
@@ -457,7 +458,7 @@ export class ContainerLifecycle {
   }
 
   /** Sends a termination signal. A paused container is thawed so that it receives the signal. */
-  async #askToEnd(entry: ContainerEntry, signal: number): Promise<void> {
+  async #terminate(entry: ContainerEntry, signal: number): Promise<void> {
     publishContainerEvent(this.#context, entry, 'kill', { signal: String(signal) });
     signalContainer(entry, signal);
     if (entry.record.state.status === 'paused') {
@@ -474,19 +475,19 @@ export class ContainerLifecycle {
    * Makes a requested stop final. Cancels a pending restart and waits for the teardown, so that the ports and, with
    * `--rm`, the name are free.
    */
-  async #stayEnded(entry: ContainerEntry): Promise<void> {
+  async #ensureStopped(entry: ContainerEntry): Promise<void> {
     this.#cancelRestart(entry);
     await this.exclusive(entry, async () => {
       this.#cancelRestart(entry);
       if (entry.record.state.status === 'restarting') {
         await this.#context.containers.updateState(entry, { status: 'exited', isStoppedByUser: true });
-        this.#settleEnd(entry);
+        this.#notifyStopped(entry);
       }
     });
   }
 
   /** Notifies waiters that a container has exited and will not restart. */
-  #settleEnd(entry: ContainerEntry): void {
+  #notifyStopped(entry: ContainerEntry): void {
     this.waiters.settle(entry.record.id, 'exit', exitStatusOf(entry));
     this.waiters.settle(entry.record.id, 'stopped', exitStatusOf(entry));
   }

@@ -18,10 +18,10 @@ describe('links between containers', () => {
 });
 
 test('generates the environment variables of a legacy link', () => {
-  const facts = { alias: 'my-db', containerName: 'web', address: '172.17.0.2' };
+  const link = { alias: 'my-db', containerName: 'web', address: '172.17.0.2' };
   expect(
     linkVariables({
-      ...facts,
+      ...link,
       exposedPorts: ['80/udp', '80/tcp', '7000/tcp', '7001/tcp', '7002/tcp'],
       env: ['PATH=/bin', 'VERSION=9=x', 'GONE'],
     }).filter((one) => !/_(ADDR|PROTO)=|_700[12]_/.test(one)),
@@ -40,5 +40,5 @@ test('generates the environment variables of a legacy link', () => {
     'MY_DB_NAME=/web/my-db',
     'MY_DB_ENV_VERSION=9=x',
   ]);
-  expect(linkVariables({ ...facts, exposedPorts: [], env: [] })).toEqual(['MY_DB_NAME=/web/my-db']);
+  expect(linkVariables({ ...link, exposedPorts: [], env: [] })).toEqual(['MY_DB_NAME=/web/my-db']);
 });

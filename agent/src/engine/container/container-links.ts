@@ -39,8 +39,10 @@ function linkedContainers(containers: ContainerStore, record: ContainerRecord): 
     .flatMap(({ links = [] }) => links.map(parseLink))
     .flatMap(({ target, alias }) => {
       const other = containers.lookUp(target)?.record;
-      const place = other?.network?.prepared.interfaces.find(({ networkName }) => networkName === 'bridge');
-      const address = place?.ipv4Address?.split('/')[0];
+      const endpoint = other?.network?.prepared.interfaces.find(
+        ({ networkName }) => networkName === 'bridge',
+      );
+      const address = endpoint?.ipv4Address?.split('/')[0];
       if (other === undefined || address === undefined || !isAlive(other.state.status)) {
         if (isAlive(record.state.status)) {
           return [];

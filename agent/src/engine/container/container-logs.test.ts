@@ -27,17 +27,17 @@ test('parses a conmon log line and converts its time to UTC', () => {
 });
 
 describe('a reader of a rotating log', () => {
-  let folder = '';
+  let directory = '';
   let path = '';
   let isLive = true;
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'skep-logs-'));
-    path = join(folder, 'log');
+    directory = mkdtempSync(join(tmpdir(), 'skep-logs-'));
+    path = join(directory, 'log');
     isLive = true;
   });
   afterEach(() => {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
 
   const lines = (...numbers: number[]) =>

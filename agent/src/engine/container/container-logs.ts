@@ -46,8 +46,8 @@ function toUtc(timestamp: string): string {
     return timestamp;
   }
   const fraction = /\.\d+/.exec(timestamp)?.[0] ?? '';
-  const whole = new Date(Math.floor(parseTimestampMs(timestamp) / 1000) * 1000).toISOString().slice(0, 19);
-  return `${whole}${fraction.padEnd(10, '0')}Z`;
+  const seconds = new Date(Math.floor(parseTimestampMs(timestamp) / 1000) * 1000).toISOString().slice(0, 19);
+  return `${seconds}${fraction.padEnd(10, '0')}Z`;
 }
 
 export interface LogSource {
@@ -156,10 +156,10 @@ async function* followLines(
   queue: LogFile[],
   signal?: AbortSignal,
 ): AsyncGenerator<Buffer | undefined> {
-  const news = new NewsWaiter(source, signal);
+  const changes = new ChangeWaiter(source, signal);
   let lastLine: Buffer | undefined;
   try {
-    while (!news.isAborted) {
+    while (!changes.isAborted) {
       // Both checks come before the read, so that it sees everything that was written until then.
       const wasLive = source.isLive();
       const [file] = queue;
@@ -176,13 +176,13 @@ async function* followLines(
         await closeLogFiles(queue.splice(0, next));
       } else if (wasLive) {
         yield undefined;
-        await news.wait();
+        await changes.wait();
       } else {
         return;
       }
     }
   } finally {
-    news.close();
+    changes.close();
   }
 }
 
@@ -219,26 +219,26 @@ async function countRead(files: readonly LogFile[], lastLine: Buffer | undefined
 }
 
 /** Waits until the log may have grown, the container has stopped, or the reader has aborted. */
-class NewsWaiter {
+class ChangeWaiter {
   #wake: (() => void) | undefined;
-  #hasNews = false;
+  #hasChanged = false;
   readonly #watcher: FSWatcher | undefined;
-  readonly #endInterest: () => void;
+  readonly #unsubscribe: () => void;
   readonly #signal: AbortSignal | undefined;
-  readonly #onNews = (): void => {
-    this.#hasNews = true;
+  readonly #onChange = (): void => {
+    this.#hasChanged = true;
     this.#wake?.();
   };
 
   constructor(source: LogSource, signal: AbortSignal | undefined) {
     try {
-      this.#watcher = watch(dirname(source.path), this.#onNews).on('error', this.#onNews);
+      this.#watcher = watch(dirname(source.path), this.#onChange).on('error', this.#onChange);
     } catch {
       // The container was removed, or the host has no inotify watch left. `wait` also polls.
     }
-    this.#endInterest = source.onEnd(this.#onNews);
+    this.#unsubscribe = source.onEnd(this.#onChange);
     this.#signal = signal;
-    signal?.addEventListener('abort', this.#onNews);
+    signal?.addEventListener('abort', this.#onChange);
   }
 
   get isAborted(): boolean {
@@ -246,7 +246,7 @@ class NewsWaiter {
   }
 
   async wait(): Promise<void> {
-    if (!this.#hasNews && !this.isAborted) {
+    if (!this.#hasChanged && !this.isAborted) {
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, POLL_MS);
         this.#wake = () => {
@@ -256,13 +256,13 @@ class NewsWaiter {
       });
     }
     this.#wake = undefined;
-    this.#hasNews = false;
+    this.#hasChanged = false;
   }
 
   close(): void {
     this.#watcher?.close();
-    this.#endInterest();
-    this.#signal?.removeEventListener('abort', this.#onNews);
+    this.#unsubscribe();
+    this.#signal?.removeEventListener('abort', this.#onChange);
   }
 }
 

@@ -36,7 +36,7 @@ import { isAlive, type ContainerEntry } from '../state/container-record.ts';
 import { closesLinesAtExit } from '../runtime/program-rules.ts';
 import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { Attachments } from './attachments.ts';
-import { BorrowedFiles } from './borrowed-files.ts';
+import { FileAccessor } from './borrowed-files.ts';
 import { getArchive, putArchive, statArchivePath } from './container-archive.ts';
 import { exitStatusOf } from './container-control.ts';
 import { createContainer, publishContainerEvent } from './container-creator.ts';
@@ -46,12 +46,12 @@ import type { ContainerLifecycle } from './container-lifecycle.ts';
 import { linkedHosts } from './container-links.ts';
 import { readLogs, writeControl } from './container-logs.ts';
 import { readStats } from './container-stats.ts';
-import { profileWish } from './container-profile.ts';
+import { profileRequest } from './container-profile.ts';
 import { toDetails, toSummary } from './container-views.ts';
 import { observeHostLimits } from './host-limits.ts';
 import { acceptUpdate, liftPidsLimit } from './container-update.ts';
 import { publishNetworkEvents } from './network-events.ts';
-import { settledReference, uniteAttachments } from './network-references.ts';
+import { canonicalReference, mergeAttachments } from './network-references.ts';
 import { cgroupPids, readProcessTable } from './process-table.ts';
 
 /** Implements {@link ContainerApi} on top of the lifecycle, file access, logs and attachments. */
@@ -60,7 +60,7 @@ export class ContainerManager implements ContainerApi {
   readonly #context: EngineContext;
   readonly #lifecycle: ContainerLifecycle;
   readonly #execIdsOf: (containerId: string) => readonly string[];
-  readonly #files: BorrowedFiles;
+  readonly #files: FileAccessor;
 
   constructor(
     context: EngineContext,
@@ -69,7 +69,7 @@ export class ContainerManager implements ContainerApi {
   ) {
     this.#context = context;
     this.#lifecycle = lifecycle;
-    this.#files = new BorrowedFiles(context, lifecycle);
+    this.#files = new FileAccessor(context, lifecycle);
     this.#execIdsOf = execIdsOf;
     this.attachments = new Attachments(context.paths);
     lifecycle.listen({
@@ -208,7 +208,7 @@ export class ContainerManager implements ContainerApi {
     const entry = this.#resolve(ref);
     const details = toDetails(entry, this.#context.paths, {
       execIds: this.#execIdsOf(entry.record.id),
-      appArmorProfile: this.#context.appArmor.nameOf(profileWish(entry.record.config.security)),
+      appArmorProfile: this.#context.appArmor.nameOf(profileRequest(entry.record.config.security)),
     });
     return options.withSizes === true ? { ...details, ...(await this.#sizes(entry)) } : details;
   }
@@ -314,13 +314,13 @@ export class ContainerManager implements ContainerApi {
   }
 
   async getArchive(ref: string, path: string): Promise<{ stat: PathStat; tar: Readable }> {
-    const answer = await this.#files.use(
+    const archive = await this.#files.use(
       { entry: this.#resolve(ref), path },
       (at) => getArchive(this.#context.pool, at, path),
       (result) => result.tar,
     );
     publishContainerEvent(this.#context, this.#resolve(ref), 'archive-path', { path });
-    return answer;
+    return archive;
   }
 
   async putArchive(
@@ -344,10 +344,10 @@ export class ContainerManager implements ContainerApi {
     // Packs only the overlay. /proc, /sys, /dev and volumes are mounted only inside the container.
     const { id, idMap } = entry.record;
     const root = this.#context.paths.container(id).merged;
-    const whole = { kind: 'pack', root, path: '', name: '', asLayer: false } as const;
+    const job = { kind: 'pack', root, path: '', name: '', asLayer: false } as const;
     const tar = await this.#files.use(
       { entry },
-      () => Promise.resolve(this.#context.pool.pack(idMap === undefined ? whole : { ...whole, idMap })),
+      () => Promise.resolve(this.#context.pool.pack(idMap === undefined ? job : { ...job, idMap })),
       (stream) => stream,
     );
     publishContainerEvent(this.#context, entry, 'export');
@@ -356,26 +356,26 @@ export class ContainerManager implements ContainerApi {
 
   async connectNetwork(ref: string, attachment: NetworkAttachment): Promise<void> {
     const { networks } = this.#context;
-    const settled = { ...attachment, network: settledReference(networks, attachment.network) };
+    const canonical = { ...attachment, network: canonicalReference(networks, attachment.network) };
     await this.#changeNetwork(
       ref,
-      (provider, id) => provider.connect(id, settled),
-      (attachments) => uniteAttachments(networks, [...attachments, settled]),
+      (provider, id) => provider.connect(id, canonical),
+      (attachments) => mergeAttachments(networks, [...attachments, canonical]),
     );
   }
 
   async disconnectNetwork(ref: string, network: string): Promise<void> {
-    const settled = settledReference(this.#context.networks, network);
+    const canonical = canonicalReference(this.#context.networks, network);
     const { name } = this.#resolve(ref).record;
     await this.#changeNetwork(
       ref,
-      (provider, id) => provider.disconnect(id, settled),
+      (provider, id) => provider.disconnect(id, canonical),
       (attachments) => {
-        const left = attachments.filter((each) => each.network !== settled);
-        if (left.length === attachments.length) {
-          throw new SwarmError('not_found', `container ${name} is not connected to network ${settled}`);
+        const remaining = attachments.filter((each) => each.network !== canonical);
+        if (remaining.length === attachments.length) {
+          throw new SwarmError('not_found', `container ${name} is not connected to network ${canonical}`);
         }
-        return left;
+        return remaining;
       },
     );
   }
@@ -385,14 +385,14 @@ export class ContainerManager implements ContainerApi {
     await this.#lifecycle.exclusive(entry, async () => {
       const { config, id, network } = entry.record;
       const attachments = config.network?.attachments ?? [];
-      const left = attachments.map(({ links = [], ...attachment }) => {
-        const kept = links.filter((text) => parseLink(text).alias !== alias);
-        return kept.length === 0 ? attachment : { ...attachment, links: kept };
+      const remaining = attachments.map(({ links = [], ...attachment }) => {
+        const remainingLinks = links.filter((text) => parseLink(text).alias !== alias);
+        return remainingLinks.length === 0 ? attachment : { ...attachment, links: remainingLinks };
       });
-      if (JSON.stringify(left) === JSON.stringify(attachments)) {
+      if (JSON.stringify(remaining) === JSON.stringify(attachments)) {
         throw new SwarmError('not_found', `No such container: ${ref}/${alias}`);
       }
-      const next = { ...config, network: { ...config.network, attachments: left } };
+      const next = { ...config, network: { ...config.network, attachments: remaining } };
       await this.#context.containers.update(entry, { config: next });
       if (isAlive(entry.record.state.status)) {
         const hosts = linkedHosts(this.#context.containers, entry.record);
@@ -448,7 +448,7 @@ export class ContainerManager implements ContainerApi {
     return { writableBytes, rootfsBytes: writableBytes + layerBytes };
   }
 
-  #tellNetworkChange(
+  #publishNetworkChange(
     id: string,
     before: readonly AttachedInterface[],
     after: readonly AttachedInterface[],
@@ -484,7 +484,7 @@ export class ContainerManager implements ContainerApi {
       await this.#context.containers.update(entry, { config: next, network: { request, prepared } });
       const links = linkedHosts(this.#context.containers, entry.record);
       writeNetworkFiles(this.#context.paths.container(id), entry.record, prepared, links);
-      this.#tellNetworkChange(id, network.prepared.interfaces, prepared.interfaces);
+      this.#publishNetworkChange(id, network.prepared.interfaces, prepared.interfaces);
     });
   }
 }

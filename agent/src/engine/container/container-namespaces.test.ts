@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import type { NetworkProvider, PreparedNetwork } from '../api/network-provider.ts';
 import type { ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
-import { makeNamespaces, type MadeNamespaces } from './container-namespaces.ts';
+import { prepareNamespaces, type PreparedNamespaces } from './container-namespaces.ts';
 
 const PATH = '/run/netns/c1';
 const PREPARED: PreparedNetwork = {
@@ -18,11 +18,11 @@ const PREPARED: PreparedNetwork = {
 function make(
   prepare: NetworkProvider['prepare'],
   sysctls: Readonly<Record<string, string>> = {},
-): { readonly entry: ContainerEntry; readonly made: Promise<MadeNamespaces> } {
+): { readonly entry: ContainerEntry; readonly made: Promise<PreparedNamespaces> } {
   const record = { id: 'c1', name: 'web', config: { network: { sysctls } }, effective: {} };
   const entry = { record, health: undefined } as unknown as ContainerEntry;
   const context = { networks: { prepare } } as unknown as EngineContext;
-  return { entry, made: makeNamespaces(context, entry) };
+  return { entry, made: prepareNamespaces(context, entry) };
 }
 
 test('returns the namespace before its interfaces are ready', async () => {
@@ -39,8 +39,8 @@ test('returns the namespace before its interfaces are ready', async () => {
 });
 
 test('rejects if the network fails before its namespace is opened', async () => {
-  const refusal = new SwarmError('failed_precondition', 'port is already allocated');
-  await expect(make(() => Promise.reject(refusal)).made).rejects.toBe(refusal);
+  const error = new SwarmError('failed_precondition', 'port is already allocated');
+  await expect(make(() => Promise.reject(error)).made).rejects.toBe(error);
 });
 
 test('waits for the interfaces if sysctls are set', async () => {

@@ -41,7 +41,7 @@ export function networkRequest(record: ContainerRecord): NetworkRequest | undefi
 }
 
 /** Namespaces for the runtime to join. */
-export interface MadeNamespaces {
+export interface PreparedNamespaces {
   /** Undefined if the container has no provider network. */
   readonly networkPath: string | undefined;
   readonly userNamespacePath: string | undefined;
@@ -50,7 +50,10 @@ export interface MadeNamespaces {
 }
 
 /** Creates the namespaces that must exist before the runtime runs: network and, with an ID mapping, user. */
-export async function makeNamespaces(context: EngineContext, entry: ContainerEntry): Promise<MadeNamespaces> {
+export async function prepareNamespaces(
+  context: EngineContext,
+  entry: ContainerEntry,
+): Promise<PreparedNamespaces> {
   const { record } = entry;
   const request = networkRequest(record);
   const prepare = async (
@@ -61,7 +64,10 @@ export async function makeNamespaces(context: EngineContext, entry: ContainerEnt
     entry.record = { ...entry.record, network: request && prepared && { request, prepared } };
     return prepared;
   };
-  const complete = async (userNamespacePath?: string, namespacePath?: string): Promise<MadeNamespaces> => {
+  const complete = async (
+    userNamespacePath?: string,
+    namespacePath?: string,
+  ): Promise<PreparedNamespaces> => {
     const prepared = await prepare(namespacePath);
     return { networkPath: prepared?.netnsPath, userNamespacePath, network: Promise.resolve(prepared) };
   };
@@ -88,7 +94,7 @@ export async function makeNamespaces(context: EngineContext, entry: ContainerEnt
 /** Resolves as soon as the network namespace exists. */
 async function whenOpened(
   prepare: (namespacePath: undefined, opened: (path: string) => void) => Promise<PreparedNetwork | undefined>,
-): Promise<MadeNamespaces> {
+): Promise<PreparedNamespaces> {
   const opened = Promise.withResolvers<string | undefined>();
   const network = prepare(undefined, opened.resolve);
   network.then((prepared) => {
@@ -111,10 +117,10 @@ function requireProvider(context: EngineContext): NonNullable<EngineContext['net
 export function chooseNamespaces(
   context: EngineContext,
   record: ContainerRecord,
-  made: Pick<MadeNamespaces, 'networkPath' | 'userNamespacePath'>,
+  prepared: Pick<PreparedNamespaces, 'networkPath' | 'userNamespacePath'>,
 ): OciSpecInput['namespaces'] {
-  const { networkPath, userNamespacePath } = made;
-  const wishes = record.config.namespaces ?? {};
+  const { networkPath, userNamespacePath } = prepared;
+  const modes = record.config.namespaces ?? {};
   const mode = record.config.network?.mode;
   const network: NamespaceChoice =
     networkPath !== undefined
@@ -122,10 +128,10 @@ export function chooseNamespaces(
       : choose(context, mode === 'none' ? '' : mode, 'net');
   return {
     network,
-    pid: choose(context, wishes.pid, 'pid'),
-    ipc: wishes.ipc === 'shareable' || wishes.ipc === 'none' ? PRIVATE : choose(context, wishes.ipc, 'ipc'),
-    uts: choose(context, wishes.uts, 'uts'),
-    cgroup: wishes.cgroup === 'host' ? HOST : PRIVATE,
+    pid: choose(context, modes.pid, 'pid'),
+    ipc: modes.ipc === 'shareable' || modes.ipc === 'none' ? PRIVATE : choose(context, modes.ipc, 'ipc'),
+    uts: choose(context, modes.uts, 'uts'),
+    cgroup: modes.cgroup === 'host' ? HOST : PRIVATE,
     user: userNamespacePath === undefined ? HOST : { kind: 'path', path: userNamespacePath },
   };
 }
@@ -140,13 +146,13 @@ export function userNamespaceOwner(
 ): ContainerRecord | undefined {
   const { pid, ipc } = record.config.namespaces ?? {};
   const joined = [record.config.network?.mode, pid, ipc]
-    .filter((wish) => wish?.startsWith(CONTAINER_PREFIX) === true)
-    .map((wish) => joinedContainer(context, wish ?? ''));
-  const stranger = joined.find(({ idMap }) => JSON.stringify(idMap) !== JSON.stringify(record.idMap));
+    .filter((mode) => mode?.startsWith(CONTAINER_PREFIX) === true)
+    .map((mode) => joinedContainer(context, mode ?? ''));
+  const mismatched = joined.find(({ idMap }) => JSON.stringify(idMap) !== JSON.stringify(record.idMap));
   const [first] = joined;
   const other = joined.find(({ id }) => id !== first?.id);
-  if (stranger !== undefined || other !== undefined) {
-    const { name } = stranger ?? other ?? record;
+  if (mismatched !== undefined || other !== undefined) {
+    const { name } = mismatched ?? other ?? record;
     throw new SwarmError(
       'failed_precondition',
       `cannot join the namespaces of container ${name}: it is in another user namespace; ` +
@@ -156,23 +162,23 @@ export function userNamespaceOwner(
   return first;
 }
 
-function choose(context: EngineContext, wish: string | undefined, kind: string): NamespaceChoice {
-  if (wish === undefined || wish === '' || wish === 'private') {
+function choose(context: EngineContext, mode: string | undefined, kind: string): NamespaceChoice {
+  if (mode === undefined || mode === '' || mode === 'private') {
     return PRIVATE;
   }
-  if (wish === 'host') {
+  if (mode === 'host') {
     return HOST;
   }
-  if (!wish.startsWith(CONTAINER_PREFIX)) {
-    throw new SwarmError('invalid_argument', `invalid ${kind} mode: ${wish.slice(0, 80)}`);
+  if (!mode.startsWith(CONTAINER_PREFIX)) {
+    throw new SwarmError('invalid_argument', `invalid ${kind} mode: ${mode.slice(0, 80)}`);
   }
-  const other = joinedContainer(context, wish);
+  const other = joinedContainer(context, mode);
   return { kind: 'path', path: `/proc/${String(other.state.pid)}/ns/${kind}` };
 }
 
 /** The running container that `container:<ref>` names. */
-export function joinedContainer(context: EngineContext, wish: string): ContainerRecord {
-  const { record } = context.containers.resolve(wish.slice(CONTAINER_PREFIX.length));
+export function joinedContainer(context: EngineContext, mode: string): ContainerRecord {
+  const { record } = context.containers.resolve(mode.slice(CONTAINER_PREFIX.length));
   if (record.state.status !== 'running') {
     throw new SwarmError(
       'failed_precondition',

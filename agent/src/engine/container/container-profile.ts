@@ -4,7 +4,7 @@ import { parseSecurityOptions } from '../spec/oci-spec.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 
 /** Returns the AppArmor profile that a container's security options request. */
-export function profileWish(security: SecurityConfig = {}): ProfileWish {
+export function profileRequest(security: SecurityConfig = {}): ProfileWish {
   const options = parseSecurityOptions(security);
   return {
     wanted: options.ok ? options.value.appArmor : undefined,
@@ -17,11 +17,11 @@ export function profileWish(security: SecurityConfig = {}): ProfileWish {
  * profile: the host may have had AppArmor when the container was created.
  */
 export function prepareProfile({ appArmor }: EngineContext, security?: SecurityConfig): string | undefined {
-  const wish = profileWish(security);
+  const request = profileRequest(security);
   if (appArmor.isEnabled) {
-    appArmor.requireProfile(wish);
+    appArmor.requireProfile(request);
   }
-  const profile = appArmor.nameOf(wish);
+  const profile = appArmor.nameOf(request);
   appArmor.ensureLoaded(profile);
   return profile;
 }

@@ -5,11 +5,11 @@ import type { ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { exitStatusOf } from './container-control.ts';
 import { publishContainerEvent } from './container-creator.ts';
-import { endProcesses, giveBack, removeBundle, teardown } from './container-teardown.ts';
+import { killProcesses, releaseResources, removeBundle, teardown } from './container-teardown.ts';
 import { ContainerTrash } from './container-trash.ts';
 import { removeAnonymousVolumes } from './container-volumes.ts';
 import type { ExitWaiters } from './exit-waiters.ts';
-import { tellNetworks } from './network-events.ts';
+import { publishAllNetworkEvents } from './network-events.ts';
 
 /** Removes containers and the resources that they own. */
 export class ContainerRemoval {
@@ -35,7 +35,7 @@ export class ContainerRemoval {
   async remove(entry: ContainerEntry, removeVolumes: boolean): Promise<void> {
     await teardown(this.#context, entry);
     await this.#context.containers.remove(entry);
-    this.#announce(entry);
+    this.#publishRemoval(entry);
     await this.#discard(entry, removeVolumes);
   }
 
@@ -45,12 +45,12 @@ export class ContainerRemoval {
    */
   async leave(entry: ContainerEntry): Promise<void> {
     // When PID 1 of a private PID namespace exits, the kernel kills all other processes in it.
-    const areAllGone = entry.record.config.namespaces?.pid === undefined;
-    if (!areAllGone) {
-      await endProcesses(this.#context, entry, { hasEnded: true });
+    const haveAllExited = entry.record.config.namespaces?.pid === undefined;
+    if (!haveAllExited) {
+      await killProcesses(this.#context, entry, { hasEnded: true });
     }
-    await giveBack(this.#context, entry);
-    tellNetworks(this.#context.events, entry.record, 'disconnect');
+    await releaseResources(this.#context, entry);
+    publishAllNetworkEvents(this.#context.events, entry.record, 'disconnect');
     const containerId = entry.record.id;
     this.#waiters.remember(entry.record, exitStatusOf(entry));
     const written = this.#context.containers.remove(entry).catch((err: unknown) => {
@@ -59,11 +59,11 @@ export class ContainerRemoval {
         'failed to record a container removal; retrying at the next start',
       );
     });
-    this.#announce(entry);
+    this.#publishRemoval(entry);
     // Let the responses go out first.
     await nextTurn();
-    if (areAllGone) {
-      await endProcesses(this.#context, entry, { hasEnded: true });
+    if (haveAllExited) {
+      await killProcesses(this.#context, entry, { hasEnded: true });
     }
     await removeBundle(this.#context, entry);
     await this.#discard(entry, true);
@@ -71,7 +71,7 @@ export class ContainerRemoval {
   }
 
   /** From here on, the remaining files are orphans, which the next startup removes at the latest. */
-  #announce(entry: ContainerEntry): void {
+  #publishRemoval(entry: ContainerEntry): void {
     const { id } = entry.record;
     this.#pins.get(id)?.();
     this.#pins.delete(id);

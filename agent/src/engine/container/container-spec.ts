@@ -18,7 +18,7 @@ import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-co
 import { resolveUser, type UserDatabase } from '../state/user-lookup.ts';
 import { networkFileMounts } from './container-files.ts';
 import { linkedEnvironment } from './container-links.ts';
-import { chooseNamespaces, prepareShm, type MadeNamespaces } from './container-namespaces.ts';
+import { chooseNamespaces, prepareShm, type PreparedNamespaces } from './container-namespaces.ts';
 import { prepareProfile } from './container-profile.ts';
 import { findInitProgram } from './init-program.ts';
 
@@ -33,14 +33,18 @@ const INIT_TARGET = '/sbin/docker-init';
 export function makeSpec(
   context: EngineContext,
   record: ContainerRecord,
-  made: Pick<MadeNamespaces, 'networkPath' | 'userNamespacePath'> & {
+  prepared: Pick<PreparedNamespaces, 'networkPath' | 'userNamespacePath'> & {
     readonly rootfs: string;
     readonly binds: readonly OciMount[];
   },
 ): OciSpec {
   const { config, effective } = record;
   const paths = context.paths.container(record.id);
-  const user = resolveUser(effective.user, config.security?.groupAdd ?? [], readUserDatabase(made.rootfs));
+  const user = resolveUser(
+    effective.user,
+    config.security?.groupAdd ?? [],
+    readUserDatabase(prepared.rootfs),
+  );
   if (!user.ok) {
     throw user.error;
   }
@@ -56,16 +60,16 @@ export function makeSpec(
       config,
       effective: { ...effective, env: [...links, ...effective.env, ...gpus.env] },
       containerId: record.id,
-      rootfsPath: made.rootfs,
+      rootfsPath: prepared.rootfs,
       cgroupsPath: cgroupsPathOf(context, record),
       user: { ...user.value, additionalGids: [...user.value.additionalGids, ...gpus.groups] },
-      namespaces: chooseNamespaces(context, record, made),
+      namespaces: chooseNamespaces(context, record, prepared),
       idMap: record.idMap,
       binds: [
-        ...withoutTaken(networkFileMounts(paths, config.readOnlyRootfs), made.binds),
+        ...withoutOverridden(networkFileMounts(paths, config.readOnlyRootfs), prepared.binds),
         ...initMounts,
         ...gpus.mounts,
-        ...made.binds,
+        ...prepared.binds,
       ],
       shmSource: prepareShm(context, record),
       devices: grantedDevices(config, gpus),
@@ -87,7 +91,7 @@ export function makeSpec(
   return withCompiledSeccomp(
     context,
     runtimeOf(context, record),
-    withoutKnownMap(context, record, spec.value),
+    withoutRedundantIdMap(context, record, spec.value),
   );
 }
 
@@ -112,7 +116,7 @@ function gpuParts(requests: readonly GpuRequest[]): GpuParts {
 }
 
 /** The user namespace already has its mapping, and newer runtimes read it from there. */
-function withoutKnownMap(context: EngineContext, record: ContainerRecord, spec: OciSpec): OciSpec {
+function withoutRedundantIdMap(context: EngineContext, record: ContainerRecord, spec: OciSpec): OciSpec {
   const { uidMappings: _uids, gidMappings: _gids, ...linux } = spec.linux;
   return runtimeOf(context, record).abilities.readsIdMap ? { ...spec, linux } : spec;
 }
@@ -125,7 +129,7 @@ export function withCompiledSeccomp(
 ): OciSpec {
   const { seccomp, ...linux } = spec.linux;
   if (seccomp !== undefined && !abilities.hasSeccomp) {
-    throw new SwarmError('failed_precondition', unfiltered(`${name} was built without seccomp`, name));
+    throw new SwarmError('failed_precondition', unfilteredMessage(`${name} was built without seccomp`, name));
   }
   const filter =
     seccomp === undefined || !abilities.takesCompiledFilter ? undefined : context.seccomp.compile(seccomp);
@@ -150,7 +154,7 @@ export function requireFilter(spec: OciSpec, { pid, runtime }: { pid: number; ru
   if (mode !== undefined && mode !== SECCOMP_MODE_FILTER) {
     throw new SwarmError(
       'failed_precondition',
-      unfiltered(`${runtime} did not apply a seccomp filter`, runtime),
+      unfilteredMessage(`${runtime} did not apply a seccomp filter`, runtime),
     );
   }
 }
@@ -167,13 +171,13 @@ function statusOf(pid: number): string {
   }
 }
 
-function unfiltered(reason: string, runtime: string): string {
+function unfilteredMessage(reason: string, runtime: string): string {
   return (
     `the container's system calls would not be filtered: ${reason}. Install a current version of ${runtime}, ` +
     'or disable filtering with --security-opt seccomp=unconfined'
   );
 }
 
-function withoutTaken(mounts: readonly OciMount[], taken: readonly OciMount[]): OciMount[] {
-  return mounts.filter((mount) => !taken.some((other) => other.destination === mount.destination));
+function withoutOverridden(mounts: readonly OciMount[], overrides: readonly OciMount[]): OciMount[] {
+  return mounts.filter((mount) => !overrides.some((other) => other.destination === mount.destination));
 }

@@ -10,15 +10,15 @@ import { unmount } from '../runtime/system-calls.ts';
 import type { ContainerEntry, ContainerRecord } from '../state/container-record.ts';
 import { runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { letRootPass } from '../state/user-namespaces.ts';
-import { makeNetworkFiles, writeNetworkFiles } from './container-files.ts';
+import { createNetworkFiles, writeNetworkFiles } from './container-files.ts';
 import { linkedHosts } from './container-links.ts';
 import { prepareMounts } from './container-mounts.ts';
-import { makeNamespaces, type MadeNamespaces } from './container-namespaces.ts';
+import { prepareNamespaces, type PreparedNamespaces } from './container-namespaces.ts';
 import { makeSpec, requireFilter } from './container-spec.ts';
 import { teardown } from './container-teardown.ts';
 import { hardLimit, logLimits } from './log-rotation.ts';
 import { requireMountPoints } from './init-layer.ts';
-import { leaveRootTo } from './own-roots.ts';
+import { detachRootfs } from './own-roots.ts';
 import { mountRootfs } from './rootfs.ts';
 import { translateRuntimeError } from './runtime-errors.ts';
 import { unmountImages } from './image-mounts.ts';
@@ -36,7 +36,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
   const { record } = entry;
   const paths = context.paths.container(record.id);
   let conmon: WaitingConmon | undefined;
-  let network: MadeNamespaces['network'] | undefined;
+  let network: PreparedNamespaces['network'] | undefined;
   void context.cgroupLock.warmUp();
   try {
     mkdirSync(paths.bundle, { recursive: true, mode: 0o700 });
@@ -48,9 +48,9 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
     }
     const rootfs = mountRootfs(context, record, { isPassing: record.config.autoRemove === true });
     requireMountPoints(rootfs);
-    const namespaces = await makeNamespaces(context, entry);
+    const namespaces = await prepareNamespaces(context, entry);
     network = namespaces.network;
-    makeNetworkFiles(paths);
+    createNetworkFiles(paths);
     const binds = await prepareMounts(context, record, rootfs);
     const spec = makeSpec(context, record, { ...namespaces, rootfs, binds });
     writeFileSync(join(paths.bundle, 'config.json'), JSON.stringify(spec), { mode: 0o600 });
@@ -60,13 +60,13 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
     const connected = network.then((prepared) => {
       writeNetworkFiles(paths, record, prepared, linkedHosts(context.containers, record));
     });
-    const [, pid] = await bothEnded(connected, waiting.create());
-    leaveRootTo(pid, context, record);
+    const [, pid] = await awaitBoth(connected, waiting.create());
+    detachRootfs(pid, context, record);
     unmount(paths.userNamespace);
     unmountImages(paths.bundle);
     requireFilter(spec, { pid, runtime: record.runtime });
     if (record.idMap !== undefined && record.config.tty !== true) {
-      giveStdio(pid, toHostOwner(record.idMap, spec.process.user));
+      chownStdio(pid, toHostOwner(record.idMap, spec.process.user));
     }
     const pidStartTicks = processStartTicks(pid) ?? 0;
     return { pid, pidStartTicks };
@@ -79,7 +79,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
 }
 
 /** Like `Promise.all`, but rejects only after both have settled, so that the teardown cannot race with either. */
-async function bothEnded<T, U>(first: Promise<T>, second: Promise<U>): Promise<[T, U]> {
+async function awaitBoth<T, U>(first: Promise<T>, second: Promise<U>): Promise<[T, U]> {
   await Promise.allSettled([first, second]);
   return Promise.all([first, second]);
 }
@@ -107,7 +107,7 @@ function conmonRequest(context: EngineContext, record: ContainerRecord): ConmonR
  * Changes the owner of a created process's stdio pipes. They belong to the host's root, which is unmapped in the user
  * namespace, so the process could not open /dev/stdout. The runtime does this itself where it has permission.
  */
-function giveStdio(pid: number, owner: ReturnType<typeof toHostOwner>): void {
+function chownStdio(pid: number, owner: ReturnType<typeof toHostOwner>): void {
   for (const fd of owner.ok ? [0, 1, 2] : []) {
     const path = `/proc/${String(pid)}/fd/${String(fd)}`;
     if (owner.ok && statSync(path, { throwIfNoEntry: false })?.isFIFO() === true) {
@@ -117,7 +117,7 @@ function giveStdio(pid: number, owner: ReturnType<typeof toHostOwner>): void {
 }
 
 /** Starts a created process. */
-export async function letGo(context: EngineContext, entry: ContainerEntry): Promise<void> {
+export async function startProcess(context: EngineContext, entry: ContainerEntry): Promise<void> {
   try {
     await startContainer(runtimeOf(context, entry.record), entry.record.id);
   } catch (error: unknown) {

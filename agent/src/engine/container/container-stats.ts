@@ -51,12 +51,12 @@ async function readVersion2(host: CgroupHost, cgroupsPath: string): Promise<Grou
     cpuSystemNano: (cpuStat['system_usec'] ?? 0) * NANOS_PER_MICRO,
     throttledPeriods: cpuStat['nr_throttled'] ?? 0,
     throttledNano: (cpuStat['throttled_usec'] ?? 0) * NANOS_PER_MICRO,
-    memoryUsageBytes: number(usage),
+    memoryUsageBytes: parseCounter(usage),
     memoryInactiveFileBytes: memoryCounters['inactive_file'] ?? 0,
     memoryCounters,
-    memoryLimitBytes: number(limit),
-    pids: number(pids),
-    pidsLimit: number(pidsMax),
+    memoryLimitBytes: parseCounter(limit),
+    pids: parseCounter(pids),
+    pidsLimit: parseCounter(pidsMax),
     ...sumIo(
       [...io.matchAll(/([rw])bytes=(\d+)/g)].map((match) => [match[1] ?? '', Number(match[2])] as const),
     ),
@@ -89,22 +89,22 @@ async function readVersion1(host: CgroupHost, cgroupsPath: string): Promise<Grou
     (match) => [match[1] === 'Read' ? 'r' : 'w', Number(match[2])] as const,
   );
   return {
-    cpuUsageNano: number(usage),
+    cpuUsageNano: parseCounter(usage),
     cpuUserNano: (times['user'] ?? 0) * NANOS_PER_TICK,
     cpuSystemNano: (times['system'] ?? 0) * NANOS_PER_TICK,
     throttledPeriods: throttle['nr_throttled'] ?? 0,
     throttledNano: throttle['throttled_time'] ?? 0,
-    memoryUsageBytes: number(memory),
+    memoryUsageBytes: parseCounter(memory),
     memoryInactiveFileBytes: memoryCounters['total_inactive_file'] ?? 0,
     memoryCounters,
-    memoryPeakBytes: number(peak),
+    memoryPeakBytes: parseCounter(peak),
     cpuUsageByCpuNano: byCpu
       .split(/\s+/)
       .filter((text) => text !== '')
       .map(Number),
-    memoryLimitBytes: number(limit),
-    pids: number(pids),
-    pidsLimit: number(pidsMax),
+    memoryLimitBytes: parseCounter(limit),
+    pids: parseCounter(pids),
+    pidsLimit: parseCounter(pidsMax),
     ...sumIo(operations),
   };
 }
@@ -164,7 +164,7 @@ async function readOptional(path: string): Promise<string> {
 }
 
 /** Returns 0 for `max` and for a missing value. */
-function number(text: string): number {
+function parseCounter(text: string): number {
   const value = Number(text.trim());
   return Number.isFinite(value) ? value : 0;
 }

@@ -9,7 +9,7 @@ import type { ContainerEntry } from '../state/container-record.ts';
 import { cgroupsPathOf, type EngineContext } from '../state/engine-context.ts';
 import { networkRequest } from './container-namespaces.ts';
 import { releaseVolumes } from './container-volumes.ts';
-import { letRootGo } from './own-roots.ts';
+import { releaseRootfs } from './own-roots.ts';
 import { unmountImages } from './image-mounts.ts';
 
 /**
@@ -21,13 +21,13 @@ export async function teardown(
   entry: ContainerEntry,
   { hasEnded = false }: { readonly hasEnded?: boolean } = {},
 ): Promise<void> {
-  await endProcesses(context, entry, { hasEnded });
-  await giveBack(context, entry);
+  await killProcesses(context, entry, { hasEnded });
+  await releaseResources(context, entry);
   await removeBundle(context, entry);
 }
 
 /** The first phase of {@link teardown}: kills remaining processes, and removes the cgroup and the runtime's state. */
-export async function endProcesses(
+export async function killProcesses(
   context: EngineContext,
   entry: ContainerEntry,
   { hasEnded }: { readonly hasEnded: boolean },
@@ -36,7 +36,7 @@ export async function endProcesses(
   forgetConmon(record.id);
   const runtime = context.runtimes.get(record.runtime);
   if (runtime !== undefined && existsSync(join(runtime.stateRoot, record.id))) {
-    await attemptsOf(context, entry)('runtime', async () => {
+    await bestEffort(context, entry)('runtime', async () => {
       const cgroups = cgroupDirectories(context.cgroups, cgroupsPathOf(context, record));
       if (!hasEnded || !removeEndedContainer(runtime, record.id, cgroups)) {
         await deleteContainer(runtime, record.id);
@@ -49,11 +49,11 @@ export async function endProcesses(
  * The second phase of {@link teardown}: releases addresses, ports, volumes and layer mounts, which other containers may
  * need.
  */
-export async function giveBack(context: EngineContext, entry: ContainerEntry): Promise<void> {
+export async function releaseResources(context: EngineContext, entry: ContainerEntry): Promise<void> {
   const { record } = entry;
-  const attempt = attemptsOf(context, entry);
+  const attempt = bestEffort(context, entry);
   await Promise.all([
-    attempt('rootfs', () => letRootGo(context, record)),
+    attempt('rootfs', () => releaseRootfs(context, record)),
     attempt('network', async () => {
       if (networkRequest(record) !== undefined) {
         await context.networks?.release(record.id);
@@ -66,7 +66,7 @@ export async function giveBack(context: EngineContext, entry: ContainerEntry): P
 /** The last phase of {@link teardown}: removes the files of the runtime and conmon. */
 export async function removeBundle(context: EngineContext, entry: ContainerEntry): Promise<void> {
   const paths = context.paths.container(entry.record.id);
-  await attemptsOf(context, entry)('bundle', () => {
+  await bestEffort(context, entry)('bundle', () => {
     unmount(paths.shm);
     unmount(paths.userNamespace);
     unmountImages(paths.bundle);
@@ -74,14 +74,17 @@ export async function removeBundle(context: EngineContext, entry: ContainerEntry
   });
 }
 
-type Attempt = (what: string, work: () => Promise<void> | void) => Promise<void>;
+type Attempt = (operation: string, work: () => Promise<void> | void) => Promise<void>;
 
-function attemptsOf(context: EngineContext, { record }: ContainerEntry): Attempt {
-  return async (what, work) => {
+function bestEffort(context: EngineContext, { record }: ContainerEntry): Attempt {
+  return async (operation, work) => {
     try {
       await work();
     } catch (err: unknown) {
-      context.log.warn({ err, containerId: record.id, op: what }, 'failed to clean up after a container');
+      context.log.warn(
+        { err, containerId: record.id, op: operation },
+        'failed to clean up after a container',
+      );
     }
   };
 }

@@ -9,7 +9,7 @@ import { isDiskFull } from '@skep/oci';
 import { reapLater, startProgram } from '../../process/posix-spawn.ts';
 
 /** Containers are often removed in bursts. */
-const PAUSE_MS = 100;
+const THROTTLE_MS = 100;
 /** Maximum number of paths per `rm` process. */
 const BATCH_MAX = 500;
 
@@ -18,13 +18,13 @@ const BATCH_MAX = 500;
  * per container. The next startup removes whatever is left in `directory`.
  */
 export class ContainerTrash {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #log: Pick<Logger, 'warn'>;
-  #waiting: string[] = [];
-  #isPausing = false;
+  #pending: string[] = [];
+  #isThrottled = false;
 
-  constructor(folder: string, log: Pick<Logger, 'warn'>) {
-    this.#folder = folder;
+  constructor(directory: string, log: Pick<Logger, 'warn'>) {
+    this.#directory = directory;
     this.#log = log;
   }
 
@@ -33,10 +33,10 @@ export class ContainerTrash {
    * removes it.
    */
   async put(directory: string, name: string): Promise<void> {
-    const target = join(this.#folder, name);
+    const target = join(this.#directory, name);
     try {
       await rename(directory, target).catch(() => {
-        mkdirSync(this.#folder, { recursive: true });
+        mkdirSync(this.#directory, { recursive: true });
         return rename(directory, target);
       });
     } catch (error: unknown) {
@@ -50,8 +50,8 @@ export class ContainerTrash {
       }
       return;
     }
-    this.#waiting.push(target);
-    if (!this.#isPausing) {
+    this.#pending.push(target);
+    if (!this.#isThrottled) {
       this.#empty();
     }
   }
@@ -61,16 +61,16 @@ export class ContainerTrash {
    * batch.
    */
   #empty(): void {
-    this.#isPausing = true;
+    this.#isThrottled = true;
     setTimeout(() => {
-      this.#isPausing = false;
-      if (this.#waiting.length > 0) {
+      this.#isThrottled = false;
+      if (this.#pending.length > 0) {
         this.#empty();
       }
-    }, PAUSE_MS).unref();
+    }, THROTTLE_MS).unref();
     const environment = { PATH: process.env['PATH'] ?? '/usr/bin:/bin' };
-    while (this.#waiting.length > 0) {
-      const args = ['-rf', '--', ...this.#waiting.splice(0, BATCH_MAX)];
+    while (this.#pending.length > 0) {
+      const args = ['-rf', '--', ...this.#pending.splice(0, BATCH_MAX)];
       try {
         reapLater(startProgram({ command: 'rm', args, environment, descriptors: new Map() }));
       } catch (err: unknown) {

@@ -21,9 +21,9 @@ export function acceptUpdate(
     );
   }
   const current = record.config.resources ?? {};
-  const fitting = checkUpdate(current, update.resources ?? {});
-  if (!fitting.ok) {
-    const { code, message, details } = fitting.error;
+  const checked = checkUpdate(current, update.resources ?? {});
+  if (!checked.ok) {
+    const { code, message, details } = checked.error;
     throw new SwarmError(code, `Cannot update container ${record.id}: ${message}`, { details });
   }
   const accepted = checkLimits({ ...current, ...update.resources }, host);

@@ -74,10 +74,10 @@ function toMountPoint(mount: ResolvedMount): MountPoint {
 export function toDetails(
   entry: ContainerEntry,
   paths: EnginePaths,
-  about: { readonly execIds: readonly string[]; readonly appArmorProfile: string | undefined },
+  extra: { readonly execIds: readonly string[]; readonly appArmorProfile: string | undefined },
 ): ContainerDetails {
   const { record } = entry;
-  const own = paths.container(record.id);
+  const containerPaths = paths.container(record.id);
   return {
     ...toSummary(entry),
     config: record.config,
@@ -91,27 +91,32 @@ export function toDetails(
       hostname: record.effective.hostname,
       labels: record.effective.labels,
     },
-    shown: record.effective.shown ?? rememberedConfig(record),
+    shown: record.effective.shown ?? inferDeclaredConfig(record),
     restartCount: record.state.restartCount,
     runtime: record.runtime,
-    paths: { log: own.log, hosts: own.hosts, hostname: own.hostname, resolvConf: own.resolvConf },
+    paths: {
+      log: containerPaths.log,
+      hosts: containerPaths.hosts,
+      hostname: containerPaths.hostname,
+      resolvConf: containerPaths.resolvConf,
+    },
     overlay: {
       lower: record.lower,
-      upper: own.upper,
-      work: own.work,
-      merged: rootOfProcess(record) ?? own.merged,
+      upper: containerPaths.upper,
+      work: containerPaths.work,
+      merged: rootOfProcess(record) ?? containerPaths.merged,
     },
     netnsPath: record.network?.prepared.netnsPath ?? '',
-    execIds: about.execIds,
-    ...(about.appArmorProfile === undefined ? {} : { appArmorProfile: about.appArmorProfile }),
+    execIds: extra.execIds,
+    ...(extra.appArmorProfile === undefined ? {} : { appArmorProfile: extra.appArmorProfile }),
   };
 }
 
 /** Reconstructs a {@link DeclaredConfig} for a record of an older version, which does not store it. */
-function rememberedConfig({ config, effective, mounts }: ContainerRecord): DeclaredConfig {
-  const wanted = new Set((config.mounts ?? []).map(({ target }) => target));
+function inferDeclaredConfig({ config, effective, mounts }: ContainerRecord): DeclaredConfig {
+  const mountTargets = new Set((config.mounts ?? []).map(({ target }) => target));
   const anonymous = mounts.filter(
-    ({ isAnonymous, destination }) => isAnonymous === true && !wanted.has(destination),
+    ({ isAnonymous, destination }) => isAnonymous === true && !mountTargets.has(destination),
   );
   const { stopSignal, healthcheck } = effective;
   const check = config.healthcheck ?? healthcheck ?? undefined;

@@ -22,7 +22,7 @@ export async function acquireVolume(
   const { options } = await context.volumes.inspect(name);
   return context.volumes.acquire(name, holder, async (directory) => {
     if (options['device'] === undefined) {
-      takeFreshVolume(directory, record);
+      chownNewVolume(directory, record);
     }
     // Copying the image's files would write to a host directory that the task may only read.
     const isProtected = mount.isReadOnly && isHostVolume(options) && isTaskContainer(record.config);
@@ -50,7 +50,7 @@ export function publishVolumeEvent(
   mount: ResolvedMount,
   { action, container }: { readonly action: 'mount' | 'unmount'; readonly container: string },
 ): void {
-  const place = {
+  const mountAttributes = {
     destination: mount.destination,
     propagation: mount.propagation,
     'read/write': String(!mount.isReadOnly),
@@ -59,12 +59,12 @@ export function publishVolumeEvent(
     kind: 'volume',
     action,
     actorId: mount.name ?? '',
-    attributes: { container, driver: 'local', ...(action === 'mount' ? place : {}) },
+    attributes: { container, driver: 'local', ...(action === 'mount' ? mountAttributes : {}) },
   });
 }
 
 /** Gives a new, empty volume to the remapped root user of the first container that mounts it. */
-function takeFreshVolume(directory: string, { idMap }: ContainerRecord): void {
+function chownNewVolume(directory: string, { idMap }: ContainerRecord): void {
   const { uid, gid } = statSync(directory);
   if (idMap !== undefined && uid === 0 && gid === 0 && readdirSync(directory).length === 0) {
     chownSync(directory, hostRoot(idMap).uid, hostRoot(idMap).gid);

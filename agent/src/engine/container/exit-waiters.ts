@@ -3,10 +3,10 @@ import { SwarmError } from '@skep/kernel';
 import type { ExitStatus } from '../api/container-api.ts';
 
 /** `exit`: the process has exited. `stopped`: it has exited and will not restart. */
-type Moment = 'exit' | 'stopped' | 'removed';
+type ExitEvent = 'exit' | 'stopped' | 'removed';
 
 interface Waiter {
-  readonly moments: readonly Moment[];
+  readonly moments: readonly ExitEvent[];
   readonly resolve: (status: ExitStatus) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -41,7 +41,7 @@ export class ExitWaiters {
   }
 
   /** Resolves at the container's next event among `moments`. */
-  wait(containerId: string, moments: readonly Moment[], signal?: AbortSignal): Promise<ExitStatus> {
+  wait(containerId: string, moments: readonly ExitEvent[], signal?: AbortSignal): Promise<ExitStatus> {
     return new Promise((resolve, reject) => {
       const waiters = this.#waiters.get(containerId) ?? new Set<Waiter>();
       this.#waiters.set(containerId, waiters);
@@ -77,9 +77,9 @@ export class ExitWaiters {
   }
 
   /** Resolves all waiters for this event. */
-  settle(containerId: string, moment: Moment, status: ExitStatus): void {
+  settle(containerId: string, event: ExitEvent, status: ExitStatus): void {
     for (const waiter of [...(this.#waiters.get(containerId) ?? [])]) {
-      if (waiter.moments.includes(moment)) {
+      if (waiter.moments.includes(event)) {
         waiter.resolve(status);
       }
     }

@@ -4,7 +4,7 @@ import type { HealthProbe, HealthState, HealthStatus } from '../api/container-ap
 import type { ExecApi } from '../api/exec-api.ts';
 import type { ContainerEntry, EffectiveHealthcheck } from '../state/container-record.ts';
 
-const PROBES_KEPT = 5;
+const PROBE_LOG_SIZE = 5;
 const OUTPUT_BYTES_MAX = 4096;
 const DEFAULT_SHELL: readonly string[] = ['/bin/sh', '-c'];
 
@@ -12,18 +12,18 @@ const DEFAULT_SHELL: readonly string[] = ['/bin/sh', '-c'];
 export function nextHealth(
   before: HealthState,
   probe: HealthProbe,
-  facts: { readonly retries: number; readonly isInStartPeriod: boolean },
+  options: { readonly retries: number; readonly isInStartPeriod: boolean },
 ): HealthState {
-  const log = [...before.log, probe].slice(-PROBES_KEPT);
+  const log = [...before.log, probe].slice(-PROBE_LOG_SIZE);
   if (probe.exitCode === 0) {
     return { status: 'healthy', failingStreak: 0, log };
   }
   // Failures in the start period do not count, unless the container has already been healthy.
-  if (facts.isInStartPeriod && before.status === 'starting') {
+  if (options.isInStartPeriod && before.status === 'starting') {
     return { ...before, log };
   }
   const failingStreak = before.failingStreak + 1;
-  const status: HealthStatus = failingStreak >= facts.retries ? 'unhealthy' : before.status;
+  const status: HealthStatus = failingStreak >= options.retries ? 'unhealthy' : before.status;
   return { status, failingStreak, log };
 }
 

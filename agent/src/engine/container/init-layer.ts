@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { SwarmError } from '@skep/kernel';
 
 /** Programs detect a Docker container by this file. */
-const MARK = '.dockerenv';
+const DOCKERENV = '.dockerenv';
 /** The runtime mounts file systems here. crun before 1.28 would follow a symbolic link of the image to the host. */
 const MOUNT_POINTS: readonly string[] = ['dev', 'proc', 'sys'];
 const ETC_FILES: readonly string[] = ['hosts', 'hostname', 'resolv.conf'];
@@ -29,7 +29,7 @@ export function ensureInitLayer(directory: string): void {
     for (const name of MOUNT_POINTS) {
       mkdirSync(join(layer, name), { recursive: true, mode: 0o755 });
     }
-    touch(join(layer, MARK));
+    touch(join(layer, DOCKERENV));
   }
   const etc = join(withEtc(directory), 'etc');
   mkdirSync(etc, { recursive: true, mode: 0o755 });
@@ -47,10 +47,10 @@ export async function withInitLayer(
   layers: readonly string[],
   directory: string,
 ): Promise<readonly string[]> {
-  return [(await hasUsualEtc(layers)) ? withEtc(directory) : directory, ...layers];
+  return [(await hasStandardEtc(layers)) ? withEtc(directory) : directory, ...layers];
 }
 
-async function hasUsualEtc(layers: readonly string[]): Promise<boolean> {
+async function hasStandardEtc(layers: readonly string[]): Promise<boolean> {
   for (const layer of layers) {
     const stats = await lstat(join(layer, 'etc')).catch(() => undefined);
     if (stats !== undefined) {

@@ -27,15 +27,15 @@ const PT_INTERP = 3;
  */
 export function findInitProgram(searchPath: string = process.env['PATH'] ?? ''): string {
   const directories = [...searchPath.split(':').filter((path) => path.startsWith('/')), ...DIRECTORIES];
-  const ofHost = directories.flatMap((directory) => NAMES.map((name) => join(directory, name)));
-  const found = [SHIPPED, ...ofHost].filter((path) => existsSync(path));
+  const hostCandidates = directories.flatMap((directory) => NAMES.map((name) => join(directory, name)));
+  const found = [SHIPPED, ...hostCandidates].filter((path) => existsSync(path));
   const program = found.find((path) => isStaticProgram(readHeader(path)));
   if (program === undefined) {
-    const [useless] = found;
+    const [dynamic] = found;
     const reason =
-      useless === undefined
+      dynamic === undefined
         ? 'no init program is installed on this host'
-        : `the init program ${useless} requires shared libraries that an image may not have`;
+        : `the init program ${dynamic} requires shared libraries that an image may not have`;
     throw new SwarmError('failed_precondition', `--init: ${reason}: apt install tini`);
   }
   return program;

@@ -11,7 +11,7 @@ const HOST: HostLimits = {
   canWeighBlockIo: false,
 };
 
-function faultOf(resources: ResourceConfig): string | undefined {
+function errorOf(resources: ResourceConfig): string | undefined {
   const checked = checkLimits(resources, HOST);
   return checked.ok ? undefined : checked.error.message;
 }
@@ -40,7 +40,7 @@ describe('resource limit validation', () => {
     [{ oomScoreAdj: 5000 }, /^Invalid value 5000, range for oom score adj is \[-1000, 1000\]$/],
     [{ blkioWeight: 5 }, /^Range of blkio weight is from 10 to 1000$/],
   ])('rejects %o', (resources, reason) => {
-    expect(faultOf(resources)).toMatch(reason);
+    expect(errorOf(resources)).toMatch(reason);
   });
 
   test('accepts valid limits unchanged', () => {

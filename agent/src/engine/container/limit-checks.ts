@@ -26,13 +26,13 @@ export interface AcceptedLimits {
 
 /** Rejects limits that conflict or exceed the host, with Docker's messages. */
 export function checkLimits(resources: ResourceConfig, host: HostLimits): Result<AcceptedLimits> {
-  const fault =
-    memoryFault(resources) ??
-    cpuFault(resources, host) ??
-    cpusetFault(resources, host) ??
-    otherFault(resources);
-  if (fault !== undefined) {
-    return fail('invalid_argument', fault);
+  const message =
+    memoryError(resources) ??
+    cpuError(resources, host) ??
+    cpusetError(resources, host) ??
+    rangeError(resources);
+  if (message !== undefined) {
+    return fail('invalid_argument', message);
   }
   const warnings: string[] = [];
   let accepted = resources;
@@ -54,41 +54,41 @@ export function checkLimits(resources: ResourceConfig, host: HostLimits): Result
 
 /** Rejects an update that conflicts with the current limits. The merged limits are validated separately. */
 export function checkUpdate(current: ResourceConfig, update: ResourceConfig): Result<undefined> {
-  const had = withZeros(current);
-  const wanted = withZeros(update);
-  const hasQuota = had.cpuQuotaMicros > 0 || had.cpuPeriodMicros > 0;
-  const fault = firstOf([
+  const before = withZeros(current);
+  const requested = withZeros(update);
+  const hasQuota = before.cpuQuotaMicros > 0 || before.cpuPeriodMicros > 0;
+  const message = firstViolation([
     [
       update.blockIoLimits !== undefined,
       'Device I/O limits cannot be updated: recreate the container with the new limits',
     ],
     [
-      had.memorySwapBytes > 0 &&
+      before.memorySwapBytes > 0 &&
         update.memorySwapBytes === undefined &&
-        wanted.memoryBytes > had.memorySwapBytes,
+        requested.memoryBytes > before.memorySwapBytes,
       'Memory limit should be smaller than already set memoryswap limit, update the memoryswap at the same time',
     ],
     [
-      had.nanoCpus > 0 && wanted.cpuQuotaMicros > 0,
+      before.nanoCpus > 0 && requested.cpuQuotaMicros > 0,
       'Conflicting options: CPU Quota cannot be updated as NanoCPUs has already been set',
     ],
     [
-      had.nanoCpus > 0 && wanted.cpuPeriodMicros > 0,
+      before.nanoCpus > 0 && requested.cpuPeriodMicros > 0,
       'Conflicting options: CPU Period cannot be updated as NanoCPUs has already been set',
     ],
     [
-      hasQuota && wanted.nanoCpus > 0,
+      hasQuota && requested.nanoCpus > 0,
       'Conflicting options: Nano CPUs cannot be updated as CPU Quota has already been set',
     ],
   ]);
-  return fault === undefined
+  return message === undefined
     ? ok(undefined)
-    : fail('failed_precondition', fault, { details: { dockerStatus: 409 } });
+    : fail('failed_precondition', message, { details: { dockerStatus: 409 } });
 }
 
 type Rule = readonly [isBroken: boolean, sentence: string];
 
-function firstOf(rules: readonly Rule[]): string | undefined {
+function firstViolation(rules: readonly Rule[]): string | undefined {
   return rules.find(([isBroken]) => isBroken)?.[1];
 }
 
@@ -108,11 +108,11 @@ function withZeros(resources: ResourceConfig): ResourceConfig & typeof ZEROS {
   return { ...ZEROS, ...resources };
 }
 
-function memoryFault(resources: ResourceConfig): string | undefined {
+function memoryError(resources: ResourceConfig): string | undefined {
   const given = withZeros(resources);
   const { memoryBytes: memory, memorySwapBytes: swap, memoryReservationBytes: reservation } = given;
   const isTooSmall = (bytes: number): boolean => bytes !== 0 && bytes < MEMORY_BYTES_MIN;
-  return firstOf([
+  return firstViolation([
     [isTooSmall(memory), 'Minimum memory limit allowed is 6MB'],
     [
       memory > 0 && swap > 0 && swap < memory,
@@ -134,9 +134,9 @@ function memoryFault(resources: ResourceConfig): string | undefined {
   ]);
 }
 
-function cpuFault(resources: ResourceConfig, host: HostLimits): string | undefined {
+function cpuError(resources: ResourceConfig, host: HostLimits): string | undefined {
   const { nanoCpus, cpuPeriodMicros: period, cpuQuotaMicros: quota, cpuShares } = withZeros(resources);
-  return firstOf([
+  return firstViolation([
     [nanoCpus > 0 && period > 0, 'Conflicting options: Nano CPUs and CPU Period cannot both be set'],
     [nanoCpus > 0 && quota > 0, 'Conflicting options: Nano CPUs and CPU Quota cannot both be set'],
     [
@@ -153,7 +153,7 @@ function cpuFault(resources: ResourceConfig, host: HostLimits): string | undefin
   ]);
 }
 
-function cpusetFault(resources: ResourceConfig, host: HostLimits): string | undefined {
+function cpusetError(resources: ResourceConfig, host: HostLimits): string | undefined {
   const sets = [
     { given: resources.cpusetCpus, online: host.cpusOnline, name: 'cpuset cpus', what: 'CPUs' },
     {
@@ -167,19 +167,19 @@ function cpusetFault(resources: ResourceConfig, host: HostLimits): string | unde
     if (given === undefined || given === '') {
       continue;
     }
-    const wanted = parseNumberList(given);
-    if (wanted === undefined) {
+    const requested = parseNumberList(given);
+    if (requested === undefined) {
       return `Invalid value ${given.slice(0, 80)} for ${name}: invalid format: ${given.slice(0, 80)}`;
     }
     const available = parseNumberList(online) ?? new Set();
-    if ([...wanted].some((number) => !available.has(number))) {
+    if ([...requested].some((number) => !available.has(number))) {
       return `Requested ${what} are not available - requested ${given.slice(0, 80)}, available: ${online}`;
     }
   }
   return undefined;
 }
 
-function otherFault({ oomScoreAdj = 0, blkioWeight = 0 }: ResourceConfig): string | undefined {
+function rangeError({ oomScoreAdj = 0, blkioWeight = 0 }: ResourceConfig): string | undefined {
   if (oomScoreAdj < -1000 || oomScoreAdj > 1000) {
     return `Invalid value ${String(oomScoreAdj)}, range for oom score adj is [-1000, 1000]`;
   }
@@ -226,23 +226,23 @@ const LOG_OPTIONS: Readonly<Record<string, readonly string[]>> = {
 /** Rejects the drivers and options that Docker rejects. As in Docker, `none` ignores its options. */
 export function checkLogging(logging: LoggingConfig | undefined): Result<undefined> {
   const driver = logging?.driver === undefined || logging.driver === '' ? 'json-file' : logging.driver;
-  const known = Object.hasOwn(LOG_OPTIONS, driver) ? LOG_OPTIONS[driver] : undefined;
-  if (known === undefined) {
+  const supported = Object.hasOwn(LOG_OPTIONS, driver) ? LOG_OPTIONS[driver] : undefined;
+  if (supported === undefined) {
     return fail('invalid_argument', `logger: no log driver named '${driver.slice(0, 60)}' is registered`);
   }
   const options = driver === 'none' ? {} : (logging?.options ?? {});
   for (const name of Object.keys(options)) {
-    if (!known.includes(name)) {
+    if (!supported.includes(name)) {
       return fail('invalid_argument', `unknown log opt '${name.slice(0, 60)}' for ${driver} log driver`);
     }
   }
-  const fault = logFault(options);
-  return fault === undefined
+  const message = logOptionError(options);
+  return message === undefined
     ? ok(undefined)
-    : fail('invalid_argument', `failed to initialize logging driver: ${fault}`);
+    : fail('invalid_argument', `failed to initialize logging driver: ${message}`);
 }
 
-function logFault(options: Readonly<Record<string, string>>): string | undefined {
+function logOptionError(options: Readonly<Record<string, string>>): string | undefined {
   const { 'max-size': size, 'max-file': files } = options;
   if (size !== undefined && size !== '-1' && !parseBytes(size).ok) {
     return `invalid size: '${size.slice(0, 40)}'`;

@@ -1,6 +1,6 @@
 import { parsePortRange } from '../state/port-checks.ts';
 
-interface LinkFacts {
+interface LinkInfo {
   readonly alias: string;
   /** The container that has the link. */
   readonly containerName: string;
@@ -16,9 +16,9 @@ interface Port {
 }
 
 /** Minimum number of consecutive ports for range variables. */
-const ROW_MIN = 3;
+const RANGE_MIN = 3;
 /** Every image sets these, and they do not describe the service. */
-const UNTOLD: readonly string[] = ['HOME', 'PATH'];
+const EXCLUDED_VARIABLES: readonly string[] = ['HOME', 'PATH'];
 
 /**
  * Returns the environment variables of a legacy link, such as `DB_PORT=tcp://172.17.0.2:5432`,
@@ -30,7 +30,7 @@ export function linkVariables({
   address,
   exposedPorts,
   env,
-}: LinkFacts): readonly string[] {
+}: LinkInfo): readonly string[] {
   const prefix = alias.replaceAll('-', '_').toUpperCase();
   const url = ({ number, protocol }: Port): string => `${protocol}://${address}:${String(number)}`;
   const keyOf = ({ number, protocol }: Port): string =>
@@ -39,7 +39,7 @@ export function linkVariables({
   const [first] = ports;
   return [
     ...(first === undefined ? [] : [`${prefix}_PORT=${url(first)}`]),
-    ...rowsOf(ports).flatMap(([start, end]) => [
+    ...rangesOf(ports).flatMap(([start, end]) => [
       `${keyOf(start)}_START=${url(start)}`,
       `${keyOf(start)}_PORT_START=${String(start.number)}`,
       `${keyOf(start)}_END=${url(end)}`,
@@ -53,7 +53,7 @@ export function linkVariables({
     ]),
     `${prefix}_NAME=/${containerName}/${alias}`,
     ...env
-      .filter((entry) => entry.includes('=') && !UNTOLD.includes(entry.split('=', 1)[0] ?? ''))
+      .filter((entry) => entry.includes('=') && !EXCLUDED_VARIABLES.includes(entry.split('=', 1)[0] ?? ''))
       .map((entry) => `${prefix}_ENV_${entry}`),
   ];
 }
@@ -69,21 +69,23 @@ function portsOf(exposed: readonly string[]): readonly Port[] {
 }
 
 /** Returns the first and last port of each range of consecutive ports with one protocol. */
-function rowsOf(ports: readonly Port[]): readonly (readonly [Port, Port])[] {
-  const rows: Port[][] = [];
+function rangesOf(ports: readonly Port[]): readonly (readonly [Port, Port])[] {
+  const ranges: Port[][] = [];
   for (const port of ports) {
-    const row = rows.find((one) => {
+    const range = ranges.find((one) => {
       const last = one.at(-1);
       return last?.protocol === port.protocol && last.number + 1 === port.number;
     });
-    if (row === undefined) {
-      rows.push([port]);
+    if (range === undefined) {
+      ranges.push([port]);
     } else {
-      row.push(port);
+      range.push(port);
     }
   }
-  return rows.flatMap((row) => {
-    const [start, end] = [row[0], row.at(-1)];
-    return row.length < ROW_MIN || start === undefined || end === undefined ? [] : [[start, end] as const];
+  return ranges.flatMap((range) => {
+    const [start, end] = [range[0], range.at(-1)];
+    return range.length < RANGE_MIN || start === undefined || end === undefined
+      ? []
+      : [[start, end] as const];
   });
 }

@@ -10,15 +10,15 @@ import type { LogOptions, LogRecord } from '../api/container-api.ts';
 import { readLogs, type LogSource } from './container-logs.ts';
 import { LINE_BYTES_MAX, LogLineJoiner } from './log-line-joiner.ts';
 
-let folder = '';
+let directory = '';
 let path = '';
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'skep-lines-'));
-  path = join(folder, 'log');
+  directory = mkdtempSync(join(tmpdir(), 'skep-lines-'));
+  path = join(directory, 'log');
 });
 afterEach(() => {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 /** One record in conmon's format. A text that ends with a newline is a full record. */

@@ -20,7 +20,7 @@ const FILES_DEFAULT = 1;
 const LOCAL_DEFAULTS: LogLimits = { bytesMax: 20 * 1024 ** 2, filesMax: 5 };
 
 /** Delay before checking a log again after a rotation. */
-const AGAIN_MS = 50;
+const RECHECK_MS = 50;
 const NEWLINE = 0x0a;
 const LINE_SEARCH_BYTES = 64 * 1024;
 
@@ -67,7 +67,7 @@ export class LogRotation {
     }
     this.#timers.set(containerId, undefined);
     try {
-      await this.#lookAgain(containerId, log, limits);
+      await this.#checkUntilStable(containerId, log, limits);
     } catch (error: unknown) {
       this.#timers.delete(containerId);
       throw error;
@@ -81,17 +81,17 @@ export class LogRotation {
     this.#timers.clear();
   }
 
-  async #lookAgain(containerId: string, log: ContainerLog, limits: LogLimits): Promise<void> {
+  async #checkUntilStable(containerId: string, log: ContainerLog, limits: LogLimits): Promise<void> {
     if (!(await enforceLimits(log, limits))) {
       this.#timers.delete(containerId);
       return;
     }
     const timer = setTimeout(() => {
-      this.#lookAgain(containerId, log, limits).catch((error: unknown) => {
+      this.#checkUntilStable(containerId, log, limits).catch((error: unknown) => {
         this.#timers.delete(containerId);
         this.#onError(containerId, error);
       });
-    }, AGAIN_MS);
+    }, RECHECK_MS);
     timer.unref();
     this.#timers.set(containerId, timer);
   }
@@ -148,29 +148,29 @@ async function trimRotated(log: ContainerLog, { bytesMax, filesMax }: LogLimits)
     return;
   }
   let oversized: { path: string; bytes: number } | undefined;
-  let room = bytesMax * (filesMax - 1);
+  let budget = bytesMax * (filesMax - 1);
   for (let number = 1; number < filesMax; number += 1) {
     const path = rotated(log, number);
     const size = await sizeOf(path);
     if (size === 0) {
       break;
     }
-    if (room <= 0) {
+    if (budget <= 0) {
       await rm(path, { force: true });
-    } else if (size > room) {
-      oversized = { path, bytes: room };
+    } else if (size > budget) {
+      oversized = { path, bytes: budget };
     }
-    room -= size;
+    budget -= size;
   }
   // The copy needs disk space, so it comes after the deletions.
   if (oversized !== undefined) {
-    await keepEnd(oversized.path, oversized.bytes);
+    await truncateToTail(oversized.path, oversized.bytes);
   }
 }
 
 /** Truncates a log to the complete lines in its last `bytes`. */
-async function keepEnd(path: string, bytes: number): Promise<void> {
-  const start = await startOfEnd(path, bytes);
+async function truncateToTail(path: string, bytes: number): Promise<void> {
+  const start = await tailOffset(path, bytes);
   const shorter = `${path}.new`;
   try {
     await pipeline(createReadStream(path, { start }), createWriteStream(shorter, { mode: 0o600 }));
@@ -182,7 +182,7 @@ async function keepEnd(path: string, bytes: number): Promise<void> {
 }
 
 /** Returns the offset of the first complete line in the last `bytes`. */
-async function startOfEnd(path: string, bytes: number): Promise<number> {
+async function tailOffset(path: string, bytes: number): Promise<number> {
   const file = await open(path, 'r');
   try {
     const { size } = await file.stat();

@@ -8,28 +8,28 @@ import { teardown } from './container-teardown.ts';
  * Processes that were created ahead of their start, each with the container record that it was created from. They are
  * not persisted: after a crash, recovery rolls them back like any interrupted start.
  */
-const waiting = new WeakMap<
+const prepared = new WeakMap<
   ContainerEntry,
   { readonly made: CreatedProcess; readonly of: ContainerRecord }
 >();
 
 /** Creates the process of a container that was never started. {@link takeProcess} returns it later. */
-export async function makeAhead(context: EngineContext, entry: ContainerEntry): Promise<void> {
+export async function prepareProcess(context: EngineContext, entry: ContainerEntry): Promise<void> {
   const { status, error } = entry.record.state;
-  if (status === 'created' && error === '' && !waiting.has(entry)) {
-    const made = await createProcess(context, entry);
-    waiting.set(entry, { made, of: entry.record });
+  if (status === 'created' && error === '' && !prepared.has(entry)) {
+    const created = await createProcess(context, entry);
+    prepared.set(entry, { made: created, of: entry.record });
   }
 }
 
 /** Returns the prepared process. Creates a new one if there is none, it was killed, or the container has changed. */
 export async function takeProcess(context: EngineContext, entry: ContainerEntry): Promise<CreatedProcess> {
-  const found = waiting.get(entry);
-  waiting.delete(entry);
+  const found = prepared.get(entry);
+  prepared.delete(entry);
   if (found !== undefined) {
-    const { made, of } = found;
-    if (of === entry.record && processStartTicks(made.pid) === made.pidStartTicks) {
-      return made;
+    const { made: created, of } = found;
+    if (of === entry.record && processStartTicks(created.pid) === created.pidStartTicks) {
+      return created;
     }
     await teardown(context, entry);
   }
@@ -37,8 +37,8 @@ export async function takeProcess(context: EngineContext, entry: ContainerEntry)
 }
 
 /** Tears down a prepared process that was not started. */
-export async function unmake(context: EngineContext, entry: ContainerEntry): Promise<void> {
-  if (waiting.delete(entry)) {
+export async function discardPreparedProcess(context: EngineContext, entry: ContainerEntry): Promise<void> {
+  if (prepared.delete(entry)) {
     await teardown(context, entry);
   }
 }

@@ -3,7 +3,7 @@ import type { ContainerRecord } from '../state/container-record.ts';
 import type { EventBus } from '../state/event-bus.ts';
 
 /** Publishes a connect or disconnect event for each of a container's networks. */
-export function tellNetworks(
+export function publishAllNetworkEvents(
   events: EventBus,
   record: Pick<ContainerRecord, 'id' | 'network'>,
   action: 'connect' | 'disconnect',

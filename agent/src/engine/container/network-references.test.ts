@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { uniteAttachments } from './network-references.ts';
+import { mergeAttachments } from './network-references.ts';
 
 const provider = { referenceOf: (ref: string) => (['front', 'f00d'].includes(ref) ? 'front' : undefined) };
 
@@ -10,9 +10,9 @@ test('merges attachments that refer to one network by name and by ID', () => {
     { network: 'other' },
     { network: 'front', aliases: ['db', 'data'], links: ['a:b'], ipv4Address: '10.0.0.8' },
   ];
-  expect(uniteAttachments(provider, attachments)).toEqual([
+  expect(mergeAttachments(provider, attachments)).toEqual([
     { network: 'front', aliases: ['db', 'data'], links: ['a:b'], ipv4Address: '10.0.0.8' },
     { network: 'other' },
   ]);
-  expect(uniteAttachments(undefined, [{ network: 'f00d' }])).toEqual([{ network: 'f00d' }]);
+  expect(mergeAttachments(undefined, [{ network: 'f00d' }])).toEqual([{ network: 'f00d' }]);
 });

@@ -1,7 +1,7 @@
 import type { NetworkAttachment, NetworkProvider } from '../api/network-provider.ts';
 
 /** Returns the canonical reference of a network. An unknown network keeps the given reference. */
-export function settledReference(
+export function canonicalReference(
   provider: Pick<NetworkProvider, 'referenceOf'> | undefined,
   reference: string,
 ): string {
@@ -12,26 +12,26 @@ export function settledReference(
  * Merges attachments to the same network under its canonical reference. Aliases and links accumulate; for other fields
  * the last value wins.
  */
-export function uniteAttachments(
+export function mergeAttachments(
   provider: Pick<NetworkProvider, 'referenceOf'> | undefined,
   attachments: readonly NetworkAttachment[],
 ): readonly NetworkAttachment[] {
-  const united = new Map<string, NetworkAttachment>();
+  const merged = new Map<string, NetworkAttachment>();
   for (const attachment of attachments) {
-    const network = settledReference(provider, attachment.network);
-    const before = united.get(network);
-    united.set(network, {
+    const network = canonicalReference(provider, attachment.network);
+    const before = merged.get(network);
+    merged.set(network, {
       ...before,
       ...attachment,
-      ...joined('aliases', before, attachment),
-      ...joined('links', before, attachment),
+      ...mergeNames('aliases', before, attachment),
+      ...mergeNames('links', before, attachment),
       network,
     });
   }
-  return [...united.values()];
+  return [...merged.values()];
 }
 
-function joined(
+function mergeNames(
   field: 'aliases' | 'links',
   before: NetworkAttachment | undefined,
   after: NetworkAttachment,

@@ -10,27 +10,27 @@ import { isMounted, mountChanges, mountRootfs, unmountRootfs } from './rootfs.ts
 /**
  * Root filesystems that are mounted only in their container's namespace, by container ID. `fd` keeps the mount alive.
  */
-const own = new Map<string, { readonly path: string; readonly fd: number }>();
+const detached = new Map<string, { readonly path: string; readonly fd: number }>();
 /** Reference counts of the host mounts that {@link acquireHostMount} made, by container ID. */
-const borrowers = new Map<string, number>();
+const hostMountRefs = new Map<string, number>();
 
 /**
  * Unmounts a container's root from the host once its process has it. The kernel copies every host mount for each new
  * container and the runtime parses the list, so starts would otherwise slow down linearly. The root stays open until
  * {@link releaseRootfs}: dropping the last reference syncs the disk, which must not delay the process's exit.
  */
-export function leaveRootTo(
+export function detachRootfs(
   pid: number,
   context: Pick<EngineContext, 'paths'>,
   { id, idMap }: ContainerRecord,
 ): void {
   // An ID-mapped root could not be mounted a second time for file access.
-  if (idMap !== undefined || own.has(id) || borrowers.has(id)) {
+  if (idMap !== undefined || detached.has(id) || hostMountRefs.has(id)) {
     return;
   }
   const path = `/proc/${String(pid)}/root`;
   try {
-    own.set(id, { path, fd: openSync(path, constants.O_RDONLY | constants.O_DIRECTORY) });
+    detached.set(id, { path, fd: openSync(path, constants.O_RDONLY | constants.O_DIRECTORY) });
   } catch (error: unknown) {
     if (isErrno(error, 'ENOENT') || isErrno(error, 'ESRCH')) {
       return; // The process was killed. The teardown removes the mount.
@@ -44,23 +44,23 @@ export function leaveRootTo(
  * Releases the root filesystem of an exited container. Unless the mount is volatile, the kernel first syncs the entire
  * underlying filesystem, so this runs in the background.
  */
-export async function letRootGo(
+export async function releaseRootfs(
   { paths }: Pick<EngineContext, 'paths'>,
   { id, config }: ContainerRecord,
 ): Promise<void> {
   const { merged } = paths.container(id);
-  const root = own.get(id);
-  const isPassing = config.autoRemove === true;
-  own.delete(id);
+  const root = detached.get(id);
+  const isVolatile = config.autoRemove === true;
+  detached.delete(id);
   if (isMounted(merged)) {
-    if (isPassing || root !== undefined) {
+    if (isVolatile || root !== undefined) {
       unmount(merged);
     } else {
       await unmountInBackground(merged);
     }
   }
   if (root !== undefined) {
-    if (isPassing) {
+    if (isVolatile) {
       closeSync(root.fd);
     } else {
       await closeInBackground(root.fd);
@@ -70,26 +70,26 @@ export async function letRootGo(
 
 /** Returns the root as the container's process sees it, including its mounts. Undefined without a process. */
 export function rootOfProcess({ id, state }: ContainerRecord): string | undefined {
-  return own.get(id)?.path ?? (isAlive(state.status) ? `/proc/${String(state.pid)}/root` : undefined);
+  return detached.get(id)?.path ?? (isAlive(state.status) ? `/proc/${String(state.pid)}/root` : undefined);
 }
 
 /** Mounts a container's root filesystem on the host, without its other mounts, until {@link releaseHostMount}. */
-export function lendRoot(context: EngineContext, record: ContainerRecord): string {
+export function acquireHostMount(context: EngineContext, record: ContainerRecord): string {
   const { id } = record;
-  const rootfs = own.has(id) ? mountChanges(context.paths, record) : mountRootfs(context, record);
-  borrowers.set(id, (borrowers.get(id) ?? 0) + 1);
+  const rootfs = detached.has(id) ? mountChanges(context.paths, record) : mountRootfs(context, record);
+  hostMountRefs.set(id, (hostMountRefs.get(id) ?? 0) + 1);
   return rootfs;
 }
 
 /** Unmounts the root with the last reference, unless a running container uses that mount. */
-export function giveRootBack(context: EngineContext, { id, state }: ContainerRecord): void {
-  const left = (borrowers.get(id) ?? 1) - 1;
-  if (left > 0) {
-    borrowers.set(id, left);
+export function releaseHostMount(context: EngineContext, { id, state }: ContainerRecord): void {
+  const remaining = (hostMountRefs.get(id) ?? 1) - 1;
+  if (remaining > 0) {
+    hostMountRefs.set(id, remaining);
     return;
   }
-  borrowers.delete(id);
-  if (own.has(id) || !isAlive(state.status)) {
+  hostMountRefs.delete(id);
+  if (detached.has(id) || !isAlive(state.status)) {
     unmountRootfs(context.paths, id);
   }
 }

@@ -21,15 +21,17 @@ describe('restart policies', () => {
   });
 
   test('decides which containers start with the engine', () => {
-    const ended = { wasUp: false, exitCode: 0, isStoppedByUser: true, restartCount: 0 };
-    expect(startsWithEngine({ ...ended, policy: { name: 'always' } })).toBe(true);
-    expect(startsWithEngine({ ...ended, policy: { name: 'unless-stopped' } })).toBe(false);
-    const cutOff = { ...ended, wasUp: true, isStoppedByUser: false };
-    expect(startsWithEngine({ ...cutOff, policy: { name: 'unless-stopped' } })).toBe(true);
+    const stopped = { wasUp: false, exitCode: 0, isStoppedByUser: true, restartCount: 0 };
+    expect(startsWithEngine({ ...stopped, policy: { name: 'always' } })).toBe(true);
+    expect(startsWithEngine({ ...stopped, policy: { name: 'unless-stopped' } })).toBe(false);
+    const interrupted = { ...stopped, wasUp: true, isStoppedByUser: false };
+    expect(startsWithEngine({ ...interrupted, policy: { name: 'unless-stopped' } })).toBe(true);
     const onFailure = { name: 'on-failure', maximumRetryCount: 2 } as const;
-    expect(startsWithEngine({ ...cutOff, policy: onFailure })).toBe(false);
-    expect(startsWithEngine({ ...cutOff, policy: onFailure, exitCode: 255 })).toBe(true);
-    expect(startsWithEngine({ ...cutOff, policy: onFailure, exitCode: 255, restartCount: 2 })).toBe(false);
-    expect(startsWithEngine({ ...cutOff, policy: onFailure, exitCode: 255, wasUp: false })).toBe(false);
+    expect(startsWithEngine({ ...interrupted, policy: onFailure })).toBe(false);
+    expect(startsWithEngine({ ...interrupted, policy: onFailure, exitCode: 255 })).toBe(true);
+    expect(startsWithEngine({ ...interrupted, policy: onFailure, exitCode: 255, restartCount: 2 })).toBe(
+      false,
+    );
+    expect(startsWithEngine({ ...interrupted, policy: onFailure, exitCode: 255, wasUp: false })).toBe(false);
   });
 });

@@ -38,7 +38,7 @@ export function decideRestart(input: RestartInput): { readonly backoffMs: number
 }
 
 /** The state of a stopped container at engine startup. */
-export interface ReturnInput {
+export interface StartupInput {
   readonly policy: RestartPolicy;
   /** It was running or restarting when the engine or the host stopped. */
   readonly wasUp: boolean;
@@ -48,7 +48,7 @@ export interface ReturnInput {
 }
 
 /** Whether a stopped container starts with the engine, for example after a reboot. Follows Docker's rules. */
-export function startsWithEngine(input: ReturnInput): boolean {
+export function startsWithEngine(input: StartupInput): boolean {
   const { policy, isStoppedByUser } = input;
   switch (policy.name) {
     case 'always':

@@ -112,12 +112,12 @@ export function mountReadOnly(lower: readonly string[], target: string): void {
 function mountLayers(
   lower: readonly string[],
   target: string,
-  how: { readonly data: string; readonly flags: number },
+  options: { readonly data: string; readonly flags: number },
 ): void {
   const optionsOver = (layers: readonly string[]): string =>
-    `lowerdir=${layers.join(':')},${how.data}${OVERLAY_OPTIONS}`;
+    `lowerdir=${layers.join(':')},${options.data}${OVERLAY_OPTIONS}`;
   const mountWith = (data: string): void => {
-    mount({ source: 'overlay', target, type: 'overlay', flags: how.flags, data });
+    mount({ source: 'overlay', target, type: 'overlay', flags: options.flags, data });
   };
   const data = optionsOver(lower);
   if (data.length <= OPTION_BYTES_MAX) {
@@ -154,7 +154,7 @@ export function unmountRootfs(paths: EnginePaths, containerId: string): void {
 
 /** Whether a directory is a mount point. */
 export function isMounted(directory: string): boolean {
-  const own = statSync(directory, { throwIfNoEntry: false });
+  const stats = statSync(directory, { throwIfNoEntry: false });
   const parent = statSync(dirname(directory), { throwIfNoEntry: false });
-  return own !== undefined && parent !== undefined && own.dev !== parent.dev;
+  return stats !== undefined && parent !== undefined && stats.dev !== parent.dev;
 }

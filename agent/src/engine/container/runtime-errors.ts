@@ -4,28 +4,28 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
  * The reasons why an executable cannot run. Each has Docker's message, from which Docker clients derive their exit
  * code; the exit code; and the reason code that the worker reports for a task.
  */
-const FAULTS = {
+const EXEC_FAILURES = {
   missing: { words: 'executable file not found in $PATH', exitCode: 127, reason: 'start.command' },
   absent: { words: 'stat PROGRAM: no such file or directory', exitCode: 127, reason: 'start.command' },
   directory: { words: 'is a directory: permission denied', exitCode: 126, reason: 'start.permission' },
   forbidden: { words: 'permission denied', exitCode: 126, reason: 'start.permission' },
 } as const;
 
-const DURING = {
+const MESSAGE_PREFIXES = {
   create: 'failed to create task for container: OCI runtime create failed: unable to start container process',
   exec: 'OCI runtime exec failed: exec failed: unable to start container process',
 } as const;
 
 /** Returns the error for an executable that cannot run, during container creation or exec. */
-export function programFault(
-  fault: keyof typeof FAULTS,
+export function executableError(
+  failure: keyof typeof EXEC_FAILURES,
   program: string,
-  { during, cause }: { readonly during: keyof typeof DURING; readonly cause?: unknown },
+  { during, cause }: { readonly during: keyof typeof MESSAGE_PREFIXES; readonly cause?: unknown },
 ): SwarmError {
-  const { words, exitCode, reason } = FAULTS[fault];
+  const { words, exitCode, reason } = EXEC_FAILURES[failure];
   return new SwarmError(
     'invalid_argument',
-    `${DURING[during]}: exec: ${JSON.stringify(program)}: ${words.replace('PROGRAM', () => program)}`,
+    `${MESSAGE_PREFIXES[during]}: exec: ${JSON.stringify(program)}: ${words.replace('PROGRAM', () => program)}`,
     {
       cause,
       details: { reason, params: { cmd: program }, exitCode },
@@ -34,8 +34,8 @@ export function programFault(
 }
 
 /** Returns the error for any other exec failure. */
-export function execFault(words: string): SwarmError {
-  return new SwarmError('invalid_argument', `${DURING.exec}: ${words}`);
+export function execError(words: string): SwarmError {
+  return new SwarmError('invalid_argument', `${MESSAGE_PREFIXES.exec}: ${words}`);
 }
 
 /**
@@ -47,19 +47,19 @@ export function translateRuntimeError(error: unknown, program: string): unknown 
     return error;
   }
   const { message } = error;
-  const how = { during: 'create', cause: error } as const;
+  const context = { during: 'create', cause: error } as const;
   const missing =
     /executable file [`'"]?(.+?)[`'"]? not found/i.exec(message)?.[1] ??
     /exec: "(.+?)": (?:executable file not found|stat .*no such file)/.exec(message)?.[1];
   if (missing !== undefined) {
-    return programFault('missing', missing, how);
+    return executableError('missing', missing, context);
   }
   // crun reports a directory as "operation not permitted".
   if (/is a directory/i.test(message) || /open executable: operation not permitted/i.test(message)) {
-    return programFault('directory', program, how);
+    return executableError('directory', program, context);
   }
   return /permission denied/i.test(message) && /(open executable|exec)/i.test(message)
-    ? programFault('forbidden', program, how)
+    ? executableError('forbidden', program, context)
     : error;
 }
 

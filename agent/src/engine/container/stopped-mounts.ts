@@ -11,11 +11,11 @@ import { mountImage, unmountImages } from './image-mounts.ts';
 /** Returns the innermost mount, other than a tmpfs, that contains a container path. */
 export function mountOfPath(mounts: readonly ResolvedMount[], path: string): ResolvedMount | undefined {
   const clean = posix.normalize(`/${path}`);
-  const holding = mounts.filter(
+  const containing = mounts.filter(
     ({ type, destination }) =>
       type !== 'tmpfs' && (clean === destination || clean.startsWith(`${destination}/`)),
   );
-  return holding.reduce<ResolvedMount | undefined>(
+  return containing.reduce<ResolvedMount | undefined>(
     (best, mount) =>
       best !== undefined && best.destination.length > mount.destination.length ? best : mount,
     undefined,
@@ -37,9 +37,9 @@ export interface OpenedMount {
 export async function openMountOfPath(
   context: EngineContext,
   record: ContainerRecord,
-  place: { readonly path: string; readonly rootfs: string },
+  target: { readonly path: string; readonly rootfs: string },
 ): Promise<OpenedMount | undefined> {
-  const mount = mountOfPath(record.mounts, place.path);
+  const mount = mountOfPath(record.mounts, target.path);
   if (mount === undefined) {
     return undefined;
   }
@@ -58,7 +58,7 @@ export async function openMountOfPath(
     await context.volumes.release(name, holder);
   };
   try {
-    const directory = await acquireVolume(context, record, { mount, rootfs: place.rootfs, holder });
+    const directory = await acquireVolume(context, record, { mount, rootfs: target.rootfs, holder });
     const root =
       mount.subpath === undefined ? directory : context.volumes.mountSubpath(name, holder, mount.subpath);
     return { root, destination, isReadOnly, release };

@@ -14,8 +14,8 @@ const cases: readonly (readonly [Partial<ContainerConfig>, string])[] = [
 
 describe('with remapping', () => {
   test.each(cases)('rejects %j, except with --userns=host', (config, message) => {
-    const refused = checkUserMode({ image: 'x', ...config }, true);
-    expect(refused.ok ? '' : refused.error.message).toContain(message);
+    const result = checkUserMode({ image: 'x', ...config }, true);
+    expect(result.ok ? '' : result.error.message).toContain(message);
     const inHost = { image: 'x', ...config, namespaces: { ...config.namespaces, user: 'host' } };
     expect(checkUserMode(inHost, true).ok).toBe(true);
     expect(checkUserMode({ image: 'x', ...config }, false).ok).toBe(true);

@@ -7,6 +7,6 @@ const isSocket = (path: string): boolean => statSync(path, { throwIfNoEntry: fal
  * another engine has a socket there.
  */
 export function bindSourceOf(source: string, apiSocket: string | undefined, exists = isSocket): string {
-  const isUsual = /^(\/var)?\/run\/docker\.sock$/.test(source);
-  return isUsual && apiSocket !== undefined && !exists(source) ? apiSocket : source;
+  const isDockerSocket = /^(\/var)?\/run\/docker\.sock$/.test(source);
+  return isDockerSocket && apiSocket !== undefined && !exists(source) ? apiSocket : source;
 }

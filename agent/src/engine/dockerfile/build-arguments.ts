@@ -61,9 +61,9 @@ export function unusedArguments(
   const declared = [...globalArgs, ...stages.flatMap(({ instructions }) => instructions)]
     .filter(({ keyword }) => keyword === 'ARG')
     .flatMap(({ args }) => args.map((word) => splitAssignment(word)[0]));
-  const known = new Set([...declared, ...used, 'SOURCE_DATE_EPOCH']);
+  const consumed = new Set([...declared, ...used, 'SOURCE_DATE_EPOCH']);
   return [...buildArgs.keys()]
-    .filter((name) => !known.has(name) && !PROXY.test(name) && !name.startsWith('BUILDKIT_'))
+    .filter((name) => !consumed.has(name) && !PROXY.test(name) && !name.startsWith('BUILDKIT_'))
     .sort();
 }
 

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 
 import type { SwarmError } from '@skep/kernel';
 
-import { execFault, programFault } from '../container/runtime-errors.ts';
+import { execError, executableError } from '../container/runtime-errors.ts';
 
 const PATH_DEFAULT = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const ANY_EXECUTE_BIT = 0o111;
@@ -30,32 +30,32 @@ export function executableFault(question: ExecutableQuestion): SwarmError | unde
   const { args, cwd, find } = question;
   const [name = ''] = args;
   if (!cwd.startsWith('/')) {
-    return execFault('Cwd must be an absolute path');
+    return execError('Cwd must be an absolute path');
   }
   const directory = find(cwd);
   if (directory === undefined) {
-    return execFault(
+    return execError(
       `chdir to cwd (${JSON.stringify(cwd)}) set in config.json failed: no such file or directory`,
     );
   }
   if (!directory.isDirectory) {
-    return execFault(`chdir to cwd (${JSON.stringify(cwd)}) set in config.json failed: not a directory`);
+    return execError(`chdir to cwd (${JSON.stringify(cwd)}) set in config.json failed: not a directory`);
   }
   const during = 'exec';
   if (!name.includes('/')) {
     const isThere = searchPath(question.env).some((folder) =>
       isExecutable(find(posix.resolve(cwd, folder, name))),
     );
-    return isThere ? undefined : programFault('missing', name, { during });
+    return isThere ? undefined : executableError('missing', name, { during });
   }
   const file = find(posix.resolve(cwd, name));
   if (file === undefined) {
-    return programFault('absent', name, { during });
+    return executableError('absent', name, { during });
   }
   if (file.isDirectory) {
-    return programFault('directory', name, { during });
+    return executableError('directory', name, { during });
   }
-  return isExecutable(file) ? undefined : programFault('forbidden', name, { during });
+  return isExecutable(file) ? undefined : executableError('forbidden', name, { during });
 }
 
 function searchPath(env: readonly string[]): readonly string[] {

@@ -57,13 +57,13 @@ export class CacheMounts {
   }
 
   async records(isInUse: (id: string) => boolean): Promise<readonly BuildCacheRecord[]> {
-    const index = await this.#update(async (known) => {
+    const index = await this.#update(async (stored) => {
       const present: Index = {};
       const names = existsSync(this.#directory) ? await readdir(this.#directory) : [];
       for (const id of names.filter((name) => /^[0-9a-f]{16}$/.test(name))) {
         const path = join(this.#directory, id);
         const createdAtMs = (await stat(path)).birthtimeMs;
-        const entry = known[id] ?? {
+        const entry = stored[id] ?? {
           description: 'cached mount',
           createdAtMs,
           lastUsedAtMs: createdAtMs,

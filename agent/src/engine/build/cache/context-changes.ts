@@ -9,11 +9,11 @@ export interface ContextChanges {
 }
 
 /** Compares the copy of a context with what the client has now. */
-export function contextChanges(known: FileVersions, listing: readonly ListedFile[]): ContextChanges {
+export function contextChanges(cached: FileVersions, listing: readonly ListedFile[]): ContextChanges {
   const listed = new Set(listing.map(({ path }) => path));
-  const removed = [...known.keys()].filter((path) => !listed.has(path));
+  const removed = [...cached.keys()].filter((path) => !listed.has(path));
   const isChanged = ({ path, version }: ListedFile): boolean =>
-    version === undefined || known.get(path) !== version;
+    version === undefined || cached.get(path) !== version;
   const isCurrent = removed.length === 0 && !listing.some(isChanged);
   // Replacing a file changes the time of its directory and separates it from its hard links.
   const wanted = isCurrent ? [] : listing.filter((file) => !file.hasContent || isChanged(file));

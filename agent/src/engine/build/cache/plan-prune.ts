@@ -6,25 +6,25 @@ import type { BuildCacheRecord } from '../../api/build-api.ts';
  */
 export function planCachePrune(
   records: readonly BuildCacheRecord[],
-  wanted: {
+  options: {
     readonly all: boolean;
     readonly keepBytes: number;
     readonly isPrunable: (record: BuildCacheRecord) => boolean;
   },
 ): readonly BuildCacheRecord[] {
-  let leftBytes = records.reduce((sum, record) => sum + record.sizeBytes, 0);
+  let remainingBytes = records.reduce((sum, record) => sum + record.sizeBytes, 0);
   const chosen: BuildCacheRecord[] = [];
   const oldestFirst = [...records].sort(
     (a, b) => a.lastUsedAtMs - b.lastUsedAtMs || a.createdAtMs - b.createdAtMs || (a.id < b.id ? -1 : 1),
   );
   for (const record of oldestFirst) {
-    if (wanted.keepBytes > 0 && leftBytes <= wanted.keepBytes) {
+    if (options.keepBytes > 0 && remainingBytes <= options.keepBytes) {
       break;
     }
-    const mayGo = !record.isInUse && (wanted.all || !record.isShared) && wanted.isPrunable(record);
-    if (mayGo) {
+    const isEligible = !record.isInUse && (options.all || !record.isShared) && options.isPrunable(record);
+    if (isEligible) {
       chosen.push(record);
-      leftBytes -= record.sizeBytes;
+      remainingBytes -= record.sizeBytes;
     }
   }
   return chosen;

@@ -76,13 +76,13 @@ export class StepCache {
       chainId = step.chainId,
     } = this.#records.get(step.result.contentKey) ?? {};
     this.#hasGarbage ||= chainId !== step.chainId;
-    const own = aliases.filter(
+    const ownedAliases = aliases.filter(
       (each) => each !== alias && this.#aliases.get(each) === step.result.contentKey,
     );
     this.#delete(step.result.contentKey);
     this.#insert({
       ...step,
-      aliases: [...own, alias].slice(-ALIASES_MAX),
+      aliases: [...ownedAliases, alias].slice(-ALIASES_MAX),
       lastUsedAtMs: nowMs,
       usageCount: usageCount + 1,
     });
@@ -91,12 +91,12 @@ export class StepCache {
 
   /** Returns whether an earlier build had this step without a layer. It only affects the classic builder's output. */
   useSetting(key: string): boolean {
-    const isKnown = this.#settings.has(key);
+    const wasSeen = this.#settings.has(key);
     if (this.#settings.size >= SETTINGS_MAX) {
       this.#settings.clear();
     }
     this.#settings.add(key);
-    return isKnown;
+    return wasSeen;
   }
 
   /** A size includes the archive and the unpacked files. */
@@ -158,8 +158,8 @@ export class StepCache {
   }
 
   #delete(id: string): void {
-    const own = this.#records.get(id)?.aliases.filter((alias) => this.#aliases.get(alias) === id);
-    own?.forEach((alias) => this.#aliases.delete(alias));
+    const ownedAliases = this.#records.get(id)?.aliases.filter((alias) => this.#aliases.get(alias) === id);
+    ownedAliases?.forEach((alias) => this.#aliases.delete(alias));
     this.#records.delete(id);
   }
 }

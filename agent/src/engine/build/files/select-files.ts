@@ -115,11 +115,11 @@ function* walk(directory: string, names: readonly string[], patterns: IgnorePatt
 
 /** Adds the directories that were not selected but contain a selected file. */
 function* withParents(directory: string, entries: Iterable<FileEntry>): Generator<FileEntry> {
-  const known = new Set(['.']);
+  const visited = new Set(['.']);
   function* parents(name: string): Generator<FileEntry> {
     const parent = posix.dirname(name);
-    if (!known.has(parent)) {
-      known.add(parent);
+    if (!visited.has(parent)) {
+      visited.add(parent);
       yield* parents(parent);
       yield entryAt(directory, parent);
     }
@@ -127,7 +127,7 @@ function* withParents(directory: string, entries: Iterable<FileEntry>): Generato
   for (const entry of entries) {
     yield* parents(entry.name);
     if (entry.stats.isDirectory()) {
-      known.add(entry.name);
+      visited.add(entry.name);
     }
     yield entry;
   }

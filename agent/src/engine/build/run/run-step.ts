@@ -96,8 +96,13 @@ function addNetworkFiles(
   network: RunNetwork,
 ): void {
   const access = { uid: 0, gid: 0, mode: 0o644 };
-  const own = [{ address: '127.0.0.1', names: [hostname] }];
-  mounts.addFile('/etc/hosts', renderHosts(own, request.extraHosts ?? [], network.gateway), access, false);
+  const entries = [{ address: '127.0.0.1', names: [hostname] }];
+  mounts.addFile(
+    '/etc/hosts',
+    renderHosts(entries, request.extraHosts ?? [], network.gateway),
+    access,
+    false,
+  );
   mounts.addFile('/etc/resolv.conf', network.resolvConf, access, false);
 }
 

@@ -28,8 +28,8 @@ test('each client gets its own connection to the agent, and closing removes the 
   };
   const socket = join(root, 'agent');
   const close = await forwardSshAgent(socket, open);
-  const answers = ['one', 'two'].map((word) => text(connect(socket).end(word)));
-  expect(await Promise.all(answers)).toEqual(['one', 'two']);
+  const responses = ['one', 'two'].map((word) => text(connect(socket).end(word)));
+  expect(await Promise.all(responses)).toEqual(['one', 'two']);
   expect(agents).toHaveLength(2);
   const held = connect(socket);
   await new Promise((resolve) => held.write('x', resolve));
