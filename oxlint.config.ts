@@ -36,7 +36,7 @@ const textMatching: readonly Syntax[] = [
 
 /** Parsers for the output of programs and libraries that offer no codes. */
 const textParsers = [
-  'agent/src/engine/container/runtime-errors.ts',
+  'agent/src/engine/container/process/runtime-errors.ts',
   'apps/console/features/shell/crash.tsx',
   'apps/manager/src/request/body.ts',
 ];

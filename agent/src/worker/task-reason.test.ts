@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { SwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
-import { translateRuntimeError } from '../engine/container/runtime-errors.ts';
+import { translateRuntimeError } from '../engine/container/process/runtime-errors.ts';
 import { neverRanReason, outOfMemoryReason, refusalReason, unhealthyReason } from './task-reason.ts';
 
 function taskOf(image: string, memoryBytes?: number): Task {

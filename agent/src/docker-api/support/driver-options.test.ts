@@ -2,8 +2,8 @@ import { unwrap } from '@skep/kernel';
 import { isEncryptedNetwork, overlayOptionProblem } from '@skep/model';
 import { expect, test } from 'vitest';
 
-import { checkLogging } from '../../engine/container/limit-checks.ts';
-import { logLimits } from '../../engine/container/log-rotation.ts';
+import { checkLogging } from '../../engine/container/config/limit-checks.ts';
+import { logLimits } from '../../engine/container/logs/log-rotation.ts';
 import { parseSecurityOptions } from '../../engine/spec/oci-spec.ts';
 import { parseEndpointOptions } from '../../network/endpoint-options.ts';
 import { newLocalNetwork } from '../../network/new-local-network.ts';

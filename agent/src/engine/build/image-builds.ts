@@ -19,7 +19,7 @@ import type {
 import type { BuildCall, BuildReport } from '../api/build-report.ts';
 import { removeCgroups } from '../runtime/cgroup-host.ts';
 import { buildImage, planOptions } from './build-image.ts';
-import type { Build, Builder } from './build.ts';
+import type { Build, Builder } from './session/build.ts';
 import { CacheMounts } from './cache/cache-mounts.ts';
 import { ContextCopies } from './cache/context-copies.ts';
 import { planCachePrune } from './cache/plan-prune.ts';
@@ -27,11 +27,11 @@ import { StepCache } from './cache/step-cache.ts';
 import { FilePool } from './files/file-pool.ts';
 import { ImageViews } from './image-files.ts';
 import { inspectBuild } from './inspect-build.ts';
-import { BuildProgress } from './progress.ts';
-import { removeRunDirectories } from './run/run-directory.ts';
+import { BuildProgress } from './session/progress.ts';
+import { removeRunDirectories } from './session/run-directory.ts';
 import { buildCgroups } from './run/run-spec.ts';
 import { removeBuildCgroup } from './run/run-step.ts';
-import { Workspace, removeWorkspaces } from './workspace.ts';
+import { Workspace, removeWorkspaces } from './session/workspace.ts';
 
 /** A full cache is reduced to this share of its limits, so that not every build has to prune it. */
 const PRUNE_TARGET_SHARE = 0.8;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { chainIds } from '@skep/oci';
 
 import type { ImageFiles } from '../api/build-api.ts';
-import { mountReadOnly } from '../container/rootfs.ts';
+import { mountReadOnly } from '../container/rootfs/rootfs.ts';
 import { unmount } from '../runtime/system-calls.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 

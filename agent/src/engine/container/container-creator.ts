@@ -30,17 +30,17 @@ import { mergeConfig } from '../state/effective-config.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { parsePublications } from '../state/port-checks.ts';
 import { hostRoot } from '../state/user-namespaces.ts';
-import { storeFiles } from './container-files.ts';
-import { checkLinks } from './container-links.ts';
-import { observeHostLimits } from './host-limits.ts';
-import { resolveImageMount } from './image-mounts.ts';
-import { withInitLayer } from './init-layer.ts';
-import { profileRequest } from './container-profile.ts';
-import { findInitProgram } from './init-program.ts';
-import { checkLimits, checkLogging } from './limit-checks.ts';
-import { mergeAttachments } from './network-references.ts';
-import { checkUserMode } from './user-mode.ts';
-import { bindSourceOf } from './usual-socket.ts';
+import { storeFiles } from './mounts/managed-files.ts';
+import { checkLinks } from './network/links.ts';
+import { observeHostLimits } from './config/host-limits.ts';
+import { resolveImageMount } from './mounts/image-mounts.ts';
+import { withInitLayer } from './rootfs/init-layer.ts';
+import { profileRequest } from './config/apparmor-options.ts';
+import { findInitProgram } from './config/init-program.ts';
+import { checkLimits, checkLogging } from './config/limit-checks.ts';
+import { mergeAttachments } from './network/references.ts';
+import { checkUserMode } from './config/userns-mode.ts';
+import { bindSourceOf } from './config/docker-socket.ts';
 
 const NAME_ATTEMPTS_MAX = 20;
 

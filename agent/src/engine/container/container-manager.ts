@@ -36,23 +36,23 @@ import { isAlive, type ContainerEntry } from '../state/container-record.ts';
 import { closesLinesAtExit } from '../runtime/program-rules.ts';
 import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { Attachments } from './attachments.ts';
-import { FileAccessor } from './borrowed-files.ts';
-import { getArchive, putArchive, statArchivePath } from './container-archive.ts';
-import { exitStatusOf } from './container-control.ts';
+import { FileAccessor } from './file-accessor.ts';
+import { getArchive, putArchive, statArchivePath } from './rootfs/archive.ts';
+import { exitStatusOf } from './process/control.ts';
 import { createContainer, publishContainerEvent } from './container-creator.ts';
-import { listChanges } from './container-diff.ts';
-import { writeNetworkFiles } from './container-files.ts';
-import type { ContainerLifecycle } from './container-lifecycle.ts';
-import { linkedHosts } from './container-links.ts';
-import { readLogs, writeControl } from './container-logs.ts';
-import { readStats } from './container-stats.ts';
-import { profileRequest } from './container-profile.ts';
+import { listChanges } from './rootfs/diff.ts';
+import { writeNetworkFiles } from './mounts/managed-files.ts';
+import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
+import { linkedHosts } from './network/links.ts';
+import { readLogs, writeControl } from './logs/log-reader.ts';
+import { readStats } from './monitor/stats.ts';
+import { profileRequest } from './config/apparmor-options.ts';
 import { toDetails, toSummary } from './container-views.ts';
-import { observeHostLimits } from './host-limits.ts';
+import { observeHostLimits } from './config/host-limits.ts';
 import { acceptUpdate, liftPidsLimit } from './container-update.ts';
-import { publishNetworkEvents } from './network-events.ts';
-import { canonicalReference, mergeAttachments } from './network-references.ts';
-import { cgroupPids, readProcessTable } from './process-table.ts';
+import { publishNetworkEvents } from '../state/container-events.ts';
+import { canonicalReference, mergeAttachments } from './network/references.ts';
+import { cgroupPids, readProcessTable } from './monitor/process-table.ts';
 
 /** Implements {@link ContainerApi} on top of the lifecycle, file access, logs and attachments. */
 export class ContainerManager implements ContainerApi {

@@ -9,7 +9,7 @@ import type {
 } from '../api/container-api.ts';
 import type { ContainerEntry, ContainerRecord, ResolvedMount } from '../state/container-record.ts';
 import type { EnginePaths } from '../state/engine-paths.ts';
-import { rootOfProcess } from './own-roots.ts';
+import { rootOfProcess } from './rootfs/root-references.ts';
 
 /** Converts a container's state to its API form. */
 export function toState(entry: ContainerEntry): ContainerState {

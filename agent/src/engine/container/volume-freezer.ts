@@ -5,9 +5,9 @@ import { SwarmError, formatDurationMs } from '@skep/kernel';
 import { unlessAborted } from '../../volume/volume-gate.ts';
 import { isAlive, volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
-import { freeze, thaw } from './container-control.ts';
+import { freeze, thaw } from './process/control.ts';
 import { publishContainerEvent } from './container-creator.ts';
-import type { ContainerLifecycle } from './container-lifecycle.ts';
+import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
 
 /** The key of the ids of the frozen containers in the state database. */
 const MARKER = 'frozen-containers';

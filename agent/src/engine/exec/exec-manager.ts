@@ -7,11 +7,11 @@ import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, defined, newHexId } from '@skep/kernel';
 
 import type { ExecApi, ExecConfig, ExecDetails, StartedExec } from '../api/exec-api.ts';
-import { requireRunning } from '../container/container-control.ts';
+import { requireRunning } from '../container/process/control.ts';
 import { publishContainerEvent } from '../container/container-creator.ts';
-import { writeControl } from '../container/container-logs.ts';
-import { cgroupPids } from '../container/process-table.ts';
-import { startFailureExitCode } from '../container/runtime-errors.ts';
+import { writeControl } from '../container/logs/log-reader.ts';
+import { cgroupPids } from '../container/monitor/process-table.ts';
+import { startFailureExitCode } from '../container/process/runtime-errors.ts';
 import { runConmonExec, runPipedExec, type RunningExec } from '../runtime/exec-session.ts';
 import type { OciProcess, OciSpec } from '../runtime/oci-types.ts';
 import { readInRoot, statInRoot } from '../runtime/system-calls.ts';

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 
 import type { SwarmError } from '@skep/kernel';
 
-import { execError, executableError } from '../container/runtime-errors.ts';
+import { execError, executableError } from '../container/process/runtime-errors.ts';
 
 const PATH_DEFAULT = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const ANY_EXECUTE_BIT = 0o111;

@@ -44,7 +44,7 @@ import type {
 } from '../api/image-api.ts';
 import type { ResolvedImage } from '../api/shared-images.ts';
 import { publishContainerEvent } from '../container/container-creator.ts';
-import { mountPointPaths } from '../container/container-diff.ts';
+import { mountPointPaths } from '../container/rootfs/diff.ts';
 import { imageIdsOf, isAlive } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { commitConfig } from './commit-config.ts';

@@ -5,7 +5,7 @@ import { SwarmError } from '@skep/kernel';
 
 import { awaitEnd, openPipe, startProgram } from '../../../process/posix-spawn.ts';
 import type { Owner } from '../files/file-job.ts';
-import type { StepProgress } from '../progress.ts';
+import type { StepProgress } from '../session/progress.ts';
 
 export interface RuntimeCommand {
   readonly argv: readonly string[];

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { defined, unwrap } from '@skep/kernel';
 
 import type { BuildResources } from '../../api/build-api.ts';
-import { prepareProfile } from '../../container/container-profile.ts';
+import { prepareProfile } from '../../container/config/apparmor-options.ts';
 import type { RunOperation } from '../../dockerfile/build-plan.ts';
 import type { OciMount, OciSpec } from '../../runtime/oci-types.ts';
 import { buildOciSpec } from '../../spec/oci-spec.ts';

@@ -4,21 +4,21 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { SwarmError, newHexId, present, unwrap } from '@skep/kernel';
 
-import { renderHosts } from '../../container/container-files.ts';
-import { readUserDatabase, withCompiledSeccomp } from '../../container/container-spec.ts';
-import { requireMountPoints } from '../../container/init-layer.ts';
+import { renderHosts } from '../../container/mounts/managed-files.ts';
+import { readUserDatabase, withCompiledSeccomp } from '../../container/process/container-spec.ts';
+import { requireMountPoints } from '../../container/rootfs/init-layer.ts';
 import { proxyEnvironment } from '../../dockerfile/build-arguments.ts';
 import type { RunOperation } from '../../dockerfile/build-plan.ts';
 import { removeCgroups } from '../../runtime/cgroup-host.ts';
 import { mergeEnvironment } from '../../state/effective-config.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
 import { resolveUser } from '../../state/user-lookup.ts';
-import { withLocks, type Build } from '../build.ts';
+import { withLocks, type Build } from '../session/build.ts';
 import { makeDirectories } from '../files/root-path.ts';
-import type { StepProgress } from '../progress.ts';
-import type { OpenedInput } from '../step-inputs.ts';
+import type { StepProgress } from '../session/progress.ts';
+import type { OpenedInput } from '../sources/step-inputs.ts';
 import { prepareMountStubs, removeMountStubs } from './mount-stubs.ts';
-import { newRunDirectory } from './run-directory.ts';
+import { newRunDirectory } from '../session/run-directory.ts';
 import { RunMounts } from './run-mounts.ts';
 import { runRuntimeProcess } from './run-process.ts';
 import { buildCgroups, runSpec } from './run-spec.ts';

@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto';
 
 import { newHexId } from '@skep/kernel';
 
-import { readOptional } from '../../container/container-files.ts';
-import { joinedContainer } from '../../container/container-namespaces.ts';
-import { memoized, type Build } from '../build.ts';
+import { readOptional } from '../../container/mounts/managed-files.ts';
+import { joinedContainer } from '../../container/process/namespaces.ts';
+import { memoized, type Build } from '../session/build.ts';
 
 export interface RunNetwork {
   /** Only a loopback interface. */

@@ -1,0 +1,104 @@
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { utimes } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+
+import { proxyFor } from '@skep/io/proxy';
+import { SwarmError, unwrap } from '@skep/kernel';
+
+import type { Input } from '../../dockerfile/build-plan.ts';
+import type { Build } from '../session/build.ts';
+import { cacheKey } from '../cache/cache-key.ts';
+import { resolveInRoot, statOf } from '../files/root-path.ts';
+import { fetchGitSource } from './git-source.ts';
+import { parseGitUrl } from './git-url.ts';
+import { newRunDirectory } from '../session/run-directory.ts';
+import { forwardSshAgent } from '../session/ssh-socket.ts';
+import { fetchSource, parseSourceUrl } from '../../image/url-source.ts';
+
+export interface FetchedInput {
+  readonly directory: string;
+  /** Identifies the content. */
+  readonly digest: string;
+}
+
+/** Downloads the file of `ADD URL` into a new directory, and verifies its checksum. */
+export async function download(
+  { workspace, signal, registries }: Build,
+  { url, name, checksum }: Extract<Input, { kind: 'url' }>,
+): Promise<FetchedInput> {
+  const directory = workspace.newDirectory();
+  const path = join(directory, name);
+  const { proxies } = registries;
+  const { modifiedAtMs } = await fetchSource(unwrap(parseSourceUrl(url)), { path, signal, proxies });
+  await utimes(path, modifiedAtMs / 1000, modifiedAtMs / 1000);
+  const algorithm = checksum.replace(/:.*/, '') || 'sha256';
+  const hash = createHash(algorithm);
+  await pipeline(createReadStream(path), hash, { signal });
+  const digest = `${algorithm}:${hash.digest('hex')}`;
+  if (checksum !== '' && digest !== checksum) {
+    throw new SwarmError('failed_precondition', `digest mismatch ${digest}: ${checksum}`);
+  }
+  return { directory, digest };
+}
+
+/** Checks out one commit of a git repository, with the client's credentials. */
+export async function checkOut(
+  build: Build,
+  { url, keepsGitDir, checksum }: Omit<Extract<Input, { kind: 'git' }>, 'kind' | 'exclude'>,
+): Promise<FetchedInput> {
+  const { workspace, files, signal } = build;
+  const source = parseGitUrl(url);
+  const root = workspace.newDirectory();
+  const commit = await fetchGitSource(source, root, signal, await gitEnvironment(build, source.repository));
+  const expected = [checksum, source.checksum ?? ''].find((prefix) => !commit.startsWith(prefix));
+  if (expected !== undefined) {
+    throw new SwarmError('failed_precondition', `expected checksum to match ${expected}, got ${commit}`);
+  }
+  const isKept = source.keepsGitDir ?? keepsGitDir;
+  if (!isKept) {
+    await files.run('filter', { root, patterns: ['**/.git'] }, signal);
+  }
+  const directory = resolveInRoot(root, source.directory);
+  if (statOf(directory)?.isDirectory() !== true) {
+    throw new SwarmError(
+      'invalid_argument',
+      `directory not found in the git repository: ${source.directory}`,
+    );
+  }
+  return {
+    directory,
+    digest: cacheKey(commit, source.directory, isKept && url, source.hasSubmodules ?? true),
+  };
+}
+
+/** Git uses the agent of `--ssh default`, and the secrets `GIT_AUTH_HEADER` and `GIT_AUTH_TOKEN`. */
+async function gitEnvironment(build: Build, repository: string): Promise<Record<string, string>> {
+  const { secret, sshAgent } = build.request;
+  const url = URL.parse(repository);
+  if (url?.protocol.startsWith('http') === true) {
+    const proxy = proxyFor(url, build.registries.proxies ?? {}) ?? '';
+    const environment = { http_proxy: proxy, https_proxy: proxy };
+    for (const id of [`HEADER.${url.host}`, `TOKEN.${url.host}`, 'HEADER', 'TOKEN']) {
+      const value = new TextDecoder().decode(await secret?.(`GIT_AUTH_${id}`)).trim();
+      if (value !== '') {
+        const basic = `Basic ${Buffer.from(`x-access-token:${value}`).toString('base64')}`;
+        return {
+          ...environment,
+          GIT_CONFIG_COUNT: '1',
+          GIT_CONFIG_KEY_0: `http.${url.origin}.extraHeader`,
+          GIT_CONFIG_VALUE_0: `Authorization: ${id.startsWith('TOKEN') ? basic : value}`,
+        };
+      }
+    }
+    return environment;
+  }
+  const connect = url?.protocol === 'git:' ? undefined : await sshAgent?.('default');
+  if (connect === undefined) {
+    return {};
+  }
+  const socket = join(newRunDirectory(build), 'agent');
+  build.workspace.defer(await forwardSshAgent(socket, connect));
+  return { SSH_AUTH_SOCK: socket };
+}

@@ -1,0 +1,112 @@
+import type { Readable } from 'node:stream';
+
+import { unwrap } from '@skep/kernel';
+
+import { mountWordsOf } from '../runtime/system-calls.ts';
+import { resolveUser, type ResolvedUser } from '../state/user-lookup.ts';
+import type { ContainerEntry } from '../state/container-record.ts';
+import type { EngineContext } from '../state/engine-context.ts';
+import type { ArchiveRoot } from './rootfs/archive.ts';
+import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
+import { readUserDatabase } from './process/container-spec.ts';
+import { discardPreparedProcess } from './process/prepared-processes.ts';
+import { releaseHostMount, acquireHostMount, rootOfProcess } from './rootfs/root-references.ts';
+import { openMountOfPath } from './mounts/stopped-mounts.ts';
+
+interface RootLease {
+  readonly at: ArchiveRoot;
+  readonly release: () => void;
+}
+
+/** Gives the host access to the files of running and stopped containers. */
+export class FileAccessor {
+  readonly #context: EngineContext;
+  readonly #lifecycle: ContainerLifecycle;
+
+  constructor(context: EngineContext, lifecycle: ContainerLifecycle) {
+    this.#context = context;
+    this.#lifecycle = lifecycle;
+  }
+
+  /**
+   * Runs `work` on the container's view of `path` or, without a path, on its root filesystem without mounts. Mounts
+   * what is needed until `work` ends or the stream that it returns closes. A path in a volume of a stopped container
+   * resolves to that volume.
+   */
+  async use<T>(
+    target: { readonly entry: ContainerEntry; readonly path?: string },
+    work: (at: ArchiveRoot) => Promise<T>,
+    streamOf?: (result: T) => Readable,
+  ): Promise<T> {
+    const { at, release } = await this.#acquire(target.entry, target.path);
+    let stream: Readable | undefined;
+    try {
+      const result = await work(at);
+      stream = streamOf?.(result);
+      stream?.once('close', release);
+      return result;
+    } finally {
+      if (stream === undefined) {
+        release();
+      }
+    }
+  }
+
+  /** Resolves the container's user with its own /etc/passwd and /etc/group. */
+  findUser(entry: ContainerEntry): Promise<ResolvedUser> {
+    return this.use({ entry }, ({ root }) =>
+      Promise.resolve(unwrap(resolveUser(entry.record.effective.user, [], readUserDatabase(root)))),
+    );
+  }
+
+  #acquire(entry: ContainerEntry, path: string | undefined): Promise<RootLease> {
+    return this.#lifecycle.exclusive(entry, async () => {
+      // The mounts of a prepared process would hide the container's files.
+      await discardPreparedProcess(this.#context, entry);
+      const { name, idMap } = entry.record;
+      const owners = { containerName: name, ...(idMap === undefined ? {} : { idMap }) };
+      const running = rootOfProcess(entry.record);
+      if (running !== undefined && path !== undefined) {
+        const isReadOnlyAt = (resolved: string): boolean =>
+          mountWordsOf(`${running}${resolved}`).includes('ro');
+        return { at: { ...owners, root: running, isReadOnlyAt }, release: () => undefined };
+      }
+      const rootfs = acquireHostMount(this.#context, entry.record);
+      const release = once(() => void this.#release(entry));
+      try {
+        const opened =
+          path === undefined
+            ? undefined
+            : await openMountOfPath(this.#context, entry.record, { path, rootfs });
+        if (opened === undefined) {
+          return { at: { ...owners, root: rootfs }, release };
+        }
+        const { root, destination: mountedAt, isReadOnly } = opened;
+        return {
+          at: { ...owners, root, mountedAt, isReadOnly },
+          release: once(() => void opened.release().finally(release)),
+        };
+      } catch (error: unknown) {
+        release();
+        throw error;
+      }
+    });
+  }
+
+  #release(entry: ContainerEntry): Promise<void> {
+    return this.#lifecycle.exclusive(entry, () => {
+      releaseHostMount(this.#context, entry.record);
+      return Promise.resolve();
+    });
+  }
+}
+
+function once(action: () => void): () => void {
+  let isDone = false;
+  return () => {
+    if (!isDone) {
+      isDone = true;
+      action();
+    }
+  };
+}

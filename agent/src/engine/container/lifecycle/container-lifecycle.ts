@@ -1,0 +1,494 @@
+import { KeyedMutex, limitConcurrency, type Limiter } from '@skep/io/concurrency';
+import { resolvesWithin } from '@skep/io/timers';
+import { SwarmError, errorMessage } from '@skep/kernel';
+
+import type { InjectedFile } from '../../api/container-config.ts';
+import { isAlive, volumeNamesOf, type ContainerEntry } from '../../state/container-record.ts';
+import type { EngineContext } from '../../state/engine-context.ts';
+import { parseSignal } from '../../state/signals.ts';
+import {
+  SIGKILL,
+  isTerminationSignal,
+  conflict,
+  exitStatusOf,
+  freeze,
+  needsStart,
+  removalError,
+  requireRunning,
+  signalContainer,
+  thaw,
+} from '../process/control.ts';
+import { publishContainerEvent } from '../container-creator.ts';
+import { storeFiles } from '../mounts/managed-files.ts';
+import { ContainerRemoval } from './container-removal.ts';
+import { startProcess } from '../process/start.ts';
+import { teardown } from '../process/teardown.ts';
+import { ExitWaiters } from './exit-waiters.ts';
+import { prepareProcess, takeProcess, discardPreparedProcess } from '../process/prepared-processes.ts';
+import { publishAllNetworkEvents } from '../../state/container-events.ts';
+import { oomStateAtExit, unreportedOomMs } from '../monitor/oom-monitor.ts';
+import { decideRestart } from './restart-policy.ts';
+import { startFailureExitCode } from '../process/runtime-errors.ts';
+
+const STARTS_MAX = 6;
+const KILL_DEADLINE_MS = 15_000;
+const STOP_TIMEOUT_SECONDS_DEFAULT = 10;
+/** How long `kill` waits for the exit after a termination signal, which the process may ignore. */
+const EXIT_GRACE_MS = 500;
+
+/** Observes container starts and exits. */
+export interface LifecycleListener {
+  /** The process is created but not started. This is the last moment to attach without missing output. */
+  created(entry: ContainerEntry): Promise<void> | void;
+  started(entry: ContainerEntry): void;
+  ended(entry: ContainerEntry): void;
+}
+
+/**
+ * Starts, stops and removes containers, and handles their exits. Changes to one container are serialized by a lock,
+ * which is never held while waiting for a process to exit.
+ */
+export class ContainerLifecycle {
+  readonly waiters = new ExitWaiters();
+  readonly #context: EngineContext;
+  readonly #listeners: LifecycleListener[] = [];
+  readonly #mutex = new KeyedMutex();
+  readonly #limitStarts: Limiter = limitConcurrency(STARTS_MAX);
+  readonly #restartTimers = new Map<string, NodeJS.Timeout>();
+  readonly #backoffs = new Map<string, number>();
+  /** Containers that `restart` is stopping. They are exempt from auto-removal. */
+  readonly #restarting = new Set<string>();
+  readonly #removal: ContainerRemoval;
+  #isClosed = false;
+
+  constructor(context: EngineContext) {
+    this.#context = context;
+    this.#removal = new ContainerRemoval(context, this.waiters);
+  }
+
+  listen(listener: LifecycleListener): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Protects the container's image layers from garbage collection until it is removed. */
+  hold(entry: ContainerEntry): void {
+    this.#removal.hold(entry);
+  }
+
+  /** Runs `work` while holding the container's lock. */
+  exclusive<T>(entry: ContainerEntry, work: () => Promise<T>): Promise<T> {
+    return this.#mutex.run(entry.record.id, work);
+  }
+
+  /** Like {@link exclusive}, but first waits until no snapshot or move blocks starts on the container's volumes. */
+  #withStartLock<T>(entry: ContainerEntry, work: () => Promise<T>): Promise<T> {
+    return this.#context.volumes.gate.pass(volumeNamesOf(entry.record), () => this.exclusive(entry, work));
+  }
+
+  /** Creates the process of a container that was never started. Rolls back if `until` aborts before the start. */
+  async makeReady(entry: ContainerEntry, until?: AbortSignal): Promise<void> {
+    await this.#withStartLock(entry, () =>
+      this.#limitStarts(async () => {
+        if (until?.aborted !== true) {
+          await prepareProcess(this.#context, entry);
+        }
+      }),
+    );
+    const rollBack = (): void =>
+      void this.exclusive(entry, () => discardPreparedProcess(this.#context, entry));
+    if (until?.aborted === true) {
+      rollBack();
+    } else {
+      until?.addEventListener('abort', rollBack, { once: true });
+    }
+  }
+
+  /** Starts a container. Returns false if it is already running. */
+  async start(entry: ContainerEntry, files?: readonly InjectedFile[]): Promise<boolean> {
+    this.#cancelRestart(entry);
+    return this.#withStartLock(entry, async () => {
+      if (!needsStart(entry)) {
+        return false;
+      }
+      if (files !== undefined) {
+        const { id, idMap } = entry.record;
+        const records = storeFiles(this.#context.paths.container(id), files, idMap);
+        entry.record = { ...entry.record, files: records };
+      }
+      await this.#startNow(entry, 0);
+      return true;
+    });
+  }
+
+  /**
+   * Sends the stop signal, then SIGKILL after the timeout. Resolves after teardown. Returns false if the container was
+   * not running.
+   */
+  async stop(
+    entry: ContainerEntry,
+    options: { readonly signal?: string; readonly timeoutSeconds?: number } = {},
+  ): Promise<boolean> {
+    const { record } = entry;
+    if (record.state.status === 'restarting') {
+      await this.#ensureStopped(entry);
+      return true;
+    }
+    if (!isAlive(record.state.status)) {
+      return false;
+    }
+    const signal = parseSignal(options.signal ?? record.effective.stopSignal);
+    if (!signal.ok) {
+      throw signal.error;
+    }
+    const seconds =
+      options.timeoutSeconds ?? record.config.stopTimeoutSeconds ?? STOP_TIMEOUT_SECONDS_DEFAULT;
+    await this.#context.containers.updateState(entry, { isStoppedByUser: true });
+    const exited = this.waiters.wait(record.id, ['exit', 'removed']);
+    exited.catch(() => undefined);
+    if (!isAlive(entry.record.state.status)) {
+      await this.#ensureStopped(entry);
+      return true;
+    }
+    await this.#terminate(entry, signal.value);
+    const hasExited = seconds < 0 ? (await exited, true) : await resolvesWithin(exited, seconds * 1000);
+    if (!hasExited) {
+      await this.#killAndWait(entry, exited);
+    }
+    await this.#ensureStopped(entry);
+    publishContainerEvent(this.#context, entry, 'stop');
+    return true;
+  }
+
+  /** Stops a container if it is running, and starts it. An auto-remove container is not removed in between. */
+  async restart(
+    entry: ContainerEntry,
+    options?: { readonly signal?: string; readonly timeoutSeconds?: number },
+  ): Promise<void> {
+    const { id } = entry.record;
+    this.#restarting.add(id);
+    try {
+      await this.stop(entry, options);
+    } finally {
+      this.#restarting.delete(id);
+    }
+    await this.start(entry);
+  }
+
+  /**
+   * Sends a signal. After SIGKILL, waits for the exit; after another termination signal, waits for it briefly.
+   * @throws SwarmError `failed_precondition` (Docker status 409) if the container is not running.
+   */
+  async kill(entry: ContainerEntry, signalText = 'SIGKILL'): Promise<void> {
+    const signal = parseSignal(signalText);
+    if (!signal.ok) {
+      throw signal.error;
+    }
+    const { record } = entry;
+    if (record.state.status === 'restarting') {
+      await this.#ensureStopped(entry);
+      return;
+    }
+    if (!isAlive(record.state.status)) {
+      throw conflict(`cannot kill container: ${record.id}: container ${record.id} is not running`);
+    }
+    if (!isTerminationSignal(signal.value, record)) {
+      signalContainer(entry, signal.value);
+      publishContainerEvent(this.#context, entry, 'kill', { signal: String(signal.value) });
+      return;
+    }
+    await this.#context.containers.updateState(entry, { isStoppedByUser: true });
+    const exited = this.waiters.wait(record.id, ['exit', 'removed']);
+    exited.catch(() => undefined);
+    if (isAlive(entry.record.state.status)) {
+      if (signal.value === SIGKILL) {
+        await this.#killAndWait(entry, exited);
+      } else {
+        await this.#terminate(entry, signal.value);
+        if (!(await resolvesWithin(exited, EXIT_GRACE_MS))) {
+          return;
+        }
+      }
+    }
+    await this.#ensureStopped(entry);
+  }
+
+  async pause(entry: ContainerEntry): Promise<void> {
+    await this.exclusive(entry, async () => {
+      requireRunning(entry.record, 'is already paused');
+      await freeze(this.#context, entry);
+      publishContainerEvent(this.#context, entry, 'pause');
+    });
+  }
+
+  async unpause(entry: ContainerEntry): Promise<void> {
+    await this.exclusive(entry, async () => {
+      const { id, state } = entry.record;
+      if (state.status !== 'paused') {
+        throw conflict(`container ${id} is not paused`);
+      }
+      await thaw(this.#context, entry);
+      publishContainerEvent(this.#context, entry, 'unpause');
+    });
+  }
+
+  /** Removes a container and its files. A running container requires `force`. */
+  async remove(
+    entry: ContainerEntry,
+    options: { readonly force?: boolean; readonly removeVolumes?: boolean } = {},
+  ): Promise<void> {
+    const { id } = entry.record;
+    const error = removalError(entry.record);
+    if (error !== undefined && options.force !== true) {
+      throw error;
+    }
+    this.#cancelRestart(entry);
+    if (isAlive(entry.record.state.status)) {
+      await this.#context.containers.updateState(entry, { isStoppedByUser: true });
+      const exited = this.waiters.wait(id, ['exit', 'removed']);
+      exited.catch(() => undefined);
+      if (isAlive(entry.record.state.status)) {
+        await this.#killAndWait(entry, exited);
+      }
+    }
+    await this.exclusive(entry, async () => {
+      this.#cancelRestart(entry);
+      if (this.#context.containers.find(id) !== undefined) {
+        await this.#removal.remove(entry, options.removeVolumes ?? false);
+        this.#backoffs.delete(id);
+      }
+    });
+  }
+
+  /** Handles the exit of a container's process, if it has exited. Safe to call at any time. */
+  async noticeExit(containerId: string): Promise<void> {
+    const entry = this.#context.containers.find(containerId);
+    if (entry === undefined || this.#isClosed) {
+      this.#context.exits.forget(containerId);
+      return;
+    }
+    await this.exclusive(entry, async () => {
+      if (!isAlive(entry.record.state.status)) {
+        return;
+      }
+      const exit = this.#context.exits.read(containerId);
+      if (exit !== undefined) {
+        await this.#recordExit(entry, exit.exitCode, exit.finishedAtMs);
+      }
+    });
+  }
+
+  /** Records an exit that has no exit file because conmon was killed. Uses the exit code of SIGKILL. */
+  async declareLost(entry: ContainerEntry): Promise<void> {
+    await this.exclusive(entry, async () => {
+      if (!isAlive(entry.record.state.status)) {
+        return;
+      }
+      const exit = this.#context.exits.read(entry.record.id);
+      await this.#recordExit(entry, exit?.exitCode ?? 137, exit?.finishedAtMs ?? Date.now());
+    });
+  }
+
+  /** Notifies the listeners of a container that survived an engine restart. */
+  adopted(entry: ContainerEntry): void {
+    for (const listener of this.#listeners) {
+      listener.started(entry);
+    }
+  }
+
+  /** Restarts a container after the backoff of its restart policy. */
+  scheduleRestart(entry: ContainerEntry, backoffMs: number): void {
+    const { id } = entry.record;
+    this.#backoffs.set(id, backoffMs);
+    const timer = setTimeout(() => {
+      this.#restartTimers.delete(id);
+      this.#withStartLock(entry, async () => {
+        if (entry.record.state.status === 'restarting' && !this.#isClosed) {
+          await this.#startNow(entry, entry.record.state.restartCount + 1);
+        }
+      }).catch((err: unknown) => {
+        this.#context.log.warn({ err, containerId: id }, 'failed to restart a container');
+      });
+    }, backoffMs);
+    timer.unref();
+    this.#restartTimers.set(id, timer);
+  }
+
+  /** Whether a restart has been scheduled and not begun. */
+  isRestartDue(entry: ContainerEntry): boolean {
+    return this.#restartTimers.has(entry.record.id);
+  }
+
+  /** Cancels timers and waits. Containers keep running. */
+  close(): void {
+    this.#isClosed = true;
+    for (const timer of this.#restartTimers.values()) {
+      clearTimeout(timer);
+    }
+    this.waiters.close();
+  }
+
+  async #startNow(entry: ContainerEntry, restartCount: number): Promise<void> {
+    const { containers } = this.#context;
+    const startedAtMs = Date.now();
+    try {
+      await this.#limitStarts(async () => {
+        const { pid, pidStartTicks } = await takeProcess(this.#context, entry);
+        entry.health = undefined;
+        for (const listener of this.#listeners) {
+          await listener.created(entry);
+        }
+        const recorded = containers.updateState(entry, {
+          status: 'running',
+          pid,
+          pidStartTicks,
+          startedAtMs,
+          finishedAtMs: 0,
+          exitCode: 0,
+          error: '',
+          isOomKilled: false,
+          hasSurvivedOom: false,
+          oomKills: 0,
+          isStoppedByUser: false,
+          restartCount,
+        });
+        await Promise.all([recorded, startProcess(this.#context, entry)]);
+      });
+    } catch (error: unknown) {
+      await this.#startFailed(entry, error);
+      throw error;
+    }
+    this.#context.networks?.running?.(entry.record.id, true, entry.record.state.pid);
+    publishAllNetworkEvents(this.#context.events, entry.record, 'connect');
+    publishContainerEvent(this.#context, entry, 'start');
+    for (const listener of this.#listeners) {
+      listener.started(entry);
+    }
+    // It may have exited before its start was recorded.
+    void this.noticeExit(entry.record.id);
+  }
+
+  async #startFailed(entry: ContainerEntry, error: unknown): Promise<void> {
+    await teardown(this.#context, entry);
+    const wasCreated = entry.record.state.startedAtMs === 0;
+    await this.#context.containers
+      .updateState(entry, {
+        status: wasCreated ? 'created' : 'exited',
+        pid: 0,
+        exitCode: startFailureExitCode(error),
+        error: errorMessage(error),
+        finishedAtMs: Date.now(),
+      })
+      .catch((err: unknown) => {
+        this.#context.log.error(
+          { err, containerId: entry.record.id },
+          'failed to record a container start failure',
+        );
+      });
+    for (const listener of this.#listeners) {
+      listener.ended(entry);
+    }
+    if (!wasCreated) {
+      this.#notifyStopped(entry);
+    }
+    if (entry.record.config.autoRemove === true) {
+      // Clients of `--rm` wait for the removal even after a failed start.
+      await this.#removal.remove(entry, true);
+    }
+  }
+
+  async #recordExit(entry: ContainerEntry, exitCode: number, finishedAtMs: number): Promise<void> {
+    const { record } = entry;
+    const { state } = record;
+    const unreportedMs = unreportedOomMs(this.#context, entry, finishedAtMs);
+    const oom = oomStateAtExit(state, { exitCode, finishedAtMs }, unreportedMs);
+    const restart = decideRestart({
+      policy: record.config.restartPolicy ?? { name: 'no' },
+      exitCode,
+      isStoppedByUser: state.isStoppedByUser,
+      restartCount: state.restartCount,
+      ranForMs: finishedAtMs - state.startedAtMs,
+      lastBackoffMs: this.#backoffs.get(record.id) ?? 0,
+    });
+    const isAutoRemoved =
+      restart === undefined && record.config.autoRemove === true && !this.#restarting.has(record.id);
+    const status = restart === undefined ? 'exited' : 'restarting';
+    const end = { status, pid: 0, exitCode, finishedAtMs, ...oom } as const;
+    // For an auto-removed container only the removal is persisted. Until then, the exit file records the exit.
+    const saved = isAutoRemoved ? undefined : this.#context.containers.updateState(entry, end);
+    if (isAutoRemoved) {
+      entry.record = { ...record, state: { ...state, ...end } };
+    }
+    if (unreportedMs !== undefined) {
+      publishContainerEvent(this.#context, entry, 'oom');
+    }
+    publishContainerEvent(this.#context, entry, 'die', {
+      exitCode: String(exitCode),
+      execDuration: String(Math.max(0, Math.round((finishedAtMs - state.startedAtMs) / 1000))),
+    });
+    for (const listener of this.#listeners) {
+      listener.ended(entry);
+    }
+    this.#context.networks?.running?.(record.id, false, 0);
+    if (restart === undefined) {
+      this.#backoffs.delete(record.id);
+      this.#notifyStopped(entry);
+    } else {
+      this.waiters.settle(record.id, 'exit', exitStatusOf(entry));
+    }
+    if (isAutoRemoved) {
+      await this.#removal.leave(entry);
+    } else {
+      await Promise.all([saved, teardown(this.#context, entry, { hasEnded: true })]);
+      publishAllNetworkEvents(this.#context.events, entry.record, 'disconnect');
+    }
+    this.#context.exits.forget(record.id);
+    if (restart !== undefined) {
+      this.scheduleRestart(entry, restart.backoffMs);
+    }
+  }
+
+  async #killAndWait(entry: ContainerEntry, exited: Promise<unknown>): Promise<void> {
+    await this.#terminate(entry, SIGKILL);
+    if (!(await resolvesWithin(exited, KILL_DEADLINE_MS))) {
+      throw new SwarmError(
+        'deadline_exceeded',
+        `tried to kill container ${entry.record.id}, but did not receive an exit event`,
+      );
+    }
+  }
+
+  /** Sends a termination signal. A paused container is thawed so that it receives the signal. */
+  async #terminate(entry: ContainerEntry, signal: number): Promise<void> {
+    publishContainerEvent(this.#context, entry, 'kill', { signal: String(signal) });
+    signalContainer(entry, signal);
+    if (entry.record.state.status === 'paused') {
+      await thaw(this.#context, entry);
+    }
+  }
+
+  #cancelRestart(entry: ContainerEntry): void {
+    clearTimeout(this.#restartTimers.get(entry.record.id));
+    this.#restartTimers.delete(entry.record.id);
+  }
+
+  /**
+   * Makes a requested stop final. Cancels a pending restart and waits for the teardown, so that the ports and, with
+   * `--rm`, the name are free.
+   */
+  async #ensureStopped(entry: ContainerEntry): Promise<void> {
+    this.#cancelRestart(entry);
+    await this.exclusive(entry, async () => {
+      this.#cancelRestart(entry);
+      if (entry.record.state.status === 'restarting') {
+        await this.#context.containers.updateState(entry, { status: 'exited', isStoppedByUser: true });
+        this.#notifyStopped(entry);
+      }
+    });
+  }
+
+  /** Notifies waiters that a container has exited and will not restart. */
+  #notifyStopped(entry: ContainerEntry): void {
+    this.waiters.settle(entry.record.id, 'exit', exitStatusOf(entry));
+    this.waiters.settle(entry.record.id, 'stopped', exitStatusOf(entry));
+  }
+}

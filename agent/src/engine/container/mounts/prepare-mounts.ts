@@ -1,0 +1,81 @@
+import { existsSync, statSync } from 'node:fs';
+import { release } from 'node:os';
+
+import { SwarmError } from '@skep/kernel';
+
+import type { OciMount } from '../../runtime/oci-types.ts';
+import { mountWordsOf } from '../../runtime/system-calls.ts';
+import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
+import { runtimeOf, type EngineContext } from '../../state/engine-context.ts';
+import { bindOptions } from './bind-options.ts';
+import { injectedFileMounts } from './managed-files.ts';
+import { acquireVolume, publishVolumeEvent } from './volumes.ts';
+import { mountImage } from './image-mounts.ts';
+
+/** Prepares a container's volumes, image mounts, bind mounts, secrets and configs, and returns their OCI mounts. */
+export async function prepareMounts(
+  context: EngineContext,
+  record: ContainerRecord,
+  rootfs: string,
+): Promise<OciMount[]> {
+  const binds: OciMount[] = [];
+  for (const mount of record.mounts) {
+    if (mount.type === 'volume') {
+      binds.push(await prepareVolume(context, record, mount, rootfs));
+    } else if (mount.type === 'image') {
+      const source = mountImage(context, record, mount, context.paths.container(record.id).bundle);
+      binds.push({
+        destination: mount.destination,
+        type: 'bind',
+        source,
+        options: ['bind', 'ro', 'private'],
+      });
+    } else if (mount.type === 'bind') {
+      if (!existsSync(mount.source)) {
+        throw new SwarmError('invalid_argument', `bind source path does not exist: ${mount.source}`, {
+          details: { reason: 'start.mount', params: { src: mount.source } },
+        });
+      }
+      const options = optionsOf(context, record, { mount, source: mount.source });
+      binds.push({ destination: mount.destination, type: 'bind', source: mount.source, options });
+    }
+  }
+  return [...binds, ...injectedFileMounts(context.paths.container(record.id), record.files)];
+}
+
+function optionsOf(
+  context: EngineContext,
+  record: ContainerRecord,
+  { mount, source }: { readonly mount: ResolvedMount; readonly source: string },
+): readonly string[] {
+  const options = bindOptions(mount, {
+    sourceWords: mountWordsOf(source),
+    isFolder: statSync(source).isDirectory(),
+    kernelRelease: release(),
+    runtimeProtectsSubmounts: runtimeOf(context, record).abilities.protectsSubmounts,
+  });
+  if (!options.ok) {
+    throw options.error;
+  }
+  return options.value;
+}
+
+async function prepareVolume(
+  context: EngineContext,
+  record: ContainerRecord,
+  mount: ResolvedMount,
+  rootfs: string,
+): Promise<OciMount> {
+  const directory = await acquireVolume(context, record, { mount, rootfs, holder: record.id });
+  publishVolumeEvent(context, mount, { action: 'mount', container: record.id });
+  const source =
+    mount.subpath === undefined
+      ? directory
+      : context.volumes.mountSubpath(mount.name ?? '', record.id, mount.subpath);
+  return {
+    destination: mount.destination,
+    type: 'bind',
+    source,
+    options: optionsOf(context, record, { mount, source }),
+  };
+}

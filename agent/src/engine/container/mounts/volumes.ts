@@ -1,0 +1,118 @@
+import { chownSync, readdirSync, statSync } from 'node:fs';
+
+import { isHostVolume } from '@skep/model';
+
+import { isTaskContainer } from '../../../volume/host-volumes.ts';
+import { existsInRoot } from '../../runtime/system-calls.ts';
+import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
+import type { EngineContext } from '../../state/engine-context.ts';
+import { hostRoot } from '../../state/user-namespaces.ts';
+
+/**
+ * Acquires a volume for `holder` and returns its directory. Mounts it if necessary, and populates it from the image on
+ * first use. The holder must release it.
+ */
+export async function acquireVolume(
+  context: EngineContext,
+  record: ContainerRecord,
+  use: { readonly mount: ResolvedMount; readonly rootfs: string; readonly holder: string },
+): Promise<string> {
+  const { mount, rootfs, holder } = use;
+  const name = mount.name ?? '';
+  const { options } = await context.volumes.inspect(name);
+  return context.volumes.acquire(name, holder, async (directory) => {
+    if (options['device'] === undefined) {
+      chownNewVolume(directory, record);
+    }
+    // Copying the image's files would write to a host directory that the task may only read.
+    const isProtected = mount.isReadOnly && isHostVolume(options) && isTaskContainer(record.config);
+    if (mount.noCopy !== true && mount.subpath === undefined && !isProtected) {
+      await populateVolume(context, { rootfs, target: mount.destination, directory });
+    }
+  });
+}
+
+/** Releases a container's volumes. Idempotent. */
+export async function releaseVolumes(context: EngineContext, { id, mounts }: ContainerRecord): Promise<void> {
+  const volumes = mounts.filter(({ type }) => type === 'volume');
+  for (const name of new Set(volumes.map((mount) => mount.name ?? ''))) {
+    if (await context.volumes.release(name, id)) {
+      volumes
+        .filter((mount) => mount.name === name)
+        .forEach((mount) => publishVolumeEvent(context, mount, { action: 'unmount', container: id }));
+    }
+  }
+}
+
+/** Publishes a volume's mount or unmount event. There is one event per mount point. */
+export function publishVolumeEvent(
+  { events }: Pick<EngineContext, 'events'>,
+  mount: ResolvedMount,
+  { action, container }: { readonly action: 'mount' | 'unmount'; readonly container: string },
+): void {
+  const mountAttributes = {
+    destination: mount.destination,
+    propagation: mount.propagation,
+    'read/write': String(!mount.isReadOnly),
+  };
+  events.publish({
+    kind: 'volume',
+    action,
+    actorId: mount.name ?? '',
+    attributes: { container, driver: 'local', ...(action === 'mount' ? mountAttributes : {}) },
+  });
+}
+
+/** Gives a new, empty volume to the remapped root user of the first container that mounts it. */
+function chownNewVolume(directory: string, { idMap }: ContainerRecord): void {
+  const { uid, gid } = statSync(directory);
+  if (idMap !== undefined && uid === 0 && gid === 0 && readdirSync(directory).length === 0) {
+    chownSync(directory, hostRoot(idMap).uid, hostRoot(idMap).gid);
+  }
+}
+
+/** Copies the image's content, owner and mode at the mount point into an empty volume. */
+async function populateVolume(
+  context: EngineContext,
+  copy: { readonly rootfs: string; readonly target: string; readonly directory: string },
+): Promise<void> {
+  const { rootfs, target, directory } = copy;
+  if (readdirSync(directory).length > 0 || !existsInRoot(rootfs, target)) {
+    return;
+  }
+  const [stat] = await context.pool.stat({ kind: 'stat', root: rootfs, paths: [target] });
+  if (stat === undefined || stat.resolvedPath === '') {
+    return;
+  }
+  const [resolved] = await context.pool.stat({ kind: 'stat', root: rootfs, paths: [stat.resolvedPath] });
+  if (resolved === undefined || (resolved.mode & 0o170000) !== 0o040000) {
+    return;
+  }
+  const tar = context.pool.pack({
+    kind: 'pack',
+    root: rootfs,
+    path: stat.resolvedPath,
+    name: '',
+    asLayer: false,
+  });
+  await context.pool.unpack(
+    { kind: 'unpack', root: directory, directory: '', asLayer: false },
+    { input: tar },
+  );
+  const { mode, uid, gid } = resolved;
+  await context.pool.adjust({ kind: 'adjust', root: directory, directories: [{ path: '', mode, uid, gid }] });
+}
+
+/** Removes a container's anonymous volumes. Failures are only logged. */
+export async function removeAnonymousVolumes(
+  context: EngineContext,
+  { mounts }: ContainerRecord,
+): Promise<void> {
+  for (const mount of mounts) {
+    if (mount.type === 'volume' && mount.isAnonymous === true && mount.name !== undefined) {
+      await context.volumes.remove(mount.name, { force: true }).catch((err: unknown) => {
+        context.log.warn({ err, volume: mount.name }, 'failed to remove an anonymous volume');
+      });
+    }
+  }
+}

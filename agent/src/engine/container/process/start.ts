@@ -1,0 +1,130 @@
+import { chownSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { defined } from '@skep/kernel';
+import { toHostOwner } from '@skep/oci';
+
+import { startConmon, type ConmonRequest, type WaitingConmon } from '../../runtime/conmon.ts';
+import { processStartTicks, startContainer } from '../../runtime/oci-runtime.ts';
+import { unmount } from '../../runtime/system-calls.ts';
+import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
+import { runtimeOf, type EngineContext } from '../../state/engine-context.ts';
+import { letRootPass } from '../../state/user-namespaces.ts';
+import { createNetworkFiles, writeNetworkFiles } from '../mounts/managed-files.ts';
+import { linkedHosts } from '../network/links.ts';
+import { prepareMounts } from '../mounts/prepare-mounts.ts';
+import { prepareNamespaces, type PreparedNamespaces } from './namespaces.ts';
+import { makeSpec, requireFilter } from './container-spec.ts';
+import { teardown } from './teardown.ts';
+import { hardLimit, logLimits } from '../logs/log-rotation.ts';
+import { requireMountPoints } from '../rootfs/init-layer.ts';
+import { detachRootfs } from '../rootfs/root-references.ts';
+import { mountRootfs } from '../rootfs/rootfs.ts';
+import { translateRuntimeError } from './runtime-errors.ts';
+import { unmountImages } from '../mounts/image-mounts.ts';
+
+/** A container process that is created and waits for `start`. */
+export interface CreatedProcess {
+  readonly pid: number;
+  readonly pidStartTicks: number;
+}
+
+/**
+ * Prepares a container's root filesystem, network and mounts, and has conmon create its process. Rolls back on failure.
+ */
+export async function createProcess(context: EngineContext, entry: ContainerEntry): Promise<CreatedProcess> {
+  const { record } = entry;
+  const paths = context.paths.container(record.id);
+  let conmon: WaitingConmon | undefined;
+  let network: PreparedNamespaces['network'] | undefined;
+  void context.cgroupLock.warmUp();
+  try {
+    mkdirSync(paths.bundle, { recursive: true, mode: 0o700 });
+    context.exits.forget(record.id);
+    conmon = startConmon(conmonRequest(context, record));
+    if (record.idMap !== undefined) {
+      context.userNamespaces.requirePassing(record.idMap, record.name);
+      letRootPass(paths.bundle, record.idMap);
+    }
+    const rootfs = mountRootfs(context, record, { isPassing: record.config.autoRemove === true });
+    requireMountPoints(rootfs);
+    const namespaces = await prepareNamespaces(context, entry);
+    network = namespaces.network;
+    createNetworkFiles(paths);
+    const binds = await prepareMounts(context, record, rootfs);
+    const spec = makeSpec(context, record, { ...namespaces, rootfs, binds });
+    writeFileSync(join(paths.bundle, 'config.json'), JSON.stringify(spec), { mode: 0o600 });
+    const waiting = conmon;
+    conmon = undefined;
+    // Configure the interfaces while the runtime loads. Only the process needs them, and it has not started yet.
+    const connected = network.then((prepared) => {
+      writeNetworkFiles(paths, record, prepared, linkedHosts(context.containers, record));
+    });
+    const [, pid] = await awaitBoth(connected, waiting.create());
+    detachRootfs(pid, context, record);
+    unmount(paths.userNamespace);
+    unmountImages(paths.bundle);
+    requireFilter(spec, { pid, runtime: record.runtime });
+    if (record.idMap !== undefined && record.config.tty !== true) {
+      chownStdio(pid, toHostOwner(record.idMap, spec.process.user));
+    }
+    const pidStartTicks = processStartTicks(pid) ?? 0;
+    return { pid, pidStartTicks };
+  } catch (error: unknown) {
+    conmon?.cancel();
+    await network?.catch(() => undefined);
+    await teardown(context, entry);
+    throw translateRuntimeError(error, programOf(record));
+  }
+}
+
+/** Like `Promise.all`, but rejects only after both have settled, so that the teardown cannot race with either. */
+async function awaitBoth<T, U>(first: Promise<T>, second: Promise<U>): Promise<[T, U]> {
+  await Promise.allSettled([first, second]);
+  return Promise.all([first, second]);
+}
+
+function conmonRequest(context: EngineContext, record: ContainerRecord): ConmonRequest {
+  const { config, id } = record;
+  const { bundle, log } = context.paths.container(id);
+  const limits = logLimits(config.logging);
+  return defined({
+    conmonPath: context.conmonPath,
+    runtime: runtimeOf(context, record),
+    containerId: id,
+    sessionId: id,
+    bundle,
+    exitDirectory: context.paths.exits,
+    logPath: config.logging?.driver === 'none' ? undefined : log,
+    logBytesMax: limits === undefined ? undefined : hardLimit(limits),
+    tty: config.tty ?? false,
+    stdin: config.openStdin ?? false,
+    leaveStdinOpen: config.tty === true || config.stdinOnce !== true,
+  });
+}
+
+/**
+ * Changes the owner of a created process's stdio pipes. They belong to the host's root, which is unmapped in the user
+ * namespace, so the process could not open /dev/stdout. The runtime does this itself where it has permission.
+ */
+function chownStdio(pid: number, owner: ReturnType<typeof toHostOwner>): void {
+  for (const fd of owner.ok ? [0, 1, 2] : []) {
+    const path = `/proc/${String(pid)}/fd/${String(fd)}`;
+    if (owner.ok && statSync(path, { throwIfNoEntry: false })?.isFIFO() === true) {
+      chownSync(path, owner.value.uid, owner.value.gid);
+    }
+  }
+}
+
+/** Starts a created process. */
+export async function startProcess(context: EngineContext, entry: ContainerEntry): Promise<void> {
+  try {
+    await startContainer(runtimeOf(context, entry.record), entry.record.id);
+  } catch (error: unknown) {
+    throw translateRuntimeError(error, programOf(entry.record));
+  }
+}
+
+function programOf({ effective }: ContainerRecord): string {
+  return effective.entrypoint[0] ?? effective.cmd[0] ?? '';
+}

@@ -1,0 +1,28 @@
+import type { AttachedInterface } from '../api/network-provider.ts';
+import type { ContainerRecord } from './container-record.ts';
+import type { EventBus } from './event-bus.ts';
+
+/** Publishes a connect or disconnect event for each of a container's networks. */
+export function publishAllNetworkEvents(
+  events: EventBus,
+  record: Pick<ContainerRecord, 'id' | 'network'>,
+  action: 'connect' | 'disconnect',
+): void {
+  publishNetworkEvents(events, record, { action, interfaces: record.network?.prepared.interfaces ?? [] });
+}
+
+/** Publishes a connect or disconnect event for each of the given interfaces. */
+export function publishNetworkEvents(
+  events: EventBus,
+  container: Pick<ContainerRecord, 'id'>,
+  change: { readonly action: 'connect' | 'disconnect'; readonly interfaces: readonly AttachedInterface[] },
+): void {
+  for (const { networkId, networkName, driver = 'bridge' } of change.interfaces) {
+    events.publish({
+      kind: 'network',
+      action: change.action,
+      actorId: networkId,
+      attributes: { container: container.id, name: networkName, type: driver },
+    });
+  }
+}
