@@ -1,13 +1,13 @@
-/** One remark about a stack file. Lines and columns count from 1. */
+/** An error or warning about a Compose file. Lines and columns start at 1. */
 export interface Diagnostic {
   readonly severity: 'error' | 'warning';
-  /** The file, where that is another than the stack's own text. */
+  /** The file name, unless it is the main Compose file. */
   readonly file?: string;
   readonly line: number;
   readonly column: number;
   readonly endLine: number;
   readonly endColumn: number;
-  /** Where in the document: `services.web.ports[0]`. */
+  /** The path in the document, such as `services.web.ports[0]`. */
   readonly path: string;
   /** Set for the diagnostics that programs handle. `not_built`: managers do not build the service's image. */
   readonly code?: 'not_built';
@@ -16,26 +16,26 @@ export interface Diagnostic {
   readonly message: string;
 }
 
-/** Remarks told of one stack at most. */
+/** Maximum diagnostics per stack. */
 export const REMARKS_MAX = 100;
 
-/** Steps into a document: keys of mappings, indexes of lists. */
+/** A path in a document, as mapping keys and list indexes. */
 export type DocumentPath = readonly (string | number)[];
 
-/** Where a piece of a text stands: offsets into it. */
+/** A range of offsets in a source file. */
 export interface Place {
   readonly text: { readonly file?: string; position(offset: number): { line: number; column: number } };
   readonly range: readonly [number, number];
 }
 
-/** A remark about something in a document. */
+/** A diagnostic whose path is not yet resolved to a source position. */
 export interface Finding {
   readonly severity: 'error' | 'warning';
   readonly path: DocumentPath;
   readonly code?: NonNullable<Diagnostic['code']>;
-  /** Point at the key and not at its value. */
+  /** Points at the key instead of its value. */
   readonly atKey?: boolean;
-  /** Given where the path does not lead there: what it speaks of is not in the document that is deployed. */
+  /** An explicit location, for something that is not in the final document and so cannot be found by `path`. */
   readonly place?: Place;
   readonly message: string;
   readonly isDangerous?: true;
@@ -45,7 +45,7 @@ export interface Finding {
 
 export type Report = (finding: Finding) => void;
 
-/** Formats a path the way people write it: `services.web.ports[0]`. */
+/** Formats a path for display: `services.web.ports[0]`. */
 export function formatPath(path: DocumentPath): string {
   return path.reduce<string>((text, step) => {
     if (typeof step === 'number') {

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { parseStack } from './parse-stack.ts';
 
 /**
- * Who may deploy could keep a manager busy with a text that takes long to read. Six times as much of anything may take
- * about six times as long; where each piece is compared with all others it would be thirty-six times.
+ * A deployer could stall a manager with a file that is slow to parse. An input six times as large should take about six
+ * times as long; a quadratic algorithm would take 36 times as long.
  */
 const MORE = 6;
 const RATIO_MAX = 18;
@@ -16,7 +16,7 @@ const names = (count: number, name: (index: number) => string): string =>
 
 const WEB = 'services:\n  web:\n    image: nginx\n';
 
-/** Texts of a size that grows with `count`, up to the limits of a stack. */
+/** Inputs that grow with `count`, up to the limits of a stack. */
 const TEXTS: Readonly<Record<string, readonly [count: number, text: (count: number) => string]>> = {
   'keys that nobody knows': [
     2000,
@@ -57,7 +57,7 @@ const TEXTS: Readonly<Record<string, readonly [count: number, text: (count: numb
   aliases: [1500, (count) => `x-a: &a {b: 1}\n${WEB}    labels:\n      <<: [${names(count, () => '*a')}]\n`],
 };
 
-/** Processor time of this thread: others on the machine do not count. */
+/** Measures the CPU time of this thread, so that other load on the machine has no effect. */
 function cost(text: string): number {
   const times = [1, 2].map(() => {
     const before = process.threadCpuUsage();
@@ -72,7 +72,7 @@ test.each(Object.entries(TEXTS))(
   'many %s are read in linear time',
   (_name, [count, text]) => {
     const small = text(count);
-    // The first reading of a kind compiles the code for it.
+    // Warms up the JIT compiler.
     parseStack({ name: 'shop', text: small });
     expect(cost(text(count * MORE)) / cost(small)).toBeLessThan(RATIO_MAX);
   },

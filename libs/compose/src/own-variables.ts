@@ -1,13 +1,13 @@
-/** The variable that says where relative paths of hosts begin. */
+/** The base directory of relative host paths. */
 export const STACK_FOLDER = 'STACK_FOLDER';
 
 /**
- * The variable with the images that were built for a stack, each by its digest, with blanks between them. It is kept with the
- * stack: the text stays as people wrote it, and an earlier revision brings back the images of then.
+ * The images that were built for a stack, pinned by digest and separated by spaces. The variable is stored with the
+ * stack, so the Compose file stays unchanged and a rollback restores the earlier images.
  */
 export const STACK_IMAGES = 'STACK_IMAGES';
 
-/** The variable that names the profiles that are on, as compose has it: `debug,test`, or `*` for all. */
+/** The active profiles, as in Docker Compose: `debug,test`, or `*` for all. */
 export const PROFILES = 'COMPOSE_PROFILES';
 
 /** The directory that `~` means in a host path. */
@@ -16,5 +16,5 @@ export const HOME = 'HOME';
 /** Defaults to the name of the stack. */
 export const PROJECT_NAME = 'COMPOSE_PROJECT_NAME';
 
-/** Variables that a text may need without naming them. */
+/** Variables that affect a Compose file even if it does not refer to them. */
 export const OWN_VARIABLES: readonly string[] = [STACK_FOLDER, STACK_IMAGES, PROFILES];

@@ -10,8 +10,8 @@ import { someFile } from './testing/some-file.ts';
 import { decodeText } from './text/decode-text.ts';
 
 /*
- * Whatever stands in a compose file, it is read or refused with a place in the text, and means the same however it is
- * saved. A failure prints its seed; SKEP_SEED repeats it.
+ * Any Compose file is either parsed or rejected with a position, and its meaning does not depend on its encoding. A
+ * failure prints its seed; SKEP_SEED reproduces it.
  */
 const RUNS = testSize({ gate: 24, soak: 240 });
 /** For the properties that are checked in several variants. */
@@ -25,7 +25,7 @@ function check<T>(arbitrary: fc.Arbitrary<T>, property: (value: T) => void, numR
 const parse = (text: string): StackResult => parseStack({ name: 'shop', text });
 const stackOf = (result: StackResult): StackSpecs | undefined => (result.ok ? result.stack : undefined);
 
-/** What is deployed: not the text that is kept of it, nor where things stand in it. */
+/** Returns the deployed specs, without the stored text and the source positions. */
 function specsOf(result: StackResult): unknown {
   const stack = stackOf(result);
   return stack && { ...stack, stored: undefined, hostPlaces: undefined, fieldPlaces: undefined };
@@ -55,13 +55,13 @@ test(
       expectPlaces(text, result);
       read += result.ok ? 1 : 0;
     });
-    // Else the other properties would say nothing.
+    // Otherwise the other properties would be vacuous.
     expect(read).toBeGreaterThan(RUNS / 6);
   },
   TIMEOUT_MS,
 );
 
-/** Secrets are never written out: they stay as the cluster has them. What is not the stack's is named if it is used. */
+/** An export omits secret data, and mentions external objects only if they are used. */
 const withoutSecretData = ({ secrets, ...stack }: StackSpecs): unknown => ({
   ...{ services: stack.services, networks: stack.networks, configs: stack.configs },
   secrets: secrets.flatMap(({ name, labels, data, isKept }) =>
@@ -117,7 +117,7 @@ const utf16 = (text: string, isLittle: boolean): Uint8Array => {
   return bytes;
 };
 
-/** As editors, Windows and web pages leave a file. */
+/** The encodings that editors, Windows and web pages produce. */
 const SAVED: Readonly<Record<string, (text: string) => Uint8Array>> = {
   'with a byte-order mark': (text) => utf8(`\uFEFF${text}`),
   'in UTF-16': (text) => utf16(text, true),

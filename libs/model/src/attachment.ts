@@ -4,16 +4,16 @@ import { objectMetaShape } from './meta.ts';
 import { NetworkAttachment } from './task.ts';
 
 /**
- * A container that is no task and has addresses on networks of the cluster: `docker run --network`, a Compose project on an
- * external network. Written as its node tells; it goes with the container, or with the node.
+ * A standalone container with addresses on cluster networks, from `docker run --network` or a Compose project on an
+ * external network. It is written from its node's reports, and removed with the container or the node.
  */
 export const Attachment = z.strictObject({
   ...objectMetaShape,
   nodeId: z.string(),
   containerId: z.string(),
-  /** Of the container: the first of its names on each network. */
+  /** The container name, which is its primary DNS name on each network. */
   name: z.string(),
-  /** A stopped one keeps its addresses, and is found by no name. */
+  /** A stopped container keeps its addresses, but its names do not resolve. */
   isRunning: z.boolean(),
   networks: z.array(NetworkAttachment),
 });

@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
 
-/** A folder on the host of whichever manager leads: a network mount, or one folder on each. */
+/** A directory on the current leader's host: either a network mount, or a separate directory on each manager. */
 export const BackupFolder = z.strictObject({
   type: z.literal('folder'),
   path: z
@@ -12,7 +12,7 @@ export const BackupFolder = z.strictObject({
 });
 export type BackupFolder = z.infer<typeof BackupFolder>;
 
-/** Storage that speaks S3. The secret key signs requests and is never sent. */
+/** S3-compatible storage. The secret key signs requests and is never sent. */
 export const BackupBucket = z.strictObject({
   type: z.literal('s3'),
   /** `https://s3.eu-west-1.amazonaws.com`: scheme, host and port, no path. */
@@ -30,7 +30,7 @@ export const BackupBucket = z.strictObject({
       /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/,
       'must be 3 to 63 lowercase letters, digits, dots and dashes',
     ),
-  /** What all names begin with: `skep/production/`. */
+  /** The object key prefix, such as `skep/production/`. */
   prefix: z
     .string()
     .max(512)
@@ -38,13 +38,14 @@ export const BackupBucket = z.strictObject({
     .optional(),
   accessKeyId: z.string().min(1).max(256),
   secretAccessKey: z.string().min(1).max(1024),
-  /** The bucket is in the path and not in the name of the host; most servers of one's own want it so. */
+  /** Uses path-style instead of virtual-hosted URLs. Most self-hosted servers require it. */
   isPathStyle: z.boolean().optional(),
-  /** Certificates to trust in place of the known authorities. */
+  /** CA certificates that replace the system's. */
   caPem: z.string().max(65_536).optional(),
 });
 export type BackupBucket = z.infer<typeof BackupBucket>;
 
+/** A backup destination. */
 export const BackupPlace = z.discriminatedUnion('type', [BackupFolder, BackupBucket]);
 export type BackupPlace = z.infer<typeof BackupPlace>;
 
@@ -62,7 +63,10 @@ export type BackupTiming = z.infer<typeof BackupTiming>;
 
 const Count = z.int().min(1).max(1000).optional();
 
-/** A backup stays while one of the rules wants it: the newest ones, and the newest of each day, week and month. */
+/**
+ * The retention policy. A backup is kept while any rule selects it: the newest ones, and the newest of each day, week
+ * and month.
+ */
 export const BackupKeep = z
   .strictObject({ last: Count, daily: Count, weekly: Count, monthly: Count })
   .refine((keep) => Object.values(keep).some((count) => count !== undefined), 'must have at least one rule');
@@ -70,7 +74,7 @@ export type BackupKeep = z.infer<typeof BackupKeep>;
 
 export const BackupPassphrase = z.string().min(12).max(1024);
 
-/** Volumes that backups hold as well: those of all nodes, or those with one of the names. */
+/** The volumes to include, on all nodes: all of them, or those with the given names. */
 export const BackupVolumes = z.union([
   z.literal('all'),
   z.array(z.string().min(1).max(255)).min(1).max(1000),
@@ -80,9 +84,9 @@ export type BackupVolumes = z.infer<typeof BackupVolumes>;
 /** `hook_failed`: a backup hook failed. `damaged`: a check found damage, and a later check may clear it. */
 const BackupErrorCode = z.enum(['hook_failed', 'damaged']);
 
-/** What became of a node's volume in a backup. */
+/** The result of backing up one volume of a node. */
 export const SavedVolume = z.strictObject({
-  /** Hostname; empty name: the node's volumes could not be listed. */
+  /** The host name. An empty `name` means that the node's volumes could not be listed. */
   node: z.string(),
   name: z.string(),
   /** The size of its files. */
@@ -91,7 +95,7 @@ export const SavedVolume = z.strictObject({
   uploadedBytes: z.int().optional(),
   /** How long its containers were frozen. Absent for a copy by 0.2.0, which is not the state of one instant. */
   frozenMs: z.int().optional(),
-  /** Why it is not in the backup. */
+  /** Set if the volume could not be backed up. */
   error: z.string().optional(),
   errorCode: BackupErrorCode.optional(),
 });
@@ -103,25 +107,28 @@ export const SavedImage = z.strictObject({
   name: z.string(),
   sizeBytes: z.int().optional(),
   uploadedBytes: z.int().optional(),
-  /** Why it is not in the backup. */
+  /** Set if the image could not be backed up. */
   error: z.string().optional(),
   errorCode: BackupErrorCode.optional(),
 });
 export type SavedImage = z.infer<typeof SavedImage>;
 
-/** What a backup has of the history: audit log, events, and former versions of services and stacks. */
+/** The history in a backup: audit log, events, and revisions of services and stacks. */
 export const SavedHistory = z.strictObject({
   records: z.int(),
-  /** Time of the oldest. */
+  /** The time of the oldest record. */
   sinceMs: z.int().optional(),
-  /** Older ones were left out. */
+  /** Older records were truncated. */
   isCut: z.boolean().optional(),
-  /** Why it is not in the backup. */
+  /** Set if the history could not be backed up. */
   error: z.string().optional(),
 });
 export type SavedHistory = z.infer<typeof SavedHistory>;
 
-/** When the cluster backs itself up, and where to. There is one at most; it is never changed, only replaced. */
+/**
+ * The backup schedule, with destination (`place`) and retention (`keep`). There is at most one. It is replaced, never
+ * updated.
+ */
 export const BackupPlan = z.strictObject({
   ...objectMetaShape,
   place: BackupPlace,
@@ -134,35 +141,35 @@ export const BackupPlan = z.strictObject({
 });
 export type BackupPlan = z.infer<typeof BackupPlan>;
 
-/** What became of a backup: made and found good, or failed. */
+/** The result of one backup run. */
 export const BackupRecord = z.strictObject({
   ...objectMetaShape,
-  /** Of the file. */
+  /** The file name. */
   name: z.string(),
-  /** For people: `/mnt/backups`, `s3://bucket/prefix`. */
+  /** The destination, for display: `/mnt/backups`, `s3://bucket/prefix`. */
   place: z.string(),
-  /** The manager that made it; a folder may be on its host alone. */
+  /** The manager that created it. A directory destination may exist only on that host. */
   nodeId: z.string(),
-  /** The time of the plan that it was made for; absent when somebody asked for it. */
+  /** The scheduled time. Absent for a manual backup. */
   dueAtMs: z.int().optional(),
   endedAtMs: z.int(),
-  /** Log index of the state in it. */
+  /** The log index of the backed-up state. */
   rev: z.int().optional(),
   sizeBytes: z.int().optional(),
   sha256: z.string().optional(),
-  /** When it was last read back, opened and loaded, and how many objects of each kind are in it. */
+  /** When it was last verified by reading, decrypting and loading it. `contents` has the object count per kind. */
   checkedAtMs: z.int().optional(),
   contents: z.record(z.string(), z.int()).optional(),
   volumes: z.array(SavedVolume).optional(),
   images: z.array(SavedImage).optional(),
   /** The retention rules have expired it. It remains because `volumes` lists the newest copies of those volumes. */
   isKeptForVolumes: z.boolean().optional(),
-  /** Absent: the manager keeps none. */
+  /** Absent if the manager has no history database. */
   history: SavedHistory.optional(),
-  /** Why there is none, or why it is of no use. */
+  /** Why the backup failed or is unusable. */
   error: z.string().optional(),
   errorCode: BackupErrorCode.optional(),
-  /** How many in a row have failed, this one included. */
+  /** Consecutive failures, including this one. */
   failures: z.int().optional(),
 });
 export type BackupRecord = z.infer<typeof BackupRecord>;
@@ -176,7 +183,7 @@ function isTimeZone(name: string): boolean {
   }
 }
 
-/** A place as people name it. */
+/** Formats a destination for display. */
 export function backupPlaceTitle(place: BackupPlace): string {
   return place.type === 'folder' ? place.path : `s3://${place.bucket}/${place.prefix ?? ''}`;
 }

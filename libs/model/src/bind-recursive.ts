@@ -1,10 +1,10 @@
 import type { Mount } from './container-spec.ts';
 
-/** The words of Docker's `bind-recursive` and of `bind.recursive` in compose files. */
+/** The values of Docker's `bind-recursive` and of `bind.recursive` in Compose files. */
 export const BIND_RECURSIVE = ['enabled', 'disabled', 'writable', 'readonly'] as const;
 type BindRecursive = (typeof BIND_RECURSIVE)[number];
 
-/** What a word means for what is mounted below the source of a bind. */
+/** Converts a `bind-recursive` value to the bind options for submounts. */
 export function bindRecursion(
   word: BindRecursive,
 ): Pick<NonNullable<Mount['bind']>, 'nonRecursive' | 'submounts'> {

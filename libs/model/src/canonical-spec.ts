@@ -114,7 +114,7 @@ export function canonicalTaskSpec(spec: TaskSpec): TaskSpec {
   return canonical(spec, 'task') as TaskSpec;
 }
 
-/** Whether two specs mean the same. */
+/** Whether two specs are semantically equal. */
 export function isSameSpec(a: ServiceSpec, b: ServiceSpec): boolean {
   return isDeepEqual(a, b) || isDeepEqual(canonicalSpec(a), canonicalSpec(b));
 }

@@ -21,21 +21,24 @@ export const ClusterSpec = z.strictObject({
 });
 export type ClusterSpec = z.infer<typeof ClusterSpec>;
 
-/** The one cluster object. `joinTokens`, `unlockKey` and `ca.keyPem` are secrets: they never leave the managers unasked. */
+/**
+ * The cluster singleton. `joinTokens`, `unlockKey` and `ca.keyPem` are secrets, and are returned only on explicit
+ * request.
+ */
 export const Cluster = z.strictObject({
   ...objectMetaShape,
   ...changedFromShape,
   spec: ClusterSpec,
   ca: z.strictObject({ certificatePem: z.string(), keyPem: z.string(), fingerprint: z.string() }),
   joinTokens: z.strictObject({ worker: z.string(), manager: z.string() }),
-  /** Wraps the managers' data keys; there while `spec.autoLockManagers` is set. */
+  /** The key that wraps the managers' data encryption keys. Present while `spec.autoLockManagers` is set. */
   unlockKey: z.string().optional(),
   addressPools: z.array(z.string()),
   subnetPrefixLength: z.int().min(8).max(30),
   dataPathPort: z.int().min(1).max(65_535),
   /**
-   * Rights on the hosts that deployers have too. Absent in clusters from before there were such rights: all that
-   * deployers could do then. Beside the spec, for version 0.1.0 refuses a spec with fields that it does not know.
+   * The host permissions of the deployer role. If absent, as in clusters that predate them, deployers keep what they
+   * could do then. It is outside the spec, because 0.1.0 rejects a spec with unknown fields.
    */
   deployerRights: z.array(HostRight).max(16).optional(),
   /**
@@ -57,9 +60,12 @@ export const Cluster = z.strictObject({
   caForceRotate: z.int().min(0).optional(),
   /** Set from a restore of the cluster until its volumes are back. Volume failover and scheduled backups are suspended. */
   recovery: z.strictObject({ sinceMs: z.int() }).optional(),
-  /** One-time link that lets a browser create the first administrator: SHA-256 of the token, and its end. */
+  /** The one-time setup link for creating the first administrator: the SHA-256 of its token, and its expiry. */
   setup: z.strictObject({ tokenSha256: z.string(), expiresAtMs: z.int() }).optional(),
-  /** Who is told what happens, and what they were told. Apart, for people write the one and the leader the other. */
+  /**
+   * The notification channels and the delivery state (`notified`). They are separate because users write one and the
+   * leader the other.
+   */
   notificationChannels: z.array(NotificationChannel).max(16).optional(),
   notified: Notified.optional(),
 });

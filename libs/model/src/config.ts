@@ -4,7 +4,7 @@ import { Labels, objectMetaShape } from './meta.ts';
 import { PayloadName } from './name.ts';
 import { Templating } from './task-template.ts';
 
-/** A config is smaller than this many bytes (Swarm's limit). */
+/** The exclusive size limit of a config, as in swarmkit. */
 export const CONFIG_BYTES_MAX = 1_024_000;
 
 export const ConfigSpec = z.strictObject({

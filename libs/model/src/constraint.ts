@@ -5,7 +5,7 @@ import { containsIp, parseIp, parsePrefix, type IpPrefix } from '@skep/kernel/ip
 import type { Node } from './node.ts';
 import type { Placement } from './service.ts';
 
-// Apart from the schemas, so that the console can have it without them.
+// This file imports no schemas, so that the console can load it without them.
 
 /** A parsed placement constraint: `node.labels.zone == east`. */
 export interface Constraint {
@@ -14,7 +14,7 @@ export interface Constraint {
   readonly value: string;
 }
 
-/** The facts about a node that constraints can speak of. */
+/** The node attributes that constraints can refer to. */
 export interface ConstraintSubject {
   readonly id: string;
   readonly hostname: string;
@@ -26,7 +26,6 @@ export interface ConstraintSubject {
   readonly engineLabels: Readonly<Record<string, string>>;
 }
 
-/** The facts of a node that constraints speak of. */
 export function constraintSubject(node: Node): ConstraintSubject {
   return {
     id: node.id,
@@ -87,7 +86,7 @@ function parseSyntax(text: string): Result<Constraint> {
   return ok({ key, operator, value });
 }
 
-/** Parses a list; the first bad one is the error. */
+/** Parses a list of constraints, and fails at the first invalid one. */
 export function parseConstraints(texts: readonly string[]): Result<Constraint[]> {
   const parsed: Constraint[] = [];
   for (const text of texts) {
@@ -100,10 +99,13 @@ export function parseConstraints(texts: readonly string[]): Result<Constraint[]>
   return ok(parsed);
 }
 
-/** No node has an empty id. */
+/** No node has an empty ID. */
 const MATCHES_NO_NODE: Constraint = { key: 'node.id', operator: '==', value: '' };
 
-/** Parsed constraints of a stored placement. Earlier versions stored any value for `node.ip`. */
+/**
+ * Returns the parsed constraints of a stored placement. It checks only the syntax, because older versions stored any
+ * value for `node.ip`.
+ */
 export function constraintsOf(placement: Placement | undefined): readonly Constraint[] {
   return (placement?.constraints ?? []).map((text) => {
     const parsed = parseSyntax(text);
@@ -128,7 +130,7 @@ function isInRange(ip: string, text: string): boolean {
   return address !== undefined && range !== undefined && containsIp(range, address);
 }
 
-/** An address, or a CIDR range. Host bits are ignored: 10.0.0.7/24 is 10.0.0.0/24. */
+/** Parses an address or a CIDR range. Host bits are ignored: 10.0.0.7/24 is 10.0.0.0/24. */
 function rangeOf(text: string): IpPrefix | undefined {
   return parsePrefix(text.includes('/') ? text : `${text}/${text.includes(':') ? '128' : '32'}`);
 }

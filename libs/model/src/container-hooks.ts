@@ -3,21 +3,21 @@ import { z } from 'zod';
 /** A command that the node runs inside a task's container. */
 export const ContainerHook = z.strictObject({
   command: z.array(z.string()).min(1).max(1024),
-  /** The container's user when absent. */
+  /** The default is the container's user. */
   user: z.string().min(1).max(256).optional(),
-  /** With all capabilities, whatever the container has: takes the same right as `hostAccess.privileged`. */
+  /** Runs with all capabilities. Requires the same permission as `hostAccess.privileged`. */
   privileged: z.boolean().optional(),
   workingDir: z.string().min(1).max(4096).optional(),
-  /** `KEY=value`, on top of the container's. */
+  /** `KEY=value` entries that are added to the container's environment. */
   env: z.array(z.string().min(1)).max(4096).optional(),
 });
 export type ContainerHook = z.infer<typeof ContainerHook>;
 
-/** What is run around the life of a task's program, one after the other. */
+/** The lifecycle hooks of a task's container. The hooks of each list run sequentially. */
 export const ContainerHooks = z.strictObject({
-  /** After the start; the task counts as running once all have ended well, and fails with the first that does not. */
+  /** Run after the start. The task becomes running when all have succeeded, and fails at the first failure. */
   postStart: z.array(ContainerHook).max(16).optional(),
-  /** Before the stop signal, within the time to stop. */
+  /** Run before the stop signal, within the stop grace period. */
   preStop: z.array(ContainerHook).max(16).optional(),
 });
 export type ContainerHooks = z.infer<typeof ContainerHooks>;

@@ -18,7 +18,7 @@ export const TmpfsOption = z
 export const Mount = z
   .strictObject({
     type: z.enum(['bind', 'volume', 'tmpfs']),
-    /** Host path of a bind, name of a volume; absent for an anonymous volume and for tmpfs. */
+    /** The host path of a bind mount, or the name of a volume. Absent for anonymous volumes and tmpfs. */
     source: z.string().max(4096).optional(),
     target: AbsolutePath,
     readOnly: z.boolean().optional(),
@@ -28,8 +28,8 @@ export const Mount = z
         propagation: z.string().optional(),
         nonRecursive: z.boolean().optional(),
         /**
-         * What `readOnly` means for what is mounted below the source. `writable` leaves it as it is, `readonly` refuses to
-         * start where the kernel cannot protect it; absent: protected where the kernel can.
+         * How `readOnly` applies to submounts. `writable` leaves them unchanged. `readonly` fails the start if the
+         * kernel lacks recursive read-only mounts. If absent, they are read-only where the kernel supports it.
          */
         submounts: z.enum(['writable', 'readonly']).optional(),
         createMountpoint: z.boolean().optional(),
@@ -108,7 +108,7 @@ export type Healthcheck = z.infer<typeof Healthcheck>;
 
 export const Ulimit = z.strictObject({ name: z.string(), soft: Int64, hard: Int64 });
 
-/** What runs in a task's container. Absent fields take the image's or the engine's default when the task starts. */
+/** The container of a task. Absent fields use the image's or the engine's default when the task starts. */
 export const ContainerSpec = z.strictObject({
   image: z.string().min(1, 'image must be provided').max(1024),
   labels: Labels.optional(),
@@ -144,7 +144,7 @@ export const ContainerSpec = z.strictObject({
   capabilityAdd: z.array(z.string()).max(64).optional(),
   capabilityDrop: z.array(z.string()).max(64).optional(),
   ulimits: z.array(Ulimit).max(64).optional(),
-  /** Docker's `Privileges`, kept as it came: SELinux, seccomp and AppArmor choices, no-new-privileges. */
+  /** Docker's `Privileges`, stored unchanged: SELinux, seccomp and AppArmor options, and no-new-privileges. */
   privileges: z
     .strictObject({
       noNewPrivileges: z.boolean().optional(),

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { countEnd, type CrashLoop } from './crash-loop.ts';
 import { crashLoopOf } from './looping.ts';
 
-/** The memory of a place whose containers ended at these seconds. */
+/** The crash loop state of a slot whose containers exited at these times. */
 function after(seconds: readonly number[], exitCode = 0): CrashLoop | undefined {
   return seconds.reduce<CrashLoop | undefined>(
     (former, second) => countEnd(former, { atMs: second * 1000, exitCode }),

@@ -4,20 +4,20 @@ import { z } from 'zod';
 import { APART_MS_MAX } from './looping.ts';
 
 /**
- * Ends of the containers in one place, each soon after the one before, whatever their exit code. Counted apart from
- * {@link Task.restarts}, whose window belongs to the restart policy and may never end.
+ * Consecutive container exits of one slot in quick succession, with any exit code. They are counted separately from
+ * {@link Task.restarts}, whose window belongs to the restart policy and may be unlimited.
  */
 export const CrashLoop = z.strictObject({
   count: z.int().positive(),
-  /** When the first and the last of them ended. */
+  /** The times of the first and the last exit. */
   sinceMs: z.int(),
   lastMs: z.int(),
-  /** Of the last one; absent where it never ran. */
+  /** The last exit code. Absent if that container never ran. */
   exitCode: z.int().optional(),
 });
 export type CrashLoop = z.infer<typeof CrashLoop>;
 
-/** What a successor remembers when a task ended by itself. */
+/** Records an unrequested exit. Returns the state for the replacement task. */
 export function countEnd(
   former: CrashLoop | undefined,
   end: { readonly atMs: number; readonly exitCode: number | undefined },

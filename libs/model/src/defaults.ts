@@ -4,14 +4,14 @@ import type { RestartPolicy, UpdateConfig } from './service.ts';
 
 const SECOND_NS = 1_000_000_000;
 
-/** Swarm's defaults. Specs are stored as written; these take effect when they are read. */
+/** swarmkit's defaults. Specs are stored as written, and the defaults apply when they are read. */
 export const DEFAULT_STOP_GRACE_NS = 10 * SECOND_NS;
 export const DEFAULT_HEARTBEAT_PERIOD_NS = SECOND_NS;
 export const DEFAULT_NODE_CERT_EXPIRY_NS = 90 * 86_400 * SECOND_NS;
 export const DEFAULT_ADDRESS_POOLS: readonly string[] = ['10.0.0.0/8'];
 export const DEFAULT_SUBNET_PREFIX_LENGTH = 24;
 export const DEFAULT_DATA_PATH_PORT = 4789;
-/** Ports that the allocator gives when a published port is not chosen. */
+/** The range from which the allocator assigns unspecified published ports. */
 export const DYNAMIC_PORT_FIRST = 30_000;
 export const DYNAMIC_PORT_LAST = 32_767;
 
@@ -41,7 +41,7 @@ export function effectiveStopGraceNs(container: ContainerSpec): number {
   return container.stopGracePeriodNs ?? DEFAULT_STOP_GRACE_NS;
 }
 
-/** Settings of a new cluster. */
+/** Returns the spec of a new cluster. */
 export function defaultClusterSpec(name = 'default'): ClusterSpec {
   return {
     name,

@@ -3,8 +3,8 @@ import { containsIp, formatIp, lastOf, parseIp, parsePrefix } from '@skep/kernel
 import type { IpamConfig } from './network.ts';
 
 /**
- * Why nobody can have an address on a network with these subnets, as the end of a sentence; undefined when somebody can.
- * Whether another one has it is not looked at.
+ * Returns why a static address is invalid on a network with these subnets, as a sentence predicate, or undefined if it
+ * is valid. Does not check whether the address is in use.
  */
 export function addressProblem(text: string, configs: readonly IpamConfig[]): string | undefined {
   const address = parseIp(text);

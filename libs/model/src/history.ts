@@ -2,11 +2,11 @@ import { z } from 'zod';
 
 import { ServiceSpec } from './service.ts';
 
-/** Who asked for a change, and from where. Travels in the Raft entry of the change. */
+/** The principal that requested a change, and its origin. Stored in the Raft entry of the change. */
 export const Actor = z.strictObject({
   /** `user:<name>`, `token:<name>`, `local:root@<host>`, `node:<id>` or `system`. */
   name: z.string(),
-  /** Address the request came from, or the node's host name for local sockets. */
+  /** The source address of the request, or the node's host name for local sockets. */
   from: z.string(),
   via: z.enum(['console', 'cli', 'api', 'docker', 'node', 'system']),
 });
@@ -23,11 +23,11 @@ export const AuditRecord = z.strictObject({
   type: z.literal('audit'),
   atMs: z.int(),
   actor: Actor,
-  /** Verb on a kind, e.g. `service.update`. */
+  /** `<kind>.<verb>`, such as `service.update`. */
   action: z.string(),
   target: z.strictObject({ kind: z.string(), id: z.string().optional(), name: z.string().optional() }),
   outcome: z.enum(['ok', 'denied', 'failed']),
-  /** Field-level summary of the change, or the reason of the refusal. Never secret values. */
+  /** A field-level summary of the change, or the reason for the denial or failure. Never contains secret values. */
   detail: z.string().optional(),
   /** `detail` as codes with parameters. Absent for free text, and in entries of 0.1.0 and 0.2.0. */
   detailParts: z.array(AuditDetailPart).optional(),
@@ -47,7 +47,7 @@ export const EventRecord = z.strictObject({
 });
 export type EventRecord = z.infer<typeof EventRecord>;
 
-/** A service's spec as it was from this entry on: what people can go back to. `revision` is the specVersion. */
+/** A revision of a service's spec, which users can roll back to. `revision` is the specVersion. */
 export const ServiceRevisionRecord = z.strictObject({
   type: z.literal('serviceRevision'),
   atMs: z.int(),
@@ -59,7 +59,7 @@ export const ServiceRevisionRecord = z.strictObject({
 });
 export type ServiceRevisionRecord = z.infer<typeof ServiceRevisionRecord>;
 
-/** A stack's text as it was deployed. */
+/** A revision of a stack's Compose file. */
 export const StackRevisionRecord = z.strictObject({
   type: z.literal('stackRevision'),
   atMs: z.int(),
@@ -81,7 +81,7 @@ export const HistoryRecord = z.discriminatedUnion('type', [
 ]);
 export type HistoryRecord = z.infer<typeof HistoryRecord>;
 
-/** A history record as kept in the store until it is projected: its key is (logIndex, seq). */
+/** A history record that waits in the store until it is projected. Its key is (logIndex, seq). */
 export const HistoryEntry = z.strictObject({
   id: z.string(),
   logIndex: z.int().nonnegative(),

@@ -2,24 +2,27 @@ import { z } from 'zod';
 
 const HostPath = z.string().regex(/^\//, 'must be an absolute path').max(4096);
 
-/** One device file of the node, or a folder of them. */
+/** A device node of the host, or a directory of them. */
 export const DeviceAccess = z.strictObject({
   hostPath: HostPath,
   containerPath: HostPath,
-  /** Read, write, make (`mknod`). */
+  /** Any of `r` (read), `w` (write) and `m` (mknod). */
   permissions: z.string().regex(/^(?!.*(.).*\1)[rwm]{1,3}$/, 'must be a combination of r, w and m'),
 });
 export type DeviceAccess = z.infer<typeof DeviceAccess>;
 
-/** Graphics processors and the like, which the node's driver describes in files of the Container Device Interface. */
+/** GPUs or other devices that the node describes in Container Device Interface (CDI) files. */
 export const GpuRequest = z.strictObject({
-  /** `nvidia`, `amd`...; with `cdi` the ids are whole names, such as `nvidia.com/gpu=0`. Absent: what the node has. */
+  /**
+   * Such as `nvidia` or `amd`. With `cdi`, `ids` are fully qualified, such as `nvidia.com/gpu=0`. The default is the
+   * node's driver.
+   */
   driver: z
     .string()
     .regex(/^[a-z][a-z0-9-]*$/, 'must be a driver name, such as nvidia')
     .max(64)
     .optional(),
-  /** How many; absent without ids: all. */
+  /** If both `count` and `ids` are absent, all devices are requested. */
   count: z.int().min(1).max(1024).optional(),
   ids: z.array(z.string().min(1).max(256)).min(1).max(64).optional(),
 });
@@ -27,15 +30,12 @@ export type GpuRequest = z.infer<typeof GpuRequest>;
 
 const HostNamespace = z.literal('host');
 
-/**
- * What lets a container reach past its own walls. Each field here takes a right on the hosts; beside them only a hook with
- * `privileged` does the same.
- */
+/** Options that weaken container isolation. Each field requires a host permission, as does a hook with `privileged`. */
 export const HostAccess = z.strictObject({
-  /** All devices and capabilities, and no filter of system calls. */
+  /** All devices and capabilities, and no seccomp filter. */
   privileged: z.boolean().optional(),
   devices: z.array(DeviceAccess).max(256).optional(),
-  /** `c 1:3 rwm`: devices it may use without having their files from the start. */
+  /** Device cgroup rules such as `c 1:3 rwm`. They allow devices whose nodes do not exist at the start. */
   deviceRules: z
     .array(
       z
@@ -48,13 +48,13 @@ export const HostAccess = z.strictObject({
     .max(256)
     .optional(),
   gpus: z.array(GpuRequest).max(64).optional(),
-  /** Namespaces of the node instead of the container's own. */
+  /** These fields share the host's namespaces. */
   pidMode: HostNamespace.optional(),
   ipcMode: HostNamespace.optional(),
   utsMode: HostNamespace.optional(),
   cgroupMode: HostNamespace.optional(),
   usernsMode: HostNamespace.optional(),
-  /** The group of the node's cgroups that the container's own is made in. */
+  /** The parent of the container's cgroup. */
   cgroupParent: z.string().min(1).max(4096).optional(),
   /** An AppArmor profile that is loaded on the node. It has no effect if `privileges.appArmor` disables AppArmor. */
   appArmorProfile: z

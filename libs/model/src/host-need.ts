@@ -1,28 +1,28 @@
 import { z } from 'zod';
 
 /**
- * What a service may do to the hosts that it runs on, beyond being a container there. Administrators have all of these
- * rights, deployers those of `Cluster.deployerRights`.
+ * A permission to access the hosts that a service runs on. Administrators have all of them, and deployers those in
+ * `Cluster.deployerRights`.
  */
 export const HostRight = z.enum(['host.paths', 'host.privileges', 'host.network']);
 export type HostRight = z.infer<typeof HostRight>;
 
-/** One thing in a service's spec that takes a right on the hosts. */
+/** A setting in a service spec that requires a host permission. */
 export interface HostNeed {
   readonly right: HostRight;
-  /** What the service does, as in "web mounts /srv/data of the host". */
+  /** A description for messages, such as "mounts host path /srv/data". */
   readonly what: string;
-  /** The field of the spec. */
+  /** The field path in the spec. */
   readonly path: string;
-  /** What it opens, as `kind:thing`; `kind:*` is everything of a kind. */
+  /** The access that it grants, as `kind:resource`. `kind:*` covers all resources of a kind. */
   readonly opens: readonly string[];
-  /** No service could ask for it before there were these rights. */
+  /** The setting did not exist before host permissions were introduced. */
   readonly isNew?: boolean;
 }
 
 const SHOWN_LENGTH_MAX = 200;
 
-/** A text of the spec as it stands in a sentence. */
+/** Truncates a spec value for use in a message. */
 export function shown(text: string): string {
   return text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}...` : text;
 }

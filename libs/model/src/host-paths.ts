@@ -8,7 +8,7 @@ import { expandTemplate } from './task-template.ts';
 /** The parts of a service's spec that its templates can read. */
 type TemplateInputs = Pick<ServiceSpec, 'name' | 'labels'>;
 
-/** What a mount shows of the host. `path` is the mount's own in the spec. */
+/** Returns the host permissions that a mount requires. `path` is the mount's field path in the spec. */
 export function needsOfMount(mount: Mount, path: string, service: TemplateInputs): HostNeed[] {
   switch (mount.type) {
     case 'bind': {
@@ -24,8 +24,8 @@ export function needsOfMount(mount: Mount, path: string, service: TemplateInputs
 }
 
 /**
- * Only the very same path counts as open already. One below it may be a link that the service itself has made, to
- * anywhere on the host.
+ * A grant covers only the exact path. A path below it could be a symlink that the service created, to anywhere on the
+ * host.
  */
 function bindOpens({ readOnly, bind = {} }: Mount, source: string): string[] {
   const isReadOnly = readOnly === true && bind.submounts !== 'writable';
@@ -56,7 +56,7 @@ function sourceKey(source: string, { name, labels = {} }: TemplateInputs): strin
   return JSON.stringify([source, name, read.sort(([a], [b]) => (a < b ? -1 : 1))]);
 }
 
-/** The source with the service's values filled in; those of nodes and tasks are not known yet. */
+/** Expands the service's values in a bind source, for messages. Node and task values are not known yet. */
 function displayedSource(source: string, { name, labels = {} }: TemplateInputs): string {
   const Platform = { Architecture: '{{.Node.Platform.Architecture}}', OS: 'linux' };
   const context = {
@@ -74,14 +74,14 @@ function displayedSource(source: string, { name, labels = {} }: TemplateInputs):
   }
 }
 
-/** A `local` volume can be a folder or a disk of its host, by its options. */
+/** The driver options of a `local` volume can mount a directory or disk of the host. */
 function needsOfVolume({ volume, readOnly }: Mount, path: string): HostNeed[] {
   const options = volume?.driver?.options ?? {};
   if (!isHostVolume(options)) {
     return [];
   }
   const { type = '', device = '', o = '' } = options;
-  // As with bind mounts, only the same subpath counts as open already.
+  // As with bind mounts, a grant covers only the same subpath.
   const key = JSON.stringify([type, device, o, volume?.subpath ?? '']);
   return [
     {
@@ -95,13 +95,13 @@ function needsOfVolume({ volume, readOnly }: Mount, path: string): HostNeed[] {
   ];
 }
 
-/** File systems that show nothing of the host. */
+/** File system types that expose no host files. */
 const HARMLESS_TYPES: ReadonlySet<string> = new Set(['nfs', 'nfs4', 'cifs', 'tmpfs']);
 
-/** Whether the driver options of a `local` volume can show files of the host. */
+/** Whether the driver options of a `local` volume can expose host files. */
 export function isHostVolume({ type = '', device = '', o = '' }: Readonly<Record<string, string>>): boolean {
   const isPlain = type === '' && device === '';
-  // The kernel then looks at the device alone, whatever the type.
+  // For a bind mount, the kernel ignores the type and uses only the device.
   const isBind = o.split(',').some((word) => word === 'bind' || word === 'rbind');
   // Nodes do not expand templates in options, but this check must not depend on that.
   const hasTemplate = /\{\{.*\}\}/s.test(o);

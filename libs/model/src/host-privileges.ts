@@ -2,7 +2,7 @@ import type { ContainerSpec } from './container-spec.ts';
 import type { HostAccess } from './host-access.ts';
 import { shown, type HostNeed } from './host-need.ts';
 
-/** What containers have without asking, as in Docker. */
+/** Docker's default capability set. */
 export const USUAL_CAPABILITIES: readonly string[] = [
   'CHOWN',
   'DAC_OVERRIDE',
@@ -20,7 +20,7 @@ export const USUAL_CAPABILITIES: readonly string[] = [
   'AUDIT_WRITE',
 ];
 
-/** What a container can do that others cannot: its walls are thinner, or have holes. */
+/** Returns the settings of a container that require `host.privileges`. */
 export function needsOfPrivileges(container: ContainerSpec): HostNeed[] {
   const { capabilityAdd = [], privileges = {}, hostAccess = {}, hooks = {} } = container;
   const { postStart = [], preStop = [] } = hooks;
@@ -88,7 +88,7 @@ const HOST_ACCESS_WORDS: Readonly<Record<string, string>> = {
   cgroupParent: 'sets a parent cgroup',
 };
 
-/** A field that is not known here asks for a right as well. */
+/** Fails closed: a field that is not handled here also requires the permission. */
 function needsOfHostAccess(access: HostAccess): HostNeed[] {
   const {
     privileged,

@@ -3,7 +3,7 @@ import { needsOfMount } from './host-paths.ts';
 import { needsOfPrivileges } from './host-privileges.ts';
 import type { ServiceSpec } from './service.ts';
 
-/** Everything for which a service needs rights on the hosts. */
+/** Returns all settings of a service that require a host permission. */
 export function hostRightsOf(spec: ServiceSpec): HostNeed[] {
   const { container, networks = [] } = spec.task;
   const { mounts = [] } = container;
@@ -22,7 +22,10 @@ function needsOfNetwork(target: string, path: string): HostNeed[] {
     : [];
 }
 
-/** What a service needs after a change and did not need before: who may change it may keep what it has. */
+/**
+ * Returns the requirements that an update adds. A user who may update a service may keep the access that it already
+ * has.
+ */
 export function addedHostRights(before: ServiceSpec | undefined, after: ServiceSpec): HostNeed[] {
   const open = new Set(before === undefined ? [] : hostRightsOf(before).flatMap(({ opens }) => opens));
   const isOpen = (one: string): boolean => open.has(one) || open.has(`${one.slice(0, one.indexOf(':'))}:*`);

@@ -2,24 +2,24 @@ import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
 
-/** Who we are to a registry, in one of Docker's three forms. Never logged, and in no answer of an API. */
+/** Credentials for a registry, in one of Docker's three forms. Never logged, and never returned by an API. */
 export const RegistryCredentials = z.strictObject({
   username: z.string().max(1024).optional(),
   password: z.string().max(65_536).optional(),
   /** An OAuth2 refresh token, used instead of a password. */
   identityToken: z.string().max(65_536).optional(),
-  /** A ready bearer token. */
+  /** A bearer token that is sent as is. */
   registryToken: z.string().max(65_536).optional(),
 });
 export type RegistryCredentials = z.infer<typeof RegistryCredentials>;
 
-/** `ecr-login` stands for the program `docker-credential-ecr-login`: a bare word, so that no path and no flag can be given. */
+/** `ecr-login` selects the program `docker-credential-ecr-login`. The pattern prevents path and flag injection. */
 export const CredentialHelper = z
   .string()
   .max(100)
   .regex(/^[a-z0-9][a-z0-9_.-]*$/, 'must be the NAME part of docker-credential-NAME');
 
-/** Host of a registry, with its port where it has one: `docker.io`, `localhost:5000`. */
+/** A registry host with an optional port: `docker.io`, `localhost:5000`. */
 export const RegistryHost = z
   .string()
   .max(255)
@@ -28,7 +28,7 @@ export const RegistryHost = z
     'must be HOST or HOST:PORT, without a scheme or path',
   );
 
-/** `team` stands for `team` and all repositories below it. */
+/** `team` matches the repository `team` and all repositories below it. */
 export const RepositoryPrefix = z
   .string()
   .max(255)
@@ -38,22 +38,21 @@ export const RepositoryPrefix = z
   );
 
 /**
- * A login to a registry, as stored: one of the cluster, for every service that runs an image from there, or one that came
- * with a service, for that service alone. It is never changed, only replaced by another one.
+ * Stored registry credentials. They apply to all services that pull from the registry, or only to `serviceId` if they
+ * were sent with a service. The object is replaced, never updated.
  */
 export const Login = z.strictObject({
   ...objectMetaShape,
   registry: RegistryHost,
-  /** Absent: every repository of the registry. */
+  /** If absent, the credentials apply to all repositories of the registry. */
   repositories: RepositoryPrefix.optional(),
   serviceId: z.string().optional(),
-  /** Where the credentials come from: one of the two is there. */
+  /** Exactly one of `credentials` and `helper` is set. */
   credentials: RegistryCredentials.optional(),
   helper: CredentialHelper.optional(),
 });
 export type Login = z.infer<typeof Login>;
 
-/** Where an image is kept. */
 export interface ImagePlace {
   readonly registry: string;
   readonly repository: string;
@@ -62,15 +61,15 @@ export interface ImagePlace {
 const DOCKER_HUB = 'docker.io';
 const HUB_ALIASES: ReadonlySet<string> = new Set(['index.docker.io', 'registry-1.docker.io']);
 
-/** One name for each registry: Docker Hub has several, and hosts are compared without case. */
+/** Normalizes a registry host: lowercases it, and maps Docker Hub's aliases to `docker.io`. */
 export function registryName(host: string): string {
   const lower = host.toLowerCase();
   return HUB_ALIASES.has(lower) ? DOCKER_HUB : lower;
 }
 
 /**
- * Registry and repository of an image, by Docker's rule: a first part with a dot or a colon, with upper case, or `localhost`
- * is a host, and what has none is on Docker Hub.
+ * Returns the registry and repository of an image reference. As in Docker, the first component is a host if it contains
+ * a dot, a colon or an uppercase letter, or is `localhost`. The default is Docker Hub.
  */
 export function imagePlaceOf(image: string): ImagePlace {
   const at = image.indexOf('@');

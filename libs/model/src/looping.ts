@@ -1,22 +1,22 @@
 import type { CrashLoop } from './crash-loop.ts';
 
-// Apart from the schemas, so that the console can have it without them.
+// This file imports no schemas, so that the console can load it without them.
 
-/** Ends in a row from which on a place counts as looping. */
+/** Consecutive exits after which a slot is in a crash loop. */
 export const CRASH_LOOP_COUNT_MIN = 3;
 
 /** Consecutive exits after which a deploy no longer expects the slot to recover. */
 export const CRASH_LOOP_COUNT_FAILED = 5;
 
-/** Two ends further apart than this have nothing to do with each other. */
+/** Exits that are further apart than this are not consecutive. */
 export const APART_MS_MAX = 600_000;
 
-/** A place is at rest again after three times the usual time between two ends, but not sooner than this. */
+/** A slot is stable again after three times the mean interval between exits, but not sooner than this. */
 const REST_MS_MIN = 30_000;
 
 /**
- * The loop that the place of a task is in now, if it is in one. A container that runs in it at the moment does not end
- * the loop; one that has run clearly longer than those before does.
+ * Returns the current crash loop of a task's slot, if any. A running container ends the loop only after it has run
+ * clearly longer than the previous ones.
  */
 export function crashLoopOf(
   task: { readonly loop?: CrashLoop | undefined },

@@ -1,9 +1,9 @@
 import type { PortConfig } from './service.ts';
 
 /**
- * Service labels `skep.mesh.<published port>` say how the routing mesh spreads a port's connections: `local`, as without
- * the label, prefers tasks of the host that a connection came to; `even` takes all alike. A label passes every client and
- * every stack file unchanged, which a field of our own would not.
+ * The service label `skep.mesh.<published port>` selects how the routing mesh balances a port. `local`, the default,
+ * prefers tasks on the node that received the connection; `even` uses all tasks equally. It is a label because Docker
+ * clients and stack files would drop a custom field.
  */
 const PREFIX = 'skep.mesh.';
 
@@ -14,19 +14,19 @@ interface Publishing {
 
 const isMeshed = (port: PortConfig): boolean => port.publishMode === 'ingress';
 
-/** Published ports whose connections go to all tasks alike. */
+/** Returns the published ports that are balanced evenly over all tasks. */
 export function evenPortsOf({ labels = {}, ports }: Publishing): number[] {
   const published = ports.filter(isMeshed).map(({ publishedPort = 0 }) => publishedPort);
   return [...new Set(published)].filter((port) => port > 0 && labels[`${PREFIX}${String(port)}`] === 'even');
 }
 
-/** The first label that says nothing the mesh could do, and why. */
+/** Returns the first invalid `skep.mesh.*` label, with the reason. */
 export function meshLabelProblem({
   labels = {},
   ports,
 }: Publishing): { readonly label: string; readonly problem: string } | undefined {
   const meshed = ports.filter(isMeshed);
-  // Which number a port without one gets is known later.
+  // A label may refer to a port that the allocator assigns later.
   const isOpen = meshed.some(({ publishedPort = 0 }) => publishedPort === 0);
   for (const [label, value] of Object.entries(labels)) {
     if (!label.startsWith(PREFIX)) {

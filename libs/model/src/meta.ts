@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-/** What every stored object carries. Times are milliseconds since the epoch, made by the proposer of the change. */
+/** The metadata of every stored object. Times are milliseconds since the epoch, set by the proposer of the change. */
 export const objectMetaShape = {
   id: z.string(),
   /** Raft log index of the last change: the optimistic lock of updates and Docker's `Version.Index`. */
@@ -10,8 +10,8 @@ export const objectMetaShape = {
 };
 
 /**
- * For objects that the cluster writes to as well: the version that the last change by a user was made on. Whoever has seen a
- * later one has seen that change, and may go on from it.
+ * For objects that the control plane also updates: the version on which the last user change was based. A client with a
+ * later version has seen that change, so its update does not conflict.
  */
 export const changedFromShape = { changedFrom: z.int().nonnegative().optional() };
 
@@ -21,10 +21,10 @@ export type ObjectMeta = z.infer<typeof ObjectMeta>;
 export const Labels = z.record(z.string().min(1).max(1024), z.string().max(65_536));
 export type Labels = z.infer<typeof Labels>;
 
-/** Bound of the integers of 64 bits, signed and unsigned. */
+/** The bound for signed and unsigned 64-bit integers. */
 const INTEGER_MAX = 2 ** 64;
 
-/** A whole number up to 64 bits; beyond 2^53 it is as exact as a JavaScript number can be. */
+/** A 64-bit integer. Values beyond 2^53 lose precision. */
 export const Int64 = z
   .number()
   .min(-INTEGER_MAX)
@@ -39,7 +39,7 @@ export const Uint64 = z
   .refine(Number.isInteger, 'must be an integer')
   .meta({ type: 'integer', format: 'int64' });
 
-/** A duration in whole nanoseconds, as Docker's API carries it: up to 292 years. */
+/** A duration in integer nanoseconds, as in Docker's API. The maximum is 292 years. */
 export const DurationNs = z
   .number()
   .min(0)

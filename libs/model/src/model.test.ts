@@ -71,7 +71,7 @@ describe('constraints', () => {
     for (const filler of [' ', 'a', '.', 'a.', '-', 'a-_']) {
       expect(isTaken(`a${filler.repeat(200_000)}!`)).toBe(false);
     }
-    // A step back at each character took half a minute.
+    // Quadratic backtracking would take half a minute.
     expect(performance.now() - startMs).toBeLessThan(5000);
   });
 

@@ -3,7 +3,7 @@ import { z } from 'zod';
 const NAME_PATTERN = /^[a-zA-Z0-9](?:(?:[-_]*|\.)[a-zA-Z0-9])*$/;
 const NAME_LENGTH_MAX = 63;
 
-/** Name of a service, network, stack or node label target: usable as a DNS label, as in Swarm. */
+/** The name of a service, network or stack. As in swarmkit, it must be usable as a DNS label. */
 export const ObjectName = z
   .string()
   .min(1, 'name must be provided')

@@ -7,7 +7,7 @@ export const IpamConfig = z.strictObject({
   subnet: z.string().optional(),
   range: z.string().optional(),
   gateway: z.string().optional(),
-  /** Addresses that nobody is given, by the name of who has them. */
+  /** Reserved addresses that are never allocated, by name. */
   auxAddresses: z.record(z.string(), z.string()).optional(),
 });
 export type IpamConfig = z.infer<typeof IpamConfig>;
@@ -19,7 +19,7 @@ export const NetworkSpec = z.strictObject({
   driverOpts: z.record(z.string(), z.string()).optional(),
   internal: z.boolean().optional(),
   attachable: z.boolean().optional(),
-  /** The routing mesh's own network; at most one. */
+  /** Marks the routing mesh network. There is at most one. */
   ingress: z.boolean().optional(),
   ipv6: z.boolean().optional(),
   ipam: z
@@ -44,7 +44,7 @@ export const Network = z.strictObject({
 });
 export type Network = z.infer<typeof Network>;
 
-/** Networks that every host has by itself. */
+/** Whether `target` is one of the networks that exist on every host. */
 export function isPredefinedNetwork(target: string): boolean {
   return target === 'host' || target === 'bridge' || target === 'none';
 }

@@ -22,16 +22,16 @@ export const NodeSpec = z.strictObject({
 });
 export type NodeSpec = z.infer<typeof NodeSpec>;
 
-/** Engine label in which a host tells of its own IPv4 networks, separated by commas: no overlay may cover them. */
+/** The engine label with a host's own IPv4 networks, separated by commas. Overlay subnets must not overlap them. */
 export const HOST_NETWORKS_LABEL = 'skep.host-networks';
 
 /**
- * Engine label in which an agent tells what it understands beyond the first version of the session protocol. Each side
- * refuses a message with a field it does not know, and while a cluster is upgraded, managers speak to older agents.
+ * The engine label with an agent's session level. Both sides reject messages with unknown fields, and managers serve
+ * older agents during an upgrade.
  */
 export const SESSION_LEVEL_LABEL = 'skep.session-level';
 
-/** What a node tells of itself when it opens a session. */
+/** The attributes that a node reports when it opens a session. */
 export const NodeDescription = z.strictObject({
   hostname: z.string(),
   platform: Platform,
@@ -52,7 +52,7 @@ export type NodeDescription = z.infer<typeof NodeDescription>;
 export const NodeStatus = z.strictObject({
   state: NodeState,
   message: z.string().optional(),
-  /** Address of the node as its session shows it; the VXLAN end point unless dataPathAddr is set. */
+  /** The node's address, from its session. It is also the VXLAN endpoint unless `dataPathAddr` is set. */
   addr: z.string(),
   sinceMs: z.int().optional(),
   /** Current problems, at most one of each kind. Absent when there are none. */
@@ -70,7 +70,7 @@ export const ManagerStatus = z.strictObject({
   isLeader: z.boolean(),
   /** Address of the REST API and console, `https://host:port`. */
   apiUrl: z.string().optional(),
-  /** What the manager understands, as it says itself; absent for version 0.1.0. See docs/internals/store.md. */
+  /** The manager level that it reports; absent for 0.1.0. See docs/internals/store.md. */
   level: z.int().nonnegative().optional(),
 });
 export type ManagerStatus = z.infer<typeof ManagerStatus>;
@@ -82,12 +82,12 @@ export const Node = z.strictObject({
   description: NodeDescription.optional(),
   status: NodeStatus,
   manager: ManagerStatus.optional(),
-  /** Where VXLAN packets for this node go, when it differs from status.addr. */
+  /** The node's VXLAN endpoint, if it differs from `status.addr`. */
   dataPathAddr: z.string().optional(),
   certificate: z
     .strictObject({ issuedAtMs: z.int(), expiresAtMs: z.int(), fingerprint: z.string() })
     .optional(),
-  /** Raised at each new session: an agent with an older one is refused (fencing). */
+  /** A fencing token, incremented for each session. An agent with an older epoch is rejected. */
   sessionEpoch: z.int().nonnegative().optional(),
 });
 export type Node = z.infer<typeof Node>;

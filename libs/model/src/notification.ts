@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { EventRecord } from './history.ts';
 
-/** What a message is about. */
+/** The subject of an alert. */
 export const NotificationKind = z.enum([
   'service',
   'rollout',
@@ -37,26 +37,29 @@ const MailAddress = z
   .max(320)
   .regex(/^[^\s@<>,;:"\\]+@[^\s@<>,;:"\\]+$/, 'must be an email address such as ops@example.com');
 
-/** `json` is Skep's own body; the others are those of chat rooms. Mattermost and Rocket.Chat take Slack's. */
+/**
+ * The payload format. `json` is Skep's own, and the others are for chat services. Mattermost and Rocket.Chat accept
+ * Slack's.
+ */
 export const WebhookForm = z.enum(['json', 'slack', 'discord']);
 export type WebhookForm = z.infer<typeof WebhookForm>;
 
-/** An address that gets a POST. Of the address people see the host alone: the rest of it often is the key to a chat room. */
+/** A webhook destination. Users see only its host, because the rest of the URL is often a secret. */
 export const WebhookPlace = z.strictObject({
   type: z.literal('webhook'),
   form: WebhookForm,
   host: z.string().max(300),
-  /** Certificates to trust in place of the known authorities. */
+  /** CA certificates that replace the system's. */
   caPem: z.string().max(65_536).optional(),
 });
 export type WebhookPlace = z.infer<typeof WebhookPlace>;
 
-/** A mail server, and who writes to whom. */
+/** An email destination: SMTP server, sender and recipients. */
 export const MailPlace = z.strictObject({
   type: z.literal('email'),
   host: HostName,
   port: z.int().min(1).max(65_535),
-  /** `tls` from the first byte (port 465), `starttls` before anything is said (587), or `none`, which takes no login. */
+  /** `tls` is implicit TLS (port 465), `starttls` is mandatory STARTTLS (587), and `none` allows no authentication. */
   security: z.enum(['tls', 'starttls', 'none']),
   username: z.string().min(1).max(320).optional(),
   from: MailAddress,
@@ -65,48 +68,48 @@ export const MailPlace = z.strictObject({
 });
 export type MailPlace = z.infer<typeof MailPlace>;
 
-/** What a channel wants to hear. */
+/** The fields that select the alerts of a channel. */
 export const notificationFilterShape = {
-  /** Nothing less grave. */
+  /** The minimum severity. */
   least: NotificationSeverity,
   language: z.enum(['en', 'fr']),
-  /** Absent: of every kind. */
+  /** The default is all kinds. */
   kinds: z.array(NotificationKind).min(1).max(10).optional(),
-  /** Only about services of these stacks; what is not about a service is told all the same. */
+  /** Limits service alerts to these stacks. Other alerts are not affected. */
   stacks: z.array(z.string().min(1).max(255)).min(1).max(100).optional(),
 };
 
-/** Where the cluster tells what happens. */
+/** A destination (`place`) for alerts, with its filter. */
 export const NotificationChannel = z.strictObject({
   name: NotificationChannelName,
   place: z.discriminatedUnion('type', [WebhookPlace, MailPlace]),
   ...notificationFilterShape,
   setAtMs: z.int(),
   /**
-   * Address, signing key and password, encrypted: a manager of an earlier version tells every reader what it does not
-   * know of the cluster object.
+   * The URL, signing key and password. They are encrypted, because an older manager returns unknown fields of the
+   * cluster object to every reader.
    */
   sealed: z.string().max(32_768),
 });
 export type NotificationChannel = z.infer<typeof NotificationChannel>;
 
-/** Something that was told. */
+/** An alert for which a notification was sent. */
 export const ToldThing = z.strictObject({
   atMs: z.int(),
   severity: NotificationSeverity,
-  /** When it was told to be well again. */
+  /** When it was reported as resolved. */
   overMs: z.int().optional(),
-  /** How often it came back soon after that. */
+  /** How many times it fired again shortly after that (flapping). */
   times: z.int().optional(),
 });
 export type ToldThing = z.infer<typeof ToldThing>;
 
-/** What the leaders have told, so that the next one repeats nothing. */
+/** The delivery state, with the sent alerts in `things`. It is replicated, so that a new leader sends no duplicates. */
 export const Notified = z.strictObject({
   things: z.record(z.string(), ToldThing),
-  /** When messages went out within the last hour. */
+  /** The send times of the last hour, for rate limiting. */
   sentMs: z.array(z.int()),
-  /** When it was last said that there are too many. */
+  /** When the last rate limit notice was sent. */
   heldMs: z.int().optional(),
 });
 export type Notified = z.infer<typeof Notified>;

@@ -1,4 +1,4 @@
-/** Parts of /proc and /sys that a container does not see (Docker's default). */
+/** Paths in /proc and /sys that are masked in a container (Docker's default). */
 export const MASKED_PATHS: readonly string[] = [
   '/proc/asound',
   '/proc/acpi',
@@ -14,7 +14,7 @@ export const MASKED_PATHS: readonly string[] = [
   '/sys/devices/virtual/powercap',
 ];
 
-/** Parts of /proc that a container cannot write (Docker's default). */
+/** Paths in /proc that are read-only in a container (Docker's default). */
 export const READONLY_PATHS: readonly string[] = [
   '/proc/bus',
   '/proc/fs',

@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { Uint64 } from './meta.ts';
 
-/** Smallest memory limit the kernel can start a container with (Docker's own floor: 6 MiB for limits, 4 MiB in Swarm). */
+/** The smallest memory limit, as in swarmkit. Docker's engine requires 6 MiB for standalone containers. */
 export const MEMORY_BYTES_MIN = 4 * 1024 * 1024;
 
 const MemoryBytes = Uint64.refine(
@@ -17,7 +17,7 @@ const NanoCpus = Uint64.refine(
 
 export const GenericResource = z.strictObject({
   kind: z.string().min(1),
-  /** A count, or the name of one particular piece. */
+  /** A count (discrete resource) or an identifier (named resource). */
   value: z.union([z.int().nonnegative(), z.string().min(1)]),
 });
 export type GenericResource = z.infer<typeof GenericResource>;

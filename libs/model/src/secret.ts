@@ -4,7 +4,7 @@ import { Labels, objectMetaShape } from './meta.ts';
 import { PayloadName } from './name.ts';
 import { Templating } from './task-template.ts';
 
-/** A secret is smaller than this many bytes (Swarm's limit). */
+/** The exclusive size limit of a secret, as in swarmkit. */
 export const SECRET_BYTES_MAX = 512_000;
 
 export const SecretSpec = z.strictObject({
@@ -14,7 +14,7 @@ export const SecretSpec = z.strictObject({
 });
 export type SecretSpec = z.infer<typeof SecretSpec>;
 
-/** A secret as stored. The data leaves the managers only to the nodes whose tasks use it; no API returns it. */
+/** A stored secret. Managers send the data only to nodes whose tasks use it, and no API returns it. */
 export const Secret = z.strictObject({
   ...objectMetaShape,
   spec: SecretSpec,

@@ -32,12 +32,14 @@ export const Placement = z.strictObject({
 });
 export type Placement = z.infer<typeof Placement>;
 
-/** A network that tasks of a service join. `target` is the network's id once stored; requests may give its name. */
+/**
+ * A network that the tasks of a service attach to. `target` is the network ID once stored; requests may use the name.
+ */
 export const NetworkAttachmentConfig = z.strictObject({
   target: z.string().min(1),
   aliases: z.array(z.string()).max(64).optional(),
   driverOpts: z.record(z.string(), z.string()).optional(),
-  /** The virtual address that the service is to have on the network; absent: any. */
+  /** A static VIP for the service on this network. If absent, the allocator assigns one. */
   ipv4Address: HostAddress.optional(),
 });
 export type NetworkAttachmentConfig = z.infer<typeof NetworkAttachmentConfig>;
@@ -54,9 +56,9 @@ export const TaskSpec = z.strictObject({
   placement: Placement.optional(),
   networks: z.array(NetworkAttachmentConfig).max(64).optional(),
   logDriver: LogDriver.optional(),
-  /** A counter: raising it makes every task new although nothing else changed. */
+  /** Incrementing this counter replaces all tasks, even if nothing else changed. */
   forceUpdate: Counter64.optional(),
-  /** Docker's `Runtime`, kept as it came; only `container` is run. */
+  /** Docker's `Runtime`, stored unchanged. Only `container` is supported. */
   runtime: z.string().optional(),
 });
 export type TaskSpec = z.infer<typeof TaskSpec>;
@@ -79,7 +81,7 @@ export const UpdateConfig = z.strictObject({
   delayNs: DurationNs.optional(),
   failureAction: z.enum(['pause', 'continue', 'rollback']).optional(),
   monitorNs: DurationNs.optional(),
-  /** Share of failed tasks that is tolerated, in thousandths (Docker's MaxFailureRatio times 1000). */
+  /** The tolerated share of failed tasks, in thousandths (Docker's MaxFailureRatio times 1000). */
   maxFailurePerMille: z.int().min(0).max(1000).optional(),
   order: z.enum(['stop-first', 'start-first']).optional(),
 });
@@ -95,7 +97,7 @@ export const PortConfig = z.strictObject({
   /** 0 or absent: the allocator chooses one from 30000 to 32767. */
   publishedPort: z.int().min(0).max(65_535).optional(),
   publishMode: z.enum(['ingress', 'host']),
-  /** In host mode, the address of the node that the port is opened on; absent: all of them. */
+  /** The node address to bind in host mode. The default is all addresses. */
   hostIp: HostAddress.optional(),
 });
 export type PortConfig = z.infer<typeof PortConfig>;
@@ -106,7 +108,9 @@ export const EndpointSpec = z.strictObject({
 });
 export type EndpointSpec = z.infer<typeof EndpointSpec>;
 
-/** What the user wants. The control plane never changes it; defaults take effect when it is read (see defaults.ts). */
+/**
+ * The desired state of a service. The control plane never changes it; defaults apply when it is read (see defaults.ts).
+ */
 export const ServiceSpec = z.strictObject({
   name: ObjectName,
   labels: Labels.optional(),
@@ -115,16 +119,18 @@ export const ServiceSpec = z.strictObject({
   update: UpdateConfig.optional(),
   rollback: UpdateConfig.optional(),
   endpoint: EndpointSpec.optional(),
-  /** The client named the networks beside the task template, where old Docker clients look for them. */
+  /**
+   * The client sent the networks in the deprecated top-level `Networks` field, where old Docker clients also read them.
+   */
   hasNetworksBeside: z.boolean().optional(),
 });
 export type ServiceSpec = z.infer<typeof ServiceSpec>;
 
-/** What the allocator gave a service. */
+/** The ports and VIPs that the allocator assigned to a service. */
 export const ServiceEndpoint = z.strictObject({
   mode: z.enum(['vip', 'dnsrr']),
   ports: z.array(PortConfig),
-  /** One virtual address per network, in CIDR form (`10.0.1.2/24`). */
+  /** One VIP per network, in CIDR notation (`10.0.1.2/24`). */
   virtualIps: z.array(z.strictObject({ networkId: z.string(), address: z.string() })),
 });
 export type ServiceEndpoint = z.infer<typeof ServiceEndpoint>;
@@ -146,7 +152,9 @@ export const UpdateStatus = z.strictObject({
   message: z.string(),
   /** The actor who paused it. Absent when failures paused it, and when 0.2.0 wrote the status. */
   pausedBy: z.string().optional(),
-  /** Of a completed rollout: the slots whose new task failed. Absent when there are none, and when 0.2.0 wrote the status. */
+  /**
+   * The number of slots whose new task failed in a completed update. Absent if zero, and when 0.2.0 wrote the status.
+   */
   failedSlots: z.int().positive().optional(),
 });
 export type UpdateStatus = z.infer<typeof UpdateStatus>;
@@ -168,14 +176,14 @@ export const Service = z.strictObject({
   ...objectMetaShape,
   ...changedFromShape,
   spec: ServiceSpec,
-  /** Raised at each change of the task spec; tasks carry it, so old and new tasks can be told apart. */
+  /** Incremented at each change of the task spec. Tasks record it, which identifies outdated ones. */
   specVersion: z.int().nonnegative(),
   previousSpec: ServiceSpec.optional(),
   previousSpecVersion: z.int().nonnegative().optional(),
   endpoint: ServiceEndpoint.optional(),
   updateStatus: UpdateStatus.optional(),
   waitingFor: DependencyWait.optional(),
-  /** Job modes: raised at each run; tasks carry the iteration they belong to. */
+  /** For jobs: incremented at each run. Tasks record the iteration that they belong to. */
   jobIteration: z.int().nonnegative().optional(),
   /** True from the request to remove the service until its last task is gone. */
   pendingDelete: z.boolean().optional(),

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 
-/** Whose rights deploys from git have: those that this somebody holds when a deploy is made. */
+/** The principal that Git sync deploys as. Its permissions are evaluated at each deploy. */
 export const StackGitOwner = z.strictObject({
   kind: z.enum(['user', 'token', 'local']),
-  /** Of the user or token; absent for the administrators of a host. */
+  /** The ID of the user or token. Absent for a host's local administrator. */
   id: z.string().optional(),
   /** `user:ada`, `token:ci` or `local:root@manager-1`, as in the audit log. */
   actor: z.string(),
@@ -15,29 +15,29 @@ export const GitCommit = z.strictObject({ id: z.string(), subject: z.string() })
 export type GitCommit = z.infer<typeof GitCommit>;
 
 /**
- * Where a stack's files come from, and how far that went. Written when something changes, never at a mere look. It holds
- * what nobody may read: no view has it whole.
+ * The Git sync settings and status of a stack. It is written only on a change, not at each poll. It contains secrets,
+ * so no API returns it in full.
  */
 export const StackGit = z.strictObject({
-  /** Without credentials. */
+  /** The repository URL, without credentials. */
   address: z.string(),
-  /** A branch, a tag, a whole name such as `refs/heads/main`, or a commit; absent: the branch that the server names. */
+  /** A branch, a tag, a full ref such as `refs/heads/main`, or a commit. If absent, the remote's default branch. */
   ref: z.string().optional(),
   paths: z.array(z.string()).min(1),
   /** Name of the cluster secret with the credentials. */
   secret: z.string().optional(),
-  /** Absent: no look on a schedule. */
+  /** The polling interval. If absent, there is no polling. */
   everyMs: z.int().optional(),
-  /** Proves that a webhook's call is one; absent: there is no webhook. */
+  /** Authenticates webhook requests. If absent, the webhook is disabled. */
   webhookSecret: z.string().optional(),
   variables: z.record(z.string(), z.string()).optional(),
-  /** Whether services stay that the files no longer name. */
+  /** Keeps services that were removed from the Compose files. */
   isPruneOff: z.boolean().optional(),
   owner: StackGitOwner,
   setAtMs: z.int(),
-  /** Keys of the SSH server, as in `known_hosts`: kept from the first connection, and asked for ever since. */
+  /** The SSH host keys in `known_hosts` format. They are pinned at the first connection (trust on first use). */
   hostKeys: z.string().optional(),
-  /** What was deployed last, when, and the stack's revision that it became. */
+  /** The last deployed commit, with the time and the resulting stack revision. */
   commit: GitCommit,
   deployedAtMs: z.int(),
   revision: z.int().positive(),

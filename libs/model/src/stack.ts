@@ -5,37 +5,42 @@ import { ObjectName } from './name.ts';
 import { StackGit } from './stack-git.ts';
 
 /**
- * The service label `skep.deployed` is a digest of what the stack's file said of the service at its last deploy. Docker's
- * clients send labels back with what else they change, and drop it when they deploy a file of their own.
+ * The service label with a digest of the service's Compose definition at its last deploy. Docker clients preserve it in
+ * an update, and drop it when they deploy a stack file.
  */
 export const FILE_DIGEST_LABEL = 'skep.deployed';
 
-/** What a stack was at one revision, complete: going back needs no file that its text spoke of. */
+/**
+ * A self-contained snapshot of one stack revision. A rollback needs none of the files that the Compose file referred
+ * to.
+ */
 export const StackCopy = z.strictObject({
   revision: z.int().positive(),
-  /** Its texts without secrets, packed by the managers. */
+  /** The revision's files without secrets, packed by the managers. */
   packed: z.string(),
-  /** Ids of the secrets and configs that it had, by kind and name (`secret/shop_pw`), for as long as those versions are kept. */
+  /** The IDs of its secrets and configs, by kind and name (`secret/shop_pw`), while those versions are retained. */
   payloads: z.record(z.string(), z.string()),
 });
 export type StackCopy = z.infer<typeof StackCopy>;
 
-/** A stack: the YAML that people wrote, kept word for word, one revision after another. */
+/** A stack, with its Compose file stored verbatim for each revision. */
 export const Stack = z.strictObject({
   ...objectMetaShape,
   name: ObjectName,
   revision: z.int().positive(),
-  /** The text as it was given; absent for stacks deployed by clients that send objects only (docker CLI). */
+  /** The Compose file. Absent if the client deployed individual objects, as the Docker CLI does. */
   source: z.string().optional(),
   /** Values of `${VARIABLES}` at the last deploy. */
   variables: z.record(z.string(), z.string()).optional(),
   deployedBy: z.string(),
   message: z.string().optional(),
-  /** The present revision and those before it, the newest first. */
+  /** Snapshots of the current and earlier revisions, newest first. */
   copies: z.array(StackCopy).optional(),
-  /** Present while it follows a git repository. */
+  /** Present while Git sync is enabled. */
   git: StackGit.optional(),
-  /** Of the last revision, where the stack was written since without one; else `updatedAtMs`. */
+  /**
+   * The time of the last revision, if the stack was updated since then without a new one. Otherwise use `updatedAtMs`.
+   */
   deployedAtMs: z.int().optional(),
   /**
    * Present while a deploy in several Raft entries runs, or after it was interrupted. `replaced` lists the secrets and

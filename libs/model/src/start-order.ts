@@ -1,6 +1,6 @@
 /**
- * The service label `skep.after` names services that have to be there before a service starts: `shop_db:healthy,
- * shop_migrate:completed`. A label passes every client and every stack file unchanged, which a field of our own would not.
+ * The service label that lists a service's startup dependencies: `shop_db:healthy,shop_migrate:completed`. It is a
+ * label because Docker clients and stack files would drop a custom field.
  */
 export const START_AFTER_LABEL = 'skep.after';
 
@@ -9,7 +9,7 @@ const CONDITIONS = ['started', 'healthy', 'completed'] as const;
 export type StartCondition = (typeof CONDITIONS)[number];
 
 export interface StartAfter {
-  /** Name of the service. */
+  /** The service name. */
   readonly service: string;
   readonly condition: StartCondition;
 }
@@ -18,7 +18,7 @@ export function formatStartAfter(waits: readonly StartAfter[]): string {
   return waits.map(({ service, condition }) => `${service}:${condition}`).join(',');
 }
 
-/** What a service waits for; a condition that is not known is that of a start. */
+/** Parses the dependencies of a service. An unknown condition counts as `started`. */
 export function startAfterOf(labels: Readonly<Record<string, string>> | undefined): StartAfter[] {
   return (labels?.[START_AFTER_LABEL] ?? '').split(',').flatMap((text): StartAfter[] => {
     const [service = '', word] = text.trim().split(':');

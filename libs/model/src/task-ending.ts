@@ -4,8 +4,8 @@ import type { ContainerHook } from './container-hooks.ts';
 import type { ContainerSpec } from './container-spec.ts';
 
 /**
- * How a task ends. Its service says so now, whatever it said when the task was made: who gives a database more time means the
- * one that runs.
+ * The settings for stopping a task. They come from the current service spec, not the task's: a user who extends a
+ * database's grace period expects it to apply to the running task.
  */
 export interface TaskEnding {
   readonly stopGracePeriodNs?: number;
@@ -17,7 +17,7 @@ export function endingOf({ stopGracePeriodNs, stopSignal, hooks }: ContainerSpec
   return defined<TaskEnding>({ stopGracePeriodNs, stopSignal, preStop: hooks?.preStop });
 }
 
-/** The same container with another ending; `{}` takes its own away. */
+/** Returns the container spec with its stop settings replaced. `{}` removes them. */
 export function withEnding(container: ContainerSpec, ending: TaskEnding): ContainerSpec {
   const { stopGracePeriodNs: _grace, stopSignal: _signal, hooks: own, ...rest } = container;
   const { preStop, ...stop } = ending;

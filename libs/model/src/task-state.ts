@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
 /**
- * Life of a task, in order (Swarm's task model). A task's state never goes back; a restart is a new task. The numbers
- * leave room so that new states fit between.
+ * The task states in lifecycle order, as in swarmkit. The state only advances; a restart creates a new task. The gaps
+ * between the numbers allow new states.
  */
 export const TASK_STATE_ORDER = {
   new: 0,
@@ -25,12 +25,14 @@ export type TaskState = keyof typeof TASK_STATE_ORDER;
 
 export const TaskState = z.enum(Object.keys(TASK_STATE_ORDER) as [TaskState, ...TaskState[]]);
 
-/** Negative when `a` comes before `b` in a task's life, positive when after, 0 when equal. */
+/** Compares two states in lifecycle order. */
 export function compareTaskStates(a: TaskState, b: TaskState): number {
   return TASK_STATE_ORDER[a] - TASK_STATE_ORDER[b];
 }
 
-/** Whether the task's container has ended or never will run: complete, shutdown, failed, rejected, remove, orphaned. */
+/**
+ * Whether the task's container has exited or will never run: complete, shutdown, failed, rejected, remove, orphaned.
+ */
 export function isTerminalState(state: TaskState): boolean {
   return compareTaskStates(state, 'running') > 0;
 }

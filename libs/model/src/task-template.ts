@@ -2,10 +2,10 @@ import { z } from 'zod';
 
 import { SwarmError, compileTemplate, type Template, type TemplateFunctions } from '@skep/kernel';
 
-/** Who fills in the content of a secret or config for each task; absent: nobody. */
+/** The template driver that renders a secret or config for each task. */
 export const Templating = z.enum(['golang']);
 
-/** What templates of a service can name: Docker's set. */
+/** The fields available to service templates, as in Docker. */
 export interface TemplateContext {
   readonly Service: {
     readonly ID: string;
@@ -26,7 +26,7 @@ const FIELDS = {
   Task: { ID: null, Name: null, Slot: null },
 };
 
-/** In Docker's templates of services the separator comes first. */
+/** In Docker's service templates, the separator is the first argument. */
 const join = (separator: unknown, ...texts: readonly unknown[]): string => texts.join(String(separator));
 
 function compile(text: string, what: string, functions: TemplateFunctions = {}): Template {
@@ -34,18 +34,18 @@ function compile(text: string, what: string, functions: TemplateFunctions = {}):
 }
 
 /**
- * Fills in `{{.Node.Hostname}}`, `{{.Task.Slot}}` and the like, in an environment say.
- * @throws SwarmError `invalid_argument` that begins with `what`.
+ * Expands placeholders such as `{{.Node.Hostname}}` and `{{.Task.Slot}}`, for example in an environment variable.
+ * @throws SwarmError `invalid_argument` with a message that starts with `what`.
  */
 export function expandTemplate(text: string, context: TemplateContext, what: string): string {
-  // Programs have braces of their own.
+  // An unclosed `{{` is not a template: applications use braces too.
   return /\{\{[^]*\}\}/.test(text) ? compile(text, what)(context) : text;
 }
 
-/** What the content of a secret or config can ask for besides; undefined for what a task does not have. */
+/** The additional functions of secret and config templates. Each returns undefined if the task lacks the item. */
 export interface PayloadLookups {
   readonly env: (name: string) => string | undefined;
-  /** By the target in the container. */
+  /** Looks up a secret by its target in the container. */
   readonly secret: (target: string) => Uint8Array | undefined;
   readonly config: (target: string) => Uint8Array | undefined;
 }
@@ -53,8 +53,8 @@ export interface PayloadLookups {
 const NOTHING: PayloadLookups = { env: () => undefined, secret: () => undefined, config: () => undefined };
 
 /**
- * Reads the content of a secret or config as a template, for one task after the other.
- * @throws SwarmError `invalid_argument` that begins with `what`, and names the line.
+ * Compiles the content of a secret or config to a template that can be rendered for each task.
+ * @throws SwarmError `invalid_argument` with a message that starts with `what` and names the line.
  */
 export function payloadTemplate(
   data: Uint8Array,

@@ -6,7 +6,7 @@ import { GenericResource } from './resources.ts';
 import { PortConfig, TaskSpec } from './service.ts';
 import { TaskState } from './task-state.ts';
 
-/** Why a task does not run, as a stable code; parameters travel beside it. */
+/** Why a task is not running, as a stable code with parameters. */
 export const TaskReason = z.strictObject({
   code: z.string(),
   params: z.record(z.string(), z.string()).optional(),
@@ -22,13 +22,13 @@ export const ContainerStatus = z.strictObject({
 });
 export type ContainerStatus = z.infer<typeof ContainerStatus>;
 
-/** What the agent observed (or, before assignment, what the control plane says). */
+/** The status that the agent observed. Before assignment, the control plane sets it. */
 export const TaskStatus = z.strictObject({
   state: TaskState,
   atMs: z.int(),
-  /** One sentence for people. */
+  /** A human-readable sentence. */
   message: z.string(),
-  /** Raw error of the engine or runtime, if there was one. */
+  /** The raw error of the engine or runtime, if any. */
   err: z.string().optional(),
   reason: TaskReason.optional(),
   container: ContainerStatus.optional(),
@@ -54,7 +54,7 @@ export const Task = z.strictObject({
   /** Set by the scheduler; for global services at creation. */
   nodeId: z.string().optional(),
   spec: TaskSpec,
-  /** The service's specVersion this task was made from. */
+  /** The service's specVersion when this task was created. */
   specVersion: z.int().nonnegative(),
   labels: z.record(z.string(), z.string()).optional(),
   status: TaskStatus,
@@ -66,14 +66,14 @@ export const Task = z.strictObject({
   jobIteration: z.int().nonnegative().optional(),
   /** A restart waits until this time before its desired state becomes running. */
   startAfterMs: z.int().optional(),
-  /** When the managers first saw the task running, and when they saw it end (their clock, not the agent's). */
+  /** When the managers first saw the task running, and when they saw it stop. Both use the manager's clock. */
   startedAtMs: z.int().optional(),
   endedAtMs: z.int().optional(),
   /** Restarts of this slot so far within the restart policy's window, which began at `sinceMs`. */
   restarts: z.strictObject({ count: z.int().nonnegative(), sinceMs: z.int() }).optional(),
-  /** How the attempts before this one ended, when they did so in a row; see `crashLoopOf`. */
+  /** The consecutive exits of this task's predecessors; see `crashLoopOf`. */
   loop: CrashLoop.optional(),
-  /** Distinguishes a draining task from its replacement: both are wanted in one slot, with the same spec version. */
+  /** Distinguishes a draining task from its replacement, which has the same slot and spec version. */
   generation: z.int().positive().optional(),
   /** The request that caused the task, for correlation in logs. */
   requestId: z.string().optional(),

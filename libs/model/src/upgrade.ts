@@ -2,16 +2,16 @@ import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
 
-/** Engine label in which a host tells by what means the cluster may upgrade it; absent where it cannot. */
+/** The engine label with a host's upgrade method. Absent if the cluster cannot upgrade the host. */
 export const UPGRADE_LABEL = 'skep.upgrade';
 
-/** `command`: the host has a way of its own, which takes either kind of package. */
+/** The installation method. `command` is a custom installer on the host, which accepts both kinds of package. */
 export const UpgradeMeans = z.enum(['deb', 'tar', 'command']);
 export type UpgradeMeans = z.infer<typeof UpgradeMeans>;
 
 export const PackageDigest = z.string().regex(/^[0-9a-f]{64}$/, 'must be 64 hexadecimal digits');
 
-/** A package of Skep, as its own content describes it. */
+/** The metadata of a Skep package, read from its contents. */
 export const UpgradePackage = z.strictObject({
   /** SHA-256 of the file. */
   digest: PackageDigest,
@@ -23,21 +23,21 @@ export const UpgradePackage = z.strictObject({
 export type UpgradePackage = z.infer<typeof UpgradePackage>;
 
 /**
- * How far a node is. Nothing has changed on it before `installing`; in `watching` it runs the new version and has yet to
- * prove itself.
+ * A node's upgrade progress. The node is unchanged before `installing`. In `watching`, it runs the new version and its
+ * health is monitored.
  */
 export const UpgradeStep = z.enum(['waiting', 'fetching', 'ready', 'installing', 'watching', 'done']);
 export type UpgradeStep = z.infer<typeof UpgradeStep>;
 
 export const UpgradeNode = z.strictObject({
   nodeId: z.string(),
-  /** Digest of the package that is for it. */
+  /** The digest of the node's package. */
   package: PackageDigest,
   step: UpgradeStep,
   sinceMs: z.int().nonnegative(),
-  /** Installations that were begun: each is ordered by its number, and carried out once. */
+  /** The number of installations started. Each order carries its number, so that it runs only once. */
   attempt: z.int().nonnegative(),
-  /** Tasks that ran when the installation began, and must go on. */
+  /** The tasks that were running when the installation started. They must keep running. */
   taskIds: z.array(z.string()).optional(),
   /** Why the upgrade stopped at this node. */
   failure: z.string().optional(),
@@ -48,60 +48,60 @@ export const UpgradeState = z.enum(['running', 'paused', 'done', 'cancelled']);
 export type UpgradeState = z.infer<typeof UpgradeState>;
 
 /**
- * The upgrade of the cluster to other packages, newer or older. It is never changed but replaced, since managers of earlier
- * versions pass over it; `run` stays the same from its beginning to its end.
+ * A cluster upgrade or downgrade. The object is replaced instead of updated, because older managers ignore it. `run`
+ * identifies the upgrade across replacements.
  */
 export const Upgrade = z.strictObject({
   ...objectMetaShape,
   run: z.string(),
-  /** How often a user has decided about it: of two that were written at the same moment the later decision counts. */
+  /** The number of user actions on it. If two objects are written concurrently, the higher count wins. */
   decisions: z.int().nonnegative(),
   state: UpgradeState,
   startedAtMs: z.int().nonnegative(),
   packages: z.array(UpgradePackage).min(1).max(8),
-  /** Workers that are upgraded at one time. */
+  /** The number of workers that are upgraded concurrently. */
   parallel: z.int().positive(),
-  /** How long a node has to run well before the next one begins. */
+  /** How long a node must be healthy before the next one starts. */
   monitorMs: z.int().nonnegative(),
-  /** How long a node may take for a step. */
+  /** The timeout of each step on a node. */
   timeoutMs: z.int().positive(),
   nodes: z.array(UpgradeNode),
-  /** Nodes that keep what they have. */
+  /** The nodes that are skipped. */
   leftOut: z.array(z.strictObject({ nodeId: z.string(), reason: z.string() })),
 });
 export type Upgrade = z.infer<typeof Upgrade>;
 
-/** What a node tells of its part. The form may grow: what one side does not know it passes over. */
+/** A node's upgrade status. The schema ignores unknown fields, for forward compatibility. */
 export const UpgradeReport = z.object({
-  /** Packages that are on the node, whole, and fit for it. */
+  /** The packages that the node has downloaded completely and can install. */
   holds: z.array(PackageDigest).max(16),
-  /** Why one cannot be had or installed there. */
+  /** Why a package cannot be downloaded or installed on the node. */
   problem: z.object({ digest: PackageDigest, message: z.string().max(4_000) }).optional(),
   /** The last installation that was ordered. */
   installation: z
     .object({
       run: z.string(),
       attempt: z.int(),
-      /** Absent while it goes on. */
+      /** Absent while the installer runs. */
       exitCode: z.int().optional(),
-      /** What the installer said last. */
+      /** The end of the installer's output. */
       words: z.string().max(4_000),
     })
     .optional(),
 });
 export type UpgradeReport = z.infer<typeof UpgradeReport>;
 
-/** What a node is to do now. */
+/** The leader's next instruction for a node. */
 export const UpgradeOrder = z.discriminatedUnion('do', [
   z.object({ do: z.literal('wait') }),
   z.object({ do: z.literal('fetch'), package: UpgradePackage }),
   z.object({ do: z.literal('install'), package: UpgradePackage, run: z.string(), attempt: z.int() }),
-  /** There is nothing (more) to do: packages can go. */
+  /** The node has nothing left to do, and can delete its packages. */
   z.object({ do: z.literal('end') }),
 ]);
 export type UpgradeOrder = z.infer<typeof UpgradeOrder>;
 
-/** dpkg writes `1.2.3~rc.1` for what is 1.2.3-rc.1 elsewhere. */
+/** Compares versions, allowing for dpkg's `1.2.3~rc.1` notation of `1.2.3-rc.1`. */
 export function isSameVersion(a: string, b: string): boolean {
   const plain = (version: string): string => version.replace(/[~-]/g, '.');
   return plain(a) === plain(b);

@@ -2,7 +2,10 @@ import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
 
-/** viewer reads; operator also restarts, scales and drains; deployer also deploys and writes secrets; admin does all. */
+/**
+ * The RBAC roles. A viewer reads. An operator also restarts, scales and drains. A deployer also deploys and writes
+ * secrets. An admin has all permissions.
+ */
 export const Role = z.enum(['metrics', 'viewer', 'operator', 'deployer', 'admin']);
 export type Role = z.infer<typeof Role>;
 
@@ -30,9 +33,9 @@ export const User = z.strictObject({
   passwordHash: z.string(),
   disabled: z.boolean().optional(),
   locale: z.string().optional(),
-  /** When they last signed in. */
+  /** The time of the last sign-in. */
   signedInAtMs: z.int().optional(),
-  /** One-time link by which they choose a password: SHA-256 of its token, and its end. */
+  /** A one-time link for setting the password: the SHA-256 of its token, and its expiry. */
   link: z.strictObject({ tokenSha256: z.string(), expiresAtMs: z.int() }).optional(),
 });
 export type User = z.infer<typeof User>;
@@ -48,14 +51,14 @@ export const ApiToken = z.strictObject({
 });
 export type ApiToken = z.infer<typeof ApiToken>;
 
-/** A browser session; replicated, so any manager knows it. Only the SHA-256 of the cookie is stored. */
+/** A browser session. It is replicated, so it is valid on every manager. Only the SHA-256 of the cookie is stored. */
 export const Session = z.strictObject({
   ...objectMetaShape,
   userId: z.string(),
   cookieSha256: z.string(),
-  /** Sliding end; moved at most once a minute. */
+  /** The sliding expiry, extended at most once a minute. */
   expiresAtMs: z.int(),
-  /** Absolute end. */
+  /** The absolute expiry. */
   endsAtMs: z.int(),
   from: z.string(),
 });

@@ -3,8 +3,8 @@ import { z } from 'zod';
 import { objectMetaShape } from './meta.ts';
 
 /**
- * Where the files of a volume are. `local`: in the node's data directory. `device`: on a disk or host path of the node.
- * `network`: on a server that every node can mount. `disposable`: nowhere that matters.
+ * Where the files of a volume are stored. `local`: in the node's data directory. `device`: on a disk or host path of
+ * the node. `network`: on a server that every node can mount. `disposable`: the data may be lost.
  */
 export const VolumeStorage = z.enum(['local', 'device', 'network', 'disposable']);
 export type VolumeStorage = z.infer<typeof VolumeStorage>;
