@@ -13,7 +13,7 @@ const parse = (
 
 const first = (text: string) => parse(text).diagnostics.find(({ severity }) => severity === 'error');
 
-describe('a whole stack', () => {
+describe('a complete stack', () => {
   const result = parse(
     `
 x-common: &common
@@ -51,12 +51,12 @@ configs: {site: {content: "hello"}}
   );
   const stack = result.ok ? result.stack : undefined;
 
-  test('is read without remarks', () => {
+  test('parses without diagnostics', () => {
     expect(result.diagnostics).toEqual([]);
     expect(result.ok).toBe(true);
   });
 
-  test('becomes services with scoped names and stack labels', () => {
+  test('produces services with scoped names and stack labels', () => {
     expect(stack?.services.map(({ name }) => name)).toEqual(['shop_web', 'shop_job']);
     expect(stack?.services[0]?.labels).toEqual({
       'com.docker.stack.namespace': 'shop',
@@ -64,7 +64,7 @@ configs: {site: {content: "hello"}}
     });
   });
 
-  test('carries every setting over', () => {
+  test('converts every setting', () => {
     expect(stack?.services[0]).toMatchObject({
       mode: { type: 'replicated', replicas: 3 },
       update: { parallelism: 2, delayNs: 90e9, maxFailurePerMille: 250, order: 'start-first' },
@@ -101,14 +101,14 @@ configs: {site: {content: "hello"}}
     });
   });
 
-  test('brings the networks and payloads, the default network only when it is used', () => {
+  test('includes networks, secrets and configs, and the default network if it is used', () => {
     expect(stack?.networks.map(({ spec }) => spec.name)).toEqual(['shop_default', 'shop_front']);
     expect(new TextDecoder().decode(stack?.secrets[0]?.data)).toBe('s3cret');
     expect(new TextDecoder().decode(stack?.configs[0]?.data)).toBe('hello');
   });
 });
 
-describe('every error has its place', () => {
+describe('errors have a position', () => {
   test.each<[string, string, number, number, RegExp]>([
     ['syntax', 'services:\n  web: {image: a\n  b: c', 3, 3, /./],
     ['a duplicate key', 'services:\n  a: {image: x}\n  a: {image: y}\n', 3, 3, /duplicate key a/],
@@ -180,12 +180,12 @@ describe('every error has its place', () => {
     expect(first(text)?.message).toMatch(message);
   });
 
-  test('all errors are told at once', () => {
+  test('reports all errors at once', () => {
     const text = 'services:\n  a: {image: a, build: .}\n  b: {tty: true}\n';
     expect(parse(text).diagnostics.map(({ line }) => line)).toEqual([3, 2]);
   });
 
-  test('an alias bomb is refused', () => {
+  test('rejects an alias bomb', () => {
     const bomb = [
       'a: &a [x,x,x,x,x,x,x,x,x]',
       ...'bcdefghi'.split('').map((k, i) => `${k}: &${k} [${`*${'abcdefghi'[i]},`.repeat(9)}]`),
@@ -193,7 +193,7 @@ describe('every error has its place', () => {
     expect(parse(bomb.join('\n')).ok).toBe(false);
   });
 
-  test('no text makes it throw', () => {
+  test('never throws for any input', () => {
     fc.assert(fc.property(fc.string(), (text) => typeof parse(text).ok === 'boolean'));
     const keys = fc.constantFrom('services', 'image', 'ports', 'deploy', 'networks', 'web', '${X}', '80:80');
     const tree = fc.letrec((tie) => ({
@@ -211,7 +211,7 @@ describe('every error has its place', () => {
 });
 
 describe('warnings', () => {
-  test('an unset variable does not stop a deploy, and an old version is not worth a word', () => {
+  test('an unset variable is a warning, and the version key is ignored', () => {
     const result = parse('version: "3.8"\nservices:\n  a:\n    image: a:${TAG}x\n');
     expect(result.ok).toBe(true);
     expect(result.diagnostics.map(({ severity, line }) => [severity, line])).toEqual([['warning', 4]]);
@@ -231,7 +231,7 @@ describe('short syntax', () => {
     'localhost:80:80',
     '127.0.0.300:80:80',
     '80/icmp',
-  ])('port "%s" is refused', (text) => {
+  ])('rejects the port "%s"', (text) => {
     expect(parseShortPort(text).ok).toBe(false);
   });
 
@@ -241,14 +241,14 @@ describe('short syntax', () => {
     ['[0:0::1]:8080:80', { publishedPort: 8080, publishMode: 'host', hostIp: '::1' }],
     ['0.0.0.0:8080:80', { publishedPort: 8080, publishMode: 'ingress' }],
     ['[::]:8080:80', { publishedPort: 8080, publishMode: 'ingress' }],
-  ])('port "%s" is open where it says', (text, port) => {
+  ])('port "%s" selects the host address and publish mode', (text, port) => {
     expect(parseShortPort(text)).toEqual({
       ok: true,
       value: [{ protocol: 'tcp', targetPort: 80, ...port }],
     });
   });
 
-  test('a range stands for its ports', () => {
+  test('expands a port range', () => {
     const ports = parseShortPort('8080-8082:80-82/udp');
     expect(
       ports.ok && ports.value.map((port) => [port.publishedPort, port.targetPort, port.protocol]),
@@ -259,7 +259,7 @@ describe('short syntax', () => {
     ]);
   });
 
-  test.each(['', 'a:b', './x:y', 'a:/b:ro:x', ':/b'])('volume "%s" is refused', (text) => {
+  test.each(['', 'a:b', './x:y', 'a:/b:ro:x', ':/b'])('rejects the volume "%s"', (text) => {
     expect(parseShortVolume(text).ok).toBe(false);
   });
 
@@ -268,7 +268,7 @@ describe('short syntax', () => {
     [`sh -c "echo 'hi there'"`, ['sh', '-c', "echo 'hi there'"]],
     ['a\\ b', ['a b']],
     [`'' x`, ['', 'x']],
-  ])('words of %s', (text, words) => {
+  ])('splits %s into shell words', (text, words) => {
     expect(splitWords(text)).toEqual(words);
   });
 });

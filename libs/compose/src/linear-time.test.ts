@@ -69,7 +69,7 @@ function cost(text: string): number {
 }
 
 test.each(Object.entries(TEXTS))(
-  'many %s are read in linear time',
+  'parses many %s in linear time',
   (_name, [count, text]) => {
     const small = text(count);
     // Warms up the JIT compiler.

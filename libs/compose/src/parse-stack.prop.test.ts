@@ -47,7 +47,7 @@ function expectPlaces(text: string, { ok, diagnostics }: StackResult): void {
 }
 
 test(
-  'any file is read, or refused with a place inside of it',
+  'any file is parsed, or rejected with a position inside it',
   () => {
     let read = 0;
     check(someFile, (text) => {
@@ -70,7 +70,7 @@ const withoutSecretData = ({ secrets, ...stack }: StackSpecs): unknown => ({
 });
 
 test(
-  'what is exported of a stack makes the same stack',
+  'an exported stack parses to the same stack',
   () => {
     check(someFile, (text) => {
       const stack = stackOf(parse(text));
@@ -91,7 +91,7 @@ test(
 );
 
 test(
-  'each service of a stack makes a text of its own, which gives that service again',
+  'each service round-trips through a single-service export',
   () => {
     check(someFile, (text) => {
       const stack = stackOf(parse(text));
@@ -131,7 +131,7 @@ const SAVED: Readonly<Record<string, (text: string) => Uint8Array>> = {
 };
 
 test.each(Object.entries(SAVED))(
-  'a file reads the same %s',
+  'a file parses identically %s',
   (_name, save) => {
     check(
       someFile,
@@ -150,7 +150,7 @@ test.each(Object.entries(SAVED))(
 );
 
 test.each(['---\n', '---\n{}\n', '---\nservices:\n', '---\n# a remark\n'])(
-  'an empty file over another changes nothing: %j',
+  'merging with an empty document changes nothing: %j',
   (empty) => {
     check(
       someFile,

@@ -34,7 +34,7 @@ test('an IPv6 address matches in any notation', () => {
 });
 
 test.each(['10.0.0.0/33', '10.0.0', '10.0.0.*', 'h1'])(
-  'node.ip!=%s is refused, but a stored one keeps its tasks',
+  'node.ip!=%s is rejected, but still matches when it is already stored',
   (value) => {
     const parsed = parseConstraint(`node.ip!=${value}`);
     expect(!parsed.ok && parsed.error.message).toContain('an IP address or a CIDR range');

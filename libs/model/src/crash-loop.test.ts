@@ -11,8 +11,8 @@ function after(seconds: readonly number[], exitCode = 0): CrashLoop | undefined 
   );
 }
 
-describe('ends in a row', () => {
-  test('are counted whatever their exit code, with when they began and the last code', () => {
+describe('consecutive exits', () => {
+  test('are counted for any exit code, with the first time and the last code', () => {
     expect(after([10, 16, 22], 0)).toEqual({ count: 3, sinceMs: 10_000, lastMs: 22_000, exitCode: 0 });
     expect(countEnd(after([10, 16], 0), { atMs: 22_000, exitCode: 137 })).toMatchObject({
       count: 3,
@@ -20,11 +20,11 @@ describe('ends in a row', () => {
     });
   });
 
-  test('begin anew when the last one ran for long', () => {
+  test('restart the count after a long run', () => {
     expect(after([10, 16, 22, 700])).toMatchObject({ count: 1, sinceMs: 700_000 });
   });
 
-  test('forget the code of an earlier one when the last never ran', () => {
+  test('drop the earlier exit code when the last container never ran', () => {
     expect(countEnd(after([10], 3), { atMs: 16_000, exitCode: undefined })).toEqual({
       count: 2,
       sinceMs: 10_000,
@@ -33,14 +33,14 @@ describe('ends in a row', () => {
   });
 });
 
-describe('a loop', () => {
-  test('takes three ends', () => {
+describe('a crash loop', () => {
+  test('requires three exits', () => {
     expect(crashLoopOf({ loop: after([10, 16]) }, 17_000)).toBeUndefined();
     expect(crashLoopOf({ loop: after([10, 16, 22]) }, 23_000)?.count).toBe(3);
     expect(crashLoopOf({}, 0)).toBeUndefined();
   });
 
-  test('goes on while the next attempt runs, until it has clearly outlived the others', () => {
+  test('lasts until the next attempt has run clearly longer than the previous ones', () => {
     const fast = { loop: after([10, 16, 22]) };
     expect(crashLoopOf(fast, 51_999)).toBeDefined();
     expect(crashLoopOf(fast, 52_000)).toBeUndefined();

@@ -35,7 +35,7 @@ const volume = (options: Record<string, string>): Mount => ({
 const told = (spec: ServiceSpec): string[] =>
   hostRightsOf(spec).map(({ right, what }) => `${right}: ${what}`);
 
-describe('a right is needed for', () => {
+describe('a host permission is required for', () => {
   const rows: readonly (readonly [string, Partial<ContainerSpec>, readonly string[]])[] = [
     ['a folder', { mounts: [bind('/srv')] }, ['host.paths: mounts host path /srv']],
     [
@@ -93,7 +93,7 @@ describe('a right is needed for', () => {
     expect(told(web(container))).toEqual(expected);
   });
 
-  test('the network of the host', () => {
+  test('the host network', () => {
     expect(told(web({}, { networks: ['front', 'host'] }))).toEqual(['host.network: uses the host network']);
   });
 
@@ -121,7 +121,7 @@ describe('a right is needed for', () => {
   });
 });
 
-test('no right is needed for what stays in the container', () => {
+test('no permission is required for settings that keep the container isolated', () => {
   const spec = web(
     {
       mounts: [
@@ -146,7 +146,7 @@ test('no right is needed for what stays in the container', () => {
   expect(hostRightsOf(spec)).toEqual([]);
 });
 
-describe('a change asks for what it adds', () => {
+describe('an update requires permissions only for the access that it adds', () => {
   const rows: readonly (readonly [string, Partial<ContainerSpec>, Partial<ContainerSpec>, number])[] = [
     ['the same', { mounts: [bind('/srv')] }, { mounts: [bind('/srv')], image: 'other' }, 0],
     ['another place inside', { mounts: [bind('/srv')] }, { mounts: [bind('/srv', { target: '/x' })] }, 0],
@@ -193,7 +193,7 @@ describe('a change asks for what it adds', () => {
     expect(addedHostRights(web(before), web(after))).toHaveLength(count);
   });
 
-  test('a path that a label names changes with the label', () => {
+  test('changing a label that a bind source reads requires host.paths', () => {
     for (const source of ['/srv/{{index .Service.Labels "dir"}}', '/srv/{{.Service.Labels.dir}}']) {
       const spec = (dir: string): ServiceSpec => web({ mounts: [bind(source)] }, { labels: { dir } });
       expect(addedHostRights(spec('a'), spec('a'))).toEqual([]);

@@ -11,6 +11,6 @@ test.each<[z.ZodType, unknown, string]>([
   [z.int().max(500), 501, 'must be at most 500'],
   [z.int().positive(), 0, 'must be greater than 0'],
   [z.string().max(1, 'its own message'), 'ab', 'its own message'],
-])('a limit is stated in plain words: %#', (schema, value, message) => {
+])('describes a violated limit in plain English: %#', (schema, value, message) => {
   expect(schema.safeParse(value, PLAIN_LIMITS).error?.issues[0]?.message).toBe(message);
 });

@@ -11,22 +11,25 @@ test.each([
   ['[::1]:5000/team/web', '[::1]:5000', 'team/web'],
   ['Registry.Example.com/a/b/c@sha256:00', 'registry.example.com', 'a/b/c'],
   ['registry.example.com/web:1@sha256:00', 'registry.example.com', 'web'],
-])('%s is kept in %s as %s', (image, registry, repository) => {
+])('%s is in the registry %s and the repository %s', (image, registry, repository) => {
   expect(imagePlaceOf(image)).toEqual({ registry, repository });
 });
 
-test.each(['../evil', '/bin/sh', 'a b', 'ecr-login;id', '-x', 'A', ''])('no helper is called %j', (name) => {
-  expect(CredentialHelper.safeParse(name).success).toBe(false);
-});
+test.each(['../evil', '/bin/sh', 'a b', 'ecr-login;id', '-x', 'A', ''])(
+  'rejects the credential helper name %j',
+  (name) => {
+    expect(CredentialHelper.safeParse(name).success).toBe(false);
+  },
+);
 
 test.each(['https://example.com', 'example.com/', 'user@example.com', 'example.com:x', ''])(
-  'no registry is called %j',
+  'rejects the registry host %j',
   (host) => {
     expect(RegistryHost.safeParse(host).success).toBe(false);
   },
 );
 
-test('a prefix is whole parts of a repository', () => {
+test('a repository prefix consists of complete path components', () => {
   expect(['team', 'team/app-1', 'a__b/c.d'].map((text) => RepositoryPrefix.safeParse(text).success)).toEqual([
     true,
     true,

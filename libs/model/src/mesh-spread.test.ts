@@ -13,7 +13,7 @@ const port = (publishedPort: number | undefined, more: Partial<PortConfig> = {})
     ...more,
   });
 
-test('ports are spread evenly that a label names, for each protocol', () => {
+test('returns each ingress port that is labelled even once, for all protocols', () => {
   const ports = [
     port(53),
     port(53, { protocol: 'udp' }),

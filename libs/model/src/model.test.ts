@@ -40,23 +40,23 @@ describe('constraints', () => {
   });
 
   test.each(['', 'zone', 'node.labels. == x', 'node.color==red', 'node.role=manager', 'node.role=='])(
-    '"%s" is refused',
+    'rejects "%s"',
     (text) => {
       expect(parseConstraint(text).ok).toBe(false);
     },
   );
 
-  test('a refusal names the constraint', () => {
+  test('the error names the unknown key', () => {
     const parsed = parseConstraint('node.color==red');
     expect(parsed.ok ? '' : parsed.error.message).toContain('unknown key "node.color"');
   });
 
-  test.each(['a', 'a--b', 'a-_-b', 'a__b', 'a.b', '9a'])('%s names an object', (name) => {
+  test.each(['a', 'a--b', 'a-_-b', 'a__b', 'a.b', '9a'])('accepts the object name %s', (name) => {
     expect(ObjectName.safeParse(name).success).toBe(true);
   });
 
   test.each(['', 'a b', ' a', 'a-', '_a', 'a..b', 'a.-b', 'a/b', 'é', 'a'.repeat(64)])(
-    '"%s" names none',
+    'rejects the object name "%s"',
     (name) => {
       expect(ObjectName.safeParse(name).success).toBe(false);
     },
@@ -66,7 +66,7 @@ describe('constraints', () => {
     ['a constraint', (text) => parseConstraint(text).ok],
     ['the name of an object', (text) => ObjectName.safeParse(text).success],
     ['the name of a secret', (text) => PayloadName.safeParse(text).success],
-  ])('%s of any length is refused at once', (_name, isTaken) => {
+  ])('rejects a very long input as %s without backtracking', (_name, isTaken) => {
     const startMs = performance.now();
     for (const filler of [' ', 'a', '.', 'a.', '-', 'a-_']) {
       expect(isTaken(`a${filler.repeat(200_000)}!`)).toBe(false);
@@ -75,7 +75,7 @@ describe('constraints', () => {
     expect(performance.now() - startMs).toBeLessThan(5000);
   });
 
-  test('a placement speaks of a node as it is stored; one that cannot be read fits nowhere', () => {
+  test('match a stored node, and an unparsable one matches no node', () => {
     const node = constraintSubject({
       id: 'n1',
       version: 1,
@@ -112,7 +112,7 @@ describe('service spec', () => {
     mode: { type: 'replicated', replicas: 1 },
   };
 
-  test('the smallest one is accepted', () => {
+  test('accepts a minimal spec', () => {
     expect(ServiceSpec.safeParse(base).success).toBe(true);
   });
 
@@ -132,7 +132,7 @@ describe('service spec', () => {
       { ...base, endpoint: { ports: [{ protocol: 'tcp', targetPort: 0, publishMode: 'ingress' }] } },
       'endpoint.ports.0.targetPort',
     ],
-  ])('%s is refused and the field is named', (_name, spec, path) => {
+  ])('rejects %s and names the field', (_name, spec, path) => {
     const result = ServiceSpec.safeParse(spec);
     expect(result.success).toBe(false);
     expect(result.error?.issues[0]?.path.join('.')).toBe(path);
@@ -142,7 +142,7 @@ describe('service spec', () => {
     ['a bind without source', { type: 'bind', target: '/data' }],
     ['a relative target', { type: 'volume', source: 'v', target: 'data' }],
     ['a tmpfs with source', { type: 'tmpfs', source: 'x', target: '/tmp' }],
-  ])('mount: %s is refused', (_name, mount) => {
+  ])('mount: rejects %s', (_name, mount) => {
     expect(Mount.safeParse(mount).success).toBe(false);
   });
 });
