@@ -1,4 +1,4 @@
-import type { AttachmentPlace, WireContainer } from '@skep/wire';
+import type { WireAttachmentResult, WireContainer } from '@skep/wire';
 
 import type { LiveNetwork, NetworkAttachment } from '../engine/api/network-provider.ts';
 import { TASK_ID_LABEL } from './container-plan.ts';
@@ -80,7 +80,7 @@ function aliasesOf({ aliases = [] }: NetworkAttachment, hostname: string): strin
 
 /** Returns the leases in a response. Each keeps the network reference from the container's configuration. */
 export function leasesFromResponse(
-  response: readonly AttachmentPlace[],
+  response: readonly WireAttachmentResult[],
   leases: readonly AddressLease[],
 ): AddressLease[] {
   return response.flatMap(({ containerId, network, given }): AddressLease[] => {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { SwarmError, toErrorRecord } from '@skep/kernel';
-import type { AttachmentPlace, RpcClient, WireContainer } from '@skep/wire';
+import type { WireAttachmentResult, RpcClient, WireContainer } from '@skep/wire';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
@@ -117,7 +117,7 @@ class Fixture {
     return this.told.at(-1)?.map(({ containerId }) => containerId);
   }
 
-  #respond(list: readonly WireContainer[]): Promise<AttachmentPlace[]> {
+  #respond(list: readonly WireContainer[]): Promise<WireAttachmentResult[]> {
     if (!this.areManagersThere) {
       return Promise.reject(new SwarmError('unavailable', 'no leader'));
     }
@@ -125,7 +125,7 @@ class Fixture {
     this.networks = [...this.networks.slice(0, 1), { id: 'net1', name: 'front', scope: 'swarm' }];
     return Promise.resolve(
       list.flatMap(({ containerId, networks }) =>
-        networks.map(({ network, address }): AttachmentPlace => {
+        networks.map(({ network, address }): WireAttachmentResult => {
           const given = {
             networkId: 'net1',
             networkName: 'front',

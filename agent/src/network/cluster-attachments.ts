@@ -3,7 +3,7 @@ import { sleep } from '@skep/io/timers';
 import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
 import {
   ATTACHED_CONTAINERS_MAX,
-  type AttachmentPlace,
+  type WireAttachmentResult,
   type RpcClient,
   type WireContainer,
 } from '@skep/wire';
@@ -341,7 +341,7 @@ export class ClusterAttachments implements NetworkProvider {
     }
   }
 
-  async #sendReport(list: readonly WireContainer[]): Promise<readonly AttachmentPlace[]> {
+  async #sendReport(list: readonly WireContainer[]): Promise<readonly WireAttachmentResult[]> {
     if (!this.#isUsed) {
       // Persist first, so that after a crash the next report releases what this request allocates.
       this.#isUsed = true;
@@ -402,7 +402,7 @@ export class ClusterAttachments implements NetworkProvider {
 }
 
 /** Converts an allocation failure, using Docker's message where there is one. */
-function allocationError(network: string, lease: AttachmentPlace | undefined): SwarmError {
+function allocationError(network: string, lease: WireAttachmentResult | undefined): SwarmError {
   const record = lease?.error;
   if (record === undefined) {
     return new SwarmError(

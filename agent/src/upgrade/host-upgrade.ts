@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 
-import { UPGRADE_LABEL, type UpgradeMeans } from '@skep/model';
+import { UPGRADE_LABEL, type UpgradeMethod } from '@skep/model';
 import type { RpcClient } from '@skep/wire';
 import type { Logger } from 'pino';
 
@@ -22,7 +22,7 @@ export interface HostUpgradeOptions {
 
 /** This host's part in a cluster upgrade. Inactive if the host has no supported installation method. */
 export class HostUpgrade {
-  readonly #method: UpgradeMeans | undefined;
+  readonly #method: UpgradeMethod | undefined;
   readonly #follower: UpgradeFollower | undefined;
 
   constructor(options: HostUpgradeOptions) {

@@ -1,4 +1,4 @@
-import type { UpgradeMeans, UpgradeReport } from '@skep/model';
+import type { UpgradeMethod, UpgradeReport } from '@skep/model';
 
 /** The path of swarmd in the Debian package and the tarball. Other installations, such as npm, use other paths. */
 const INSTALLED_PROGRAM = '/usr/lib/skep/agent/dist/swarmd.mjs';
@@ -10,7 +10,7 @@ const DPKG_LIST = '/var/lib/dpkg/info/skep.list';
 export function detectInstallMethod(
   { command, program }: { readonly command: string | undefined; readonly program: string },
   exists: (path: string) => boolean,
-): UpgradeMeans | undefined {
+): UpgradeMethod | undefined {
   if (command !== undefined) {
     return 'command';
   }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { spawn } from '@skep/io/process';
 import { SwarmError, formatBytes } from '@skep/kernel';
-import type { UpgradeMeans, UpgradePackage } from '@skep/model';
+import type { UpgradeMethod, UpgradePackage } from '@skep/model';
 import { z } from 'zod';
 
 import type { Installation } from './install-method.ts';
@@ -34,7 +34,7 @@ type Order = z.infer<typeof Order>;
 export interface InstallerOptions {
   /** A persistent directory that only root can access. */
   readonly folder: string;
-  readonly means: UpgradeMeans;
+  readonly means: UpgradeMethod;
   /** The program for the `command` method. It receives the path of the package. */
   readonly command: string | undefined;
   /** Whether swarmd runs under systemd, which kills its children when the service restarts. */

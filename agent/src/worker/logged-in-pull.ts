@@ -1,5 +1,5 @@
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import { imagePlaceOf } from '@skep/model';
+import { imageRepositoryOf } from '@skep/model';
 import type { PullCredentials, RpcRequest } from '@skep/wire';
 
 import type { ImageApi, PullResult } from '../engine/api/image-api.ts';
@@ -85,7 +85,7 @@ function explained(
   { reference, serviceName }: NeededImage,
   { hasRefused, asked }: { readonly hasRefused: boolean; readonly asked: Asked },
 ): SwarmError {
-  const { registry } = imagePlaceOf(reference);
+  const { registry } = imageRepositoryOf(reference);
   if ('failure' in asked) {
     const message = `${registry} requires credentials for ${reference}, and none are available: ${errorMessage(asked.failure)}`;
     return new SwarmError('unauthenticated', message, { cause });

@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import {
   expandTemplate,
   payloadTemplate,
-  placeOf,
+  slotOrNodeOf,
   taskNameOf,
   type FileTarget,
   type Task,
@@ -35,7 +35,7 @@ export function templateContextOf(task: Task, node: NodeFacts): TemplateContext 
       Hostname: node.hostname,
       Platform: { Architecture: node.architecture, OS: node.os },
     },
-    Task: { ID: task.id, Name: taskNameOf(task), Slot: placeOf(task) },
+    Task: { ID: task.id, Name: taskNameOf(task), Slot: slotOrNodeOf(task) },
   };
 }
 

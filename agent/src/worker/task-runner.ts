@@ -6,7 +6,7 @@ import { SwarmError, assertNever, defined, errorMessage, isSwarmError, type Time
 import {
   imagesOf,
   isTerminalState,
-  oneAddress,
+  specificAddress,
   type PortConfig,
   type Task,
   type TaskStatus,
@@ -107,7 +107,7 @@ export function hostPortsOf(
 }
 
 const placeOf = (target: number, protocol: string, address: string | undefined): string =>
-  `${String(target)}/${protocol} ${oneAddress(address) ?? '*'} `;
+  `${String(target)}/${protocol} ${specificAddress(address) ?? '*'} `;
 
 /** Takes one task of this node from step to step, as {@link nextStep} decides. */
 export class TaskRunner {

@@ -4,7 +4,7 @@ import { requireCluster } from '@skep/orchestrator';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import type { Client } from '@skep/contract';
-import type { HostRight, ServiceSpec } from '@skep/model';
+import type { HostPermission, ServiceSpec } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
@@ -49,7 +49,7 @@ function makeOld(): void {
   cluster.commit((tx) => tx.patch('cluster', requireCluster(tx).id, { deployerRights: undefined }));
 }
 
-const give = (...rights: HostRight[]): Promise<unknown> =>
+const give = (...rights: HostPermission[]): Promise<unknown> =>
   admin.call('patchCluster', { body: { deployerRights: rights } });
 
 /** `ok`, or why not. */

@@ -11,7 +11,7 @@ const parse = (
   files: Record<string, Uint8Array> = {},
 ) => parseStack({ name: 'shop', text, variables, files });
 
-const first = (text: string) => parse(text).diagnostics.find(({ severity }) => severity === 'error');
+const firstError = (text: string) => parse(text).diagnostics.find(({ severity }) => severity === 'error');
 
 describe('a complete stack', () => {
   const result = parse(
@@ -176,8 +176,8 @@ describe('errors have a position', () => {
       /exactly one/,
     ],
   ])('%s', (_name, text, line, column, message) => {
-    expect(first(text)).toMatchObject({ line, column });
-    expect(first(text)?.message).toMatch(message);
+    expect(firstError(text)).toMatchObject({ line, column });
+    expect(firstError(text)?.message).toMatch(message);
   });
 
   test('reports all errors at once', () => {

@@ -17,13 +17,13 @@ export interface Diagnostic {
 }
 
 /** Maximum diagnostics per stack. */
-export const REMARKS_MAX = 100;
+export const DIAGNOSTICS_MAX = 100;
 
 /** A path in a document, as mapping keys and list indexes. */
 export type DocumentPath = readonly (string | number)[];
 
 /** A range of offsets in a source file. */
-export interface Place {
+export interface SourceLocation {
   readonly text: { readonly file?: string; position(offset: number): { line: number; column: number } };
   readonly range: readonly [number, number];
 }
@@ -36,7 +36,7 @@ export interface Finding {
   /** Points at the key instead of its value. */
   readonly atKey?: boolean;
   /** An explicit location, for something that is not in the final document and so cannot be found by `path`. */
-  readonly place?: Place;
+  readonly place?: SourceLocation;
   readonly message: string;
   readonly isDangerous?: true;
   /** Warnings with the same `summary` become one, which lists their subjects. */
@@ -57,7 +57,7 @@ export function formatPath(path: DocumentPath): string {
 
 export function toDiagnostic(
   { severity, path, code, isDangerous, message }: Finding,
-  { text, range: [start, end] }: Place,
+  { text, range: [start, end] }: SourceLocation,
 ): Diagnostic {
   const from = text.position(start);
   const to = text.position(Math.max(start, end));

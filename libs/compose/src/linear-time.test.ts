@@ -6,7 +6,7 @@ import { parseStack } from './parse-stack.ts';
  * A deployer could stall a manager with a file that is slow to parse. An input six times as large should take about six
  * times as long; a quadratic algorithm would take 36 times as long.
  */
-const MORE = 6;
+const SCALE = 6;
 const RATIO_MAX = 18;
 
 const lines = (count: number, line: (index: number) => string): string =>
@@ -47,8 +47,8 @@ const TEXTS: Readonly<Record<string, readonly [count: number, text: (count: numb
     55,
     (count) =>
       `services:\n${lines(count, (index) => {
-        const own = String(index);
-        return `  s${own}: {image: a, volumes: ["v${own}:/v"], networks: [n${own}], configs: [c${own}]}`;
+        const suffix = String(index);
+        return `  s${suffix}: {image: a, volumes: ["v${suffix}:/v"], networks: [n${suffix}], configs: [c${suffix}]}`;
       })}volumes:\n${lines(count, (index) => `  v${String(index)}:`)}networks:\n${lines(
         count,
         (index) => `  n${String(index)}:`,
@@ -58,7 +58,7 @@ const TEXTS: Readonly<Record<string, readonly [count: number, text: (count: numb
 };
 
 /** Measures the CPU time of this thread, so that other load on the machine has no effect. */
-function cost(text: string): number {
+function cpuTime(text: string): number {
   const times = [1, 2].map(() => {
     const before = process.threadCpuUsage();
     parseStack({ name: 'shop', text });
@@ -74,7 +74,7 @@ test.each(Object.entries(TEXTS))(
     const small = text(count);
     // Warms up the JIT compiler.
     parseStack({ name: 'shop', text: small });
-    expect(cost(text(count * MORE)) / cost(small)).toBeLessThan(RATIO_MAX);
+    expect(cpuTime(text(count * SCALE)) / cpuTime(small)).toBeLessThan(RATIO_MAX);
   },
   60_000,
 );

@@ -17,4 +17,4 @@ export const HOME = 'HOME';
 export const PROJECT_NAME = 'COMPOSE_PROJECT_NAME';
 
 /** Variables that affect a Compose file even if it does not refer to them. */
-export const OWN_VARIABLES: readonly string[] = [STACK_FOLDER, STACK_IMAGES, PROFILES];
+export const IMPLICIT_VARIABLES: readonly string[] = [STACK_FOLDER, STACK_IMAGES, PROFILES];

@@ -31,10 +31,10 @@ function specsOf(result: StackResult): unknown {
   return stack && { ...stack, stored: undefined, hostPlaces: undefined, fieldPlaces: undefined };
 }
 
-const said = ({ diagnostics }: StackResult): unknown =>
+const messagesOf = ({ diagnostics }: StackResult): unknown =>
   diagnostics.map(({ line, message }) => `${String(line)} ${message}`);
 
-function expectPlaces(text: string, { ok, diagnostics }: StackResult): void {
+function expectValidPositions(text: string, { ok, diagnostics }: StackResult): void {
   const lines = text.split('\n');
   for (const { line, column, endLine, endColumn } of diagnostics) {
     expect(lines.length).toBeGreaterThanOrEqual(endLine);
@@ -49,14 +49,14 @@ function expectPlaces(text: string, { ok, diagnostics }: StackResult): void {
 test(
   'any file is parsed, or rejected with a position inside it',
   () => {
-    let read = 0;
+    let parsedCount = 0;
     check(someFile, (text) => {
       const result = parse(text);
-      expectPlaces(text, result);
-      read += result.ok ? 1 : 0;
+      expectValidPositions(text, result);
+      parsedCount += result.ok ? 1 : 0;
     });
     // Otherwise the other properties would be vacuous.
-    expect(read).toBeGreaterThan(RUNS / 6);
+    expect(parsedCount).toBeGreaterThan(RUNS / 6);
   },
   TIMEOUT_MS,
 );
@@ -75,11 +75,11 @@ test(
     check(someFile, (text) => {
       const stack = stackOf(parse(text));
       fc.pre(stack !== undefined);
-      const own = <T extends { readonly data?: Uint8Array }>(payloads: readonly T[]): T[] =>
+      const withData = <T extends { readonly data?: Uint8Array }>(payloads: readonly T[]): T[] =>
         payloads.filter(({ data }) => data !== undefined);
       const exported = exportStack({
         ...{ name: 'shop', services: stack.services },
-        ...{ secrets: own(stack.secrets), configs: own(stack.configs) },
+        ...{ secrets: withData(stack.secrets), configs: withData(stack.configs) },
         networks: stack.networks.map(({ spec }) => spec),
       });
       const again = parse(exported);
@@ -97,10 +97,10 @@ test(
       const stack = stackOf(parse(text));
       fc.pre(stack !== undefined);
       for (const spec of stack.services) {
-        const one = stackOfOne(spec);
-        const again = parseStack({ name: one.name, text: exportStack(one), service: spec.name });
+        const single = stackOfOne(spec);
+        const again = parseStack({ name: single.name, text: exportStack(single), service: spec.name });
         expect(again.diagnostics.filter(({ severity }) => severity === 'error')).toEqual([]);
-        expect(stackOf(again)?.services).toEqual(one.services);
+        expect(stackOf(again)?.services).toEqual(single.services);
       }
     });
   },
@@ -118,7 +118,7 @@ const utf16 = (text: string, isLittle: boolean): Uint8Array => {
 };
 
 /** The encodings that editors, Windows and web pages produce. */
-const SAVED: Readonly<Record<string, (text: string) => Uint8Array>> = {
+const ENCODINGS: Readonly<Record<string, (text: string) => Uint8Array>> = {
   'with a byte-order mark': (text) => utf8(`\uFEFF${text}`),
   'in UTF-16': (text) => utf16(text, true),
   'in UTF-16 of the other order': (text) => utf16(text, false),
@@ -130,17 +130,17 @@ const SAVED: Readonly<Record<string, (text: string) => Uint8Array>> = {
     utf8(text.replace(/^[ -]+|(?<=^ *[\w-]+:) /gm, (blanks) => blanks.replaceAll(' ', '\u00A0'))),
 };
 
-test.each(Object.entries(SAVED))(
+test.each(Object.entries(ENCODINGS))(
   'a file parses identically %s',
-  (_name, save) => {
+  (_name, encode) => {
     check(
       someFile,
       (text) => {
-        const decoded = decodeText(save(text), 'compose.yaml');
+        const decoded = decodeText(encode(text), 'compose.yaml');
         expect(decoded.ok).toBe(true);
         const again = parse(decoded.ok ? decoded.value : '');
         const first = parse(text);
-        expect(said(again)).toEqual(said(first));
+        expect(messagesOf(again)).toEqual(messagesOf(first));
         expect(specsOf(again)).toEqual(specsOf(first));
       },
       VARIANT_RUNS,

@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import { PLAIN_LIMITS, NetworkSpec, ObjectName, ServiceSpec, parseConstraint } from '@skep/model';
 
 import {
-  REMARKS_MAX,
+  DIAGNOSTICS_MAX,
   toDiagnostic,
   type Diagnostic,
   type DocumentPath,
@@ -202,7 +202,7 @@ function located(root: Tree | undefined, source: YamlText, findings: readonly Fi
         a.line - b.line ||
         a.column - b.column,
     )
-    .slice(0, REMARKS_MAX);
+    .slice(0, DIAGNOSTICS_MAX);
 }
 
 const rankOf = ({ severity, isDangerous }: Diagnostic): number =>

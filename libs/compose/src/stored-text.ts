@@ -1,7 +1,7 @@
 import { Lexer, isScalar } from 'yaml';
 
 import type { Finding } from './diagnostics.ts';
-import { HOME, OWN_VARIABLES } from './own-variables.ts';
+import { HOME, IMPLICIT_VARIABLES } from './own-variables.ts';
 import { interpolate, type VariableNames, type Variables } from './tree/interpolate.ts';
 import { aliasTargets, valuesUnder } from './tree/yaml-nodes.ts';
 import { YamlText } from './tree/yaml-text.ts';
@@ -24,7 +24,7 @@ export function withoutSecrets(text: string, variables: Variables = {}): StoredT
     if (source.syntaxErrors().length > 0) {
       return UNREADABLE;
     }
-    const names: VariableNames = { open: new Set(OWN_VARIABLES), secret: new Set() };
+    const names: VariableNames = { open: new Set(IMPLICIT_VARIABLES), secret: new Set() };
     if (text.includes('~')) {
       names.open.add(HOME);
     }

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 
-import type { HostNeed, HostRight, Role } from '@skep/model';
+import type { HostRequirement, HostPermission, Role } from '@skep/model';
 
 /** Every right that an endpoint or a socket can ask for, as `<kind>.<verb>`. */
 export const PERMISSIONS = [
@@ -130,7 +130,7 @@ export const ROLE_PERMISSIONS: Readonly<Record<z.infer<typeof Role>, readonly Pe
  * What deployers hold besides, where the cluster gives them a right on its hosts: no more than they can do with it anyway,
  * by a service that mounts the folder of a volume, or that is root on the host.
  */
-const GIVEN_WITH: Readonly<Record<HostRight, readonly Permission[]>> = {
+const GIVEN_WITH: Readonly<Record<HostPermission, readonly Permission[]>> = {
   'host.paths': ['volume.read', 'volume.write'],
   'host.privileges': ['container.logs', 'container.exec', 'container.write', 'image.write'],
   'host.network': [],
@@ -139,15 +139,15 @@ const GIVEN_WITH: Readonly<Record<HostRight, readonly Permission[]>> = {
 /** Everything that `role` holds where the cluster gives deployers `deployerRights`. */
 export function permissionsOf(
   role: z.infer<typeof Role>,
-  deployerRights: readonly HostRight[] = [],
+  deployerRights: readonly HostPermission[] = [],
 ): readonly Permission[] {
   const given = role === 'deployer' ? deployerRights.flatMap((right) => GIVEN_WITH[right]) : [];
   return [...ROLE_PERMISSIONS[role], ...given];
 }
 
 /** The right that would give deployers a permission which they do not hold by their role. */
-export function rightThatGives(permission: Permission): HostRight | undefined {
-  const rights = Object.keys(GIVEN_WITH) as HostRight[];
+export function rightThatGives(permission: Permission): HostPermission | undefined {
+  const rights = Object.keys(GIVEN_WITH) as HostPermission[];
   return rights.find((right) => GIVEN_WITH[right].includes(permission));
 }
 
@@ -155,7 +155,7 @@ export function rightThatGives(permission: Permission): HostRight | undefined {
 export function roleHolds(
   role: z.infer<typeof Role>,
   permission: Permission,
-  deployerRights?: readonly HostRight[],
+  deployerRights?: readonly HostPermission[],
 ): boolean {
   return permissionsOf(role, deployerRights).includes(permission);
 }
@@ -166,8 +166,8 @@ export function roleHolds(
  */
 export function holdsHostRight(
   role: z.infer<typeof Role>,
-  need: HostNeed,
-  deployerRights: readonly HostRight[] | undefined,
+  need: HostRequirement,
+  deployerRights: readonly HostPermission[] | undefined,
 ): boolean {
   if (role === 'admin') {
     return true;

@@ -67,10 +67,10 @@ const Count = z.int().min(1).max(1000).optional();
  * The retention policy. A backup is kept while any rule selects it: the newest ones, and the newest of each day, week
  * and month.
  */
-export const BackupKeep = z
+export const BackupRetention = z
   .strictObject({ last: Count, daily: Count, weekly: Count, monthly: Count })
   .refine((keep) => Object.values(keep).some((count) => count !== undefined), 'must have at least one rule');
-export type BackupKeep = z.infer<typeof BackupKeep>;
+export type BackupRetention = z.infer<typeof BackupRetention>;
 
 export const BackupPassphrase = z.string().min(12).max(1024);
 
@@ -133,7 +133,7 @@ export const BackupPlan = z.strictObject({
   ...objectMetaShape,
   place: BackupPlace,
   timing: BackupTiming,
-  keep: BackupKeep,
+  keep: BackupRetention,
   passphrase: BackupPassphrase,
   volumes: BackupVolumes.optional(),
   /** Include the images that services need and no registry holds. */
@@ -184,6 +184,8 @@ function isTimeZone(name: string): boolean {
 }
 
 /** Formats a destination for display. */
-export function backupPlaceTitle(place: BackupPlace): string {
-  return place.type === 'folder' ? place.path : `s3://${place.bucket}/${place.prefix ?? ''}`;
+export function formatBackupDestination(destination: BackupPlace): string {
+  return destination.type === 'folder'
+    ? destination.path
+    : `s3://${destination.bucket}/${destination.prefix ?? ''}`;
 }

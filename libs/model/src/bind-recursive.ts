@@ -6,15 +6,15 @@ type BindRecursive = (typeof BIND_RECURSIVE)[number];
 
 /** Converts a `bind-recursive` value to the bind options for submounts. */
 export function bindRecursion(
-  word: BindRecursive,
+  value: BindRecursive,
 ): Pick<NonNullable<Mount['bind']>, 'nonRecursive' | 'submounts'> {
-  switch (word) {
+  switch (value) {
     case 'enabled':
       return {};
     case 'disabled':
       return { nonRecursive: true };
     case 'writable':
     case 'readonly':
-      return { submounts: word };
+      return { submounts: value };
   }
 }

@@ -34,8 +34,11 @@ const DEFAULTS = new Map<string, string | boolean>([
 ]);
 
 function isDefault(key: string, value: string): boolean {
-  const usual = DEFAULTS.get(key);
-  return usual !== undefined && usual === (typeof usual === 'boolean' ? parseBooleanOption(value) : value);
+  const defaultValue = DEFAULTS.get(key);
+  return (
+    defaultValue !== undefined &&
+    defaultValue === (typeof defaultValue === 'boolean' ? parseBooleanOption(value) : value)
+  );
 }
 
 export interface OptionProblem {
@@ -81,8 +84,8 @@ export function bridgeOptionProblem(key: string, value: string): OptionProblem |
  * The name of the bridge is accepted, because it does not change who can reach a container.
  */
 export function overlayOptionProblem(key: string, value: string): string | undefined {
-  const isOfBridge = key.startsWith(BRIDGE) || key.startsWith('com.docker.network.host_ipv');
-  if (!isOfBridge || key === BRIDGE_OPTION.name || isDefault(key, value)) {
+  const isBridgeOption = key.startsWith(BRIDGE) || key.startsWith('com.docker.network.host_ipv');
+  if (!isBridgeOption || key === BRIDGE_OPTION.name || isDefault(key, value)) {
     return undefined;
   }
   const remedy =

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
-import { HostRight } from './host-need.ts';
+import { HostPermission } from './host-need.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
-import { NotificationChannel, Notified } from './notification.ts';
+import { NotificationChannel, NotificationState } from './notification.ts';
 
 export const ClusterSpec = z.strictObject({
   name: z.string().min(1).max(255),
@@ -40,7 +40,7 @@ export const Cluster = z.strictObject({
    * The host permissions of the deployer role. If absent, as in clusters that predate them, deployers keep what they
    * could do then. It is outside the spec, because 0.1.0 rejects a spec with unknown fields.
    */
-  deployerRights: z.array(HostRight).max(16).optional(),
+  deployerRights: z.array(HostPermission).max(16).optional(),
   /**
    * Whether a task may start on another node, without its data, while the node of its volume is unavailable. False in new
    * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means true.
@@ -67,6 +67,6 @@ export const Cluster = z.strictObject({
    * leader the other.
    */
   notificationChannels: z.array(NotificationChannel).max(16).optional(),
-  notified: Notified.optional(),
+  notified: NotificationState.optional(),
 });
 export type Cluster = z.infer<typeof Cluster>;

@@ -24,8 +24,8 @@ test.each([
   ['NODE.IP!=10.0.0.0/24', false],
   ['node.ip!=10.0.1.0/24', true],
   ['node.ip==::/0', false],
-])('%s is %s', (text, wanted) => {
-  expect(matches(text)).toBe(wanted);
+])('%s is %s', (text, expected) => {
+  expect(matches(text)).toBe(expected);
 });
 
 test('an IPv6 address matches in any notation', () => {

@@ -117,7 +117,7 @@ export function constraintsOf(placement: Placement | undefined): readonly Constr
 export function matchesConstraint({ key, operator, value }: Constraint, subject: ConstraintSubject): boolean {
   const isEqual = isIpKey(key)
     ? isInRange(subject.ip, value)
-    : factOf(key, subject).toLowerCase() === value.toLowerCase();
+    : attributeOf(key, subject).toLowerCase() === value.toLowerCase();
   return isEqual === (operator === '==');
 }
 
@@ -135,7 +135,7 @@ function rangeOf(text: string): IpPrefix | undefined {
   return parsePrefix(text.includes('/') ? text : `${text}/${text.includes(':') ? '128' : '32'}`);
 }
 
-function factOf(key: string, subject: ConstraintSubject): string {
+function attributeOf(key: string, subject: ConstraintSubject): string {
   const lower = key.toLowerCase();
   if (lower.startsWith('node.labels.')) {
     return labelOf(subject.labels, key.slice('node.labels.'.length));
@@ -143,14 +143,14 @@ function factOf(key: string, subject: ConstraintSubject): string {
   if (lower.startsWith('engine.labels.')) {
     return labelOf(subject.engineLabels, key.slice('engine.labels.'.length));
   }
-  const facts: Readonly<Record<string, string>> = {
+  const attributes: Readonly<Record<string, string>> = {
     'node.id': subject.id,
     'node.hostname': subject.hostname,
     'node.role': subject.role,
     'node.platform.os': subject.os,
     'node.platform.arch': subject.architecture,
   };
-  return facts[lower] ?? '';
+  return attributes[lower] ?? '';
 }
 
 function labelOf(labels: Readonly<Record<string, string>>, key: string): string {

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 
-import { countEnd, type CrashLoop } from './crash-loop.ts';
+import { recordExit, type CrashLoop } from './crash-loop.ts';
 import { crashLoopOf } from './looping.ts';
 
 /** The crash loop state of a slot whose containers exited at these times. */
 function after(seconds: readonly number[], exitCode = 0): CrashLoop | undefined {
   return seconds.reduce<CrashLoop | undefined>(
-    (former, second) => countEnd(former, { atMs: second * 1000, exitCode }),
+    (previous, second) => recordExit(previous, { atMs: second * 1000, exitCode }),
     undefined,
   );
 }
@@ -14,7 +14,7 @@ function after(seconds: readonly number[], exitCode = 0): CrashLoop | undefined 
 describe('consecutive exits', () => {
   test('are counted for any exit code, with the first time and the last code', () => {
     expect(after([10, 16, 22], 0)).toEqual({ count: 3, sinceMs: 10_000, lastMs: 22_000, exitCode: 0 });
-    expect(countEnd(after([10, 16], 0), { atMs: 22_000, exitCode: 137 })).toMatchObject({
+    expect(recordExit(after([10, 16], 0), { atMs: 22_000, exitCode: 137 })).toMatchObject({
       count: 3,
       exitCode: 137,
     });
@@ -25,7 +25,7 @@ describe('consecutive exits', () => {
   });
 
   test('drop the earlier exit code when the last container never ran', () => {
-    expect(countEnd(after([10], 3), { atMs: 16_000, exitCode: undefined })).toEqual({
+    expect(recordExit(after([10], 3), { atMs: 16_000, exitCode: undefined })).toEqual({
       count: 2,
       sinceMs: 10_000,
       lastMs: 16_000,

@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
 import { z } from 'zod';
 
-import { APART_MS_MAX } from './looping.ts';
+import { EXIT_INTERVAL_MS_MAX } from './looping.ts';
 
 /**
  * Consecutive container exits of one slot in quick succession, with any exit code. They are counted separately from
@@ -18,15 +18,15 @@ export const CrashLoop = z.strictObject({
 export type CrashLoop = z.infer<typeof CrashLoop>;
 
 /** Records an unrequested exit. Returns the state for the replacement task. */
-export function countEnd(
-  former: CrashLoop | undefined,
-  end: { readonly atMs: number; readonly exitCode: number | undefined },
+export function recordExit(
+  previous: CrashLoop | undefined,
+  exit: { readonly atMs: number; readonly exitCode: number | undefined },
 ): CrashLoop {
-  const isInRow = former !== undefined && end.atMs - former.lastMs <= APART_MS_MAX;
+  const isConsecutive = previous !== undefined && exit.atMs - previous.lastMs <= EXIT_INTERVAL_MS_MAX;
   return defined({
-    count: isInRow ? former.count + 1 : 1,
-    sinceMs: isInRow ? former.sinceMs : end.atMs,
-    lastMs: end.atMs,
-    exitCode: end.exitCode,
+    count: isConsecutive ? previous.count + 1 : 1,
+    sinceMs: isConsecutive ? previous.sinceMs : exit.atMs,
+    lastMs: exit.atMs,
+    exitCode: exit.exitCode,
   });
 }

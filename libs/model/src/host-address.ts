@@ -9,7 +9,7 @@ export const HostAddress = z
   .refine((text) => parseIp(text) !== undefined, 'must be an IP address, such as 127.0.0.1');
 
 /** Returns the canonical form of an address, or undefined for a wildcard or invalid address. */
-export function oneAddress(text: string | undefined): string | undefined {
+export function specificAddress(text: string | undefined): string | undefined {
   const address = parseIp(text ?? '');
   return address === undefined || address.value === 0n ? undefined : formatIp(address);
 }
@@ -20,7 +20,7 @@ export function isLoopback(text: string): boolean {
 }
 
 /** Whether binding the same port on both addresses would conflict. An absent address is the wildcard. */
-export function addressesMeet(a: string | undefined, b: string | undefined): boolean {
-  const [one, other] = [oneAddress(a), oneAddress(b)];
-  return one === undefined || other === undefined || one === other;
+export function addressesOverlap(a: string | undefined, b: string | undefined): boolean {
+  const [first, second] = [specificAddress(a), specificAddress(b)];
+  return first === undefined || second === undefined || first === second;
 }

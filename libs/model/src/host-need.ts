@@ -4,12 +4,12 @@ import { z } from 'zod';
  * A permission to access the hosts that a service runs on. Administrators have all of them, and deployers those in
  * `Cluster.deployerRights`.
  */
-export const HostRight = z.enum(['host.paths', 'host.privileges', 'host.network']);
-export type HostRight = z.infer<typeof HostRight>;
+export const HostPermission = z.enum(['host.paths', 'host.privileges', 'host.network']);
+export type HostPermission = z.infer<typeof HostPermission>;
 
 /** A setting in a service spec that requires a host permission. */
-export interface HostNeed {
-  readonly right: HostRight;
+export interface HostRequirement {
+  readonly right: HostPermission;
   /** A description for messages, such as "mounts host path /srv/data". */
   readonly what: string;
   /** The field path in the spec. */
@@ -20,9 +20,9 @@ export interface HostNeed {
   readonly isNew?: boolean;
 }
 
-const SHOWN_LENGTH_MAX = 200;
+const DISPLAY_LENGTH_MAX = 200;
 
 /** Truncates a spec value for use in a message. */
-export function shown(text: string): string {
-  return text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}...` : text;
+export function truncate(text: string): string {
+  return text.length > DISPLAY_LENGTH_MAX ? `${text.slice(0, DISPLAY_LENGTH_MAX)}...` : text;
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import type { Mount } from './container-spec.ts';
-import { addedHostRights } from './host-rights.ts';
+import { addedHostRequirements } from './host-rights.ts';
 import type { ServiceSpec } from './service.ts';
 
 const service = (mount: Mount, labels: Record<string, string> = {}, name = 'web'): ServiceSpec => ({
@@ -23,39 +23,43 @@ test.each([
   '/srv/{{.Node.Hostname}}/{{- .Service.Labels.dir -}}',
 ])('changing, adding or removing a label that %s reads needs host.paths', (source) => {
   const before = service(bind(source), { dir: 'a' });
-  expect(addedHostRights(before, service(bind(source), { dir: 'a' }))).toEqual([]);
+  expect(addedHostRequirements(before, service(bind(source), { dir: 'a' }))).toEqual([]);
   for (const other of [service(bind(source), { dir: '../other' }), service(bind(source))]) {
-    expect(addedHostRights(before, other)).toMatchObject([{ right: 'host.paths' }]);
-    expect(addedHostRights(other, before)).toMatchObject([{ right: 'host.paths' }]);
+    expect(addedHostRequirements(before, other)).toMatchObject([{ right: 'host.paths' }]);
+    expect(addedHostRequirements(other, before)).toMatchObject([{ right: 'host.paths' }]);
   }
 });
 
 test('a label that a template does not read may change', () => {
   const mount = bind('/srv/{{.Node.Hostname}}/{{.Service.Labels.dir}}.{{.Task.Slot}}');
-  expect(addedHostRights(service(mount, { dir: 'a' }), service(mount, { dir: 'a', team: 'b' }))).toEqual([]);
+  expect(
+    addedHostRequirements(service(mount, { dir: 'a' }), service(mount, { dir: 'a', team: 'b' })),
+  ).toEqual([]);
 });
 
 test('renaming a service whose bind source is a template needs host.paths', () => {
   const mount = bind('/srv/{{.Service.Name}}');
-  expect(addedHostRights(service(mount), service(mount, {}, 'other'))).toMatchObject([
+  expect(addedHostRequirements(service(mount), service(mount, {}, 'other'))).toMatchObject([
     { what: 'mounts host path /srv/other' },
   ]);
 });
 
 test('a label value is not mistaken for a template', () => {
   const before = service(bind('/srv/{{.Service.Labels.dir}}'), { dir: '{{.Service.Name}}' });
-  expect(addedHostRights(before, service(bind('/srv/{{.Service.Name}}')))).toHaveLength(1);
+  expect(addedHostRequirements(before, service(bind('/srv/{{.Service.Name}}')))).toHaveLength(1);
 });
 
 test('changing or dropping the subpath of a host volume needs host.paths', () => {
   const driver = { name: 'local', options: { type: 'none', o: 'bind', device: '/srv' } };
   const at = (subpath?: string): ServiceSpec =>
     service({ type: 'volume', source: 'v', target: '/v', volume: { driver, ...(subpath && { subpath }) } });
-  expect([at('a'), at('b'), at()].map((after) => addedHostRights(at('a'), after).length)).toEqual([0, 1, 1]);
+  expect([at('a'), at('b'), at()].map((after) => addedHostRequirements(at('a'), after).length)).toEqual([
+    0, 1, 1,
+  ]);
 });
 
 test('a template in the mount options of a volume needs host.paths', () => {
   const driver = { name: 'local', options: { type: 'tmpfs', o: '{{.Service.Labels.o}}', device: '/srv' } };
   const spec = service({ type: 'volume', source: 'v', target: '/v', volume: { driver } });
-  expect(addedHostRights(undefined, spec)).toMatchObject([{ right: 'host.paths' }]);
+  expect(addedHostRequirements(undefined, spec)).toMatchObject([{ right: 'host.paths' }]);
 });

@@ -1,7 +1,7 @@
 import { isSwarmError } from '@skep/kernel';
 
 import type { Mount } from './container-spec.ts';
-import { shown, type HostNeed } from './host-need.ts';
+import { truncate, type HostRequirement } from './host-need.ts';
 import type { ServiceSpec } from './service.ts';
 import { expandTemplate } from './task-template.ts';
 
@@ -9,15 +9,15 @@ import { expandTemplate } from './task-template.ts';
 type TemplateInputs = Pick<ServiceSpec, 'name' | 'labels'>;
 
 /** Returns the host permissions that a mount requires. `path` is the mount's field path in the spec. */
-export function needsOfMount(mount: Mount, path: string, service: TemplateInputs): HostNeed[] {
+export function mountRequirements(mount: Mount, path: string, service: TemplateInputs): HostRequirement[] {
   switch (mount.type) {
     case 'bind': {
       const source = sourceKey(mount.source ?? '', service);
-      const what = `mounts host path ${shown(displayedSource(mount.source ?? '', service))}`;
-      return [{ right: 'host.paths', what, path: `${path}.source`, opens: bindOpens(mount, source) }];
+      const what = `mounts host path ${truncate(displayedSource(mount.source ?? '', service))}`;
+      return [{ right: 'host.paths', what, path: `${path}.source`, opens: bindGrants(mount, source) }];
     }
     case 'volume':
-      return needsOfVolume(mount, `${path}.volume.driver.options`);
+      return volumeRequirements(mount, `${path}.volume.driver.options`);
     case 'tmpfs':
       return [];
   }
@@ -27,7 +27,7 @@ export function needsOfMount(mount: Mount, path: string, service: TemplateInputs
  * A grant covers only the exact path. A path below it could be a symlink that the service created, to anywhere on the
  * host.
  */
-function bindOpens({ readOnly, bind = {} }: Mount, source: string): string[] {
+function bindGrants({ readOnly, bind = {} }: Mount, source: string): string[] {
   const isReadOnly = readOnly === true && bind.submounts !== 'writable';
   const isShared = bind.propagation === 'shared' || bind.propagation === 'rshared';
   return [
@@ -75,7 +75,7 @@ function displayedSource(source: string, { name, labels = {} }: TemplateInputs):
 }
 
 /** The driver options of a `local` volume can mount a directory or disk of the host. */
-function needsOfVolume({ volume, readOnly }: Mount, path: string): HostNeed[] {
+function volumeRequirements({ volume, readOnly }: Mount, path: string): HostRequirement[] {
   const options = volume?.driver?.options ?? {};
   if (!isHostVolume(options)) {
     return [];
@@ -87,8 +87,8 @@ function needsOfVolume({ volume, readOnly }: Mount, path: string): HostNeed[] {
     {
       right: 'host.paths',
       what: device.startsWith('/')
-        ? `mounts host path ${shown(device)}`
-        : `mounts a volume of type ${shown(type)}, which can expose host files`,
+        ? `mounts host path ${truncate(device)}`
+        : `mounts a volume of type ${truncate(type)}, which can expose host files`,
       path,
       opens: [`volume:${key}`, ...(readOnly === true ? [] : [`write:${key}`])],
     },
@@ -96,14 +96,14 @@ function needsOfVolume({ volume, readOnly }: Mount, path: string): HostNeed[] {
 }
 
 /** File system types that expose no host files. */
-const HARMLESS_TYPES: ReadonlySet<string> = new Set(['nfs', 'nfs4', 'cifs', 'tmpfs']);
+const NON_HOST_TYPES: ReadonlySet<string> = new Set(['nfs', 'nfs4', 'cifs', 'tmpfs']);
 
 /** Whether the driver options of a `local` volume can expose host files. */
 export function isHostVolume({ type = '', device = '', o = '' }: Readonly<Record<string, string>>): boolean {
   const isPlain = type === '' && device === '';
   // For a bind mount, the kernel ignores the type and uses only the device.
-  const isBind = o.split(',').some((word) => word === 'bind' || word === 'rbind');
+  const isBind = o.split(',').some((option) => option === 'bind' || option === 'rbind');
   // Nodes do not expand templates in options, but this check must not depend on that.
   const hasTemplate = /\{\{.*\}\}/s.test(o);
-  return !isPlain && (isBind || hasTemplate || !HARMLESS_TYPES.has(type));
+  return !isPlain && (isBind || hasTemplate || !NON_HOST_TYPES.has(type));
 }

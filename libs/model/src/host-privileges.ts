@@ -1,6 +1,6 @@
 import type { ContainerSpec } from './container-spec.ts';
 import type { HostAccess } from './host-access.ts';
-import { shown, type HostNeed } from './host-need.ts';
+import { truncate, type HostRequirement } from './host-need.ts';
 
 /** Docker's default capability set. */
 export const USUAL_CAPABILITIES: readonly string[] = [
@@ -21,65 +21,67 @@ export const USUAL_CAPABILITIES: readonly string[] = [
 ];
 
 /** Returns the settings of a container that require `host.privileges`. */
-export function needsOfPrivileges(container: ContainerSpec): HostNeed[] {
+export function privilegeRequirements(container: ContainerSpec): HostRequirement[] {
   const { capabilityAdd = [], privileges = {}, hostAccess = {}, hooks = {} } = container;
   const { postStart = [], preStop = [] } = hooks;
   return [
     ...capabilityAdd.flatMap((name, index) =>
-      needsOfCapability(name, `task.container.capabilityAdd[${String(index)}]`),
+      capabilityRequirements(name, `task.container.capabilityAdd[${String(index)}]`),
     ),
-    ...needsOfSecurity(privileges),
-    ...needsOfHostAccess(hostAccess),
+    ...securityRequirements(privileges),
+    ...hostAccessRequirements(hostAccess),
     ...([...postStart, ...preStop].some(({ privileged }) => privileged === true)
-      ? [newNeed('hooks', 'runs privileged hooks', ALL_PRIVILEGES)]
+      ? [newRequirement('hooks', 'runs privileged hooks', ALL_PRIVILEGES)]
       : []),
   ];
 }
 
-function needsOfCapability(text: string, path: string): HostNeed[] {
+function capabilityRequirements(text: string, path: string): HostRequirement[] {
   const name = text.toUpperCase().replace(/^CAP_/, '');
   if (USUAL_CAPABILITIES.includes(name)) {
     return [];
   }
   const isAll = name === 'ALL';
-  const what = isAll ? 'has all capabilities' : `has the capability ${shown(name)}`;
+  const what = isAll ? 'has all capabilities' : `has the capability ${truncate(name)}`;
   return [{ right: 'host.privileges', what, path, opens: [`capability:${isAll ? '*' : name}`] }];
 }
 
-function needsOfSecurity({
+function securityRequirements({
   seccomp,
   appArmor,
   seLinux = {},
-}: NonNullable<ContainerSpec['privileges']>): HostNeed[] {
-  const need = (field: string, what: string, opens: string): HostNeed => ({
+}: NonNullable<ContainerSpec['privileges']>): HostRequirement[] {
+  const requirement = (field: string, what: string, opens: string): HostRequirement => ({
     right: 'host.privileges',
     what,
     path: `task.container.privileges.${field}`,
     opens: [opens],
   });
-  const needs: HostNeed[] = [];
+  const requirements: HostRequirement[] = [];
   if (seccomp?.mode === 'unconfined') {
-    needs.push(need('seccomp', 'runs without a seccomp profile', 'seccomp:*'));
+    requirements.push(requirement('seccomp', 'runs without a seccomp profile', 'seccomp:*'));
   }
   if (seccomp?.mode === 'custom') {
     const opens = `seccomp:${seccomp.profile ?? ''}`;
-    needs.push(need('seccomp', 'uses a custom seccomp profile', opens));
+    requirements.push(requirement('seccomp', 'uses a custom seccomp profile', opens));
   }
   if (appArmor?.mode === 'disabled') {
-    needs.push(need('appArmor', 'runs without AppArmor', 'apparmor:*'));
+    requirements.push(requirement('appArmor', 'runs without AppArmor', 'apparmor:*'));
   }
   const { disable, ...context } = seLinux;
   if (disable === true) {
-    needs.push(need('seLinux', 'runs without SELinux', 'selinux:*'));
+    requirements.push(requirement('seLinux', 'runs without SELinux', 'selinux:*'));
   } else if (Object.values(context).some((part) => part !== undefined && part !== '')) {
-    needs.push(need('seLinux', 'sets a custom SELinux context', `selinux:${JSON.stringify(context)}`));
+    requirements.push(
+      requirement('seLinux', 'sets a custom SELinux context', `selinux:${JSON.stringify(context)}`),
+    );
   }
-  return needs;
+  return requirements;
 }
 
 const ALL_PRIVILEGES = ['privilege:*', 'capability:*', 'seccomp:*', 'apparmor:*', 'selinux:*', 'device:*'];
 
-const HOST_ACCESS_WORDS: Readonly<Record<string, string>> = {
+const HOST_ACCESS_DESCRIPTIONS: Readonly<Record<string, string>> = {
   pidMode: 'uses the host PID namespace',
   ipcMode: 'uses the host IPC namespace',
   utsMode: 'uses the host UTS namespace',
@@ -89,7 +91,7 @@ const HOST_ACCESS_WORDS: Readonly<Record<string, string>> = {
 };
 
 /** Fails closed: a field that is not handled here also requires the permission. */
-function needsOfHostAccess(access: HostAccess): HostNeed[] {
+function hostAccessRequirements(access: HostAccess): HostRequirement[] {
   const {
     privileged,
     devices = [],
@@ -100,29 +102,39 @@ function needsOfHostAccess(access: HostAccess): HostNeed[] {
     ...others
   } = access;
   return [
-    ...(privileged === true ? [newNeed('hostAccess.privileged', 'runs privileged', ALL_PRIVILEGES)] : []),
+    ...(privileged === true
+      ? [newRequirement('hostAccess.privileged', 'runs privileged', ALL_PRIVILEGES)]
+      : []),
     ...(appArmorProfile === undefined
       ? []
       : [
-          newNeed('hostAccess.appArmorProfile', `uses the AppArmor profile ${shown(appArmorProfile)}`, [
-            `apparmor:${JSON.stringify(appArmorProfile)}`,
-          ]),
+          newRequirement(
+            'hostAccess.appArmorProfile',
+            `uses the AppArmor profile ${truncate(appArmorProfile)}`,
+            [`apparmor:${JSON.stringify(appArmorProfile)}`],
+          ),
         ]),
     ...(systemPaths === undefined
       ? []
-      : [newNeed('hostAccess.systemPaths', 'runs with /proc and /sys unmasked', ['privilege:systempaths'])]),
+      : [
+          newRequirement('hostAccess.systemPaths', 'runs with /proc and /sys unmasked', [
+            'privilege:systempaths',
+          ]),
+        ]),
     ...devices.map(({ hostPath, permissions }, index) =>
-      newNeed(
+      newRequirement(
         `hostAccess.devices[${String(index)}]`,
-        `uses host device ${shown(hostPath)}`,
+        `uses host device ${truncate(hostPath)}`,
         permissions.split('').map((letter) => `device:${letter} ${hostPath}`),
       ),
     ),
     ...deviceRules.map((rule, index) =>
-      newNeed(`hostAccess.deviceRules[${String(index)}]`, `uses host devices (${rule})`, [`device:${rule}`]),
+      newRequirement(`hostAccess.deviceRules[${String(index)}]`, `uses host devices (${rule})`, [
+        `device:${rule}`,
+      ]),
     ),
     ...gpus.map(({ driver = '', ids = [''] }, index) =>
-      newNeed(
+      newRequirement(
         `hostAccess.gpus[${String(index)}]`,
         'uses host GPUs',
         ids.map((id) => `device:gpu ${driver} ${id}`),
@@ -132,9 +144,9 @@ function needsOfHostAccess(access: HostAccess): HostNeed[] {
       value === undefined
         ? []
         : [
-            newNeed(
+            newRequirement(
               `hostAccess.${field}`,
-              HOST_ACCESS_WORDS[field] ?? `sets the host access option ${field}`,
+              HOST_ACCESS_DESCRIPTIONS[field] ?? `sets the host access option ${field}`,
               [`${field}:${JSON.stringify(value)}`],
             ),
           ],
@@ -142,6 +154,6 @@ function needsOfHostAccess(access: HostAccess): HostNeed[] {
   ];
 }
 
-function newNeed(field: string, what: string, opens: readonly string[]): HostNeed {
+function newRequirement(field: string, what: string, opens: readonly string[]): HostRequirement {
   return { right: 'host.privileges', what, path: `task.container.${field}`, opens, isNew: true };
 }

@@ -1,29 +1,29 @@
 import { describe, expect, test } from 'vitest';
 
 import type { ContainerSpec, Mount } from './container-spec.ts';
-import { addedHostRights, hostRightsOf } from './host-rights.ts';
+import { addedHostRequirements, hostRequirementsOf } from './host-rights.ts';
 import { ServiceSpec } from './service.ts';
 
 function web(
   container: Partial<ContainerSpec>,
-  more: { readonly networks?: readonly string[]; readonly labels?: Record<string, string> } = {},
+  overrides: { readonly networks?: readonly string[]; readonly labels?: Record<string, string> } = {},
 ): ServiceSpec {
   return ServiceSpec.parse({
     name: 'web',
     mode: { type: 'replicated', replicas: 1 },
-    labels: more.labels ?? {},
+    labels: overrides.labels ?? {},
     task: {
       container: { image: 'sample', ...container },
-      networks: (more.networks ?? []).map((target) => ({ target })),
+      networks: (overrides.networks ?? []).map((target) => ({ target })),
     },
   });
 }
 
-const bind = (source: string, more: Partial<Mount> = {}): Mount => ({
+const bind = (source: string, overrides: Partial<Mount> = {}): Mount => ({
   type: 'bind',
   source,
   target: '/data',
-  ...more,
+  ...overrides,
 });
 const volume = (options: Record<string, string>): Mount => ({
   type: 'volume',
@@ -32,8 +32,8 @@ const volume = (options: Record<string, string>): Mount => ({
   volume: { driver: { name: 'local', options } },
 });
 
-const told = (spec: ServiceSpec): string[] =>
-  hostRightsOf(spec).map(({ right, what }) => `${right}: ${what}`);
+const describeRequirements = (spec: ServiceSpec): string[] =>
+  hostRequirementsOf(spec).map(({ right, what }) => `${right}: ${what}`);
 
 describe('a host permission is required for', () => {
   const rows: readonly (readonly [string, Partial<ContainerSpec>, readonly string[]])[] = [
@@ -90,11 +90,13 @@ describe('a host permission is required for', () => {
     ],
   ];
   test.each(rows)('%s', (_, container, expected) => {
-    expect(told(web(container))).toEqual(expected);
+    expect(describeRequirements(web(container))).toEqual(expected);
   });
 
   test('the host network', () => {
-    expect(told(web({}, { networks: ['front', 'host'] }))).toEqual(['host.network: uses the host network']);
+    expect(describeRequirements(web({}, { networks: ['front', 'host'] }))).toEqual([
+      'host.network: uses the host network',
+    ]);
   });
 
   test('every field of hostAccess', () => {
@@ -113,10 +115,10 @@ describe('a host permission is required for', () => {
       systemPaths: 'unconfined',
     };
     for (const [field, value] of Object.entries(hostAccess)) {
-      const needs = hostRightsOf(web({ hostAccess: { [field]: value } }));
-      expect(needs).toMatchObject([{ right: 'host.privileges', isNew: true }]);
-      expect(needs[0]?.path).toMatch(new RegExp(`^task\\.container\\.hostAccess\\.${field}`));
-      expect(needs[0]?.what).not.toMatch(/^sets the host access option/);
+      const requirements = hostRequirementsOf(web({ hostAccess: { [field]: value } }));
+      expect(requirements).toMatchObject([{ right: 'host.privileges', isNew: true }]);
+      expect(requirements[0]?.path).toMatch(new RegExp(`^task\\.container\\.hostAccess\\.${field}`));
+      expect(requirements[0]?.what).not.toMatch(/^sets the host access option/);
     }
   });
 });
@@ -143,7 +145,7 @@ test('no permission is required for settings that keep the container isolated', 
     },
     { networks: ['front', 'bridge'] },
   );
-  expect(hostRightsOf(spec)).toEqual([]);
+  expect(hostRequirementsOf(spec)).toEqual([]);
 });
 
 describe('an update requires permissions only for the access that it adds', () => {
@@ -190,14 +192,14 @@ describe('an update requires permissions only for the access that it adds', () =
     ['more than privileged', { hostAccess: { privileged: true } }, { hostAccess: { pidMode: 'host' } }, 1],
   ];
   test.each(rows)('%s', (_, before, after, count) => {
-    expect(addedHostRights(web(before), web(after))).toHaveLength(count);
+    expect(addedHostRequirements(web(before), web(after))).toHaveLength(count);
   });
 
   test('changing a label that a bind source reads requires host.paths', () => {
     for (const source of ['/srv/{{index .Service.Labels "dir"}}', '/srv/{{.Service.Labels.dir}}']) {
       const spec = (dir: string): ServiceSpec => web({ mounts: [bind(source)] }, { labels: { dir } });
-      expect(addedHostRights(spec('a'), spec('a'))).toEqual([]);
-      expect(addedHostRights(spec('a'), spec('../etc'))).toMatchObject([
+      expect(addedHostRequirements(spec('a'), spec('a'))).toEqual([]);
+      expect(addedHostRequirements(spec('a'), spec('../etc'))).toMatchObject([
         { what: 'mounts host path /srv/../etc' },
       ]);
     }

@@ -1,22 +1,24 @@
-import type { HostNeed } from './host-need.ts';
-import { needsOfMount } from './host-paths.ts';
-import { needsOfPrivileges } from './host-privileges.ts';
+import type { HostRequirement } from './host-need.ts';
+import { mountRequirements } from './host-paths.ts';
+import { privilegeRequirements } from './host-privileges.ts';
 import type { ServiceSpec } from './service.ts';
 
 /** Returns all settings of a service that require a host permission. */
-export function hostRightsOf(spec: ServiceSpec): HostNeed[] {
+export function hostRequirementsOf(spec: ServiceSpec): HostRequirement[] {
   const { container, networks = [] } = spec.task;
   const { mounts = [] } = container;
   return [
-    ...mounts.flatMap((mount, index) => needsOfMount(mount, `task.container.mounts[${String(index)}]`, spec)),
-    ...needsOfPrivileges(container),
+    ...mounts.flatMap((mount, index) =>
+      mountRequirements(mount, `task.container.mounts[${String(index)}]`, spec),
+    ),
+    ...privilegeRequirements(container),
     ...networks.flatMap(({ target }, index) =>
-      needsOfNetwork(target, `task.networks[${String(index)}].target`),
+      networkRequirements(target, `task.networks[${String(index)}].target`),
     ),
   ];
 }
 
-function needsOfNetwork(target: string, path: string): HostNeed[] {
+function networkRequirements(target: string, path: string): HostRequirement[] {
   return target === 'host'
     ? [{ right: 'host.network', what: 'uses the host network', path, opens: ['network:host'] }]
     : [];
@@ -26,8 +28,14 @@ function needsOfNetwork(target: string, path: string): HostNeed[] {
  * Returns the requirements that an update adds. A user who may update a service may keep the access that it already
  * has.
  */
-export function addedHostRights(before: ServiceSpec | undefined, after: ServiceSpec): HostNeed[] {
-  const open = new Set(before === undefined ? [] : hostRightsOf(before).flatMap(({ opens }) => opens));
-  const isOpen = (one: string): boolean => open.has(one) || open.has(`${one.slice(0, one.indexOf(':'))}:*`);
-  return hostRightsOf(after).filter(({ opens }) => !opens.every(isOpen));
+export function addedHostRequirements(
+  before: ServiceSpec | undefined,
+  after: ServiceSpec,
+): HostRequirement[] {
+  const granted = new Set(
+    before === undefined ? [] : hostRequirementsOf(before).flatMap(({ opens }) => opens),
+  );
+  const isGranted = (grant: string): boolean =>
+    granted.has(grant) || granted.has(`${grant.slice(0, grant.indexOf(':'))}:*`);
+  return hostRequirementsOf(after).filter(({ opens }) => !opens.every(isGranted));
 }

@@ -2,7 +2,7 @@ export { Attachment } from './attachment.ts';
 export {
   BackupBucket,
   BackupFolder,
-  BackupKeep,
+  BackupRetention,
   BackupPassphrase,
   BackupPlace,
   BackupPlan,
@@ -12,7 +12,7 @@ export {
   SavedHistory,
   SavedImage,
   SavedVolume,
-  backupPlaceTitle,
+  formatBackupDestination,
 } from './backup.ts';
 export { parseBackupHooks, type BackupHookSettings } from './backup-hooks.ts';
 export { BIND_RECURSIVE, bindRecursion } from './bind-recursive.ts';
@@ -43,7 +43,7 @@ export {
   Ulimit,
 } from './container-spec.ts';
 export { ContainerTuning, DiskLimit } from './container-tuning.ts';
-export { CrashLoop, countEnd } from './crash-loop.ts';
+export { CrashLoop, recordExit } from './crash-loop.ts';
 export {
   DEFAULT_ADDRESS_POOLS,
   DEFAULT_DATA_PATH_PORT,
@@ -69,34 +69,34 @@ export {
   StackRevisionRecord,
 } from './history.ts';
 export {
-  MailPlace,
+  MailDestination,
   NotificationChannel,
   NotificationChannelName,
   NotificationKind,
   NotificationSeverity,
-  Notified,
-  ToldThing,
-  WebhookForm,
-  WebhookPlace,
+  NotificationState,
+  SentAlert,
+  WebhookFormat,
+  WebhookDestination,
   notificationFilterShape,
 } from './notification.ts';
 export { Counter64, nextCount, toCounter64 } from './counter.ts';
 export { changedFromShape, DurationNs, Int64, Labels, ObjectMeta, Uint64, objectMetaShape } from './meta.ts';
 export { DeviceAccess, GpuRequest, HostAccess } from './host-access.ts';
-export { addressProblem } from './fixed-address.ts';
-export { addressesMeet, isLoopback, oneAddress } from './host-address.ts';
-export { HostRight, type HostNeed } from './host-need.ts';
+export { staticAddressProblem } from './fixed-address.ts';
+export { addressesOverlap, isLoopback, specificAddress } from './host-address.ts';
+export { HostPermission, type HostRequirement } from './host-need.ts';
 export { USUAL_CAPABILITIES } from './host-privileges.ts';
 export { PLAIN_LIMITS } from './limit-messages.ts';
 export { isHostVolume } from './host-paths.ts';
-export { addedHostRights, hostRightsOf } from './host-rights.ts';
+export { addedHostRequirements, hostRequirementsOf } from './host-rights.ts';
 export {
   CredentialHelper,
   Login,
   RegistryCredentials,
   RegistryHost,
   RepositoryPrefix,
-  imagePlaceOf,
+  imageRepositoryOf,
   registryName,
 } from './login.ts';
 export {
@@ -147,7 +147,7 @@ export {
   UpdateState,
   UpdateStatus,
 } from './service.ts';
-export { FILE_DIGEST_LABEL, Stack, StackCopy } from './stack.ts';
+export { FILE_DIGEST_LABEL, Stack, StackSnapshot } from './stack.ts';
 export { GitCommit, StackGit, StackGitOwner } from './stack-git.ts';
 export {
   START_AFTER_LABEL,
@@ -156,8 +156,8 @@ export {
   type StartAfter,
   type StartCondition,
 } from './start-order.ts';
-export { endingOf, withEnding } from './task-ending.ts';
-export { placeOf, taskNameOf } from './task-name.ts';
+export { stopSettingsOf, withStopSettings } from './task-ending.ts';
+export { slotOrNodeOf, taskNameOf } from './task-name.ts';
 export { expandTemplate, payloadTemplate, type TemplateContext } from './task-template.ts';
 export { TASK_STATE_ORDER, TaskState, compareTaskStates, isTerminalState } from './task-state.ts';
 export { ContainerStatus, NetworkAttachment, Task, TaskReason, TaskStatus } from './task.ts';
@@ -165,7 +165,7 @@ export {
   PackageDigest,
   UPGRADE_LABEL,
   Upgrade,
-  UpgradeMeans,
+  UpgradeMethod,
   UpgradeNode,
   UpgradeOrder,
   UpgradePackage,

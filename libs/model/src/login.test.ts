@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { CredentialHelper, RegistryHost, RepositoryPrefix, imagePlaceOf } from './login.ts';
+import { CredentialHelper, RegistryHost, RepositoryPrefix, imageRepositoryOf } from './login.ts';
 
 test.each([
   ['nginx', 'docker.io', 'library/nginx'],
@@ -12,7 +12,7 @@ test.each([
   ['Registry.Example.com/a/b/c@sha256:00', 'registry.example.com', 'a/b/c'],
   ['registry.example.com/web:1@sha256:00', 'registry.example.com', 'web'],
 ])('%s is in the registry %s and the repository %s', (image, registry, repository) => {
-  expect(imagePlaceOf(image)).toEqual({ registry, repository });
+  expect(imageRepositoryOf(image)).toEqual({ registry, repository });
 });
 
 test.each(['../evil', '/bin/sh', 'a b', 'ecr-login;id', '-x', 'A', ''])(

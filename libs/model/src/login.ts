@@ -53,7 +53,7 @@ export const Login = z.strictObject({
 });
 export type Login = z.infer<typeof Login>;
 
-export interface ImagePlace {
+export interface ImageRepository {
   readonly registry: string;
   readonly repository: string;
 }
@@ -71,7 +71,7 @@ export function registryName(host: string): string {
  * Returns the registry and repository of an image reference. As in Docker, the first component is a host if it contains
  * a dot, a colon or an uppercase letter, or is `localhost`. The default is Docker Hub.
  */
-export function imagePlaceOf(image: string): ImagePlace {
+export function imageRepositoryOf(image: string): ImageRepository {
   const at = image.indexOf('@');
   const name = at === -1 ? image : image.slice(0, at);
   const colon = name.lastIndexOf(':');
@@ -81,11 +81,11 @@ export function imagePlaceOf(image: string): ImagePlace {
   if (/[.:A-Z]/.test(first) || first === 'localhost') {
     const registry = registryName(first);
     const repository = path.slice(slash + 1);
-    return { registry, repository: registry === DOCKER_HUB ? onHub(repository) : repository };
+    return { registry, repository: registry === DOCKER_HUB ? withLibraryPrefix(repository) : repository };
   }
-  return { registry: DOCKER_HUB, repository: onHub(path) };
+  return { registry: DOCKER_HUB, repository: withLibraryPrefix(path) };
 }
 
-function onHub(repository: string): string {
+function withLibraryPrefix(repository: string): string {
   return repository.includes('/') ? repository : `library/${repository}`;
 }

@@ -9,10 +9,10 @@ export const CRASH_LOOP_COUNT_MIN = 3;
 export const CRASH_LOOP_COUNT_FAILED = 5;
 
 /** Exits that are further apart than this are not consecutive. */
-export const APART_MS_MAX = 600_000;
+export const EXIT_INTERVAL_MS_MAX = 600_000;
 
 /** A slot is stable again after three times the mean interval between exits, but not sooner than this. */
-const REST_MS_MIN = 30_000;
+const STABLE_MS_MIN = 30_000;
 
 /**
  * Returns the current crash loop of a task's slot, if any. A running container ends the loop only after it has run
@@ -26,7 +26,7 @@ export function crashLoopOf(
   if (loop === undefined || loop.count < CRASH_LOOP_COUNT_MIN) {
     return undefined;
   }
-  const usualMs = (loop.lastMs - loop.sinceMs) / (loop.count - 1);
-  const restMs = Math.min(Math.max(3 * usualMs, REST_MS_MIN), APART_MS_MAX);
-  return nowMs - loop.lastMs < restMs ? loop : undefined;
+  const meanIntervalMs = (loop.lastMs - loop.sinceMs) / (loop.count - 1);
+  const stableMs = Math.min(Math.max(3 * meanIntervalMs, STABLE_MS_MIN), EXIT_INTERVAL_MS_MAX);
+  return nowMs - loop.lastMs < stableMs ? loop : undefined;
 }

@@ -4,13 +4,13 @@ import { expect, test } from 'vitest';
 import { evenPortsOf, meshLabelProblem } from './mesh-spread.ts';
 import type { PortConfig } from './service.ts';
 
-const port = (publishedPort: number | undefined, more: Partial<PortConfig> = {}): PortConfig =>
+const port = (publishedPort: number | undefined, overrides: Partial<PortConfig> = {}): PortConfig =>
   defined({
     protocol: 'tcp',
     targetPort: 80,
     publishMode: 'ingress',
     publishedPort,
-    ...more,
+    ...overrides,
   });
 
 test('returns each ingress port that is labelled even once, for all protocols', () => {

@@ -7,16 +7,16 @@ import type { PortConfig } from './service.ts';
  */
 const PREFIX = 'skep.mesh.';
 
-interface Publishing {
+interface LabelsAndPorts {
   readonly labels?: Readonly<Record<string, string>> | undefined;
   readonly ports: readonly PortConfig[];
 }
 
-const isMeshed = (port: PortConfig): boolean => port.publishMode === 'ingress';
+const isIngress = (port: PortConfig): boolean => port.publishMode === 'ingress';
 
 /** Returns the published ports that are balanced evenly over all tasks. */
-export function evenPortsOf({ labels = {}, ports }: Publishing): number[] {
-  const published = ports.filter(isMeshed).map(({ publishedPort = 0 }) => publishedPort);
+export function evenPortsOf({ labels = {}, ports }: LabelsAndPorts): number[] {
+  const published = ports.filter(isIngress).map(({ publishedPort = 0 }) => publishedPort);
   return [...new Set(published)].filter((port) => port > 0 && labels[`${PREFIX}${String(port)}`] === 'even');
 }
 
@@ -24,10 +24,10 @@ export function evenPortsOf({ labels = {}, ports }: Publishing): number[] {
 export function meshLabelProblem({
   labels = {},
   ports,
-}: Publishing): { readonly label: string; readonly problem: string } | undefined {
-  const meshed = ports.filter(isMeshed);
+}: LabelsAndPorts): { readonly label: string; readonly problem: string } | undefined {
+  const ingressPorts = ports.filter(isIngress);
   // A label may refer to a port that the allocator assigns later.
-  const isOpen = meshed.some(({ publishedPort = 0 }) => publishedPort === 0);
+  const hasDynamicPort = ingressPorts.some(({ publishedPort = 0 }) => publishedPort === 0);
   for (const [label, value] of Object.entries(labels)) {
     if (!label.startsWith(PREFIX)) {
       continue;
@@ -36,7 +36,7 @@ export function meshLabelProblem({
       return { label, problem: `"${value}" is not valid; use "even" or "local"` };
     }
     const port = label.slice(PREFIX.length);
-    if (!isOpen && !meshed.some(({ publishedPort }) => String(publishedPort) === port)) {
+    if (!hasDynamicPort && !ingressPorts.some(({ publishedPort }) => String(publishedPort) === port)) {
       return {
         label,
         problem: `the service does not publish port ${port} through the routing mesh; remove the label`,

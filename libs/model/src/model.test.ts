@@ -66,10 +66,10 @@ describe('constraints', () => {
     ['a constraint', (text) => parseConstraint(text).ok],
     ['the name of an object', (text) => ObjectName.safeParse(text).success],
     ['the name of a secret', (text) => PayloadName.safeParse(text).success],
-  ])('rejects a very long input as %s without backtracking', (_name, isTaken) => {
+  ])('rejects a very long input as %s without backtracking', (_name, isValid) => {
     const startMs = performance.now();
     for (const filler of [' ', 'a', '.', 'a.', '-', 'a-_']) {
-      expect(isTaken(`a${filler.repeat(200_000)}!`)).toBe(false);
+      expect(isValid(`a${filler.repeat(200_000)}!`)).toBe(false);
     }
     // Quadratic backtracking would take half a minute.
     expect(performance.now() - startMs).toBeLessThan(5000);

@@ -41,21 +41,21 @@ const MailAddress = z
  * The payload format. `json` is Skep's own, and the others are for chat services. Mattermost and Rocket.Chat accept
  * Slack's.
  */
-export const WebhookForm = z.enum(['json', 'slack', 'discord']);
-export type WebhookForm = z.infer<typeof WebhookForm>;
+export const WebhookFormat = z.enum(['json', 'slack', 'discord']);
+export type WebhookFormat = z.infer<typeof WebhookFormat>;
 
 /** A webhook destination. Users see only its host, because the rest of the URL is often a secret. */
-export const WebhookPlace = z.strictObject({
+export const WebhookDestination = z.strictObject({
   type: z.literal('webhook'),
-  form: WebhookForm,
+  form: WebhookFormat,
   host: z.string().max(300),
   /** CA certificates that replace the system's. */
   caPem: z.string().max(65_536).optional(),
 });
-export type WebhookPlace = z.infer<typeof WebhookPlace>;
+export type WebhookDestination = z.infer<typeof WebhookDestination>;
 
 /** An email destination: SMTP server, sender and recipients. */
-export const MailPlace = z.strictObject({
+export const MailDestination = z.strictObject({
   type: z.literal('email'),
   host: HostName,
   port: z.int().min(1).max(65_535),
@@ -66,7 +66,7 @@ export const MailPlace = z.strictObject({
   to: z.array(MailAddress).min(1).max(20),
   caPem: z.string().max(65_536).optional(),
 });
-export type MailPlace = z.infer<typeof MailPlace>;
+export type MailDestination = z.infer<typeof MailDestination>;
 
 /** The fields that select the alerts of a channel. */
 export const notificationFilterShape = {
@@ -82,7 +82,7 @@ export const notificationFilterShape = {
 /** A destination (`place`) for alerts, with its filter. */
 export const NotificationChannel = z.strictObject({
   name: NotificationChannelName,
-  place: z.discriminatedUnion('type', [WebhookPlace, MailPlace]),
+  place: z.discriminatedUnion('type', [WebhookDestination, MailDestination]),
   ...notificationFilterShape,
   setAtMs: z.int(),
   /**
@@ -94,7 +94,7 @@ export const NotificationChannel = z.strictObject({
 export type NotificationChannel = z.infer<typeof NotificationChannel>;
 
 /** An alert for which a notification was sent. */
-export const ToldThing = z.strictObject({
+export const SentAlert = z.strictObject({
   atMs: z.int(),
   severity: NotificationSeverity,
   /** When it was reported as resolved. */
@@ -102,14 +102,14 @@ export const ToldThing = z.strictObject({
   /** How many times it fired again shortly after that (flapping). */
   times: z.int().optional(),
 });
-export type ToldThing = z.infer<typeof ToldThing>;
+export type SentAlert = z.infer<typeof SentAlert>;
 
 /** The delivery state, with the sent alerts in `things`. It is replicated, so that a new leader sends no duplicates. */
-export const Notified = z.strictObject({
-  things: z.record(z.string(), ToldThing),
+export const NotificationState = z.strictObject({
+  things: z.record(z.string(), SentAlert),
   /** The send times of the last hour, for rate limiting. */
   sentMs: z.array(z.int()),
   /** When the last rate limit notice was sent. */
   heldMs: z.int().optional(),
 });
-export type Notified = z.infer<typeof Notified>;
+export type NotificationState = z.infer<typeof NotificationState>;

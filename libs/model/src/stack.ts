@@ -14,14 +14,14 @@ export const FILE_DIGEST_LABEL = 'skep.deployed';
  * A self-contained snapshot of one stack revision. A rollback needs none of the files that the Compose file referred
  * to.
  */
-export const StackCopy = z.strictObject({
+export const StackSnapshot = z.strictObject({
   revision: z.int().positive(),
   /** The revision's files without secrets, packed by the managers. */
   packed: z.string(),
   /** The IDs of its secrets and configs, by kind and name (`secret/shop_pw`), while those versions are retained. */
   payloads: z.record(z.string(), z.string()),
 });
-export type StackCopy = z.infer<typeof StackCopy>;
+export type StackSnapshot = z.infer<typeof StackSnapshot>;
 
 /** A stack, with its Compose file stored verbatim for each revision. */
 export const Stack = z.strictObject({
@@ -35,7 +35,7 @@ export const Stack = z.strictObject({
   deployedBy: z.string(),
   message: z.string().optional(),
   /** Snapshots of the current and earlier revisions, newest first. */
-  copies: z.array(StackCopy).optional(),
+  copies: z.array(StackSnapshot).optional(),
   /** Present while Git sync is enabled. */
   git: StackGit.optional(),
   /**

@@ -14,15 +14,15 @@ export interface StartAfter {
   readonly condition: StartCondition;
 }
 
-export function formatStartAfter(waits: readonly StartAfter[]): string {
-  return waits.map(({ service, condition }) => `${service}:${condition}`).join(',');
+export function formatStartAfter(dependencies: readonly StartAfter[]): string {
+  return dependencies.map(({ service, condition }) => `${service}:${condition}`).join(',');
 }
 
 /** Parses the dependencies of a service. An unknown condition counts as `started`. */
 export function startAfterOf(labels: Readonly<Record<string, string>> | undefined): StartAfter[] {
   return (labels?.[START_AFTER_LABEL] ?? '').split(',').flatMap((text): StartAfter[] => {
-    const [service = '', word] = text.trim().split(':');
-    const condition = CONDITIONS.find((known) => known === word) ?? 'started';
+    const [service = '', conditionName] = text.trim().split(':');
+    const condition = CONDITIONS.find((candidate) => candidate === conditionName) ?? 'started';
     return service === '' ? [] : [{ service, condition }];
   });
 }

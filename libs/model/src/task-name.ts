@@ -1,11 +1,11 @@
 import type { Task } from './task.ts';
 
 /** Returns a task's slot number, or its node ID for a global service. */
-export function placeOf({ slot, nodeId }: Pick<Task, 'slot' | 'nodeId'>): string {
+export function slotOrNodeOf({ slot, nodeId }: Pick<Task, 'slot' | 'nodeId'>): string {
   return slot > 0 ? String(slot) : (nodeId ?? '');
 }
 
 /** Returns the name of a task and its container, `<service>.<slot or node ID>.<task ID>`: `web.1.8zkw...`. */
 export function taskNameOf(task: Pick<Task, 'serviceName' | 'slot' | 'nodeId' | 'id'>): string {
-  return `${task.serviceName}.${placeOf(task)}.${task.id}`;
+  return `${task.serviceName}.${slotOrNodeOf(task)}.${task.id}`;
 }

@@ -50,7 +50,7 @@ export interface PayloadLookups {
   readonly config: (target: string) => Uint8Array | undefined;
 }
 
-const NOTHING: PayloadLookups = { env: () => undefined, secret: () => undefined, config: () => undefined };
+const NO_LOOKUPS: PayloadLookups = { env: () => undefined, secret: () => undefined, config: () => undefined };
 
 /**
  * Compiles the content of a secret or config to a template that can be rendered for each task.
@@ -59,7 +59,7 @@ const NOTHING: PayloadLookups = { env: () => undefined, secret: () => undefined,
 export function payloadTemplate(
   data: Uint8Array,
   what: string,
-  lookups: PayloadLookups = NOTHING,
+  lookups: PayloadLookups = NO_LOOKUPS,
 ): (context: TemplateContext) => Uint8Array {
   const contentOf =
     (kind: 'secret' | 'config') =>

@@ -6,8 +6,8 @@ import { objectMetaShape } from './meta.ts';
 export const UPGRADE_LABEL = 'skep.upgrade';
 
 /** The installation method. `command` is a custom installer on the host, which accepts both kinds of package. */
-export const UpgradeMeans = z.enum(['deb', 'tar', 'command']);
-export type UpgradeMeans = z.infer<typeof UpgradeMeans>;
+export const UpgradeMethod = z.enum(['deb', 'tar', 'command']);
+export type UpgradeMethod = z.infer<typeof UpgradeMethod>;
 
 export const PackageDigest = z.string().regex(/^[0-9a-f]{64}$/, 'must be 64 hexadecimal digits');
 
@@ -103,6 +103,6 @@ export type UpgradeOrder = z.infer<typeof UpgradeOrder>;
 
 /** Compares versions, allowing for dpkg's `1.2.3~rc.1` notation of `1.2.3-rc.1`. */
 export function isSameVersion(a: string, b: string): boolean {
-  const plain = (version: string): string => version.replace(/[~-]/g, '.');
-  return plain(a) === plain(b);
+  const normalize = (version: string): string => version.replace(/[~-]/g, '.');
+  return normalize(a) === normalize(b);
 }

@@ -1,7 +1,7 @@
 import {
   compareTaskStates,
   isTerminalState,
-  placeOf,
+  slotOrNodeOf,
   type Attachment,
   type Network,
   type NetworkAttachment,
@@ -102,7 +102,7 @@ const isActive = (task: Task): boolean => compareTaskStates(task.desiredState, '
 function taskClaims(task: Task): readonly string[] {
   const claims: string[] = [];
   if (isActive(task)) {
-    const slot = placeOf(task);
+    const slot = slotOrNodeOf(task);
     const generation = task.generation === undefined ? '' : `/${String(task.generation)}`;
     claims.push(`slot/${task.serviceId}/${slot}/${String(task.specVersion)}${generation}`);
   }

@@ -45,16 +45,19 @@ export const AttachmentsRequest = z.object({
 export const FindNetworkRequest = z.object({ t: z.literal('network'), network: Name });
 
 /** The result of one requested attachment. `network` echoes the request, and `given` is the allocation. */
-export const AttachmentPlace = z.object({
+export const WireAttachmentResult = z.object({
   containerId: z.string(),
   network: z.string(),
   given: z.object({ networkId: z.string(), networkName: z.string(), address: z.string() }).optional(),
   /** Set instead of `given` if the allocation failed. */
   error: ErrorRecordSchema.optional(),
 });
-export type AttachmentPlace = z.infer<typeof AttachmentPlace>;
+export type WireAttachmentResult = z.infer<typeof WireAttachmentResult>;
 
-export const AttachmentsResponse = z.object({ t: z.literal('attached'), places: z.array(AttachmentPlace) });
+export const AttachmentsResponse = z.object({
+  t: z.literal('attached'),
+  places: z.array(WireAttachmentResult),
+});
 
 /** Has no network if none matches, or if the match is not attachable. */
 export const FindNetworkResponse = z.object({

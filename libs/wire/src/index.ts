@@ -1,4 +1,4 @@
-export { ATTACHED_CONTAINERS_MAX, AttachmentPlace, WireContainer } from './attachments.ts';
+export { ATTACHED_CONTAINERS_MAX, WireAttachmentResult, WireContainer } from './attachments.ts';
 export {
   ASSIGNMENT_KINDS,
   AssignmentChange,

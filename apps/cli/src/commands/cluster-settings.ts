@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 
 import { defined, fail, ok, parseDurationMs, unwrap, type Result } from '@skep/kernel';
-import { HostRight } from '@skep/model';
+import { HostPermission } from '@skep/model';
 
 import { print } from '../output.ts';
 import { action } from '../run.ts';
@@ -30,7 +30,7 @@ export function registerSettings(program: Command): void {
     .option('--cert-expiry <duration>', 'validity period of node certificates (initially 90 days)')
     .option(
       '--deployer-permissions <permissions>',
-      `host permissions of the deployer role: all, none, or a comma-separated list of ${HostRight.options.join(', ')}`,
+      `host permissions of the deployer role: all, none, or a comma-separated list of ${HostPermission.options.join(', ')}`,
     )
     .option(
       '--dispatcher-heartbeat <duration>',

@@ -1,15 +1,15 @@
 import { SwarmError } from '@skep/kernel';
-import { HostRight } from '@skep/model';
+import { HostPermission } from '@skep/model';
 
-const VALID_PERMISSIONS = HostRight.options.join(', ');
+const VALID_PERMISSIONS = HostPermission.options.join(', ');
 
 /** Parses a list of host permissions. @throws SwarmError `invalid_argument` that lists the valid ones. */
-export function parseHostPermissions(text: string): readonly HostRight[] {
+export function parseHostPermissions(text: string): readonly HostPermission[] {
   if (text === 'all' || text === 'none') {
-    return text === 'all' ? HostRight.options : [];
+    return text === 'all' ? HostPermission.options : [];
   }
   return text.split(',').map((word) => {
-    const permission = HostRight.safeParse(word.trim());
+    const permission = HostPermission.safeParse(word.trim());
     if (!permission.success) {
       throw new SwarmError(
         'invalid_argument',

@@ -1,5 +1,5 @@
 import type { CallInput, LogsPage } from '@skep/contract';
-import { placeOf, type Task } from '@skep/model';
+import { slotOrNodeOf, type Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
 
@@ -24,7 +24,9 @@ function linesInPlace(task: Task, page: LogsPage | undefined): LogsPage['lines']
   if (page === undefined) {
     return [];
   }
-  const inPlace = new Set(page.tasks.filter((other) => placeOf(other) === placeOf(task)).map(({ id }) => id));
+  const inPlace = new Set(
+    page.tasks.filter((other) => slotOrNodeOf(other) === slotOrNodeOf(task)).map(({ id }) => id),
+  );
   const writer = page.lines.findLast(({ taskId }) => inPlace.has(taskId))?.taskId;
   return page.lines.filter(({ taskId }) => taskId === writer);
 }

@@ -3,7 +3,7 @@ import {
   crashLoopOf,
   effectiveRestartPolicy,
   isTerminalState,
-  placeOf,
+  slotOrNodeOf,
   type CrashLoop,
   type RestartPolicy,
   type Task,
@@ -64,7 +64,7 @@ function findingOf(trouble: Trouble, nodeOf: NodeLookup): Finding {
 export function placesOf(tasks: readonly Task[]): Task[][] {
   const places = new Map<string, Task[]>();
   for (const task of [...tasks].sort((a, b) => b.createdAtMs - a.createdAtMs)) {
-    const key = `${task.serviceId}/${placeOf(task)}`;
+    const key = `${task.serviceId}/${slotOrNodeOf(task)}`;
     places.set(key, [...(places.get(key) ?? []), task]);
   }
   return [...places.values()];

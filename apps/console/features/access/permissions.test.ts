@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { PERMISSIONS, ROLE_PERMISSIONS, holdsHostRight, roleHolds } from '@skep/contract';
-import { HostRight, Role } from '@skep/model';
+import { HostPermission, Role } from '@skep/model';
 
 import { messages } from '../../i18n/en.ts';
 import {
@@ -15,11 +15,11 @@ import {
 const roles = Role.options.map((role) => ({ role, permissions: [...ROLE_PERMISSIONS[role]] }));
 
 test('roles and host permissions match the model, and every permission has a label', () => {
-  expect([ROLES, HOST_PERMISSIONS]).toEqual([Role.options, HostRight.options]);
+  expect([ROLES, HOST_PERMISSIONS]).toEqual([Role.options, HostPermission.options]);
   const actual = Object.entries(messages.roles.may).flatMap(([kind, verbs]) =>
     Object.keys(verbs).map((verb) => `${kind}.${verb}`),
   );
-  expect(actual.toSorted()).toEqual([...PERMISSIONS, ...HostRight.options].toSorted());
+  expect(actual.toSorted()).toEqual([...PERMISSIONS, ...HostPermission.options].toSorted());
   expect([...permissionsByResource(roles).values()].flat().toSorted()).toEqual([...PERMISSIONS].toSorted());
 });
 
@@ -32,7 +32,7 @@ test.each([[undefined], [[]], [['host.paths' as const]]])(
       for (const permission of PERMISSIONS) {
         expect(actual(permission), `${role} ${permission}`).toBe(roleHolds(role, permission));
       }
-      for (const right of HostRight.options) {
+      for (const right of HostPermission.options) {
         const isHeld =
           roleHolds(role, 'service.write') &&
           holdsHostRight(
@@ -47,7 +47,7 @@ test.each([[undefined], [[]], [['host.paths' as const]]])(
 );
 
 test('deployers hold all host permissions when the setting is absent', () => {
-  expect(grantedHostPermissions(undefined)).toEqual(HostRight.options);
+  expect(grantedHostPermissions(undefined)).toEqual(HostPermission.options);
   expect(grantedHostPermissions([])).toEqual([]);
   expect(grantedHostPermissions(['host.paths'])).toEqual(['host.paths']);
 });

@@ -1,5 +1,5 @@
 import { SwarmError, newHexId } from '@skep/kernel';
-import { imagePlaceOf, type Task, type TaskStatus } from '@skep/model';
+import { imageRepositoryOf, type Task, type TaskStatus } from '@skep/model';
 import type { AppliedEntry } from '@skep/store';
 
 import {
@@ -112,7 +112,7 @@ export class Agents {
           const error = new SwarmError('not_found', `manifest for ${image} not found`);
           return [{ taskId: task.id, status: failedStatus(situation, 'prepare', error) }];
         }
-        const { registry, repository } = imagePlaceOf(image);
+        const { registry, repository } = imageRepositoryOf(image);
         const hasLogin = this.#world.view.list('login').some((login) => login.registry === registry);
         if (repository.startsWith('private/') && !hasLogin) {
           const params = {

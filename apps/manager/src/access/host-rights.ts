@@ -1,16 +1,22 @@
 import { listNames, type StackSpecs } from '@skep/compose';
 import { holdsHostRight, type FieldProblem } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import { HostRight, addedHostRights, type HostNeed, type Role, type Service } from '@skep/model';
+import {
+  HostPermission,
+  addedHostRequirements,
+  type HostRequirement,
+  type Role,
+  type Service,
+} from '@skep/model';
 import { requireCluster } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 /** What a change has a service do to its hosts that it did not do before. */
 interface HostDemand {
   readonly service: string;
-  readonly needs: readonly HostNeed[];
+  readonly needs: readonly HostRequirement[];
   /** Those of `needs` that whoever makes the change has no right to give. */
-  readonly denied: readonly HostNeed[];
+  readonly denied: readonly HostRequirement[];
 }
 
 /** Compares the services in `tx` with those that were there `before` the change. */
@@ -19,7 +25,7 @@ function demandsOf(tx: ReadTx, before: readonly Service[], role: Role): HostDema
   const { deployerRights } = requireCluster(tx);
   return tx.list('service').flatMap((service) => {
     const was = former.get(service.id);
-    const needs = was === service ? [] : addedHostRights(was?.spec, service.spec);
+    const needs = was === service ? [] : addedHostRequirements(was?.spec, service.spec);
     const denied = needs.filter((need) => !holdsHostRight(role, need, deployerRights));
     return needs.length === 0 ? [] : [{ service: service.spec.name, needs, denied }];
   });
@@ -93,12 +99,12 @@ function toProblem({ service, needs: [first], message }: Remark, places?: Places
 }
 
 function refusalsOf(tx: ReadTx, demands: readonly HostDemand[], role: Role): Remark[] {
-  const given = requireCluster(tx).deployerRights ?? HostRight.options;
+  const given = requireCluster(tx).deployerRights ?? HostPermission.options;
   return demands
     .filter(({ denied }) => denied.length > 0)
     .map(({ service, denied: needs }) => {
       const rights = new Set([...given, ...needs.map(({ right }) => right)]);
-      const wanted = HostRight.options.filter((right) => rights.has(right)).join(',');
+      const wanted = HostPermission.options.filter((right) => rights.has(right)).join(',');
       const others =
         role === 'deployer'
           ? `, or grant it to deployers with "swarm update --deployer-permissions ${wanted}"`
@@ -114,7 +120,7 @@ function refusalsOf(tx: ReadTx, demands: readonly HostDemand[], role: Role): Rem
 const NAMED_MAX = 3;
 
 /** "web mounts host path /srv/data, which requires the permission host.paths" */
-function sentenceOf(service: string, needs: readonly HostNeed[]): string {
+function sentenceOf(service: string, needs: readonly HostRequirement[]): string {
   const rights = [...new Set(needs.map(({ right }) => right))];
   const what = [...new Set(needs.map((need) => need.what))];
   const named =

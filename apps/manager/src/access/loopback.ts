@@ -2,7 +2,7 @@ import dns from 'node:dns/promises';
 
 import { withTimeout } from '@skep/io/timers';
 import { SwarmError, isLoopbackHost } from '@skep/kernel';
-import { imagesOf, imagePlaceOf, type ServiceSpec } from '@skep/model';
+import { imagesOf, imageRepositoryOf, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import type { Principal } from './principal.ts';
@@ -33,7 +33,7 @@ export function loopbackRefusal(tx: ReadTx, what: string, path: string): SwarmEr
 }
 
 const registriesOf = (spec: ServiceSpec): string[] =>
-  imagesOf(spec.task.container).map((image) => imagePlaceOf(image).registry);
+  imagesOf(spec.task.container).map((image) => imageRepositoryOf(image).registry);
 
 /** The registries that `specs` name and that their services do not use already. */
 export function addedRegistries(tx: ReadTx, specs: readonly ServiceSpec[]): string[] {

@@ -1,6 +1,6 @@
 import { rightThatGives, roleHolds, type Access } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import { Role, type HostRight, type User } from '@skep/model';
+import { Role, type HostPermission, type User } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import type { Principal } from './principal.ts';
@@ -83,7 +83,7 @@ export function assertStanding(
 }
 
 /** What the cluster gives deployers on its hosts. One from before there were such rights gives nothing that is new since. */
-export function deployerRightsIn(tx: ReadTx): readonly HostRight[] {
+export function deployerRightsIn(tx: ReadTx): readonly HostPermission[] {
   return tx.cluster()?.deployerRights ?? [];
 }
 
@@ -91,7 +91,7 @@ export function deployerRightsIn(tx: ReadTx): readonly HostRight[] {
 export function assertAccess(
   principal: Principal | undefined,
   access: Access,
-  deployerRights: readonly HostRight[] = [],
+  deployerRights: readonly HostPermission[] = [],
 ): asserts principal is Principal {
   if (principal === undefined) {
     throw new SwarmError(

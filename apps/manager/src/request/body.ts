@@ -2,7 +2,7 @@ import express, { type NextFunction, type Request, type RequestHandler, type Res
 
 import { Bytes, type Access } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
-import type { HostRight } from '@skep/model';
+import type { HostPermission } from '@skep/model';
 
 import type { Principal } from '../access/principal.ts';
 import { assertAccess } from '../access/standing.ts';
@@ -50,7 +50,7 @@ function isBodyParserError(error: unknown): error is BodyParserError {
 interface Callers {
   readonly identify: (request: Request) => Principal | undefined;
   /** What the cluster gives deployers besides. */
-  readonly deployerRights: () => readonly HostRight[];
+  readonly deployerRights: () => readonly HostPermission[];
 }
 
 /**
@@ -95,7 +95,7 @@ function hasBody({ headers }: Request): boolean {
 function refusalOf(
   principal: Principal | undefined,
   access: Access,
-  deployerRights: readonly HostRight[],
+  deployerRights: readonly HostPermission[],
 ): SwarmError | undefined {
   try {
     assertAccess(principal, access, deployerRights);

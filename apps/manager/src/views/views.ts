@@ -23,7 +23,7 @@ import type {
   Cluster,
   Config,
   HistoryEntry,
-  HostRight,
+  HostPermission,
   Secret,
   Service,
   Stack,
@@ -199,7 +199,7 @@ export function toStackView(tx: ReadTx, stack: Stack, services: readonly Service
 
 export function toMeView(
   principal: Principal,
-  deployerRights: readonly HostRight[],
+  deployerRights: readonly HostPermission[],
   client: { readonly acceptsNewPermissions: boolean },
 ): MeView {
   const all = [...permissionsOf(principal.role, deployerRights)];

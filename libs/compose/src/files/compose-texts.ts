@@ -1,4 +1,4 @@
-import type { DocumentPath, Place, Report } from '../diagnostics.ts';
+import type { DocumentPath, SourceLocation, Report } from '../diagnostics.ts';
 import { decodeText, withLineFeeds } from '../text/decode-text.ts';
 import { interpolate, type VariableNames, type Variables } from '../tree/interpolate.ts';
 import { mergeTrees } from '../tree/merge.ts';
@@ -43,7 +43,7 @@ interface Wanted extends Scope {
 
 interface Reference {
   readonly path: DocumentPath;
-  readonly place: Place;
+  readonly place: SourceLocation;
 }
 
 /** A file whose paths begin where it lies. */

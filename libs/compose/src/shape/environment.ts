@@ -1,11 +1,11 @@
-import type { Place } from '../diagnostics.ts';
+import type { SourceLocation } from '../diagnostics.ts';
 import { asMap } from '../tree/merge.ts';
 import { keyValues } from './scalars.ts';
 import { containing, type Shape } from './shapes.ts';
 
 export interface EnvironmentValue {
   readonly text: string | null;
-  readonly place: Place;
+  readonly place: SourceLocation;
 }
 
 export type EnvironmentValues = ReadonlyMap<string, EnvironmentValue>;

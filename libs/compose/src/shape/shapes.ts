@@ -1,6 +1,6 @@
 import { closest } from '@skep/kernel/closest';
 
-import { REMARKS_MAX, type DocumentPath, type Report } from '../diagnostics.ts';
+import { DIAGNOSTICS_MAX, type DocumentPath, type Report } from '../diagnostics.ts';
 import { isNull, type ScalarTree, type Tree } from '../tree/tree.ts';
 import { noEffect } from '../warnings.ts';
 
@@ -219,7 +219,7 @@ export function settings<S extends Readonly<Record<string, Shape<unknown>>>>(
         tell(notes, { path: [...path, key], isOff: read === false }, report);
       }
     }
-    for (const key of unknown.slice(0, REMARKS_MAX)) {
+    for (const key of unknown.slice(0, DIAGNOSTICS_MAX)) {
       report({ severity: 'error', path: [...path, key], atKey: true, message: unknownKey(key, known) });
     }
     return Object.fromEntries(found.filter(([, value]) => value !== undefined)) as Read<S>;

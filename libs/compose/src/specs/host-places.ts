@@ -1,9 +1,9 @@
-import { hostRightsOf, type ServiceSpec } from '@skep/model';
+import { hostRequirementsOf, type ServiceSpec } from '@skep/model';
 
 import { placeAt, type Tree } from '../tree/tree.ts';
 import { sourceOf } from './issue-places.ts';
 
-/** Where a stack's text has services reach into their hosts: by `<service> <field of its spec>`, as in `HostNeed.path`. */
+/** Where a stack's text has services reach into their hosts: by `<service> <field of its spec>`, as in `HostRequirement.path`. */
 export type HostPlaces = ReadonlyMap<string, { readonly line: number; readonly column: number }>;
 
 /** `keys` are those of `services` in the text. What stands in another file has no place in this one. */
@@ -11,7 +11,8 @@ export function hostPlacesOf(
   root: Tree,
   keys: readonly string[],
   services: readonly ServiceSpec[],
-  fieldsOf: (spec: ServiceSpec) => readonly string[] = (spec) => hostRightsOf(spec).map(({ path }) => path),
+  fieldsOf: (spec: ServiceSpec) => readonly string[] = (spec) =>
+    hostRequirementsOf(spec).map(({ path }) => path),
 ): HostPlaces {
   const places = new Map<string, { readonly line: number; readonly column: number }>();
   for (const [index, spec] of services.entries()) {

@@ -2,7 +2,7 @@ import { defined } from '@skep/kernel';
 import {
   BRIDGE_OPTION,
   STACK_LABEL,
-  addressProblem,
+  staticAddressProblem,
   overlayOptionProblem,
   type IpamConfig,
   type NetworkSpec,
@@ -92,7 +92,7 @@ function toAddress(
     );
     return undefined;
   }
-  const problem = addressProblem(address, subnets);
+  const problem = staticAddressProblem(address, subnets);
   if (problem !== undefined) {
     say('error', `${address} ${problem}`);
   }

@@ -1,4 +1,4 @@
-import { REMARKS_MAX } from '../diagnostics.ts';
+import { DIAGNOSTICS_MAX } from '../diagnostics.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
 
 /** Other services, by the one that waits for them. */
@@ -45,7 +45,7 @@ export function relationsOf({ services }: ComposeFile): Relations {
   const all = new Map(
     [...waits].map(([key, others]) => [key, [...others, ...(linkedServices.get(key) ?? [])]]),
   );
-  const stuck = [...ring].slice(0, REMARKS_MAX);
+  const stuck = [...ring].slice(0, DIAGNOSTICS_MAX);
   return {
     linkedNames,
     linkedServices: neverStarting(all).size === ring.size ? linkedServices : new Map(),

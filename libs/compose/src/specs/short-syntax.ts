@@ -1,5 +1,5 @@
 import { defined, fail, ok, parseIp, type Result } from '@skep/kernel';
-import { TmpfsOption, oneAddress, type Mount, type PortConfig } from '@skep/model';
+import { TmpfsOption, specificAddress, type Mount, type PortConfig } from '@skep/model';
 
 import { normalPath } from '../files/file-shelf.ts';
 
@@ -53,7 +53,7 @@ export function publishingOn(address: string): Pick<PortConfig, 'publishMode' | 
   if (plain === '') {
     return { publishMode: 'ingress' };
   }
-  const hostIp = oneAddress(plain);
+  const hostIp = specificAddress(plain);
   if (hostIp !== undefined) {
     return { publishMode: 'host', hostIp };
   }

@@ -1,6 +1,6 @@
 import { isAlias, isMap, isPair, isScalar, isSeq, type Scalar, type YAMLMap } from 'yaml';
 
-import type { Place } from '../diagnostics.ts';
+import type { SourceLocation } from '../diagnostics.ts';
 import type { Entry, MergeMark, ScalarTree, Tree } from './tree.ts';
 import { isMergeKey, rangeOfNode } from './yaml-nodes.ts';
 
@@ -16,17 +16,17 @@ interface Built {
 export interface TreeProblem {
   readonly severity: 'error' | 'warning';
   readonly message: string;
-  readonly place: Place;
+  readonly place: SourceLocation;
 }
 
 /** Makes a {@link Tree} of the nodes of one YAML document: aliases and merged mappings (`<<`) are resolved. */
 export class TreeBuilder {
   readonly problems: TreeProblem[] = [];
-  readonly #text: Place['text'];
+  readonly #text: SourceLocation['text'];
   readonly #anchors = new Map<string, Built>();
   #repeated = 0;
 
-  constructor(text: Place['text']) {
+  constructor(text: SourceLocation['text']) {
     this.#text = text;
   }
 
@@ -35,7 +35,7 @@ export class TreeBuilder {
     return this.#build(node).tree;
   }
 
-  #report(severity: TreeProblem['severity'], message: string, place: Place): void {
+  #report(severity: TreeProblem['severity'], message: string, place: SourceLocation): void {
     this.problems.push({ severity, message, place });
   }
 
@@ -136,7 +136,7 @@ export class TreeBuilder {
     return undefined;
   }
 
-  #place(node: unknown): Place {
+  #place(node: unknown): SourceLocation {
     return { text: this.#text, range: rangeOfNode(node) ?? [0, 0] };
   }
 }

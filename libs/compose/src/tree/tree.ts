@@ -1,4 +1,4 @@
-import type { DocumentPath, Place } from '../diagnostics.ts';
+import type { DocumentPath, SourceLocation } from '../diagnostics.ts';
 
 /**
  * A document as plain data that knows where each piece stands, so that remarks have a place after files were put
@@ -10,7 +10,7 @@ export type Tree = ScalarTree | ListTree | MapTree;
 export type MergeMark = 'reset' | 'override';
 
 interface Piece {
-  readonly place: Place;
+  readonly place: SourceLocation;
   readonly mark?: MergeMark;
 }
 
@@ -30,7 +30,7 @@ export interface ListTree extends Piece {
 }
 
 export interface Entry {
-  readonly keyPlace: Place;
+  readonly keyPlace: SourceLocation;
   readonly value: Tree;
 }
 
@@ -39,15 +39,15 @@ export interface MapTree extends Piece {
   readonly entries: ReadonlyMap<string, Entry>;
 }
 
-export function textTree(text: string, place: Place): ScalarTree {
+export function textTree(text: string, place: SourceLocation): ScalarTree {
   return { kind: 'scalar', text, value: text, place };
 }
 
-export function nullTree(place: Place): ScalarTree {
+export function nullTree(place: SourceLocation): ScalarTree {
   return { kind: 'scalar', text: '', value: null, place };
 }
 
-export function mapTree(entries: ReadonlyMap<string, Entry>, place: Place): MapTree {
+export function mapTree(entries: ReadonlyMap<string, Entry>, place: SourceLocation): MapTree {
   return { kind: 'map', entries, place };
 }
 
@@ -99,7 +99,7 @@ export function withEntries(tree: MapTree, changes: Iterable<readonly [string, T
 }
 
 /** Where a path leads, or the last piece on the way to it. */
-export function placeAt(root: Tree, path: DocumentPath, atKey = false): Place {
+export function placeAt(root: Tree, path: DocumentPath, atKey = false): SourceLocation {
   let tree = root;
   let place = root.place;
   for (const [depth, step] of path.entries()) {

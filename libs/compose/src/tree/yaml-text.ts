@@ -1,6 +1,6 @@
 import { LineCounter, parseAllDocuments, type Document, type ScalarTag } from 'yaml';
 
-import { REMARKS_MAX, type Finding, type Place, type Report } from '../diagnostics.ts';
+import { DIAGNOSTICS_MAX, type Finding, type SourceLocation, type Report } from '../diagnostics.ts';
 import { withPlainBlanks } from '../text/plain-blanks.ts';
 import { adviceFor } from './syntax-advice.ts';
 import { TreeBuilder } from './tree-builder.ts';
@@ -55,7 +55,7 @@ export class YamlText {
         ? errors.map(({ message, pos }) => ({ message: adviceFor(this.text, pos[0], message), range: pos }))
         : this.documents.flatMap((document) => nodeProblems(document));
     return problems
-      .slice(0, REMARKS_MAX)
+      .slice(0, DIAGNOSTICS_MAX)
       .map(({ message, range }) => ({ severity: 'error', path: [], message, place: { text: this, range } }));
   }
 
@@ -69,7 +69,7 @@ export class YamlText {
     });
   }
 
-  start(): Place {
+  start(): SourceLocation {
     return { text: this, range: [0, 0] };
   }
 }

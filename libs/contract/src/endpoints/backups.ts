@@ -3,7 +3,7 @@ import { z } from 'zod';
 import {
   BackupBucket,
   BackupFolder,
-  BackupKeep,
+  BackupRetention,
   BackupPassphrase,
   BackupPlace,
   BackupRecord,
@@ -29,7 +29,7 @@ const timingShape = {
       Daily,
     ]),
   ),
-  retention: renamedFrom('keep', BackupKeep),
+  retention: renamedFrom('keep', BackupRetention),
 };
 
 /** The result of one backup. */

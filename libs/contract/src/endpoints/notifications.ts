@@ -1,10 +1,10 @@
 import { z } from 'zod';
 
 import {
-  MailPlace,
+  MailDestination,
   NotificationChannel,
   NotificationChannelName,
-  WebhookPlace,
+  WebhookDestination,
   notificationFilterShape,
 } from '@skep/model';
 
@@ -16,14 +16,14 @@ const { least, ...otherFilters } = notificationFilterShape;
 const filterShape = { minSeverity: renamedFrom('least', least), ...otherFilters };
 
 const Webhook = z.strictObject({
-  ...WebhookPlace.omit({ form: true }).shape,
-  format: renamedFrom('form', WebhookPlace.shape.form),
+  ...WebhookDestination.omit({ form: true }).shape,
+  format: renamedFrom('form', WebhookDestination.shape.form),
 });
 
 /** A notification channel without its credentials: no password, no signing key, and only the host of a webhook's URL. */
 export const NotificationChannelView = z.strictObject({
   name: NotificationChannelName,
-  destination: renamedFrom('place', z.discriminatedUnion('type', [Webhook, MailPlace])),
+  destination: renamedFrom('place', z.discriminatedUnion('type', [Webhook, MailDestination])),
   ...filterShape,
   setAtMs: NotificationChannel.shape.setAtMs,
   /** Messages that wait to be sent. */
@@ -72,7 +72,7 @@ export const notificationEndpoints = {
             /** Key of the header `x-skep-signature-256`; null: no signature. */
             signingKey: renamedFrom('signWith', z.string().min(8).max(1024).nullable().optional()),
           }),
-          z.strictObject({ ...MailPlace.shape, password: z.string().min(1).max(4096).optional() }),
+          z.strictObject({ ...MailDestination.shape, password: z.string().min(1).max(4096).optional() }),
         ]),
       ),
       ...filterShape,

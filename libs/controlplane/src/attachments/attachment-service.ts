@@ -2,7 +2,7 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import { AddressAllocator, resolveNetwork, setAttachments, type AttachmentResult } from '@skep/orchestrator';
 import {
   toWireError,
-  type AttachmentPlace,
+  type WireAttachmentResult,
   type RpcRequest,
   type RpcResponse,
   type WireNetwork,
@@ -65,7 +65,7 @@ export class AttachmentService {
   }
 }
 
-function toWire(result: AttachmentResult): AttachmentPlace {
+function toWire(result: AttachmentResult): WireAttachmentResult {
   const { containerId, network } = result;
   if ('error' in result) {
     return { containerId, network, error: toWireError(result.error) };

@@ -1,6 +1,6 @@
 import type { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import { backupPlaceTitle, type BackupPlan, type BackupRecord } from '@skep/model';
+import { formatBackupDestination, type BackupPlan, type BackupRecord } from '@skep/model';
 import { dueBackup, newBackupName, nextBackupTime, resolveNode, requireCluster } from '@skep/orchestrator';
 
 import type { Controller, Term } from '../controller.ts';
@@ -181,7 +181,7 @@ export class BackupController implements Controller {
   async #backUp(job: BackupJob | undefined, dueAtMs?: number): Promise<BackupRecord> {
     const ports = this.#ports;
     const plan = ports.view(requireBackupPlan);
-    const place = backupPlaceTitle(plan.place);
+    const place = formatBackupDestination(plan.place);
     const nameAfter = (stored: Iterable<string>): string =>
       ports.view((tx) => {
         const recorded = recordsIn(tx, place).map(({ name }) => name);
@@ -216,7 +216,7 @@ export class BackupController implements Controller {
     work: (operation: BackupOperation) => Promise<T>,
   ): Promise<T> {
     const ports = this.#ports;
-    const place = backupPlaceTitle(plan.place);
+    const place = formatBackupDestination(plan.place);
     const { guard, locks } = this.#shared;
     return guard.run(place, this.#abort.signal, (signal, keepAlive) => {
       const onProgress = (bytes: number, current?: string): void => {

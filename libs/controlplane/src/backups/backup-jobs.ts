@@ -1,6 +1,6 @@
 import { sleep } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import { backupPlaceTitle, type BackupPlan, type BackupRecord } from '@skep/model';
+import { formatBackupDestination, type BackupPlan, type BackupRecord } from '@skep/model';
 import {
   backupResultOf,
   hookFailure,
@@ -151,7 +151,7 @@ export function requireBackupPlan(tx: ReadTx): BackupPlan {
  * @throws SwarmError `not_found`, or `failed_precondition` if it is in a former destination.
  */
 export function findBackup(tx: ReadTx, name: string | undefined, needsImages = false): BackupRecord {
-  const place = backupPlaceTitle(requireBackupPlan(tx).place);
+  const place = formatBackupDestination(requireBackupPlan(tx).place);
   const hasImages = ({ images = [] }: BackupRecord): boolean =>
     images.some(({ error }) => error === undefined);
   const [found] = tx

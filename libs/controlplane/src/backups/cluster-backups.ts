@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { backupPlaceTitle, type BackupPlace } from '@skep/model';
+import { formatBackupDestination, type BackupPlace } from '@skep/model';
 import { backupNamePrefix, copyHealthOf } from '@skep/orchestrator';
 
 import type { ImageBook } from '../images/image-book.ts';
@@ -78,7 +78,7 @@ export class ClusterBackups implements LeaderDuty {
 
   /** Tests a destination by writing, reading, listing and deleting a file. Returns warnings. @throws SwarmError. */
   async probe(place: BackupPlace): Promise<string[]> {
-    const title = backupPlaceTitle(place);
+    const title = formatBackupDestination(place);
     const key = place.type === 'folder' ? 'folder' : `${place.endpoint} ${title}`;
     if (this.#probes.has(key)) {
       throw new SwarmError(
@@ -121,7 +121,7 @@ export class ClusterBackups implements LeaderDuty {
       this.#withArchive(options, (archive) => archive.list()).finally(() => this.#listings.delete(id));
     this.#listings.set(id, listing);
     const copies = await listing;
-    const records = this.#ports.view((tx) => recordsIn(tx, backupPlaceTitle(place)));
+    const records = this.#ports.view((tx) => recordsIn(tx, formatBackupDestination(place)));
     const byName = new Map(records.map((record) => [record.name, record]));
     return copies.filter((copy) => copyHealthOf(byName.get(copy.backup), copy) !== 'damaged');
   }
@@ -137,7 +137,7 @@ export class ClusterBackups implements LeaderDuty {
 
   async #withArchive<T>(options: StageOptions, work: (archive: VolumeArchive) => Promise<T>): Promise<T> {
     const { place, passphrase } = this.#ports.view(requireBackupPlan);
-    return this.#loop.guard.run(backupPlaceTitle(place), options.signal, async (signal, keepAlive) => {
+    return this.#loop.guard.run(formatBackupDestination(place), options.signal, async (signal, keepAlive) => {
       const onProgress = (bytes: number): void => {
         keepAlive();
         if (bytes > 0) {

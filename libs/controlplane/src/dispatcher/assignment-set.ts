@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import { endingOf, sessionSupports, type Attachment, type Task } from '@skep/model';
+import { stopSettingsOf, sessionSupports, type Attachment, type Task } from '@skep/model';
 import type { AssignmentChange, AssignmentKind, WirePayload } from '@skep/wire';
 
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
@@ -83,7 +83,7 @@ function scopeOf(view: AssignmentView, nodeId: string): NodeScope {
 /** Excludes `status`, which the agent reports itself. Only control plane decisions cause a resend. */
 function taskFingerprint(task: Task): string {
   const networks = task.networks.map(({ networkId, addresses }) => `${networkId}=${addresses.join(',')}`);
-  const ending = JSON.stringify(endingOf(task.spec.container));
+  const ending = JSON.stringify(stopSettingsOf(task.spec.container));
   return `${task.desiredState}|${String(task.specVersion)}|${String(task.startAfterMs ?? 0)}|${ending}|${networks.join(';')}`;
 }
 

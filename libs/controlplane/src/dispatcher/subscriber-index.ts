@@ -1,5 +1,5 @@
 import { isDeepEqual } from '@skep/kernel';
-import { endingOf, type Node, type Service, type Task } from '@skep/model';
+import { stopSettingsOf, type Node, type Service, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { defaultHostnameOf } from './task-hostnames.ts';
@@ -107,7 +107,9 @@ export class SubscriberIndex<L extends Subscriber> {
     }
     const affected = new Set<L>();
     this.#addNetworks(affected, reach);
-    const [was, is] = [before, after].map((service) => service && endingOf(service.spec.task.container));
+    const [was, is] = [before, after].map(
+      (service) => service && stopSettingsOf(service.spec.task.container),
+    );
     if (!isDeepEqual(was, is)) {
       tx.tasksByService(id).forEach(({ nodeId }) => {
         this.#addNode(affected, nodeId);

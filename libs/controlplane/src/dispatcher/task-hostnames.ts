@@ -1,5 +1,12 @@
 import { isSwarmError } from '@skep/kernel';
-import { compareTaskStates, expandTemplate, placeOf, taskNameOf, type Node, type Task } from '@skep/model';
+import {
+  compareTaskStates,
+  expandTemplate,
+  slotOrNodeOf,
+  taskNameOf,
+  type Node,
+  type Task,
+} from '@skep/model';
 
 /** The host name of a container without a configured one is this many digits of its id. */
 const SHORT_ID_LENGTH = 12;
@@ -37,7 +44,7 @@ function expandHostname(task: Task, node: Node | undefined): string {
       Hostname: hostname,
       Platform: { Architecture: platform?.architecture ?? '', OS: platform?.os ?? '' },
     },
-    Task: { ID: task.id, Name: taskNameOf(task), Slot: placeOf(task) },
+    Task: { ID: task.id, Name: taskNameOf(task), Slot: slotOrNodeOf(task) },
   };
   try {
     return expandTemplate(task.spec.container.hostname ?? '', context, 'hostname');

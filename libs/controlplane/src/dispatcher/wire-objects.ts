@@ -2,10 +2,10 @@ import { defined, hostOf } from '@skep/kernel';
 import {
   taskNameOf,
   compareTaskStates,
-  endingOf,
+  stopSettingsOf,
   evenPortsOf,
   isTerminalState,
-  withEnding,
+  withStopSettings,
   sessionSupports,
   type Attachment,
   type ContainerSpec,
@@ -130,7 +130,9 @@ export function toWireTask(
 ): Task {
   const { container, networks } = task.spec;
   const ended =
-    service === undefined ? container : withEnding(container, endingOf(service.spec.task.container));
+    service === undefined
+      ? container
+      : withStopSettings(container, stopSettingsOf(service.spec.task.container));
   if (sessionSupports(sessionLevel, 'hostAccess')) {
     return { ...task, spec: { ...task.spec, container: ended } };
   }

@@ -1,4 +1,4 @@
-import { imagePlaceOf } from '@skep/model';
+import { imageRepositoryOf } from '@skep/model';
 
 /** An image as a spec or a person names it, in full. */
 export interface ImageName {
@@ -14,7 +14,7 @@ export interface ImageName {
 /** Reads a name by Docker's rules: without tag and digest it means `latest`. */
 export function readImageName(text: string): ImageName {
   const [name = '', digest] = text.split('@');
-  const { registry, repository } = imagePlaceOf(text);
+  const { registry, repository } = imageRepositoryOf(text);
   const tag = name.slice(name.lastIndexOf('/') + 1).split(':')[1];
   return {
     text,

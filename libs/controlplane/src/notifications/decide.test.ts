@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import type { Notified } from '@skep/model';
+import type { NotificationState } from '@skep/model';
 
 import type { Condition, Evaluation } from './conditions.ts';
 import { HOURLY_MAX, decide, type Notice, type Observations } from './decide.ts';
@@ -12,7 +12,7 @@ const START = 1_800_000_000_000;
 /** A series of leaders that evaluate every ten seconds and share only the replicated alert state. */
 class Leaders {
   nowMs = START;
-  notified: Notified | undefined;
+  notified: NotificationState | undefined;
   watch: Observations = new Map();
   writes = 0;
   readonly sent: Notice[] = [];

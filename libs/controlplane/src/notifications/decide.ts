@@ -1,5 +1,5 @@
 import { backoffMs, defined } from '@skep/kernel';
-import type { NotificationKind, NotificationSeverity, Notified, ToldThing } from '@skep/model';
+import type { NotificationKind, NotificationSeverity, NotificationState, SentAlert } from '@skep/model';
 import type { Finding } from '@skep/reasons';
 
 import {
@@ -61,14 +61,14 @@ export type Observations = ReadonlyMap<string, Observation>;
 
 export interface AlertState {
   /** The replicated state. It is absent before the first evaluation, which skips earlier one-time events. */
-  readonly notified: Notified | undefined;
+  readonly notified: NotificationState | undefined;
   readonly watch: Observations;
 }
 
 export interface Decision {
   readonly notices: readonly Notice[];
   /** The state to commit before anything is sent, or undefined if it is unchanged. */
-  readonly notified: Notified | undefined;
+  readonly notified: NotificationState | undefined;
   readonly watch: Observations;
 }
 
@@ -156,19 +156,19 @@ function unlessReported(
   return reportedMs === undefined || nowMs - reportedMs >= HOUR_MS ? suppressed : undefined;
 }
 
-function firedRecord(previous: ToldThing | undefined, { severity }: Notice, atMs: number): ToldThing {
+function firedRecord(previous: SentAlert | undefined, { severity }: Notice, atMs: number): SentAlert {
   const times = previous?.overMs === undefined ? previous?.times : (previous.times ?? 0) + 1;
   return defined({ atMs, severity, times });
 }
 
-function resolvedRecord(previous: ToldThing | undefined, overMs: number): ToldThing {
+function resolvedRecord(previous: SentAlert | undefined, overMs: number): SentAlert {
   return { atMs: overMs, severity: 'info', ...previous, overMs };
 }
 
 function isRetained(
   { subjectOf }: Evaluation,
   key: string,
-  { atMs, overMs }: ToldThing,
+  { atMs, overMs }: SentAlert,
   nowMs: number,
 ): boolean {
   if (isOneTimeEvent(key)) {
@@ -178,11 +178,11 @@ function isRetained(
 }
 
 /** Doubles a delay for each time that the alert has fired again. */
-function dampenedMs(baseMs: number, { times = 0 }: Pick<ToldThing, 'times'> = {}): number {
+function dampenedMs(baseMs: number, { times = 0 }: Pick<SentAlert, 'times'> = {}): number {
   return Math.max(baseMs, backoffMs(times, { baseMs, maxMs: FLAP_DELAY_MAX_MS }));
 }
 
-type AlertRecords = ReadonlyMap<string, ToldThing>;
+type AlertRecords = ReadonlyMap<string, SentAlert>;
 
 function observe(
   { conditions, indeterminate: unsure }: Evaluation,

@@ -1,5 +1,5 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
-import type { NotificationChannel, Notified } from '@skep/model';
+import type { NotificationChannel, NotificationState } from '@skep/model';
 import { setNotified } from '@skep/orchestrator';
 
 import type { ControlPlane, EventDraft } from '../control-plane-api.ts';
@@ -126,7 +126,7 @@ export class NotificationController implements Controller {
     }
   }
 
-  async #record(events: readonly EventDraft[], notified?: Notified): Promise<void> {
+  async #record(events: readonly EventDraft[], notified?: NotificationState): Promise<void> {
     const actor = { name: 'system', from: this.#ports.hostname, via: 'system' } as const;
     await this.#ports.update({ actor, requestId: this.#ports.newId(), events }, (tx) => {
       if (notified !== undefined) {

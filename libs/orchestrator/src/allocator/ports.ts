@@ -3,7 +3,7 @@ import {
   DYNAMIC_PORT_FIRST,
   DYNAMIC_PORT_LAST,
   isLoopback,
-  oneAddress,
+  specificAddress,
   type PortConfig,
   type Service,
 } from '@skep/model';
@@ -65,6 +65,6 @@ export function hostModePorts(spec: Service['spec']): PortConfig[] {
 
 /** Returns the host IPs that a node needs to publish a service's ports, excluding wildcard and loopback addresses. */
 export function hostAddressesOf(spec: Service['spec']): string[] {
-  const addresses = hostModePorts(spec).flatMap(({ hostIp }) => oneAddress(hostIp) ?? []);
+  const addresses = hostModePorts(spec).flatMap(({ hostIp }) => specificAddress(hostIp) ?? []);
   return [...new Set(addresses)].filter((address) => !isLoopback(address));
 }

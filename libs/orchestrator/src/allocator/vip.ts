@@ -1,6 +1,6 @@
 import { fail, ok, type Result } from '@skep/kernel';
 import {
-  addressProblem,
+  staticAddressProblem,
   isPredefinedNetwork,
   type Network,
   type NetworkAttachment,
@@ -103,7 +103,7 @@ function staticAddress(
   network: Network,
   { wanted: staticIp, service }: { readonly wanted: string; readonly service: Service },
 ): Result<string> {
-  const pool = (network.ipam ?? []).find((config) => addressProblem(staticIp, [config]) === undefined);
+  const pool = (network.ipam ?? []).find((config) => staticAddressProblem(staticIp, [config]) === undefined);
   const owner = tx.ownerOfAddress(network.id, staticIp);
   return pool === undefined || (owner !== undefined && owner.id !== service.id)
     ? fail('failed_precondition', `cannot allocate the address ${staticIp} on network ${network.spec.name}`, {

@@ -1,4 +1,4 @@
-import type { BackupKeep, BackupRecord } from '@skep/model';
+import type { BackupRetention, BackupRecord } from '@skep/model';
 
 import { utcTime } from './calendar.ts';
 import { copyHealthOf, isGoodBackup } from './health.ts';
@@ -25,7 +25,7 @@ type RetentionRecord = Pick<
 
 /** The contents of one destination, and the cluster's records of them. */
 export interface RetentionInput {
-  readonly keep: BackupKeep;
+  readonly keep: BackupRetention;
   /** Names of the state files. */
   readonly backups: readonly string[];
   readonly volumes: readonly StoredVolumeCopy[];
@@ -109,12 +109,12 @@ const PERIODS = {
   daily: (atMs: number) => Math.floor(atMs / DAY_MS),
   weekly: (atMs: number) => Math.floor((atMs / DAY_MS + 3) / 7),
   monthly: (atMs: number) => utcTime(atMs).slice(0, 2).join('-'),
-} as const satisfies Readonly<Record<keyof BackupKeep, (atMs: number) => number | string>>;
+} as const satisfies Readonly<Record<keyof BackupRetention, (atMs: number) => number | string>>;
 
-function retainedByRules(newestFirst: readonly string[], keep: BackupKeep): string[] {
+function retainedByRules(newestFirst: readonly string[], keep: BackupRetention): string[] {
   return Object.entries(PERIODS).flatMap(([rule, periodOf]) => {
     const periods = Map.groupBy(newestFirst, (name) => periodOf(backupTimeOf(name)));
-    const count = keep[rule as keyof BackupKeep] ?? 0;
+    const count = keep[rule as keyof BackupRetention] ?? 0;
     return [...periods.values()].slice(0, count).flatMap((names) => names.slice(0, 1));
   });
 }

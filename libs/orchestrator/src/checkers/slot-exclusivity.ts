@@ -1,4 +1,4 @@
-import { placeOf, type Service, type Task } from '@skep/model';
+import { slotOrNodeOf, type Service, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { Violation } from './violation.ts';
@@ -60,7 +60,7 @@ export class SlotExclusivityChecker {
 }
 
 function keyOf(task: Task): string {
-  return `${task.serviceId}/${placeOf(task)}`;
+  return `${task.serviceId}/${slotOrNodeOf(task)}`;
 }
 
 function isStartFirst(service: Service): boolean {

@@ -1,5 +1,5 @@
 import { SwarmError, isDeepEqual, isSwarmError } from '@skep/kernel';
-import { addressProblem, type Attachment, type Network, type NetworkAttachment } from '@skep/model';
+import { staticAddressProblem, type Attachment, type Network, type NetworkAttachment } from '@skep/model';
 import { addressOf, attachmentsOn, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { AddressAllocator } from '../allocator/ipam.ts';
@@ -172,7 +172,7 @@ function staticAddress(tx: ReadTx, network: Network, staticIp: string): string {
     const configured = network.spec.ipam?.configs?.find(({ subnet }) => subnet === pool.subnet);
     return configured?.auxAddresses === undefined ? pool : { ...pool, auxAddresses: configured.auxAddresses };
   });
-  const problem = addressProblem(staticIp, configs);
+  const problem = staticAddressProblem(staticIp, configs);
   if (problem !== undefined) {
     throw invalidAddress(problem);
   }
@@ -180,7 +180,7 @@ function staticAddress(tx: ReadTx, network: Network, staticIp: string): string {
   if (owner !== undefined) {
     throw invalidAddress(`is in use by ${describeOwner(tx, owner)}; choose another address, or omit it`);
   }
-  const pool = configs.find((config) => addressProblem(staticIp, [config]) === undefined);
+  const pool = configs.find((config) => staticAddressProblem(staticIp, [config]) === undefined);
   return `${staticIp}/${pool?.subnet.split('/')[1] ?? ''}`;
 }
 

@@ -1,5 +1,5 @@
 import { SwarmError, isDeepEqual, parsePrefix } from '@skep/kernel';
-import type { Cluster, ClusterSpec, HostRight, Network } from '@skep/model';
+import type { Cluster, ClusterSpec, HostPermission, Network } from '@skep/model';
 import type { NewObject, ReadTx, WriteTx } from '@skep/store';
 
 import { rangesOf } from '../allocator/host-ranges.ts';
@@ -54,7 +54,7 @@ export function requireCluster(tx: ReadTx): Cluster {
 /** Optional settings that are absent keep their values. */
 export interface UpdateClusterInput {
   readonly spec: ClusterSpec;
-  readonly deployerRights?: readonly HostRight[] | undefined;
+  readonly deployerRights?: readonly HostPermission[] | undefined;
   readonly volumeFailover?: boolean | undefined;
   readonly maskSensitiveValues?: boolean | undefined;
   readonly restrictLoopback?: boolean | undefined;

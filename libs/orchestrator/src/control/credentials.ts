@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 import {
   imagesOf,
-  imagePlaceOf,
+  imageRepositoryOf,
   registryName,
   type Login,
   type RegistryCredentials,
@@ -43,7 +43,7 @@ export function setServiceCredentials(
   credentials: RegistryCredentials,
   env: ControlEnv,
 ): void {
-  const { registry } = imagePlaceOf(spec.task.container.image);
+  const { registry } = imageRepositoryOf(spec.task.container.image);
   replaceCredentials(tx, { registry, serviceId: id, credentials }, env);
 }
 
@@ -54,7 +54,7 @@ export function pruneServiceCredentials(
   specs: readonly ServiceSpec[] = [],
 ): void {
   const used = new Set(
-    specs.flatMap(({ task }) => imagesOf(task.container)).map((image) => imagePlaceOf(image).registry),
+    specs.flatMap(({ task }) => imagesOf(task.container)).map((image) => imageRepositoryOf(image).registry),
   );
   for (const login of tx.list('login')) {
     if (login.serviceId === serviceId && !used.has(login.registry)) {
@@ -71,7 +71,7 @@ export function credentialsFor(
   tx: ReadTx,
   query: { readonly serviceId: string; readonly image: string },
 ): Login[] {
-  const { registry, repository } = imagePlaceOf(query.image);
+  const { registry, repository } = imageRepositoryOf(query.image);
   return tx
     .list('login')
     .filter(

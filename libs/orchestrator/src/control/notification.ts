@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import type { NotificationChannel, Notified } from '@skep/model';
+import type { NotificationChannel, NotificationState } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { requireCluster } from './cluster.ts';
@@ -46,7 +46,7 @@ export function removeNotificationChannel(tx: WriteTx, name: string): Notificati
 }
 
 /** Records which alerts have been notified. Called before the notifications are sent. */
-export function setNotified(tx: WriteTx, notified: Notified): void {
+export function setNotified(tx: WriteTx, notified: NotificationState): void {
   const cluster = requireCluster(tx);
   tx.patch('cluster', cluster.id, { notified, changedFrom: changedFromOf(cluster) });
 }

@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import {
   hasCustomConfinement,
   hasTmpfsOptions,
-  addressesMeet,
+  addressesOverlap,
   isPredefinedNetwork,
   meshLabelProblem,
   parseConstraints,
@@ -124,7 +124,7 @@ function assertPorts(spec: ServiceSpec): void {
       (other) =>
         other.protocol === port.protocol &&
         other.publishedPort === port.publishedPort &&
-        addressesMeet(other.hostIp, port.hostIp),
+        addressesOverlap(other.hostIp, port.hostIp),
     );
     if (isTaken) {
       throw invalidField(

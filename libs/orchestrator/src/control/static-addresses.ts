@@ -1,5 +1,5 @@
 import type { SwarmError } from '@skep/kernel';
-import { addressProblem, type Network, type ServiceSpec } from '@skep/model';
+import { staticAddressProblem, type Network, type ServiceSpec } from '@skep/model';
 import type { Owner, ReadTx } from '@skep/store';
 
 import { invalidField } from './env.ts';
@@ -32,7 +32,7 @@ export function assertStaticAddresses(tx: ReadTx, spec: ServiceSpec, ownId: stri
         `requires a network with a user-configured subnet; ${network?.spec.name ?? target} has none`,
       );
     }
-    const problem = addressProblem(ipv4Address, subnets);
+    const problem = staticAddressProblem(ipv4Address, subnets);
     if (problem !== undefined) {
       throw invalidAddress(`on network ${network.spec.name} ${problem}`);
     }

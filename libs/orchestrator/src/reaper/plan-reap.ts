@@ -1,4 +1,4 @@
-import { TASK_STATE_ORDER, placeOf, type Node, type Task } from '@skep/model';
+import { TASK_STATE_ORDER, slotOrNodeOf, type Node, type Task } from '@skep/model';
 
 import { byNewest, isAlive, isRetired } from '../tasks/slot.ts';
 
@@ -50,7 +50,7 @@ export function planReap(input: ReapInput): ReapPlan {
     } else if (isRetired(task) && isOfExpiredRun(task, input)) {
       plan.remove.push(task.id);
     } else if (isRetired(task)) {
-      history.set(placeOf(task), []);
+      history.set(slotOrNodeOf(task), []);
     }
   }
   if (history.size === 0) {
@@ -58,7 +58,7 @@ export function planReap(input: ReapInput): ReapPlan {
   }
   for (const task of input.tasks) {
     if (!(isRetired(task) && isOfExpiredRun(task, input)) && !isRemovable(task, input.node)) {
-      history.get(placeOf(task))?.push(task);
+      history.get(slotOrNodeOf(task))?.push(task);
     }
   }
   for (const tasks of history.values()) {

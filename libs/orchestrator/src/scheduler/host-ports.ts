@@ -1,8 +1,8 @@
-import { addressesMeet, oneAddress, type PortConfig } from '@skep/model';
+import { addressesOverlap, specificAddress, type PortConfig } from '@skep/model';
 
 /** Formats a host port as `tcp/8080`, or `tcp/8080/127.0.0.1` if it is bound to one address. */
 export function hostPortText({ protocol, publishedPort, hostIp }: PortConfig): string {
-  const address = oneAddress(hostIp);
+  const address = specificAddress(hostIp);
   const port = `${protocol}/${String(publishedPort)}`;
   return address === undefined ? port : `${port}/${address}`;
 }
@@ -20,7 +20,7 @@ export class HostPortTable {
   /** Returns the ID of the service that conflicts with a port, or undefined if the port is free. */
   userOf(text: string): string | undefined {
     const { port, address } = parseHostPort(text);
-    return this.#users.get(port)?.find((user) => addressesMeet(user.address, address))?.serviceId;
+    return this.#users.get(port)?.find((user) => addressesOverlap(user.address, address))?.serviceId;
   }
 
   hold(text: string, serviceId: string): void {

@@ -1,6 +1,6 @@
 import { formatDurationMs } from '@skep/kernel';
 import {
-  countEnd,
+  recordExit,
   crashLoopOf,
   effectiveRestartPolicy,
   type CrashLoop,
@@ -40,7 +40,7 @@ export function decideRestart(service: Service, task: Task, nowMs: number): Rest
   }
   const restarts = { count: previous.count + 1, sinceMs: previous.sinceMs };
   const delayMs = policy.delayNs / 1e6;
-  const loop = countEnd(task.loop, { atMs: nowMs, exitCode: task.status.container?.exitCode });
+  const loop = recordExit(task.loop, { atMs: nowMs, exitCode: task.status.container?.exitCode });
   if (crashLoopOf({ loop }, nowMs) === undefined) {
     return { action: 'restart', delayMs, restarts, loop };
   }

@@ -2,7 +2,7 @@ import { isDeepEqual } from '@skep/kernel';
 import {
   canonicalTaskSpec,
   isSameSpec,
-  withEnding,
+  withStopSettings,
   type PortConfig,
   type Service,
   type ServiceSpec,
@@ -29,7 +29,7 @@ function immutablePart(spec: TaskSpec): object {
   const { restart: _restart, placement: _placement, networks, ...fixed } = canonicalTaskSpec(spec);
   return {
     ...fixed,
-    container: withEnding(fixed.container, {}),
+    container: withStopSettings(fixed.container, {}),
     networks: networks?.map(({ ipv4Address: _virtual, ...network }) => network),
   };
 }

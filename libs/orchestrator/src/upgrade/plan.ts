@@ -1,6 +1,6 @@
 import {
   UPGRADE_LABEL,
-  UpgradeMeans,
+  UpgradeMethod,
   isSameVersion,
   type Node,
   type Upgrade,
@@ -36,8 +36,8 @@ const ARCHITECTURES: Readonly<Record<string, UpgradePackage['architecture']>> = 
 
 export const versionOfNode = (node: Node): string => node.description?.engine.version ?? '';
 
-export function upgradeMethodOf(node: Node): UpgradeMeans | undefined {
-  return UpgradeMeans.safeParse(node.description?.engine.labels?.[UPGRADE_LABEL]).data;
+export function upgradeMethodOf(node: Node): UpgradeMethod | undefined {
+  return UpgradeMethod.safeParse(node.description?.engine.labels?.[UPGRADE_LABEL]).data;
 }
 
 /** Assigns a package to each node, and orders the nodes: workers, followers, then the leader. */

@@ -5,7 +5,7 @@ import { assertVolumesKnown, type ControlPlane, type UpdateContext } from '@skep
 import { requireBackupPlan } from '@skep/controlplane/backups';
 import { withTimeout } from '@skep/io/timers';
 import { defined, type Clock } from '@skep/kernel';
-import { backupPlaceTitle, type BackupPlan, type BackupRecord } from '@skep/model';
+import { formatBackupDestination, type BackupPlan, type BackupRecord } from '@skep/model';
 import { nextBackupTime, removeBackupPlan, setBackupPlan } from '@skep/orchestrator';
 
 import { AuditNotes } from '../../audit/audit-notes.ts';
@@ -50,14 +50,14 @@ export class BackupsController {
     const warnings = await withTimeout(
       this.controlPlane.backups.probe(destination),
       RESPONSE_MS,
-      `${backupPlaceTitle(destination)} did not respond within 25 seconds; nothing was changed`,
+      `${formatBackupDestination(destination)} did not respond within 25 seconds; nothing was changed`,
     );
     const { value, rev } = await this.writer.write(
       caller,
       {
         action: 'backupSchedule.set',
         target,
-        detail: ({ place }: BackupPlan) => `to ${backupPlaceTitle(place)}`,
+        detail: ({ place }: BackupPlan) => `to ${formatBackupDestination(place)}`,
       },
       (tx) =>
         setBackupPlan(
@@ -146,7 +146,7 @@ export class BackupsController {
   /** A backup holds every secret, so the request is audited before the backup is made. */
   async #auditBackup(caller: Caller): Promise<void> {
     const { place } = this.controlPlane.view(requireBackupPlan);
-    await this.notes.disclosed(caller, 'cluster.backup', `to ${backupPlaceTitle(place)}`);
+    await this.notes.disclosed(caller, 'cluster.backup', `to ${formatBackupDestination(place)}`);
   }
 
   #toView(plan: BackupPlan): BackupScheduleView {

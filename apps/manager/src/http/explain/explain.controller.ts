@@ -3,7 +3,7 @@ import { Controller, Inject } from '@nestjs/common';
 import { roleHolds, type ExplainView, type RequestOf } from '@skep/contract';
 import { serviceSummary, type ControlPlane } from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
-import { placeOf, type Task } from '@skep/model';
+import { slotOrNodeOf, type Task } from '@skep/model';
 import { fitsOf, hasLocalData, resolveService, resolveTask } from '@skep/orchestrator';
 import {
   dataPathFindings,
@@ -126,7 +126,7 @@ function explained(tx: ReadTx, { name, finding, task }: About, reading: Reading)
 function chainOf(tx: ReadTx, task: Task, { reader, nowMs }: Reading): ExplainView['chain'] {
   return tx
     .tasksByService(task.serviceId)
-    .filter((other) => placeOf(other) === placeOf(task))
+    .filter((other) => slotOrNodeOf(other) === slotOrNodeOf(task))
     .toSorted((a, b) => a.createdAtMs - b.createdAtMs)
     .slice(-ATTEMPTS_MAX)
     .map((attempt) => {

@@ -6,7 +6,7 @@ import {
   type ChannelCredentials,
 } from '@skep/controlplane/notifications';
 import { SwarmError, defined, hostOf, type RandomBytes } from '@skep/kernel';
-import type { Cluster, MailPlace, NotificationChannel } from '@skep/model';
+import type { Cluster, MailDestination, NotificationChannel } from '@skep/model';
 
 type Body = RequestOf<'putNotificationChannel'>['body'];
 type Destination = Body['destination'];
@@ -119,7 +119,7 @@ function mailCredentials(
   return defined({ password: password ?? storedPassword });
 }
 
-function isSameAccount(a: MailPlace, b: MailPlace): boolean {
+function isSameAccount(a: MailDestination, b: MailDestination): boolean {
   return a.host === b.host && a.port === b.port && a.username === b.username && a.caPem === b.caPem;
 }
 

@@ -9,7 +9,7 @@ import {
 } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
-import type { StackCopy } from '@skep/model';
+import type { StackSnapshot } from '@skep/model';
 import { originalNameOf, objectsOfStack, resolveStack } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
@@ -24,8 +24,8 @@ type PlanBody = RequestOf<'planStack'>['body'];
 
 /** What a stack is to be. */
 export interface WantedStack extends StackSpecs {
-  /** Of a revision that it goes back to: see StackCopy. */
-  readonly former?: Pick<StackCopy, 'packed' | 'payloads'>;
+  /** Of a revision that it goes back to: see StackSnapshot. */
+  readonly former?: Pick<StackSnapshot, 'packed' | 'payloads'>;
 }
 
 export interface WantedReading extends ComposeReading {
@@ -93,7 +93,7 @@ export class WantedStacks {
     };
   }
 
-  async #readCopy(name: string, { packed, payloads }: StackCopy): Promise<WantedReading> {
+  async #readCopy(name: string, { packed, payloads }: StackSnapshot): Promise<WantedReading> {
     const { whole, stored } = unpackTexts(packed);
     const reading = { ...(await this.#read({ name, source: whole }, payloads)), missing: [] };
     return reading.stack === undefined
@@ -115,7 +115,7 @@ export class WantedStacks {
     }
   }
 
-  #read(text: ComposeText, payloads: StackCopy['payloads'] = {}): Promise<ComposeReading> {
+  #read(text: ComposeText, payloads: StackSnapshot['payloads'] = {}): Promise<ComposeReading> {
     return this.reader.read(
       text,
       this.controlPlane.view(
@@ -161,7 +161,7 @@ type Payload = StackSpecs['secrets'][number];
 export const isOwn = ({ data, isKept }: Payload): boolean => data !== undefined || isKept === true;
 
 /** Secrets and configs of a former revision whose text of then is there no more. */
-function goneTexts(tx: ReadTx, stack: StackSpecs, payloads: StackCopy['payloads']): string[] {
+function goneTexts(tx: ReadTx, stack: StackSpecs, payloads: StackSnapshot['payloads']): string[] {
   return (['secret', 'config'] as const).flatMap((kind) =>
     stack[`${kind}s`]
       .filter(
@@ -182,7 +182,7 @@ function keptPayloads(tx: ReadTx, name: string): KeptPayloads {
 }
 
 /** Those that another revision has replaced or left out are there still, under a name of their own. */
-function livingPayloads(tx: ReadTx, payloads: StackCopy['payloads']): KeptPayloads {
+function livingPayloads(tx: ReadTx, payloads: StackSnapshot['payloads']): KeptPayloads {
   return new Map(
     Object.entries(payloads).flatMap(([key, id]): [string, string | undefined][] => {
       const [kind, name = ''] = key.split('/');

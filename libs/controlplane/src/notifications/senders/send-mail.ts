@@ -4,7 +4,7 @@ import { domainToASCII } from 'node:url';
 
 import { withTimeout } from '@skep/io/timers';
 import { SwarmError, errorMessage, formatHostPort } from '@skep/kernel';
-import type { MailPlace } from '@skep/model';
+import type { MailDestination } from '@skep/model';
 import { createTransport } from 'nodemailer';
 
 import type { Message } from '../message.ts';
@@ -19,7 +19,7 @@ interface SendOptions {
 
 /** Sends a message by email. @throws SwarmError with a message for the user. */
 export async function sendMail(
-  destination: MailPlace,
+  destination: MailDestination,
   { password }: ChannelCredentials,
   message: Message,
   { reach, limitMs }: SendOptions,
@@ -96,7 +96,7 @@ interface MailError {
 }
 
 /** Converts an SMTP or TLS failure to an error that suggests a fix. */
-function toMailError({ host, port, security, username = '' }: MailPlace, error: unknown): SwarmError {
+function toMailError({ host, port, security, username = '' }: MailDestination, error: unknown): SwarmError {
   const { code = '', originalCode = '', response } = (error ?? {}) as MailError;
   const detail = (response ?? errorMessage(error)).replace(/\s+/g, ' ').slice(0, 200);
   const server = formatHostPort(host, port);

@@ -4,7 +4,7 @@ import { unescape as decoded } from 'node:querystring';
 
 import { sendRequest } from '@skep/io/http';
 import { SwarmError, errorMessage } from '@skep/kernel';
-import type { WebhookPlace } from '@skep/model';
+import type { WebhookDestination } from '@skep/model';
 
 import type { Message } from '../message.ts';
 import { assertAllowed, type EgressPolicy } from './egress-policy.ts';
@@ -32,7 +32,7 @@ interface SendOptions {
 
 /** Sends a message to a webhook. @throws SwarmError with a message for the user, which never contains the URL. */
 export async function sendWebhook(
-  { form, host, caPem }: WebhookPlace,
+  { form, host, caPem }: WebhookDestination,
   { url = '', signWith }: ChannelCredentials,
   message: Message,
   { reach, limitMs }: SendOptions,

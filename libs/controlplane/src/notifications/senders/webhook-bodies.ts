@@ -1,4 +1,4 @@
-import type { WebhookForm } from '@skep/model';
+import type { WebhookFormat } from '@skep/model';
 
 import type { Message } from '../message.ts';
 
@@ -19,7 +19,7 @@ const STATUSES: Readonly<Record<Message['state'], Status>> = {
 };
 
 /** Returns the request body in the format of the receiver. */
-export function webhookBody(message: Message, format: WebhookForm): string {
+export function webhookBody(message: Message, format: WebhookFormat): string {
   switch (format) {
     case 'json':
       return JSON.stringify({ ...documentedFields(message), ...legacyFields(message) });

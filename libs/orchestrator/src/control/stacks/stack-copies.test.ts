@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 
-import type { Stack, StackCopy } from '@skep/model';
+import type { Stack, StackSnapshot } from '@skep/model';
 
 import { copiesOf } from './stack-copies.ts';
 
 /** Deploys one file of each length, and returns the revisions whose copies are retained. */
 function retainedRevisions(lengths: readonly (number | undefined)[]): (number | undefined)[] {
-  let copies: StackCopy[] | undefined;
+  let copies: StackSnapshot[] | undefined;
   lengths.forEach((length, index) => {
     const stack = copies === undefined ? undefined : ({ copies } as unknown as Stack);
     const packed = length === undefined ? {} : { packed: 'x'.repeat(length) };

@@ -1,4 +1,4 @@
-import type { Stack, StackCopy } from '@skep/model';
+import type { Stack, StackSnapshot } from '@skep/model';
 
 /** Maximum number of revisions that a stack can roll back to without the history database. */
 const COPIES_MAX = 10;
@@ -8,8 +8,8 @@ const COPIES_LENGTH_MAX = 64 * 1024;
 /** Returns the Compose file copies that a stack retains after a new revision. A revision need not have a copy. */
 export function copiesOf(
   existing: Stack | undefined,
-  { revision, packed, payloads = {} }: Pick<StackCopy, 'revision'> & Partial<StackCopy>,
-): StackCopy[] | undefined {
+  { revision, packed, payloads = {} }: Pick<StackSnapshot, 'revision'> & Partial<StackSnapshot>,
+): StackSnapshot[] | undefined {
   if (packed === undefined) {
     return existing?.copies;
   }

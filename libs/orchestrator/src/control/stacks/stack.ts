@@ -10,7 +10,7 @@ import {
   type Service,
   type ServiceSpec,
   type Stack,
-  type StackCopy,
+  type StackSnapshot,
   type StackGit,
 } from '@skep/model';
 import { ENTRY_CHANGES_MAX, servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
@@ -56,7 +56,7 @@ export interface DeployStackInput {
   /** The Compose file and its variables, with secrets removed. */
   readonly source?: string;
   readonly variables?: Readonly<Record<string, string>>;
-  /** See StackCopy. */
+  /** See StackSnapshot. */
   readonly packed?: string;
   readonly deployedBy: string;
   readonly message?: string;
@@ -307,7 +307,7 @@ const REMOVERS: Readonly<Record<StackChange['kind'], (tx: WriteTx, id: string) =
 export type PutStackInput = Pick<
   DeployStackInput,
   'name' | 'source' | 'variables' | 'packed' | 'deployedBy' | 'message' | 'git'
-> & { readonly payloads?: StackCopy['payloads'] };
+> & { readonly payloads?: StackSnapshot['payloads'] };
 
 /** Records a new revision of a stack without changing its objects. */
 export function putStack(tx: WriteTx, input: PutStackInput, env: ControlEnv): Stack {
