@@ -11,7 +11,7 @@ export {
 } from './files/joined-texts.ts';
 export { formatListing } from './files/listing.ts';
 export { findProject, type Project } from './files/project.ts';
-export { STACK_FOLDER, STACK_IMAGES } from './own-variables.ts';
+export { STACK_FOLDER, STACK_IMAGES } from './builtin-variables.ts';
 export {
   parseStack,
   STACK_TEXT_MAX,

@@ -13,7 +13,7 @@ import {
 import { ComposeTexts } from './files/compose-texts.ts';
 import { FileShelf } from './files/file-shelf.ts';
 import { withActiveProfiles } from './files/profiles.ts';
-import { PROJECT_NAME } from './own-variables.ts';
+import { PROJECT_NAME } from './builtin-variables.ts';
 import { composeFile, type ComposeFile, type ComposeService } from './shape/compose-file.ts';
 import { checkAlone } from './specs/alone.ts';
 import { BroughtFiles, formerFiles } from './specs/brought-files.ts';

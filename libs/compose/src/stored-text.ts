@@ -1,7 +1,7 @@
 import { Lexer, isScalar } from 'yaml';
 
 import type { Finding } from './diagnostics.ts';
-import { HOME, IMPLICIT_VARIABLES } from './own-variables.ts';
+import { HOME, IMPLICIT_VARIABLES } from './builtin-variables.ts';
 import { interpolate, type VariableNames, type Variables } from './tree/interpolate.ts';
 import { aliasTargets, valuesUnder } from './tree/yaml-nodes.ts';
 import { YamlText } from './tree/yaml-text.ts';

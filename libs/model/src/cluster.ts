@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { HostPermission } from './host-need.ts';
+import { HostPermission } from './host-requirement.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
 import { NotificationChannel, NotificationState } from './notification.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import type { Mount } from './container-spec.ts';
-import { addedHostRequirements } from './host-rights.ts';
+import { addedHostRequirements } from './host-permissions.ts';
 import type { ServiceSpec } from './service.ts';
 
 const service = (mount: Mount, labels: Record<string, string> = {}, name = 'web'): ServiceSpec => ({

@@ -1,7 +1,7 @@
 import { isSwarmError } from '@skep/kernel';
 
 import type { Mount } from './container-spec.ts';
-import { truncate, type HostRequirement } from './host-need.ts';
+import { truncate, type HostRequirement } from './host-requirement.ts';
 import type { ServiceSpec } from './service.ts';
 import { expandTemplate } from './task-template.ts';
 

@@ -1,6 +1,6 @@
 import type { ContainerSpec } from './container-spec.ts';
 import type { HostAccess } from './host-access.ts';
-import { truncate, type HostRequirement } from './host-need.ts';
+import { truncate, type HostRequirement } from './host-requirement.ts';
 
 /** Docker's default capability set. */
 export const USUAL_CAPABILITIES: readonly string[] = [

@@ -83,13 +83,13 @@ export {
 export { Counter64, nextCount, toCounter64 } from './counter.ts';
 export { changedFromShape, DurationNs, Int64, Labels, ObjectMeta, Uint64, objectMetaShape } from './meta.ts';
 export { DeviceAccess, GpuRequest, HostAccess } from './host-access.ts';
-export { staticAddressProblem } from './fixed-address.ts';
+export { staticAddressProblem } from './static-address.ts';
 export { addressesOverlap, isLoopback, specificAddress } from './host-address.ts';
-export { HostPermission, type HostRequirement } from './host-need.ts';
+export { HostPermission, type HostRequirement } from './host-requirement.ts';
 export { USUAL_CAPABILITIES } from './host-privileges.ts';
 export { PLAIN_LIMITS } from './limit-messages.ts';
 export { isHostVolume } from './host-paths.ts';
-export { addedHostRequirements, hostRequirementsOf } from './host-rights.ts';
+export { addedHostRequirements, hostRequirementsOf } from './host-permissions.ts';
 export {
   CredentialHelper,
   Login,
@@ -98,7 +98,7 @@ export {
   RepositoryPrefix,
   imageRepositoryOf,
   registryName,
-} from './login.ts';
+} from './registry-credentials.ts';
 export {
   BRIDGE_OPTION,
   bridgeOptionProblem,
@@ -156,7 +156,7 @@ export {
   type StartAfter,
   type StartCondition,
 } from './start-order.ts';
-export { stopSettingsOf, withStopSettings } from './task-ending.ts';
+export { stopSettingsOf, withStopSettings } from './stop-settings.ts';
 export { slotOrNodeOf, taskNameOf } from './task-name.ts';
 export { expandTemplate, payloadTemplate, type TemplateContext } from './task-template.ts';
 export { TASK_STATE_ORDER, TaskState, compareTaskStates, isTerminalState } from './task-state.ts';

@@ -3,7 +3,7 @@ import type { Mount } from '@skep/model';
 import type { DocumentPath } from '../diagnostics.ts';
 import { normalPath } from '../files/file-shelf.ts';
 import type { ListedFile } from '../files/listing.ts';
-import { HOME, STACK_FOLDER } from '../own-variables.ts';
+import { HOME, STACK_FOLDER } from '../builtin-variables.ts';
 import { listNames } from '../warnings.ts';
 import { isPrivate, NOT_ALONG, type BroughtFile } from './brought-files.ts';
 import type { Writer } from './data-directories.ts';

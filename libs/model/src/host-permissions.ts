@@ -1,4 +1,4 @@
-import type { HostRequirement } from './host-need.ts';
+import type { HostRequirement } from './host-requirement.ts';
 import { mountRequirements } from './host-paths.ts';
 import { privilegeRequirements } from './host-privileges.ts';
 import type { ServiceSpec } from './service.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import type { ContainerSpec, Mount } from './container-spec.ts';
-import { addedHostRequirements, hostRequirementsOf } from './host-rights.ts';
+import { addedHostRequirements, hostRequirementsOf } from './host-permissions.ts';
 import { ServiceSpec } from './service.ts';
 
 function web(

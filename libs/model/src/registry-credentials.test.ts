@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 
-import { CredentialHelper, RegistryHost, RepositoryPrefix, imageRepositoryOf } from './login.ts';
+import {
+  CredentialHelper,
+  RegistryHost,
+  RepositoryPrefix,
+  imageRepositoryOf,
+} from './registry-credentials.ts';
 
 test.each([
   ['nginx', 'docker.io', 'library/nginx'],
