@@ -30,7 +30,7 @@ import { BUILD, listenAddress } from './core/config.ts';
 import { ConsoleFiles } from './console-files.ts';
 import { answerForwarded } from './forwarding/forwarded.ts';
 import { MetricsService } from './http/system/metrics.service.ts';
-import { OldStacks } from './stacks/old-stacks.ts';
+import { OldStacks } from '../../../libs/controlplane/src/stacks/source-migration.ts';
 import { OpenSockets } from './ws/open-sockets.ts';
 import { SocketAdapter } from './ws/socket-adapter.ts';
 import { StateFeed } from './ws/state-feed.ts';

@@ -18,7 +18,7 @@ import { historyEncryptionOf } from './history/encryption-policy.ts';
 import { Projector } from './history/projector.ts';
 import { RestoredHistory } from './history/restored-history.ts';
 import { spareMemory } from './spare-memory.ts';
-import { unpackTexts } from './stacks/stack-copy.ts';
+import { unpackTexts } from '../../../libs/controlplane/src/stacks/stack-copy.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
 /** A stop that takes longer is cut short. */

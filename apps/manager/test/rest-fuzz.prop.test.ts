@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { ENDPOINTS, Problem, withStandardNames, type Endpoint, type Operation } from '@skep/contract';
 
-import { parseGitAddress } from '../src/git/git-address.ts';
+import { parseGitAddress } from '../../../libs/controlplane/src/gitops/git-address.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { bodyOf } from './schema-arbitrary.ts';
 import { TestEdge } from './test-edge.ts';

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { Client } from '@skep/contract';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { GitServer } from './git-server.ts';
+import { GitServer } from '../../../libs/controlplane/src/testing/git-server.ts';
 import { TestEdge } from './test-edge.ts';
 
 /*

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import type { Client } from '@skep/contract';
 
-import { readStackText } from '../src/git/stack-text.ts';
-import { readCompose } from '../src/stacks/compose.port.ts';
-import { socketWarnings } from '../src/stacks/stack-warnings.ts';
+import { readStackText } from '../../../libs/controlplane/src/gitops/stack-files.ts';
+import { readCompose } from '../../../libs/controlplane/src/stacks/parse-compose.ts';
+import { socketWarnings } from '../../../libs/controlplane/src/stacks/stack-warnings.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 

@@ -20,7 +20,7 @@ import { Edge } from '../src/edge.ts';
 import { Database } from '../src/history/database.ts';
 import { historyEncryptionOf } from '../src/history/encryption-policy.ts';
 import { Projector } from '../src/history/projector.ts';
-import { ComposeReader } from '../src/stacks/compose-reader.ts';
+import { ComposeReader } from '../../../libs/controlplane/src/stacks/compose-reader.ts';
 import type { FakeManager } from './fake-cluster.ts';
 
 export interface Answer {

@@ -21,7 +21,7 @@ async function bundle(): Promise<string> {
   const { outputFiles } = await build({
     entryPoints: {
       manager: join(import.meta.dirname, 'manager.ts'),
-      'compose-worker': join(ROOT, 'apps/manager/src/stacks/compose-worker.ts'),
+      'compose-worker': join(ROOT, 'libs/controlplane/src/stacks/compose-worker.ts'),
     },
     outdir: OUT,
     outExtension: { '.js': '.mjs' },

@@ -4,7 +4,7 @@ import type { AuditDraft, ControlPlane, EventDraft, UpdateContext, UpdateResult 
 import { defined } from '@skep/kernel';
 import type { WriteTx } from '@skep/store';
 
-import { detailFields, type AuditDetail } from './audit-detail.ts';
+import { detailFields, type AuditDetail } from '../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { withinHostRights } from '../access/host-rights.ts';
 import { assertStanding } from '../access/standing.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';

@@ -7,7 +7,7 @@ import type { User } from '@skep/model';
 import { setPasswordLink, updateUser } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded, detailFields } from '../audit/audit-detail.ts';
+import { coded, detailFields } from '../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
 import type { Caller, RequestContext } from '../request/request-context.ts';
 import { Writer } from '../audit/writer.ts';

@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 import { errorMessage, every, isSwarmError } from '@skep/kernel';
 import type { HistoryEntry } from '@skep/model';
 
-import { ComposeReader } from '../stacks/compose-reader.ts';
+import { ComposeReader } from '../../../../libs/controlplane/src/stacks/compose-reader.ts';
 import type { Database } from './database.ts';
 import type { HistoryEncryption } from './encryption-policy.ts';
 import { cleanRevisions, type Clean } from './old-revisions.ts';

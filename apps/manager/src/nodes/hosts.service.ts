@@ -8,7 +8,12 @@ import { credentialsFor } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
-import { coded, detailFields, partsOf, type AuditDetail } from '../audit/audit-detail.ts';
+import {
+  coded,
+  detailFields,
+  partsOf,
+  type AuditDetail,
+} from '../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { AuditNotes, type AuditNote } from '../audit/audit-notes.ts';
 import { findNode, nodeName } from '../core/lookup.ts';
 import type { Caller } from '../request/request-context.ts';

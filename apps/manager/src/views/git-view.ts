@@ -4,8 +4,8 @@ import { API_PREFIX, type StackGitSummary, type StackGitView } from '@skep/contr
 import { defined } from '@skep/kernel';
 import type { Stack, StackGit } from '@skep/model';
 
-import type { LookMemory } from '../git/look-time.ts';
-import { nextLookMs } from '../git/look-time.ts';
+import type { LookMemory } from '../../../../libs/controlplane/src/gitops/poll-schedule.ts';
+import { nextLookMs } from '../../../../libs/controlplane/src/gitops/poll-schedule.ts';
 
 /** What everybody who sees the stack may know of its repository. */
 export function toGitSummary({ address, ref, commit, error }: StackGit): StackGitSummary {

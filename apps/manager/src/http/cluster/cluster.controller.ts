@@ -7,7 +7,7 @@ import { Cluster, ClusterSpec } from '@skep/model';
 import { requireCluster, updateCluster } from '@skep/orchestrator';
 
 import { AuditNotes } from '../../audit/audit-notes.ts';
-import { summarize, fieldChanges } from '../../audit/diff.ts';
+import { summarize, fieldChanges } from '../../../../../libs/controlplane/src/audit/diff.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { findNode } from '../../core/lookup.ts';
 import type { Caller } from '../../request/request-context.ts';

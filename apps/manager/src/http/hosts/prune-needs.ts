@@ -4,7 +4,7 @@ import { VolumeIndex } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { HostImage } from '@skep/wire';
 
-import { unpackTexts } from '../../stacks/stack-copy.ts';
+import { unpackTexts } from '../../../../../libs/controlplane/src/stacks/stack-copy.ts';
 import { askedNames, namesOf } from './image-names.ts';
 
 /** Returns what needs an image that no registry has, such as `service web`; undefined when it may be removed. */

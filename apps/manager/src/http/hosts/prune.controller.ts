@@ -4,7 +4,7 @@ import type { Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contrac
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
-import { coded } from '../../audit/audit-detail.ts';
+import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { assertAccess, deployerRightsIn } from '../../access/standing.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';

@@ -8,7 +8,7 @@ import { assertVersion, updateNode } from '@skep/orchestrator';
 import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import { coded, type AuditDetail } from '../../audit/audit-detail.ts';
+import { coded, type AuditDetail } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { hasLabel, isAny, toPage } from '../../request/list.ts';
 import { LeaderDoor } from '../../core/leader-gate.ts';
 import { findNode, nodeName } from '../../core/lookup.ts';

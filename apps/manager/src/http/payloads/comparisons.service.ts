@@ -7,11 +7,11 @@ import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 import { resolveSecret } from '@skep/orchestrator';
 
-import { coded, detailFields } from '../../audit/audit-detail.ts';
+import { coded, detailFields } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { AuditNotes } from '../../audit/audit-notes.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { specTarget } from '../../audit/targets.ts';
-import { CallLimit } from '../../git/call-limit.ts';
+import { CallLimit } from '../../request/rate-limiter.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { personOf } from '../../ws/open-sockets.ts';
 

@@ -15,7 +15,7 @@ import {
   updateSecret,
 } from '@skep/orchestrator';
 
-import { coded } from '../../audit/audit-detail.ts';
+import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { Ids } from '../../core/ids.ts';
 import { hasLabel, toPage, type ListFacts } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';

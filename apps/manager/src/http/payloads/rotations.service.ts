@@ -11,14 +11,14 @@ import {
   type RotatedPayload,
 } from '@skep/orchestrator';
 
-import { coded } from '../../audit/audit-detail.ts';
+import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { assertAccess } from '../../access/standing.ts';
 import { Ids } from '../../core/ids.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { specTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
-import { changeEvent } from '../services/service-change.ts';
+import { changeEvent } from '../../../../../libs/controlplane/src/audit/service-change.ts';
 import { recordRevision } from '../services/services.service.ts';
 import { toConfigView, toSecretView, toServiceView } from '../../views/views.ts';
 

@@ -6,7 +6,7 @@ import type { Service, Task } from '@skep/model';
 import { resolveService } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded } from '../../audit/audit-detail.ts';
+import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { HostsService, reasonNotToAsk } from '../../nodes/hosts.service.ts';
 import { ImagePins } from './image-pins.ts';

@@ -11,14 +11,14 @@ import { resolveService } from '@skep/orchestrator';
 import type { Caller } from '../../request/request-context.ts';
 import { validateValue } from '../../request/validate.ts';
 import { isMaskedFor, mask } from '../../masking/mask.ts';
-import type { ComposeReading } from '../../stacks/compose.port.ts';
-import { ComposeReader } from '../../stacks/compose-reader.ts';
-import { toPlan } from '../../stacks/plan-builder.ts';
-import { toBlockers } from '../../stacks/planner.ts';
-import { withNetworkNames } from '../../stacks/readable-spec.ts';
-import { withTextChange } from '../../stacks/text-change.ts';
+import type { ComposeReading } from '../../../../../libs/controlplane/src/stacks/parse-compose.ts';
+import { ComposeReader } from '../../../../../libs/controlplane/src/stacks/compose-reader.ts';
+import { toPlan } from '../../../../../libs/controlplane/src/stacks/plan-builder.ts';
+import { toBlockers } from '../../../../../libs/controlplane/src/stacks/dry-run.ts';
+import { withNetworkNames } from '../../../../../libs/controlplane/src/stacks/readable-spec.ts';
+import { withTextChange } from '../../../../../libs/controlplane/src/stacks/spec-merge.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
-import { PlansService } from '../stacks/plans.service.ts';
+import { PlansService } from '../../../../../libs/controlplane/src/stacks/service-planner.ts';
 
 interface Known {
   readonly id: string;

@@ -19,8 +19,8 @@ import {
 import type { Reader } from '@skep/reasons';
 import type { WriteTx } from '@skep/store';
 
-import { coded, partsOf, type AuditDetail } from '../../audit/audit-detail.ts';
-import { fieldChanges, summarize } from '../../audit/diff.ts';
+import { coded, partsOf, type AuditDetail } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
+import { fieldChanges, summarize } from '../../../../../libs/controlplane/src/audit/diff.ts';
 import { Ids } from '../../core/ids.ts';
 import { hasLabel, isAny, toPage } from '../../request/list.ts';
 import { listAnswer } from '../../request/long-answer.ts';
@@ -28,13 +28,16 @@ import type { Caller } from '../../request/request-context.ts';
 import { specTarget, versionOf } from '../../audit/targets.ts';
 import { validateValue } from '../../request/validate.ts';
 import { Writer } from '../../audit/writer.ts';
-import { assertNoBlockers } from '../../stacks/volume-problems.ts';
+import { assertNoBlockers } from '../../../../../libs/controlplane/src/stacks/volume-problems.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { nodesNow, nodesOf } from '../../views/why.ts';
 import { stackLabel, toServiceView } from '../../views/views.ts';
 import { ImagePins } from './image-pins.ts';
-import { revisionOf } from './revision.ts';
-import { changeEvent, type ServiceChange } from './service-change.ts';
+import { revisionOf } from '../../../../../libs/controlplane/src/audit/revision.ts';
+import {
+  changeEvent,
+  type ServiceChange,
+} from '../../../../../libs/controlplane/src/audit/service-change.ts';
 import { ServiceLines, subjectOf, viewOf } from './service-views.ts';
 
 /** Which service, and the optimistic lock. */

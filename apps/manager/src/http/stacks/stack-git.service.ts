@@ -9,11 +9,15 @@ import { changeStackGit, requireStackGit } from '@skep/orchestrator';
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
 import { apiUrl, type ManagerConfig } from '../../core/config.ts';
-import { GitDeployer, type GitDeployed, type GitSettings } from '../../git/git-deployer.ts';
-import { ownerOf } from '../../git/git-owner.ts';
+import {
+  GitDeployer,
+  type GitDeployed,
+  type GitSettings,
+} from '../../../../../libs/controlplane/src/gitops/git-deployer.ts';
+import { ownerOf } from './git-authorizer.ts';
 import { toGitView, webhookPath } from '../../views/git-view.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
-import { StacksService } from './stacks.service.ts';
+import { StacksService } from '../../../../../libs/controlplane/src/stacks/stack-deployer.ts';
 
 /** For the repository and its server: a follower that passed a request on gives up after 30 s. */
 const LIMIT_MS = 20_000;

@@ -5,9 +5,9 @@ import type { Plan, RequestOf, ResponseOf, StackView } from '@skep/contract';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
-import { PlansService } from './plans.service.ts';
-import { StacksService } from './stacks.service.ts';
-import { WantedStacks } from './wanted-stacks.ts';
+import { PlansService } from '../../../../../libs/controlplane/src/stacks/service-planner.ts';
+import { StacksService } from '../../../../../libs/controlplane/src/stacks/stack-deployer.ts';
+import { WantedStacks } from '../../../../../libs/controlplane/src/stacks/stack-sources.ts';
 
 @Controller()
 export class StacksController {

@@ -11,10 +11,10 @@ import { SwarmError, type Clock } from '@skep/kernel';
 import { networkOf } from '../../auth/sign-in-throttle.ts';
 import { LeaderDoor } from '../../core/leader-gate.ts';
 import { contextOf } from '../../request/request-context.ts';
-import { CallLimit } from '../../git/call-limit.ts';
-import { GitWatch } from '../../git/git-watch.ts';
+import { CallLimit } from '../../request/rate-limiter.ts';
+import { GitWatch } from '../../../../../libs/controlplane/src/gitops/git-sync-controller.ts';
 import { webhookPath } from '../../views/git-view.ts';
-import { isSame, proofOf, signatureOf } from '../../git/webhook-proof.ts';
+import { isSame, proofOf, signatureOf } from './webhook-signature.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
 
 /** GitHub sends payloads of up to 25 MB. The body is only hashed, never kept. */

@@ -7,7 +7,7 @@ import type { ApiToken } from '@skep/model';
 import { createApiToken, removeApiToken, resolveApiToken } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded } from '../../audit/audit-detail.ts';
+import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { newCredential } from '../../access/credential.ts';
 import type { Principal } from '../../access/principal.ts';
 import { Ids } from '../../core/ids.ts';

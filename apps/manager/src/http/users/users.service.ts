@@ -14,7 +14,7 @@ import {
 } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded } from '../../audit/audit-detail.ts';
+import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { PasswordHasher } from '../../auth/password.ts';
 import { SessionService } from '../../auth/session.service.ts';
 import { Ids } from '../../core/ids.ts';

@@ -13,7 +13,7 @@ import {
 } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded } from '../../audit/audit-detail.ts';
+import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';

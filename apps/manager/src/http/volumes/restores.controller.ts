@@ -12,7 +12,7 @@ import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Ids } from '../../core/ids.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
-import { Planner } from '../../stacks/planner.ts';
+import { Planner } from '../../../../../libs/controlplane/src/stacks/dry-run.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { startedResponse, transferResponse } from './volume-views.ts';
 

@@ -5,7 +5,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import type { Stack } from '@skep/model';
 
-import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
+import { CONTROL_PLANE, LOGGER } from '../../../../apps/manager/src/core/tokens.ts';
 import { ComposeReader } from './compose-reader.ts';
 
 /** Takes the secrets out of the texts of stacks that earlier versions stored, once, when this manager leads. */

@@ -4,14 +4,14 @@ import { describe, expect, test } from 'vitest';
 
 import { unwrap } from '@skep/kernel';
 
-import { CallLimit } from './call-limit.ts';
-import { parseBatch } from './cat-file.ts';
+import { CallLimit } from '../../../../apps/manager/src/request/rate-limiter.ts';
+import { parseBatch } from './git/cat-file.ts';
 import { parseGitAddress } from './git-address.ts';
 import { readCredentials } from './git-credentials.ts';
 import { checkPath, checkRef, findRef } from './git-names.ts';
-import { gitProblem } from './git-problem.ts';
-import { NO_LOOKS, nextLookMs } from './look-time.ts';
-import { isSame, proofOf } from './webhook-proof.ts';
+import { gitProblem } from './git/git-errors.ts';
+import { NO_LOOKS, nextLookMs } from './poll-schedule.ts';
+import { isSame, proofOf } from '../../../../apps/manager/src/http/stacks/webhook-signature.ts';
 
 const messageOf = (result: { ok: boolean; error?: Error }) =>
   result.ok ? '' : (result.error?.message ?? '');

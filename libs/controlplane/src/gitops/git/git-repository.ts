@@ -6,10 +6,10 @@ import { SwarmError, formatBytes, isSwarmError } from '@skep/kernel';
 import type { GitCommit } from '@skep/model';
 
 import { parseBatch, type GitEntry } from './cat-file.ts';
-import type { GitAddress } from './git-address.ts';
-import type { GitCredentials } from './git-credentials.ts';
-import { findRef, isCommitId, refPatterns, type RemoteRef } from './git-names.ts';
-import { connectionProblem, gitProblem, type GitQuestion } from './git-problem.ts';
+import type { GitAddress } from '../git-address.ts';
+import type { GitCredentials } from '../git-credentials.ts';
+import { findRef, isCommitId, refPatterns, type RemoteRef } from '../git-names.ts';
+import { connectionProblem, gitProblem, type GitQuestion } from './git-errors.ts';
 import { runGit, type GitCall, type GitOutcome } from './git-process.ts';
 import { GitProxy, checkedAddresses, type AddressCheck } from './git-proxy.ts';
 import {
@@ -18,7 +18,7 @@ import {
   gitEnvironment,
   repositoryFiles,
   type GitRoute,
-} from './git-setting.ts';
+} from './git-config.ts';
 
 const TOLD_BYTES_MAX = 1024 * 1024;
 /** All files that a stack can have, with room for git's own lines. */

@@ -6,12 +6,12 @@ import { processTimers } from '@skep/io/timers';
 import { errorMessage, every, type Clock } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
 
-import { Ids } from '../core/ids.ts';
-import type { ManagerConfig } from '../core/config.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
+import { Ids } from '../../../../apps/manager/src/core/ids.ts';
+import type { ManagerConfig } from '../../../../apps/manager/src/core/config.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE, LOGGER } from '../../../../apps/manager/src/core/tokens.ts';
 import { GitDeployer } from './git-deployer.ts';
-import { callerFor } from './git-owner.ts';
-import { nextLookMs } from './look-time.ts';
+import { callerFor } from '../../../../apps/manager/src/http/stacks/git-authorizer.ts';
+import { nextLookMs } from './poll-schedule.ts';
 
 /** How often the leader sees whether a look is due. */
 const TICK_MS = 2000;

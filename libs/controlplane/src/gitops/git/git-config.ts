@@ -1,5 +1,5 @@
-import type { GitAddress } from './git-address.ts';
-import type { GitCredentials } from './git-credentials.ts';
+import type { GitAddress } from '../git-address.ts';
+import type { GitCredentials } from '../git-credentials.ts';
 
 /** Files of an empty repository that knows one remote, `origin`, and nothing of this host. */
 export function repositoryFiles(

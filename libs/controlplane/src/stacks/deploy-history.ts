@@ -5,10 +5,10 @@ import type { AuditDetailPart, Stack } from '@skep/model';
 import { objectsOfStack } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import { coded, type AuditDetail } from '../../audit/audit-detail.ts';
-import type { Caller } from '../../request/request-context.ts';
-import { changeEvent, type ServiceChange } from '../services/service-change.ts';
-import { recordRevision } from '../services/services.service.ts';
+import { coded, type AuditDetail } from '../audit/audit-detail.ts';
+import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
+import { changeEvent, type ServiceChange } from '../audit/service-change.ts';
+import { recordRevision } from '../../../../apps/manager/src/http/services/services.service.ts';
 
 /** Services that a deploy keeps have nothing to tell. */
 const CHANGES: Partial<Record<string, ServiceChange>> = {

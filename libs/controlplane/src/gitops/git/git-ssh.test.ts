@@ -6,10 +6,10 @@ import { unwrap } from '@skep/kernel';
 import { reservePort, until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { parseGitAddress } from '../src/git/git-address.ts';
-import { readCredentials } from '../src/git/git-credentials.ts';
-import { GitRepository } from '../src/git/git-repository.ts';
-import { GitServer } from './git-server.ts';
+import { parseGitAddress } from '../git-address.ts';
+import { readCredentials } from '../git-credentials.ts';
+import { GitRepository } from './git-repository.ts';
+import { GitServer } from '../../testing/git-server.ts';
 
 const server = new GitServer();
 const file = (name: string): string => join(server.dir, name);

@@ -1,7 +1,7 @@
 import type { EventDraft } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 
-import type { Caller } from '../../request/request-context.ts';
+import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
 
 export type ServiceChange = 'created' | 'updated' | 'removed';
 

@@ -1,7 +1,7 @@
 import { isMetadataAddress } from '@skep/controlplane';
 import { ok, type Result } from '@skep/kernel';
 
-import { refusedField } from './refused-field.ts';
+import { refusedField } from './invalid-field.ts';
 
 /** Where a repository is. `url` is what git is given: never with a password. */
 export interface GitAddress {

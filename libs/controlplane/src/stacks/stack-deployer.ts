@@ -21,20 +21,20 @@ import {
 } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import { assertStanding } from '../../access/standing.ts';
-import { Ids } from '../../core/ids.ts';
-import { toPage } from '../../request/list.ts';
-import type { Caller } from '../../request/request-context.ts';
-import { Writer } from '../../audit/writer.ts';
-import { composeError } from '../../stacks/compose.port.ts';
-import { toPlan, toPlanAction, type PlannedObject } from '../../stacks/plan-builder.ts';
-import { Planner } from '../../stacks/planner.ts';
-import { stackBlockers, stackError } from '../../stacks/stack-errors.ts';
-import { orderWarnings, socketWarnings } from '../../stacks/stack-warnings.ts';
-import { assertNoBlockers, type ServiceUpdate, type VolumeProblems } from '../../stacks/volume-problems.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
-import { servicesOfStack, toStackView } from '../../views/views.ts';
-import { ImagePins } from '../services/image-pins.ts';
+import { assertStanding } from '../../../../apps/manager/src/access/standing.ts';
+import { Ids } from '../../../../apps/manager/src/core/ids.ts';
+import { toPage } from '../../../../apps/manager/src/request/list.ts';
+import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
+import { Writer } from '../../../../apps/manager/src/audit/writer.ts';
+import { composeError } from './parse-compose.ts';
+import { toPlan, toPlanAction, type PlannedObject } from './plan-builder.ts';
+import { Planner } from './dry-run.ts';
+import { stackBlockers, stackError } from './stack-errors.ts';
+import { orderWarnings, socketWarnings } from './stack-warnings.ts';
+import { assertNoBlockers, type ServiceUpdate, type VolumeProblems } from './volume-problems.ts';
+import { CONTROL_PLANE } from '../../../../apps/manager/src/core/tokens.ts';
+import { servicesOfStack, toStackView } from '../../../../apps/manager/src/views/views.ts';
+import { ImagePins } from '../../../../apps/manager/src/http/services/image-pins.ts';
 import {
   recordHistory,
   recordServiceChanges,
@@ -43,7 +43,7 @@ import {
   type Deployed,
 } from './deploy-history.ts';
 import { StackBatches, fitsInBatches } from './stack-batches.ts';
-import { WantedStacks, isOwn, type WantedStack } from './wanted-stacks.ts';
+import { WantedStacks, isOwn, type WantedStack } from './stack-sources.ts';
 
 type DeployBody = RequestOf<'deployStack'>['body'];
 type PlanBody = RequestOf<'planStack'>['body'];

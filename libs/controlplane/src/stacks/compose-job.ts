@@ -1,6 +1,6 @@
 import type { ExportInput, StoredText } from '@skep/compose';
 
-import type { ComposeReading, ComposeText, KeptPayloads } from './compose.port.ts';
+import type { ComposeReading, ComposeText, KeptPayloads } from './parse-compose.ts';
 
 /** What the worker thread for compose texts is asked, and answers. */
 export type ComposeJob =

@@ -5,22 +5,22 @@ import { isMetadataAddress, type ControlPlane } from '@skep/controlplane';
 import { SwarmError, errorMessage, isLoopbackHost, unwrap, type Clock } from '@skep/kernel';
 import type { GitCommit, Secret, StackGit } from '@skep/model';
 
-import { loopbackRefusal, mayReachLoopback } from '../access/loopback.ts';
-import type { Principal } from '../access/principal.ts';
-import { assertStanding } from '../access/standing.ts';
-import { AuditNotes } from '../audit/audit-notes.ts';
-import type { Caller } from '../request/request-context.ts';
-import type { ManagerConfig } from '../core/config.ts';
-import type { ComposeReading, ComposeText } from '../stacks/compose.port.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
+import { loopbackRefusal, mayReachLoopback } from '../../../../apps/manager/src/access/loopback.ts';
+import type { Principal } from '../../../../apps/manager/src/access/principal.ts';
+import { assertStanding } from '../../../../apps/manager/src/access/standing.ts';
+import { AuditNotes } from '../../../../apps/manager/src/audit/audit-notes.ts';
+import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
+import type { ManagerConfig } from '../../../../apps/manager/src/core/config.ts';
+import type { ComposeReading, ComposeText } from '../stacks/parse-compose.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE, LOGGER } from '../../../../apps/manager/src/core/tokens.ts';
 import { parseGitAddress, type GitAddress } from './git-address.ts';
 import { checkSecretHost, readCredentials } from './git-credentials.ts';
 import { checkPath, checkRef } from './git-names.ts';
-import type { AddressCheck } from './git-proxy.ts';
-import { GitRepository, type GitSource } from './git-repository.ts';
-import { GitTime } from './git-time.ts';
-import { refusedField } from './refused-field.ts';
-import { readStackText, type StackText } from './stack-text.ts';
+import type { AddressCheck } from './git/git-proxy.ts';
+import { GitRepository, type GitSource } from './git/git-repository.ts';
+import { GitTime } from './fetch-timeout.ts';
+import { refusedField } from './invalid-field.ts';
+import { readStackText, type StackText } from './stack-files.ts';
 
 /** What says where a stack's files are. */
 export type GitPlace = Pick<StackGit, 'address' | 'ref' | 'secret' | 'variables' | 'hostKeys'> & {

@@ -1,4 +1,4 @@
-import type { GitAddress } from './git-address.ts';
+import type { GitAddress } from '../git-address.ts';
 
 /** What git was asked for, as far as a sentence about its failure names it. */
 export interface GitQuestion {

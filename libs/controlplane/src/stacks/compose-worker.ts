@@ -4,7 +4,7 @@ import { parentPort } from 'node:worker_threads';
 import { exportStack, withoutSecrets } from '@skep/compose';
 import { assert, errorMessage } from '@skep/kernel';
 
-import { readCompose } from './compose.port.ts';
+import { readCompose } from './parse-compose.ts';
 import type { ComposeAnswer, ComposeJob } from './compose-job.ts';
 
 /*

@@ -12,10 +12,10 @@ import {
 import type { FieldProblem } from '@skep/contract';
 import { SwarmError, unwrap } from '@skep/kernel';
 
-import { composeError, type ComposeReading, type ComposeText } from '../stacks/compose.port.ts';
-import type { GitEntry } from './cat-file.ts';
+import { composeError, type ComposeReading, type ComposeText } from '../stacks/parse-compose.ts';
+import type { GitEntry } from './git/cat-file.ts';
 import { checkPath } from './git-names.ts';
-import type { ListedFile } from './git-repository.ts';
+import type { ListedFile } from './git/git-repository.ts';
 
 /** Rounds of files that speak of further files. */
 const ROUNDS_MAX = 20;

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { STACK_IMAGE_LABEL, exportStack, parseStack, stackOfOne } from '@skep/compose';
 import { STACK_LABEL, type ServiceSpec } from '@skep/model';
 
-import { withTextChange } from './text-change.ts';
+import { withTextChange } from './spec-merge.ts';
 
 const file = { name: 'key', uid: '0', gid: '0', mode: 0o400 };
 const DIGEST = `sha256:${'a'.repeat(64)}`;

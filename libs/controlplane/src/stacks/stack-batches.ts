@@ -4,11 +4,11 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import type { DeployStackInput, StackChange } from '@skep/orchestrator';
 import { type WriteTx, ENTRY_BYTES_MAX } from '@skep/store';
 
-import { withinHostRights } from '../../access/host-rights.ts';
-import { coded, type AuditDetail } from '../../audit/audit-detail.ts';
-import type { Caller } from '../../request/request-context.ts';
-import { Writer } from '../../audit/writer.ts';
-import { Planner } from '../../stacks/planner.ts';
+import { withinHostRights } from '../../../../apps/manager/src/access/host-rights.ts';
+import { coded, type AuditDetail } from '../audit/audit-detail.ts';
+import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
+import { Writer } from '../../../../apps/manager/src/audit/writer.ts';
+import { Planner } from './dry-run.ts';
 import { changeParts } from './deploy-history.ts';
 
 /** Objects per batch at first. Each may take two writes, and a Raft entry holds 200. */

@@ -1,7 +1,7 @@
 import type { StackGitOwner } from '@skep/model';
 
-import { localPrincipal, type Principal } from '../access/principal.ts';
-import type { Caller } from '../request/request-context.ts';
+import { localPrincipal, type Principal } from '../../access/principal.ts';
+import type { Caller } from '../../request/request-context.ts';
 
 /** Whoever sets a stack up to follow git, as the stack remembers them. */
 export function ownerOf({ kind, id, name, userId, tokenId }: Principal): StackGitOwner {

@@ -7,7 +7,7 @@ import type { ExportInput, StoredText } from '@skep/compose';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { ComposeAnswer, ComposeJob } from './compose-job.ts';
-import type { ComposeReading, ComposeText, KeptPayloads } from './compose.port.ts';
+import type { ComposeReading, ComposeText, KeptPayloads } from './parse-compose.ts';
 
 /** Longest time that one text is read for. */
 const READ_MS = 10_000;

@@ -2,7 +2,7 @@ import type { StackSpecs } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
-import { toBlockers } from './planner.ts';
+import { toBlockers } from './dry-run.ts';
 
 /** The blockers for an error of a deploy, with the service and its line where one service caused it. */
 export function stackBlockers(error: unknown, stack: StackSpecs): FieldProblem[] {

@@ -6,10 +6,10 @@ import type { ControlPlane } from '@skep/controlplane';
 import { defined, isSwarmError, type SwarmError } from '@skep/kernel';
 import type { WriteTx } from '@skep/store';
 
-import { hostRemarks, type HostRemarks } from '../access/host-rights.ts';
-import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
-import type { Caller } from '../request/request-context.ts';
-import { CONTROL_PLANE } from '../core/tokens.ts';
+import { hostRemarks, type HostRemarks } from '../../../../apps/manager/src/access/host-rights.ts';
+import { LEADER_WAIT_MS } from '../../../../apps/manager/src/core/leader-gate.ts';
+import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
+import { CONTROL_PLANE } from '../../../../apps/manager/src/core/tokens.ts';
 
 /** Thrown out of a transaction to leave it with what it would have done: nothing is written then. */
 class Rehearsed<T> extends Error {

@@ -6,15 +6,15 @@ import type { Service } from '@skep/model';
 import { createService, resolveService, scaleService, updateService } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import { assertAccess } from '../../access/standing.ts';
-import { Ids } from '../../core/ids.ts';
-import type { Caller } from '../../request/request-context.ts';
-import { isMaskedFor, withCurrentValues } from '../../masking/mask.ts';
-import { toPlan, toPlanAction } from '../../stacks/plan-builder.ts';
-import { Planner, toBlockers } from '../../stacks/planner.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
-import { ImagePins } from '../services/image-pins.ts';
-import { StacksService } from './stacks.service.ts';
+import { assertAccess } from '../../../../apps/manager/src/access/standing.ts';
+import { Ids } from '../../../../apps/manager/src/core/ids.ts';
+import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
+import { isMaskedFor, withCurrentValues } from '../../../../apps/manager/src/masking/mask.ts';
+import { toPlan, toPlanAction } from './plan-builder.ts';
+import { Planner, toBlockers } from './dry-run.ts';
+import { CONTROL_PLANE } from '../../../../apps/manager/src/core/tokens.ts';
+import { ImagePins } from '../../../../apps/manager/src/http/services/image-pins.ts';
+import { StacksService } from './stack-deployer.ts';
 
 interface Change {
   readonly before: Service | undefined;

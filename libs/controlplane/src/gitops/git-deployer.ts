@@ -8,14 +8,14 @@ import type { GitCommit, StackGit } from '@skep/model';
 import { changeStackGit } from '@skep/orchestrator';
 import type { Logger } from 'pino';
 
-import type { Caller } from '../request/request-context.ts';
-import { FOLLOWS_GIT, StacksService } from '../http/stacks/stacks.service.ts';
-import { WantedStacks } from '../http/stacks/wanted-stacks.ts';
-import type { ComposeReading, ComposeText } from '../stacks/compose.port.ts';
-import { CLOCK, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
-import { callerFor } from './git-owner.ts';
-import { GitReader, type GitPlace, type GitReading } from './git-reader.ts';
-import { NO_LOOKS, type LookMemory } from './look-time.ts';
+import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
+import { FOLLOWS_GIT, StacksService } from '../stacks/stack-deployer.ts';
+import { WantedStacks } from '../stacks/stack-sources.ts';
+import type { ComposeReading, ComposeText } from '../stacks/parse-compose.ts';
+import { CLOCK, CONTROL_PLANE, LOGGER } from '../../../../apps/manager/src/core/tokens.ts';
+import { callerFor } from '../../../../apps/manager/src/http/stacks/git-authorizer.ts';
+import { GitReader, type GitPlace, type GitReading } from './stack-fetcher.ts';
+import { NO_LOOKS, type LookMemory } from './poll-schedule.ts';
 
 const ERROR_LENGTH_MAX = 2000;
 /** Conditions of the cluster, not of the repository: the next look tells. */

@@ -2,7 +2,7 @@ import { ok, type Result } from '@skep/kernel';
 import type { SecretSpec } from '@skep/model';
 
 import type { GitAddress } from './git-address.ts';
-import { refusedField } from './refused-field.ts';
+import { refusedField } from './invalid-field.ts';
 
 /** What a server is told of who asks. */
 export type GitCredentials =

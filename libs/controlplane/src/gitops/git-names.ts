@@ -1,6 +1,6 @@
 import { ok, type Result } from '@skep/kernel';
 
-import { refusedField } from './refused-field.ts';
+import { refusedField } from './invalid-field.ts';
 
 const COMMIT = /^(?:[0-9a-f]{40}|[0-9a-f]{64})$/;
 // eslint-disable-next-line no-control-regex -- What git itself refuses in names.

@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 
-import { ComposeReader, workerFailure } from '../src/stacks/compose-reader.ts';
+import { ComposeReader, workerFailure } from './compose-reader.ts';
 
-const WORKER = new URL('../src/stacks/compose-worker.ts', import.meta.url).href;
+const WORKER = new URL('./compose-worker.ts', import.meta.url).href;
 
 /** Gives a worker one text, and prints the kind of its answer or what ended it. */
 const SCRIPT = `

@@ -13,12 +13,12 @@ import type { StackSnapshot } from '@skep/model';
 import { originalNameOf, objectsOfStack, resolveStack } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { HistoryReader } from '../../history/history-reader.ts';
-import type { ComposeReading, ComposeText, KeptPayloads } from '../../stacks/compose.port.ts';
-import { ComposeReader } from '../../stacks/compose-reader.ts';
-import { exportInput } from '../../stacks/export-input.ts';
-import { packTexts, unpackTexts } from '../../stacks/stack-copy.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { HistoryReader } from '../../../../apps/manager/src/history/history-reader.ts';
+import type { ComposeReading, ComposeText, KeptPayloads } from './parse-compose.ts';
+import { ComposeReader } from './compose-reader.ts';
+import { exportInput } from './export-input.ts';
+import { packTexts, unpackTexts } from './stack-copy.ts';
+import { CONTROL_PLANE } from '../../../../apps/manager/src/core/tokens.ts';
 
 type PlanBody = RequestOf<'planStack'>['body'];
 
