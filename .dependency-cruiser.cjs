@@ -37,6 +37,7 @@ const mayImport = {
     'orchestrator',
     'wire',
     'contract',
+    'compose',
     'reasons',
   ],
   // It drives the agent's worker as well; see sim-imports-the-worker-only.
@@ -245,6 +246,13 @@ module.exports = {
       severity: 'error',
       from: { path: '^libs/sim/' },
       to: { path: '^agent/src/', pathNot: '^agent/src/worker/index\\.ts$' },
+    },
+    {
+      name: 'controlplane-core-without-compose',
+      comment: 'The Raft thread and the other entry points must not load the Compose parser.',
+      severity: 'error',
+      from: { path: '^libs/controlplane/src/', pathNot: ['^libs/controlplane/src/(stacks|gitops)/', TESTS] },
+      to: { path: '^libs/(compose/|controlplane/src/(stacks|gitops)/)' },
     },
     {
       name: 'pure-packages-do-no-io',

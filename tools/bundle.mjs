@@ -47,7 +47,7 @@ const PROGRAMS = {
     entries: {
       manager: 'src/main.ts',
       'raft-thread': '../../libs/controlplane/src/driver/raft-thread.ts',
-      'compose-worker': 'src/stacks/compose-worker.ts',
+      'compose-worker': '../../libs/controlplane/src/stacks/compose-worker.ts',
       'prisma-client': 'src/history/prisma-client.ts',
     },
   },

@@ -1,6 +1,7 @@
 import { Module, type DynamicModule, type Provider } from '@nestjs/common';
 import { APP_FILTER, APP_GUARD, APP_INTERCEPTOR } from '@nestjs/core';
 import { type ControlPlane } from '@skep/controlplane';
+import { ComposeReader } from '@skep/controlplane/stacks';
 import { UsageHistory } from '@skep/controlplane/usage-history';
 import { processTimers } from '@skep/io/timers';
 import type { Clock, RandomBytes, Timers } from '@skep/kernel';
@@ -29,9 +30,6 @@ import { ProblemFilter } from './request/problem.filter.ts';
 import { Writer } from './audit/writer.ts';
 import type { ManagerConfig } from './core/config.ts';
 import type { Database } from './history/database.ts';
-import { GitDeployer } from '../../../libs/controlplane/src/gitops/git-deployer.ts';
-import { GitReader } from '../../../libs/controlplane/src/gitops/stack-fetcher.ts';
-import { GitWatch } from '../../../libs/controlplane/src/gitops/git-sync-controller.ts';
 import { HistoryReader } from './history/history-reader.ts';
 import { HistorySaver } from './history/history-saver.ts';
 import type { Projector } from './history/projector.ts';
@@ -67,13 +65,10 @@ import { PastImages } from './http/services/past-images.ts';
 import { ServiceTexts } from './http/services/service-texts.ts';
 import { ServicesService } from './http/services/services.service.ts';
 import { SessionController } from './http/session/session.controller.ts';
-import { PlansService } from '../../../libs/controlplane/src/stacks/service-planner.ts';
-import { StackBatches } from '../../../libs/controlplane/src/stacks/stack-batches.ts';
 import { StackGitController } from './http/stacks/stack-git.controller.ts';
 import { StackGitService } from './http/stacks/stack-git.service.ts';
 import { StacksController } from './http/stacks/stacks.controller.ts';
-import { StacksService } from '../../../libs/controlplane/src/stacks/stack-deployer.ts';
-import { WantedStacks } from '../../../libs/controlplane/src/stacks/stack-sources.ts';
+import { stackProviders } from './http/stacks/stacks.provider.ts';
 import { WebhookController } from './http/stacks/webhook.controller.ts';
 import { HealthService } from './health/health.service.ts';
 import { MetricsService } from './http/system/metrics.service.ts';
@@ -90,9 +85,6 @@ import { UsageMetricsService } from './http/system/usage-metrics.service.ts';
 import { UsersController } from './http/users/users.controller.ts';
 import { UsersService } from './http/users/users.service.ts';
 import { MaskingInterceptor } from './masking/masking.interceptor.ts';
-import { ComposeReader } from '../../../libs/controlplane/src/stacks/compose-reader.ts';
-import { OldStacks } from '../../../libs/controlplane/src/stacks/source-migration.ts';
-import { Planner } from '../../../libs/controlplane/src/stacks/dry-run.ts';
 import {
   CLOCK,
   CONFIG,
@@ -178,9 +170,6 @@ const SERVICES: Provider[] = [
   ExecAuditor,
   ExecGateway,
   FailureAudit,
-  GitDeployer,
-  GitReader,
-  GitWatch,
   HealthService,
   HistoryReader,
   HistorySaver,
@@ -194,14 +183,11 @@ const SERVICES: Provider[] = [
   NodesService,
   notificationsProvider,
   OpenSockets,
-  OldStacks,
   PasswordHasher,
   PasswordLinks,
   PayloadsService,
   ComparisonsService,
   RotationsService,
-  Planner,
-  PlansService,
   RaftReporter,
   ImagePins,
   NewerImages,
@@ -213,9 +199,8 @@ const SERVICES: Provider[] = [
   SetupService,
   SignInThrottle,
   SocketAdapter,
-  StackBatches,
   StackGitService,
-  StacksService,
+  ...stackProviders,
   StateFeed,
   StreamGateway,
   TokensService,
@@ -226,7 +211,6 @@ const SERVICES: Provider[] = [
   UsageAnnotations,
   UsageMetricsService,
   UsersService,
-  WantedStacks,
   Writer,
 ];
 

@@ -30,7 +30,6 @@ import { BUILD, listenAddress } from './core/config.ts';
 import { ConsoleFiles } from './console-files.ts';
 import { answerForwarded } from './forwarding/forwarded.ts';
 import { MetricsService } from './http/system/metrics.service.ts';
-import { OldStacks } from '../../../libs/controlplane/src/stacks/source-migration.ts';
 import { OpenSockets } from './ws/open-sockets.ts';
 import { SocketAdapter } from './ws/socket-adapter.ts';
 import { StateFeed } from './ws/state-feed.ts';
@@ -161,7 +160,6 @@ export class Edge {
     await app.init();
     this.#app = app;
     app.get(OpenSockets).start();
-    app.get(OldStacks).start();
     app.get(StateFeed).start();
     return server;
   }

@@ -5,6 +5,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { createControlPlane, type ControlPlane, type ControlPlaneOptions } from '@skep/controlplane';
+import { unpackTexts } from '@skep/controlplane/stacks';
 import { processTimers, systemClock } from '@skep/io/timers';
 import { INVARIANT_EXIT_CODE, defined, errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
@@ -18,7 +19,6 @@ import { historyEncryptionOf } from './history/encryption-policy.ts';
 import { Projector } from './history/projector.ts';
 import { RestoredHistory } from './history/restored-history.ts';
 import { spareMemory } from './spare-memory.ts';
-import { unpackTexts } from '../../../libs/controlplane/src/stacks/stack-copy.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
 /** A stop that takes longer is cut short. */

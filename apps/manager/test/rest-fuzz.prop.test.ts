@@ -7,8 +7,8 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { ENDPOINTS, Problem, withStandardNames, type Endpoint, type Operation } from '@skep/contract';
+import { parseGitAddress } from '@skep/controlplane/gitops';
 
-import { parseGitAddress } from '../../../libs/controlplane/src/gitops/git-address.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { bodyOf } from './schema-arbitrary.ts';
 import { TestEdge } from './test-edge.ts';

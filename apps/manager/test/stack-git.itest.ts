@@ -4,9 +4,9 @@ import { until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import type { Client } from '@skep/contract';
+import { GitServer } from '@skep/controlplane/testing';
 
 import { FakeCluster } from './fake-cluster.ts';
-import { GitServer } from '../../../libs/controlplane/src/testing/git-server.ts';
 import { TestEdge } from './test-edge.ts';
 
 /*

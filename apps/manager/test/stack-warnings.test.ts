@@ -4,10 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import type { Client } from '@skep/contract';
+import { readStackText } from '@skep/controlplane/gitops';
+import { readCompose, socketWarnings } from '@skep/controlplane/stacks';
 
-import { readStackText } from '../../../libs/controlplane/src/gitops/stack-files.ts';
-import { readCompose } from '../../../libs/controlplane/src/stacks/parse-compose.ts';
-import { socketWarnings } from '../../../libs/controlplane/src/stacks/stack-warnings.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 

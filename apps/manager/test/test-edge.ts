@@ -13,6 +13,7 @@ import { pino } from 'pino';
 import WebSocket from 'ws';
 
 import { createClient, type Client, type HttpResponse, type Problem } from '@skep/contract';
+import { ComposeReader } from '@skep/controlplane/stacks';
 import { SwarmError, defined, type Timers } from '@skep/kernel';
 
 import { readConfig, type ManagerConfig } from '../src/core/config.ts';
@@ -20,7 +21,6 @@ import { Edge } from '../src/edge.ts';
 import { Database } from '../src/history/database.ts';
 import { historyEncryptionOf } from '../src/history/encryption-policy.ts';
 import { Projector } from '../src/history/projector.ts';
-import { ComposeReader } from '../../../libs/controlplane/src/stacks/compose-reader.ts';
 import type { FakeManager } from './fake-cluster.ts';
 
 export interface Answer {
@@ -47,7 +47,7 @@ export interface TestEdgeOptions {
 
 /** Outlives the edges of this process, because starting its worker thread costs more than starting an edge. */
 class SharedComposeReader extends ComposeReader {
-  override onApplicationShutdown(): Promise<void> {
+  override close(): Promise<void> {
     return Promise.resolve();
   }
 }

@@ -59,6 +59,7 @@ test('a refusal is audited under a name that successes use too', () => {
   const root = join(import.meta.dirname, '..');
   const sources = readdirSync(root, { recursive: true, encoding: 'utf8' })
     .filter((path) => /^(?:http|auth)\/.*(?<!\.test)\.ts$/.test(path))
+    .concat('../../../libs/controlplane/src/stacks/stack-deployer.ts')
     .map((path) => readFileSync(join(root, path), 'utf8'))
     .join();
   const operations = (Object.keys(ENDPOINTS) as Operation[]).filter(

@@ -1,25 +1,15 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { AuditDraft, ControlPlane, EventDraft, UpdateContext, UpdateResult } from '@skep/controlplane';
+import type { ControlPlane, UpdateContext, UpdateResult } from '@skep/controlplane';
+import { detailFields, type Change } from '@skep/controlplane/audit';
 import { defined } from '@skep/kernel';
 import type { WriteTx } from '@skep/store';
 
-import { detailFields, type AuditDetail } from '../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { withinHostRights } from '../access/host-rights.ts';
 import { assertStanding } from '../access/standing.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
 import type { Caller } from '../request/request-context.ts';
-
-/** How a change is told in the history. Functions get what the update returned. */
-export interface Change<T> {
-  /** Verb on a kind, such as `service.update`. */
-  readonly action: string;
-  readonly target: AuditDraft['target'] | ((value: T) => AuditDraft['target']);
-  /** Summary of the change for people. Never secret values. */
-  readonly detail?: AuditDetail | ((value: T) => AuditDetail | undefined);
-  readonly events?: (value: T) => readonly EventDraft[];
-}
 
 /** The way of the edge into the replicated store: each change carries who made it and why. */
 @Injectable()

@@ -2,12 +2,12 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { PasswordLinkView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import { coded, detailFields } from '@skep/controlplane/audit';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
 import { setPasswordLink, updateUser } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded, detailFields } from '../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
 import type { Caller, RequestContext } from '../request/request-context.ts';
 import { Writer } from '../audit/writer.ts';

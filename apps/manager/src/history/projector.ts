@@ -1,11 +1,11 @@
 import { processTimers, sleep } from '@skep/io/timers';
+import { ComposeReader } from '@skep/controlplane/stacks';
 import type { Subscription } from '@skep/store';
 import type { Logger } from 'pino';
 
 import { errorMessage, every, isSwarmError } from '@skep/kernel';
 import type { HistoryEntry } from '@skep/model';
 
-import { ComposeReader } from '../../../../libs/controlplane/src/stacks/compose-reader.ts';
 import type { Database } from './database.ts';
 import type { HistoryEncryption } from './encryption-policy.ts';
 import { cleanRevisions, type Clean } from './old-revisions.ts';
@@ -123,7 +123,7 @@ export class Projector {
     this.#stopping.abort();
     this.#subscription?.close();
     this.#stopListening?.();
-    await this.#reader.onApplicationShutdown();
+    await this.#reader.close();
     while (this.#isRunning) {
       await sleep(5);
     }

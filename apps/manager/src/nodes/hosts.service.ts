@@ -2,18 +2,13 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { MissingNode } from '@skep/contract';
 import { HostClient, type ControlPlane } from '@skep/controlplane';
+import { coded, detailFields, partsOf, type AuditDetail } from '@skep/controlplane/audit';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import { supports, type Node, type RegistryCredentials } from '@skep/model';
 import { credentialsFor } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
-import {
-  coded,
-  detailFields,
-  partsOf,
-  type AuditDetail,
-} from '../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { AuditNotes, type AuditNote } from '../audit/audit-notes.ts';
 import { findNode, nodeName } from '../core/lookup.ts';
 import type { Caller } from '../request/request-context.ts';

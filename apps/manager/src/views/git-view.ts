@@ -1,11 +1,9 @@
 import { createHash } from 'node:crypto';
 
 import { API_PREFIX, type StackGitSummary, type StackGitView } from '@skep/contract';
+import { nextLookMs, type LookMemory } from '@skep/controlplane/gitops';
 import { defined } from '@skep/kernel';
 import type { Stack, StackGit } from '@skep/model';
-
-import type { LookMemory } from '../../../../libs/controlplane/src/gitops/poll-schedule.ts';
-import { nextLookMs } from '../../../../libs/controlplane/src/gitops/poll-schedule.ts';
 
 /** What everybody who sees the stack may know of its repository. */
 export function toGitSummary({ address, ref, commit, error }: StackGit): StackGitSummary {

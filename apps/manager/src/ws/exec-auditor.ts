@@ -1,13 +1,9 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
+import { coded, detailFields, type AuditDetail } from '@skep/controlplane/audit';
 import { defined, errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import {
-  coded,
-  detailFields,
-  type AuditDetail,
-} from '../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { actorOf, type Principal } from '../access/principal.ts';
 import { LeaderDoor } from '../core/leader-gate.ts';
 import { FROM_HEADER, type RequestContext } from '../request/request-context.ts';

@@ -2,12 +2,24 @@ import type { AuditDetailPart, AuditRecord } from '@skep/model';
 import { storedDetail, type DetailCode } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 
+import type { AuditDraft, EventDraft } from '../control-plane-api.ts';
+
 const CHARS_MAX = 2000;
 /** A deploy has one part for each object that it changes. */
 const PARTS_MAX = 200;
 
 /** The summary of a change: codes with parameters, or free text such as an error message. Never secret values. */
 export type AuditDetail = string | readonly AuditDetailPart[];
+
+/** The audit entry and events of a change. Functions receive the result of the update. */
+export interface Change<T> {
+  /** Verb on a kind, such as `service.update`. */
+  readonly action: string;
+  readonly target: AuditDraft['target'] | ((value: T) => AuditDraft['target']);
+  /** Summary of the change for people. Never secret values. */
+  readonly detail?: AuditDetail | ((value: T) => AuditDetail | undefined);
+  readonly events?: (value: T) => readonly EventDraft[];
+}
 
 /** Returns a detail of one part. `what` and `more` are the parameters of its text in `@skep/reasons`. */
 export function coded(code: DetailCode, what?: string, more?: string): AuditDetailPart[] {

@@ -1,7 +1,9 @@
-import type { EventDraft } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
+import type { Actor, Service } from '@skep/model';
+import type { WriteTx } from '@skep/store';
 
-import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
+import type { EventDraft } from '../control-plane-api.ts';
+import { revisionOf } from './revision.ts';
 
 export type ServiceChange = 'created' | 'updated' | 'removed';
 
@@ -14,7 +16,7 @@ interface ChangedService {
 export function changeEvent(
   change: ServiceChange,
   { name, id }: ChangedService,
-  { actor }: Pick<Caller, 'actor'>,
+  { actor }: { readonly actor: Actor },
 ): EventDraft {
   return {
     action: `service.${change}`,
@@ -23,4 +25,28 @@ export function changeEvent(
     message: `service ${name} was ${change} by ${actor.name}`,
     attributes: { by: actor.name },
   };
+}
+
+/** Puts the spec into the history in the same entry, so that any of them can be gone back to. */
+export function recordRevision(
+  tx: WriteTx,
+  service: Service,
+  { actor }: { readonly actor: Actor },
+  message?: string,
+): void {
+  const revision = revisionOf(service, tx.logIndex);
+  if (revision === undefined) {
+    return;
+  }
+  tx.record(
+    defined({
+      type: 'serviceRevision',
+      atMs: tx.nowMs,
+      actor,
+      serviceId: service.id,
+      revision,
+      spec: service.spec,
+      message,
+    }),
+  );
 }

@@ -1,14 +1,18 @@
 import { SwarmError } from '@skep/kernel';
 
+import type { ControllerPorts } from '../controller.ts';
+
 /** The time that a git server has. What this manager does itself in between does not count. */
-export class GitTime {
+export class FetchTimeout {
   readonly #controller = new AbortController();
   readonly #message: string;
   #leftMs: number;
   #sinceMs = 0;
-  #timer: NodeJS.Timeout | undefined;
+  #cancel: (() => void) | undefined;
+  readonly #ports: ControllerPorts;
 
-  constructor(limitMs: number, host: string) {
+  constructor(ports: ControllerPorts, limitMs: number, host: string) {
+    this.#ports = ports;
     const seconds = String(limitMs / 1000);
     this.#message = `fetching the stack's files from ${host} timed out after ${seconds}s: the server may be slow, or the repository very large`;
     this.#leftMs = limitMs;
@@ -30,21 +34,14 @@ export class GitTime {
   }
 
   stop(): void {
-    clearTimeout(this.#timer);
-    this.#leftMs -= performance.now() - this.#sinceMs;
-  }
-
-  abort(reason: SwarmError): void {
-    this.#controller.abort(reason);
+    this.#cancel?.();
+    this.#leftMs -= this.#ports.clock.monotonicMs() - this.#sinceMs;
   }
 
   #run(): void {
-    this.#sinceMs = performance.now();
-    this.#timer = setTimeout(
-      () => {
-        this.abort(new SwarmError('deadline_exceeded', this.#message));
-      },
-      Math.max(1, this.#leftMs),
-    );
+    this.#sinceMs = this.#ports.clock.monotonicMs();
+    this.#cancel = this.#ports.timers.after(Math.max(1, this.#leftMs), () => {
+      this.#controller.abort(new SwarmError('deadline_exceeded', this.#message));
+    });
   }
 }

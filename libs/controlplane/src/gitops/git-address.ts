@@ -1,6 +1,6 @@
-import { isMetadataAddress } from '@skep/controlplane';
 import { ok, type Result } from '@skep/kernel';
 
+import { isMetadataAddress } from '../transport/metadata-address.ts';
 import { refusedField } from './invalid-field.ts';
 
 /** Where a repository is. `url` is what git is given: never with a password. */

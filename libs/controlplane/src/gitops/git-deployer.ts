@@ -1,21 +1,13 @@
-import { Inject, Injectable } from '@nestjs/common';
-
-import type { Plan, ResponseOf } from '@skep/contract';
-import { type ControlPlane } from '@skep/controlplane';
-import { withTimeout } from '@skep/io/timers';
-import { SwarmError, assert, defined, errorMessage, isSwarmError, type Clock } from '@skep/kernel';
+import type { Plan } from '@skep/contract';
+import { SwarmError, assert, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import type { GitCommit, StackGit } from '@skep/model';
 import { changeStackGit } from '@skep/orchestrator';
-import type { Logger } from 'pino';
 
-import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
-import { FOLLOWS_GIT, StacksService } from '../stacks/stack-deployer.ts';
-import { WantedStacks } from '../stacks/stack-sources.ts';
+import { FOLLOWS_GIT, type DeployResult } from '../stacks/stack-deployer.ts';
 import type { ComposeReading, ComposeText } from '../stacks/parse-compose.ts';
-import { CLOCK, CONTROL_PLANE, LOGGER } from '../../../../apps/manager/src/core/tokens.ts';
-import { callerFor } from '../../../../apps/manager/src/http/stacks/git-authorizer.ts';
-import { GitReader, type GitPlace, type GitReading } from './stack-fetcher.ts';
-import { NO_LOOKS, type LookMemory } from './poll-schedule.ts';
+import { StackFetcher, type GitPlace, type GitReading } from './stack-fetcher.ts';
+import type { Requester } from '../stacks/stack-ports.ts';
+import type { GitOpsPorts } from './gitops-ports.ts';
 
 const ERROR_LENGTH_MAX = 2000;
 /** Conditions of the cluster, not of the repository: the next look tells. */
@@ -25,9 +17,9 @@ const PASSING: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'canc
 export type GitSettings = GitPlace &
   Pick<StackGit, 'everyMs' | 'webhookSecret' | 'isPruneOff' | 'owner' | 'setAtMs'>;
 
-export interface GitOrder {
+export interface GitOrder<C> {
   readonly name: string;
-  readonly caller: Caller;
+  readonly caller: C;
   readonly limitMs: number;
   /** What it follows from now on, once that is deployed; absent: what it follows already. */
   readonly settings?: GitSettings;
@@ -39,130 +31,73 @@ export interface GitOrder {
   readonly reset?: boolean | undefined;
 }
 
-export type GitDeployed = ResponseOf<'deployStack'>;
+/** Deploys stacks from git during one term. The caller must hold the lock of the stack. */
+export class GitDeployer<C extends Requester> {
+  readonly #ports: GitOpsPorts<C>;
+  readonly #fetcher: StackFetcher<C>;
+  readonly #signal: AbortSignal;
 
-/** Deploys stacks from git, one look at a time for each, and remembers when it looked. On the leader. */
-@Injectable()
-export class GitDeployer {
-  readonly #turns = new Map<string, Promise<unknown>>();
-  readonly #memories = new Map<string, LookMemory>();
-
-  constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(GitReader) private readonly reader: GitReader,
-    @Inject(StacksService) private readonly stacks: StacksService,
-    @Inject(WantedStacks) private readonly wanted: WantedStacks,
-    @Inject(CLOCK) private readonly clock: Clock,
-    @Inject(LOGGER) private readonly logger: Logger,
-  ) {}
+  constructor(ports: GitOpsPorts<C>, signal: AbortSignal) {
+    this.#ports = ports;
+    this.#fetcher = new StackFetcher(ports);
+    this.#signal = signal;
+  }
 
   readonly #parse = ({ name, source, variables, files }: ComposeText): Promise<ComposeReading> =>
-    this.wanted.read(name, { source, ...defined({ variables, files }) });
+    this.#ports.stacks.sources.read(name, { source, ...defined({ variables, files }) });
 
-  memoryOf(name: string): LookMemory {
-    return this.#memories.get(name) ?? NO_LOOKS;
-  }
-
-  remember(name: string, memory: Partial<LookMemory>): void {
-    this.#memories.set(name, { ...this.memoryOf(name), ...memory });
-  }
-
-  /** Another manager leads, and knows by itself. */
-  forgetAll(): void {
-    this.#memories.clear();
-  }
-
-  forget(name: string): void {
-    this.#memories.delete(name);
-  }
-
-  isBusy(name: string): boolean {
-    return this.#turns.has(name);
-  }
-
-  /**
-   * Looks at the repository and deploys what is new; undefined when there is nothing.
-   * @throws SwarmError that says in a sentence why not. Nothing is changed then.
-   */
-  deploy(order: GitOrder): Promise<GitDeployed | undefined> {
-    return this.alone(order.name, order.limitMs, async () => {
-      const { name, settings } = order;
-      this.remember(name, { isAsked: false });
-      try {
-        const deployed = await this.#deploy(order);
-        this.remember(name, { lookedAtMs: this.clock.nowMs(), failures: 0 });
-        return deployed;
-      } catch (error) {
-        // What was only tried leaves no trace.
-        if (settings === undefined) {
-          const failures = this.memoryOf(name).failures + 1;
-          this.remember(name, { lookedAtMs: this.clock.nowMs(), failures });
-          await this.#noteError(order, error);
-        }
-        throw error;
+  /** Deploys the head commit. Returns undefined if it is already deployed. */
+  async deploy(order: GitOrder<C>): Promise<DeployResult | undefined> {
+    try {
+      return await this.#deploy(order);
+    } catch (error) {
+      // New settings that fail are not stored, and neither is their error.
+      if (order.settings === undefined) {
+        await this.#noteError(order, error);
       }
-    });
+      throw error;
+    }
   }
 
   /** What deploying from a repository would do. Nothing is remembered. */
   async plan(
     { prune, reset, ...place }: GitPlace & { readonly prune?: boolean; readonly reset?: boolean },
-    { name, caller, limitMs }: GitOrder,
+    { name, caller, limitMs }: GitOrder<C>,
   ): Promise<Plan> {
-    const reading = await this.reader.read(name, place, {
+    const reading = await this.#fetcher.read(name, place, {
       caller,
       purpose: 'plan',
       limitMs,
       parse: this.#parse,
+      signal: this.#signal,
     });
     assert(reading !== undefined, 'without a known commit there are files');
     const { source, variables, files } = reading.stack.text;
     const body = { source, ...defined({ variables, files, prune, reset }) };
-    const plan = await this.stacks.plan(name, body, caller);
+    const plan = await this.#ports.stacks.plan(name, body, caller);
     return {
       ...plan,
       warnings: [...reading.stack.warnings, ...plan.warnings.filter(({ code }) => code !== FOLLOWS_GIT)],
     };
   }
 
-  /** Runs `work` when nothing else goes on with the stack's repository. @throws SwarmError `unavailable`. */
-  async alone<T>(name: string, waitMs: number, work: () => Promise<T>): Promise<T> {
-    const former = this.#turns.get(name);
-    if (former !== undefined) {
-      const text = `a Git sync of stack ${name} is still in progress; try again in a minute`;
-      await withTimeout(
-        former.catch(() => undefined),
-        waitMs,
-        text,
-      );
-      return this.alone(name, waitMs, work);
-    }
-    const turn = work();
-    this.#turns.set(name, turn);
-    try {
-      return await turn;
-    } finally {
-      this.#turns.delete(name);
-    }
-  }
-
-  async #deploy(order: GitOrder): Promise<GitDeployed | undefined> {
+  async #deploy(order: GitOrder<C>): Promise<DeployResult | undefined> {
     const { name, caller, limitMs, settings, isWhole, reset } = order;
-    const former = this.controlPlane.view((tx) => tx.byName('stack', name)?.git);
+    const former = this.#ports.view((tx) => tx.byName('stack', name)?.git);
     const wanted = settings ?? former;
     if (wanted === undefined) {
       throw gone(name);
     }
     const known = settings === undefined && isWhole !== true ? former?.commit.id : undefined;
-    const owner = callerFor(wanted.owner, caller.principal.from, caller.requestId).principal;
     const purpose = order.isPoll === true ? 'poll' : 'deploy';
-    const reading = await this.reader.read(name, wanted, {
+    const reading = await this.#fetcher.read(name, wanted, {
       caller,
-      owner,
+      owner: wanted.owner,
       purpose,
       limitMs,
       known,
       parse: this.#parse,
+      signal: this.#signal,
     });
     if (reading === undefined) {
       await this.#clearError(name, caller);
@@ -178,9 +113,15 @@ export class GitDeployer {
       prune: wanted.isPruneOff !== true,
       message: `commit ${commit.id.slice(0, 7)}: ${commit.subject}`,
     };
-    const deployed = await this.stacks.deploy(name, body, caller, (present, nowMs) => {
+    const deployed = await this.#ports.stacks.deploy(name, body, caller, (present, nowMs) => {
+      // Another leader may have deployed a newer commit since this term ended.
+      this.#signal.throwIfAborted();
       if (settings === undefined && present?.git?.setAtMs !== former?.setAtMs) {
         throw gone(name);
+      }
+      // An earlier deploy that timed out may have been committed during the fetch.
+      if (known !== undefined && present?.git?.commit.id !== known) {
+        throw new SwarmError('cancelled', `stack ${name} was deployed during the sync; try again`);
       }
       return gitState(wanted, reading, { deployedAtMs: nowMs, revision: (present?.revision ?? 0) + 1 });
     });
@@ -191,19 +132,19 @@ export class GitDeployer {
   }
 
   #errorOf(name: string): string | undefined {
-    return this.controlPlane.view((tx) => tx.byName('stack', name)?.git?.error?.message);
+    return this.#ports.view((tx) => tx.byName('stack', name)?.git?.error?.message);
   }
 
-  async #clearError(name: string, { actor, requestId }: Caller): Promise<void> {
+  async #clearError(name: string, { actor, requestId }: C): Promise<void> {
     if (this.#errorOf(name) !== undefined) {
-      await this.controlPlane.update({ actor, requestId }, (tx) => {
+      await this.#ports.update({ actor, requestId }, (tx) => {
         changeStackGit(tx, name, ({ error: _error, ...git }) => git);
       });
     }
   }
 
   /** One entry and one event for an error, however often it is met. */
-  async #noteError({ name, caller }: GitOrder, error: unknown): Promise<void> {
+  async #noteError({ name, caller }: GitOrder<C>, error: unknown): Promise<void> {
     const message = errorMessage(error).slice(0, ERROR_LENGTH_MAX);
     if (!isSwarmError(error) || PASSING.has(error.code) || this.#errorOf(name) === message) {
       return;
@@ -216,12 +157,15 @@ export class GitDeployer {
       { action: 'stack.gitFailed', severity: 'error', target, message: text, attributes } as const,
     ];
     try {
-      await this.controlPlane.update({ actor, requestId, events }, (tx) => {
+      await this.#ports.update({ actor, requestId, events }, (tx) => {
         const sinceMs = tx.nowMs;
         changeStackGit(tx, name, (git) => ({ ...git, error: { message, sinceMs } }));
       });
     } catch (failure) {
-      this.logger.warn({ stack: name, reason: errorMessage(failure) }, 'failed to record a git sync error');
+      this.#ports.log.warn(
+        { stack: name, reason: errorMessage(failure) },
+        'failed to record a git sync error',
+      );
     }
   }
 }

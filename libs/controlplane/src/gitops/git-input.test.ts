@@ -4,14 +4,12 @@ import { describe, expect, test } from 'vitest';
 
 import { unwrap } from '@skep/kernel';
 
-import { CallLimit } from '../../../../apps/manager/src/request/rate-limiter.ts';
 import { parseBatch } from './git/cat-file.ts';
 import { parseGitAddress } from './git-address.ts';
 import { readCredentials } from './git-credentials.ts';
 import { checkPath, checkRef, findRef } from './git-names.ts';
 import { gitProblem } from './git/git-errors.ts';
 import { NO_LOOKS, nextLookMs } from './poll-schedule.ts';
-import { isSame, proofOf } from '../../../../apps/manager/src/http/stacks/webhook-signature.ts';
 
 const messageOf = (result: { ok: boolean; error?: Error }) =>
   result.ok ? '' : (result.error?.message ?? '');
@@ -172,30 +170,6 @@ describe('the next look', () => {
     expect(waits).toEqual([1, 2, 15, 15]);
     expect(at({ everyMs: 60 * MINUTE }, { lookedAtMs: 0, failures: 1 })).toBe(60 * MINUTE);
   });
-});
-
-test('a call brings a signature or the secret itself', () => {
-  const hex = 'ab'.repeat(32);
-  expect(proofOf({ 'x-hub-signature-256': `sha256=${hex}`, 'x-hub-signature': 'sha1=00' })).toMatchObject({
-    hex,
-  });
-  expect(proofOf({ 'x-gitea-signature': hex })).toMatchObject({ hex });
-  expect(proofOf({ 'x-gitlab-token': 's' })).toMatchObject({ text: 's' });
-  expect(proofOf({ authorization: 'Bearer s' })).toMatchObject({ text: 's' });
-  expect(proofOf({ 'x-hub-signature': `sha1=${hex.slice(24)}`, authorization: 'Basic s' })).toBeUndefined();
-  expect([isSame('a', 'a'), isSame('a', 'b'), isSame('', 'a')]).toEqual([true, false, false]);
-});
-
-test('those who guess wait for the next minute, and nobody else does', () => {
-  const limit = new CallLimit(2);
-  const refuse = (nowMs: number) => {
-    limit.refused('a', nowMs);
-  };
-  refuse(1000);
-  expect(limit.waitSeconds('a', 1000)).toBeUndefined();
-  refuse(2000);
-  expect([limit.waitSeconds('a', 2000), limit.waitSeconds('b', 2000)]).toEqual([58, undefined]);
-  expect(limit.waitSeconds('a', 60_000)).toBeUndefined();
 });
 
 test.each([

@@ -1,87 +1,125 @@
-import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import type { Logger } from 'pino';
-
-import type { ControlPlane } from '@skep/controlplane';
-import { processTimers } from '@skep/io/timers';
-import { errorMessage, every, type Clock } from '@skep/kernel';
+import type { Plan } from '@skep/contract';
+import { withTimeout } from '@skep/io/timers';
+import { SwarmError, errorMessage } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
 
-import { Ids } from '../../../../apps/manager/src/core/ids.ts';
-import type { ManagerConfig } from '../../../../apps/manager/src/core/config.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE, LOGGER } from '../../../../apps/manager/src/core/tokens.ts';
-import { GitDeployer } from './git-deployer.ts';
-import { callerFor } from '../../../../apps/manager/src/http/stacks/git-authorizer.ts';
-import { nextLookMs } from './poll-schedule.ts';
+import type { Controller, Term } from '../controller.ts';
+import type { DeployResult } from '../stacks/stack-deployer.ts';
+import type { Requester } from '../stacks/stack-ports.ts';
+import type { GitOpsPorts } from './gitops-ports.ts';
+import { GitDeployer, type GitOrder } from './git-deployer.ts';
+import { NO_LOOKS, duePolls, type LookMemory } from './poll-schedule.ts';
 
-/** How often the leader sees whether a look is due. */
+/** The interval between two checks for due polls. */
 const TICK_MS = 2000;
-const LOOK_MS = 60_000;
-/** Looks at a time: each is a git of its own. */
-const LOOKS_MAX = 4;
+const POLL_TIMEOUT_MS = 60_000;
+/** Each concurrent poll runs its own git processes. */
+const POLLS_MAX = 4;
 
-/** Looks at the repositories that stacks follow when it is time, and deploys with the rights of those who set that up. */
-@Injectable()
-export class GitWatch implements OnApplicationBootstrap, OnApplicationShutdown {
-  #stopTimer: (() => void) | undefined;
-  #looks = 0;
+/** Polls the repositories of stacks and deploys new commits, one sync at a time per stack. */
+export class GitSyncController<C extends Requester> implements Controller {
+  readonly #ports: GitOpsPorts<C>;
+  readonly #term: Term;
+  readonly #abort = new AbortController();
+  readonly #deployer: GitDeployer<C>;
+  readonly #locks = new Map<string, Promise<unknown>>();
+  readonly #states = new Map<string, LookMemory>();
+  #pollCount = 0;
 
-  constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(CONFIG) private readonly config: ManagerConfig,
-    @Inject(CLOCK) private readonly clock: Clock,
-    @Inject(Ids) private readonly ids: Ids,
-    @Inject(LOGGER) private readonly logger: Logger,
-    @Inject(GitDeployer) private readonly deployer: GitDeployer,
-  ) {}
+  constructor(ports: GitOpsPorts<C>, term: Term) {
+    this.#ports = ports;
+    this.#term = term;
+    this.#deployer = new GitDeployer(ports, this.#abort.signal);
+  }
 
-  onApplicationBootstrap(): void {
-    this.#stopTimer = every(processTimers, TICK_MS, () => {
-      this.tick();
+  reconcile(): number {
+    const idle = this.#ports.view((tx) => tx.list('stack')).filter(({ name }) => !this.#locks.has(name));
+    const due = duePolls(idle, this.#states, this.#ports.clock.nowMs());
+    for (const { name, git } of due.slice(0, POLLS_MAX - this.#pollCount)) {
+      void this.#poll(name, git);
+    }
+    return TICK_MS;
+  }
+
+  /** Aborts syncs that have not written yet. `not_leader` makes a follower send its request to the next leader. */
+  stop(): void {
+    this.#abort.abort(new SwarmError('not_leader', 'this manager is no longer the leader'));
+  }
+
+  stateOf(name: string): LookMemory {
+    return this.#states.get(name) ?? NO_LOOKS;
+  }
+
+  forget(name: string): void {
+    this.#states.delete(name);
+  }
+
+  /** Schedules a poll for a webhook. Repeated requests are debounced. */
+  requestPoll(name: string): void {
+    this.#setState(name, { isAsked: true });
+    this.#term.wake();
+  }
+
+  plan(...args: Parameters<GitDeployer<C>['plan']>): Promise<Plan> {
+    return this.#deployer.plan(...args);
+  }
+
+  /** Deploys the head commit. Returns undefined if it is already deployed. */
+  deploy(order: GitOrder<C>): Promise<DeployResult | undefined> {
+    const { name, limitMs, settings } = order;
+    const { clock } = this.#ports;
+    return this.withLock(name, limitMs, async () => {
+      this.#setState(name, { isAsked: false });
+      try {
+        const deployed = await this.#deployer.deploy(order);
+        this.#setState(name, { lookedAtMs: clock.nowMs(), failures: 0 });
+        return deployed;
+      } catch (error) {
+        if (settings === undefined) {
+          this.#setState(name, { lookedAtMs: clock.nowMs(), failures: this.stateOf(name).failures + 1 });
+        }
+        throw error;
+      }
     });
   }
 
-  onApplicationShutdown(): void {
-    this.#stopTimer?.();
-  }
-
-  /** A webhook called: its stack is looked at soon, however often it calls. */
-  ask(name: string): void {
-    this.deployer.remember(name, { isAsked: true });
-    this.tick();
-  }
-
-  /** Begins the looks that are due. */
-  tick(): void {
-    const { isLeader, isReady } = this.controlPlane.status();
-    if (!isLeader) {
-      this.deployer.forgetAll();
-      return;
+  /** Runs `work` while no other sync of the stack runs. @throws SwarmError `deadline_exceeded`. */
+  async withLock<T>(name: string, waitMs: number, work: () => Promise<T>): Promise<T> {
+    for (let held = this.#locks.get(name); held !== undefined; held = this.#locks.get(name)) {
+      const message = `a Git sync of stack ${name} is still in progress; try again in a minute`;
+      await withTimeout(
+        held.catch(() => undefined),
+        waitMs,
+        message,
+        this.#ports.timers,
+      );
     }
-    if (!isReady) {
-      return;
-    }
-    const nowMs = this.clock.nowMs();
-    for (const { name, git } of this.controlPlane.view((tx) => tx.list('stack'))) {
-      const dueMs = git === undefined ? undefined : nextLookMs(git, this.deployer.memoryOf(name));
-      const isDue = dueMs !== undefined && dueMs <= nowMs && !this.deployer.isBusy(name);
-      if (git !== undefined && isDue && this.#looks < LOOKS_MAX) {
-        void this.#look(name, git);
-      }
-    }
-  }
-
-  async #look(name: string, { owner }: StackGit): Promise<void> {
-    this.#looks += 1;
+    const running = work();
+    this.#locks.set(name, running);
     try {
-      const caller = callerFor(owner, this.config.hostname, this.ids.newId());
-      const deployed = await this.deployer.deploy({ name, caller, limitMs: LOOK_MS, isPoll: true });
+      return await running;
+    } finally {
+      this.#locks.delete(name);
+    }
+  }
+
+  #setState(name: string, change: Partial<LookMemory>): void {
+    this.#states.set(name, { ...this.stateOf(name), ...change });
+  }
+
+  async #poll(name: string, { owner }: StackGit): Promise<void> {
+    const { log } = this.#ports;
+    this.#pollCount += 1;
+    try {
+      const caller = this.#ports.callerFor(owner);
+      const deployed = await this.deploy({ name, caller, limitMs: POLL_TIMEOUT_MS, isPoll: true });
       if (deployed !== undefined) {
-        this.logger.info({ stack: name, revision: deployed.item.revision }, 'stack deployed from git');
+        log.info({ stack: name, revision: deployed.stack.revision }, 'stack deployed from git');
       }
     } catch (error) {
-      this.logger.warn({ stack: name, reason: errorMessage(error) }, 'git sync failed');
+      log.warn({ stack: name, reason: errorMessage(error) }, 'git sync failed');
     } finally {
-      this.#looks -= 1;
+      this.#pollCount -= 1;
     }
   }
 }

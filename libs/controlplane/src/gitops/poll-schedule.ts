@@ -1,5 +1,5 @@
 import { backoffMs } from '@skep/kernel';
-import type { StackGit } from '@skep/model';
+import type { Stack, StackGit } from '@skep/model';
 
 /** What the leader remembers of its looks at a stack's repository; none of it is stored. */
 export interface LookMemory {
@@ -36,4 +36,17 @@ export function nextLookMs(
   const waits = [isAsked ? ASKED_GAP_MS : undefined, failures > 0 ? retryMs : everyMs];
   const waitMs = Math.min(...waits.filter((wait) => wait !== undefined));
   return Number.isFinite(waitMs) ? lookedAtMs + waitMs : undefined;
+}
+
+/** Returns the stacks whose repositories are due for a poll. `states` is keyed by stack name. */
+export function duePolls(
+  stacks: readonly Pick<Stack, 'name' | 'git'>[],
+  states: ReadonlyMap<string, LookMemory>,
+  nowMs: number,
+): { readonly name: string; readonly git: StackGit }[] {
+  return stacks.flatMap(({ name, git }) =>
+    git !== undefined && (nextLookMs(git, states.get(name) ?? NO_LOOKS) ?? Infinity) <= nowMs
+      ? [{ name, git }]
+      : [],
+  );
 }

@@ -1,6 +1,5 @@
 import { Worker } from 'node:worker_threads';
 
-import type { OnApplicationShutdown } from '@nestjs/common';
 import type { Logger } from 'pino';
 
 import type { ExportInput, StoredText } from '@skep/compose';
@@ -31,14 +30,17 @@ interface Waiting {
 }
 
 /** Reads compose texts in a worker thread, one at a time, each within a time limit. Large texts wait for smaller ones. */
-export class ComposeReader implements OnApplicationShutdown {
+export class ComposeReader {
   #worker: Worker | undefined;
   #present: Waiting | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isReady = false;
   #waiting: Waiting[] = [];
+  readonly #logger: Logger;
 
-  constructor(private readonly logger: Logger) {}
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
 
   /** @throws SwarmError `too_large` for a text that takes too long, `resource_exhausted` while too many wait. */
   async read(text: ComposeText, kept: KeptPayloads): Promise<ComposeReading> {
@@ -67,7 +69,7 @@ export class ComposeReader implements OnApplicationShutdown {
     return answer.source;
   }
 
-  async onApplicationShutdown(): Promise<void> {
+  async close(): Promise<void> {
     const stopped = new SwarmError('unavailable', 'the manager is stopping');
     for (const waiting of this.#waiting.splice(0)) {
       clearTimeout(waiting.timer);
@@ -147,7 +149,7 @@ export class ComposeReader implements OnApplicationShutdown {
     });
     worker.on('error', (error: unknown) => {
       if (worker === this.#worker) {
-        this.logger.warn({ reason: errorMessage(error) }, 'compose worker exited');
+        this.#logger.warn({ reason: errorMessage(error) }, 'compose worker exited');
         this.#giveUp(workerFailure(error));
       }
     });
@@ -156,7 +158,7 @@ export class ComposeReader implements OnApplicationShutdown {
 
   /** Ends the worker with the text that it is stuck on; the next text gets a new one. */
   #giveUp(error: SwarmError): void {
-    this.logger.warn(
+    this.#logger.warn(
       { reason: error.message, length: this.#present?.size },
       'aborted parsing a compose file',
     );

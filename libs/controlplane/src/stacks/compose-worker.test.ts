@@ -33,7 +33,7 @@ test('only a text that took too much memory is said to be too large', () => {
 
 test('ordinary texts are read in order of arrival, before large ones, and the queue is bounded', async () => {
   const reader = new ComposeReader(pino({ level: 'silent' }));
-  onTestFinished(() => reader.onApplicationShutdown());
+  onTestFinished(() => reader.close());
   const finished: number[] = [];
   const read = async (length: number): Promise<void> => {
     await reader.clean('services: {}\n#'.padEnd(length, '-'), {});

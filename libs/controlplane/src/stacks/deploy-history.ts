@@ -1,14 +1,13 @@
 import type { PlanAction } from '@skep/contract';
-import type { EventDraft } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { AuditDetailPart, Stack } from '@skep/model';
 import { objectsOfStack } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
 import { coded, type AuditDetail } from '../audit/audit-detail.ts';
-import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
-import { changeEvent, type ServiceChange } from '../audit/service-change.ts';
-import { recordRevision } from '../../../../apps/manager/src/http/services/services.service.ts';
+import { changeEvent, recordRevision, type ServiceChange } from '../audit/service-change.ts';
+import type { EventDraft } from '../control-plane-api.ts';
+import type { Requester } from './stack-ports.ts';
 
 /** Services that a deploy keeps have nothing to tell. */
 const CHANGES: Partial<Record<string, ServiceChange>> = {
@@ -34,7 +33,7 @@ export function recordServiceChanges(
   tx: WriteTx,
   stack: Pick<Stack, 'name' | 'revision' | 'message'>,
   changes: readonly ObjectChange[],
-  caller: Caller,
+  caller: Requester,
 ): void {
   const { services } = objectsOfStack(tx, stack.name);
   for (const { kind, op, name, id } of changes) {
@@ -60,7 +59,7 @@ export function recordServiceChanges(
 }
 
 /** Records the revision of the stack, and what the deploy did to each service. */
-export function recordHistory(tx: WriteTx, { stack, actions }: Deployed, caller: Caller): void {
+export function recordHistory(tx: WriteTx, { stack, actions }: Deployed, caller: Requester): void {
   recordServiceChanges(tx, stack, actions, caller);
   tx.record(
     defined({
@@ -81,7 +80,7 @@ export function recordHistory(tx: WriteTx, { stack, actions }: Deployed, caller:
 export function removalEvents(
   name: string,
   removed: readonly { readonly kind: string; readonly id: string; readonly name: string }[],
-  caller: Caller,
+  caller: Requester,
 ): EventDraft[] {
   const by = caller.actor.name;
   return [

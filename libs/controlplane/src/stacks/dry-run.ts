@@ -1,57 +1,50 @@
-import { Inject, Injectable } from '@nestjs/common';
-
 import type { StackSpecs } from '@skep/compose';
-import type { FieldProblem } from '@skep/contract';
-import type { ControlPlane } from '@skep/controlplane';
-import { defined, isSwarmError, type SwarmError } from '@skep/kernel';
+import type { FieldProblem, Plan } from '@skep/contract';
+import { isSwarmError, type SwarmError } from '@skep/kernel';
 import type { WriteTx } from '@skep/store';
+import type { ChangesState } from '../state-access.ts';
+import type { Requester, StackPorts } from './stack-ports.ts';
 
-import { hostRemarks, type HostRemarks } from '../../../../apps/manager/src/access/host-rights.ts';
-import { LEADER_WAIT_MS } from '../../../../apps/manager/src/core/leader-gate.ts';
-import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
-import { CONTROL_PLANE } from '../../../../apps/manager/src/core/tokens.ts';
-
-/** Thrown out of a transaction to leave it with what it would have done: nothing is written then. */
-class Rehearsed<T> extends Error {
-  constructor(readonly value: T) {
-    super('the transaction was a rehearsal');
-  }
-}
-
-/** What a change would do, and what is to be said of the hosts that it reaches into. */
-export interface Rehearsal<T> extends HostRemarks {
+/** Aborts a transaction and carries its result. */
+class DryRunResult<T> extends Error {
   readonly value: T;
+
+  constructor(value: T) {
+    super('the transaction was a dry run');
+    this.value = value;
+  }
 }
 
-/** Runs transactions on the leader's newest state without writing: plans are made by the very code that applies them. */
-@Injectable()
-export class Planner {
-  constructor(@Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane) {}
-
-  /** `places` are those of the text that the change was read from. */
-  async rehearse<T>(
-    caller: Caller,
-    fn: (tx: WriteTx) => T,
-    places?: StackSpecs['hostPlaces'],
-  ): Promise<Rehearsal<T>> {
-    try {
-      await this.controlPlane.update(
-        { actor: caller.actor, requestId: caller.requestId, timeoutMs: LEADER_WAIT_MS },
-        (tx) => {
-          const before = tx.list('service');
-          const value = fn(tx);
-          const { role } = caller.principal;
-          throw new Rehearsed({ value, ...hostRemarks(tx, defined({ before, role, places })) });
-        },
-      );
-    } catch (error: unknown) {
-      if (error instanceof Rehearsed) {
-        return (error as Rehearsed<Rehearsal<T>>).value;
-      }
-      throw error;
+/** Runs a transaction on the leader's latest state and discards it, so a plan comes from the code that applies it. */
+export async function dryRun<T>(
+  state: ChangesState,
+  { actor, requestId }: Requester,
+  fn: (tx: WriteTx) => T,
+): Promise<T> {
+  try {
+    await state.update({ actor, requestId }, (tx) => {
+      throw new DryRunResult(fn(tx));
+    });
+  } catch (error: unknown) {
+    if (error instanceof DryRunResult) {
+      return (error as DryRunResult<T>).value;
     }
-    throw new Error('a rehearsal came to an end');
+    throw error;
   }
+  throw new Error('a dry run was committed');
+}
+
+/** A dry run that also reports new host access. `places` locates it in the Compose file. */
+export function dryRunWithReview<C extends Requester, T>(
+  ports: StackPorts<C>,
+  caller: C,
+  fn: (tx: WriteTx) => T,
+  places?: StackSpecs['hostPlaces'],
+): Promise<{ readonly value: T } & Pick<Plan, 'warnings' | 'blockers'>> {
+  return dryRun(ports, caller, (tx) => {
+    const before = tx.list('service');
+    return { value: fn(tx), ...ports.authorizer.reviewHostAccess(tx, caller, before, places) };
+  });
 }
 
 /** What stands in the way of a plan: refusals of the request. Conditions of the cluster are thrown on. */

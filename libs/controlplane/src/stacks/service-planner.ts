@@ -1,20 +1,13 @@
-import { Inject, Injectable } from '@nestjs/common';
-
 import type { FieldProblem, Plan, PlanAction, PlanRequest } from '@skep/contract';
-import type { ControlPlane } from '@skep/controlplane';
 import type { Service } from '@skep/model';
 import { createService, resolveService, scaleService, updateService } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import { assertAccess } from '../../../../apps/manager/src/access/standing.ts';
-import { Ids } from '../../../../apps/manager/src/core/ids.ts';
-import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
-import { isMaskedFor, withCurrentValues } from '../../../../apps/manager/src/masking/mask.ts';
 import { toPlan, toPlanAction } from './plan-builder.ts';
-import { Planner, toBlockers } from './dry-run.ts';
-import { CONTROL_PLANE } from '../../../../apps/manager/src/core/tokens.ts';
-import { ImagePins } from '../../../../apps/manager/src/http/services/image-pins.ts';
-import { StacksService } from './stack-deployer.ts';
+import { dryRunWithReview, toBlockers } from './dry-run.ts';
+import type { Requester, SpecMask, StackPorts } from './stack-ports.ts';
+
+type ServiceRequest = Exclude<PlanRequest, { kind: 'stack' }>;
 
 interface Change {
   readonly before: Service | undefined;
@@ -28,41 +21,39 @@ const NOT_COMPARED: FieldProblem = {
 };
 
 /** Plans of single changes: what would happen, and what stands in the way. */
-@Injectable()
-export class PlansService {
-  constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(Planner) private readonly planner: Planner,
-    @Inject(StacksService) private readonly stacks: StacksService,
-    @Inject(Ids) private readonly ids: Ids,
-    @Inject(ImagePins) private readonly pins: ImagePins,
-  ) {}
+export class ServicePlanner<C extends Requester> {
+  readonly #ports: StackPorts<C>;
 
-  async plan(request: PlanRequest, caller: Caller): Promise<Plan> {
-    if (request.kind === 'stack') {
-      assertAccess(caller.principal, 'stack.write');
-      return this.stacks.plan(request.name, request, caller);
-    }
-    const baseRev = this.controlPlane.appliedRev();
-    const isBlind =
-      request.kind === 'service' && this.controlPlane.view((tx) => isMaskedFor(tx, caller.principal.role));
+  constructor(ports: StackPorts<C>) {
+    this.#ports = ports;
+  }
+
+  async plan(request: ServiceRequest, caller: C): Promise<Plan> {
+    const baseRev = this.#ports.appliedRev();
+    const mask =
+      request.kind === 'service'
+        ? this.#ports.view((tx) => this.#ports.authorizer.maskFor(tx, caller))
+        : undefined;
     try {
       if (request.kind === 'service') {
-        await this.pins.settle([request.spec], caller, 'plan');
+        await this.#ports.images.settle([request.spec], caller, 'plan');
       } else {
-        const { spec } = this.controlPlane.view((tx) => resolveService(tx, request.service));
-        await this.pins.volumes.prepare([spec], 'plan');
+        const { spec } = this.#ports.view((tx) => resolveService(tx, request.service));
+        await this.#ports.images.volumes.prepare([spec], 'plan');
       }
-      const { value, warnings, blockers } = await this.planner.rehearse(caller, (tx) => {
-        const change = this.#change(tx, isBlind ? blind(tx, request) : request);
+      const { value, warnings, blockers } = await dryRunWithReview(this.#ports, caller, (tx) => {
+        const change = this.#change(
+          tx,
+          mask !== undefined && request.kind === 'service' ? masked(tx, request, mask) : request,
+        );
         const action = toAction(tx, change);
         const isForecastWaiting = action.waiting !== undefined;
-        return { action, ...this.pins.volumes.problems(tx, [{ ...change, isForecastWaiting }]) };
+        return { action, ...this.#ports.images.volumes.problems(tx, [{ ...change, isForecastWaiting }]) };
       });
       return toPlan({
         baseRev,
         actions: [value.action],
-        warnings: [...value.warnings, ...warnings, ...(isBlind ? [NOT_COMPARED] : [])],
+        warnings: [...value.warnings, ...warnings, ...(mask === undefined ? [] : [NOT_COMPARED])],
         blockers: [...value.blockers, ...blockers],
       });
     } catch (error: unknown) {
@@ -70,24 +61,31 @@ export class PlansService {
     }
   }
 
-  #change(tx: WriteTx, request: Exclude<PlanRequest, { kind: 'stack' }>): Change {
+  #change(tx: WriteTx, request: ServiceRequest): Change {
     if (request.kind === 'scale') {
       const before = resolveService(tx, request.service);
       return { before, after: scaleService(tx, { service: before.id, replicas: request.replicas }) };
     }
     if (request.service === undefined) {
-      return { before: undefined, after: createService(tx, this.pins.pinned(tx, request.spec), this.ids) };
+      return {
+        before: undefined,
+        after: createService(tx, this.#ports.images.pinned(tx, request.spec), this.#ports),
+      };
     }
     const before = resolveService(tx, request.service);
-    const spec = this.pins.pinned(tx, request.spec, before.spec);
+    const spec = this.#ports.images.pinned(tx, request.spec, before.spec);
     return { before, after: updateService(tx, { service: before.id, spec }) };
   }
 }
 
 /** Discards the sensitive values of a request by a caller who may not read them. */
-function blind(tx: WriteTx, request: Extract<PlanRequest, { kind: 'service' }>): typeof request {
+function masked(
+  tx: WriteTx,
+  request: Extract<PlanRequest, { kind: 'service' }>,
+  mask: SpecMask,
+): typeof request {
   const current = request.service === undefined ? undefined : resolveService(tx, request.service).spec;
-  return { ...request, spec: withCurrentValues(request.spec, current) };
+  return { ...request, spec: mask(request.spec, current) };
 }
 
 function toAction(tx: WriteTx, { before, after }: Change): PlanAction {

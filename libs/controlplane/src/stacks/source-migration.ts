@@ -1,91 +1,67 @@
-import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
-import type { Logger } from 'pino';
-
-import type { ControlPlane } from '@skep/controlplane';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import type { Stack } from '@skep/model';
 
-import { CONTROL_PLANE, LOGGER } from '../../../../apps/manager/src/core/tokens.ts';
-import { ComposeReader } from './compose-reader.ts';
+import { ControllerLoop, type ControllerPorts } from '../controller.ts';
+import type { LeaderDuty } from '../leadership.ts';
+import type { ChangesState } from '../state-access.ts';
+import type { ComposeReader } from './compose-reader.ts';
 
-/** Takes the secrets out of the texts of stacks that earlier versions stored, once, when this manager leads. */
-@Injectable()
-export class OldStacks implements OnApplicationShutdown {
-  #isDone = false;
-  #isRunning = false;
-  #stop: (() => void) | undefined;
+export interface MigrationPorts extends ChangesState, ControllerPorts {
+  readonly nodeId: string;
+  readonly compose: Pick<ComposeReader, 'clean'>;
+}
 
-  constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(ComposeReader) private readonly reader: ComposeReader,
-    @Inject(LOGGER) private readonly logger: Logger,
-  ) {}
+const RETRY_MS = 60_000;
 
-  start(): void {
-    this.#stop = this.controlPlane.onStatus(() => {
-      this.#look();
-    });
-    this.#look();
-  }
-
-  onApplicationShutdown(): void {
-    this.#isDone = true;
-    this.#stop?.();
-  }
-
-  #look(): void {
-    const { isLeader, isReady } = this.controlPlane.status();
-    if (this.#isDone || this.#isRunning || !isLeader || !isReady) {
-      return;
-    }
-    this.#isRunning = true;
-    this.#cleanAll()
-      .then(() => {
-        this.#isDone = true;
-      })
-      .catch((error: unknown) => {
-        this.logger.warn(
-          { reason: errorMessage(error) },
-          'failed to remove secrets from stored compose files',
-        );
-      })
-      .finally(() => {
-        this.#isRunning = false;
-      });
-  }
-
-  async #cleanAll(): Promise<void> {
-    for (const stack of this.controlPlane.view((tx) => tx.list('stack'))) {
-      if (stack.source !== undefined && !this.#isDone) {
-        await this.#clean(stack, stack.source).catch((error: unknown) => {
-          if (!isSwarmError(error, 'too_large')) {
-            throw error;
-          }
-          this.logger.warn(
-            { stack: stack.name, reason: errorMessage(error) },
-            'failed to remove secrets from a stored compose file',
-          );
-        });
+/** Removes secrets from the Compose files that earlier versions stored. It completes once per process. */
+export function sourceMigration(ports: MigrationPorts): LeaderDuty {
+  let isDone = false;
+  return new ControllerLoop(ports, ({ signal }) => ({
+    reconcile: async () => {
+      try {
+        isDone ||= await migrateAll(ports, signal);
+      } catch (error: unknown) {
+        ports.log.warn({ reason: errorMessage(error) }, 'failed to remove secrets from stored compose files');
       }
-    }
-  }
+      return isDone ? undefined : RETRY_MS;
+    },
+  }));
+}
 
-  async #clean({ id, name, version, variables = {} }: Stack, source: string): Promise<void> {
-    const stored = await this.reader.clean(source, variables);
-    const isSame =
-      stored.source === source &&
-      Object.entries(variables).every(([key, text]) => stored.variables[key] === text);
-    if (isSame) {
-      return;
-    }
-    await this.controlPlane.update(
-      { actor: { name: 'system', from: this.controlPlane.nodeId, via: 'system' }, requestId: 'old-stacks' },
-      (tx) => {
-        if (tx.get('stack', id)?.version === version) {
-          tx.patch('stack', id, { source: stored.source, variables: { ...stored.variables } });
+/** Returns false if the term ended first. */
+async function migrateAll(ports: MigrationPorts, signal: AbortSignal): Promise<boolean> {
+  for (const stack of ports.view((tx) => tx.list('stack'))) {
+    if (stack.source !== undefined && !signal.aborted) {
+      await migrate(ports, stack, stack.source).catch((error: unknown) => {
+        if (!isSwarmError(error, 'too_large')) {
+          throw error;
         }
-      },
-    );
-    this.logger.info({ stack: name }, 'removed secrets from a stored compose file');
+        ports.log.warn(
+          { stack: stack.name, reason: errorMessage(error) },
+          'failed to remove secrets from a stored compose file',
+        );
+      });
+    }
   }
+  return !signal.aborted;
+}
+
+async function migrate(ports: MigrationPorts, stack: Stack, source: string): Promise<void> {
+  const { id, name, version, variables = {} } = stack;
+  const cleaned = await ports.compose.clean(source, variables);
+  const isUnchanged =
+    cleaned.source === source &&
+    Object.entries(variables).every(([key, text]) => cleaned.variables[key] === text);
+  if (isUnchanged) {
+    return;
+  }
+  await ports.update(
+    { actor: { name: 'system', from: ports.nodeId, via: 'system' }, requestId: 'old-stacks' },
+    (tx) => {
+      if (tx.get('stack', id)?.version === version) {
+        tx.patch('stack', id, { source: cleaned.source, variables: { ...cleaned.variables } });
+      }
+    },
+  );
+  ports.log.info({ stack: name }, 'removed secrets from a stored compose file');
 }

@@ -1,15 +1,11 @@
-import { Inject, Injectable } from '@nestjs/common';
-
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import type { DeployStackInput, StackChange } from '@skep/orchestrator';
 import { type WriteTx, ENTRY_BYTES_MAX } from '@skep/store';
 
-import { withinHostRights } from '../../../../apps/manager/src/access/host-rights.ts';
 import { coded, type AuditDetail } from '../audit/audit-detail.ts';
-import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
-import { Writer } from '../../../../apps/manager/src/audit/writer.ts';
-import { Planner } from './dry-run.ts';
+import { dryRun } from './dry-run.ts';
 import { changeParts } from './deploy-history.ts';
+import type { Requester, StackPorts } from './stack-ports.ts';
 
 /** Objects per batch at first. Each may take two writes, and a Raft entry holds 200. */
 const BATCH_SIZE = 64;
@@ -29,15 +25,15 @@ interface BatchedChange<T, R> {
  * Applies changes of a stack that are too large for one Raft entry. The complete change is validated before the first
  * write. Each batch is authorized and audited by itself, and repeating the request completes an interrupted change.
  */
-@Injectable()
-export class StackBatches {
+export class StackBatches<C extends Requester> {
   /** Names of the stacks with a change in progress. Only the leader writes, so a local lock is enough. */
   readonly #locked = new Set<string>();
 
-  constructor(
-    @Inject(Writer) private readonly writer: Writer,
-    @Inject(Planner) private readonly planner: Planner,
-  ) {}
+  readonly #ports: StackPorts<C>;
+
+  constructor(ports: StackPorts<C>) {
+    this.#ports = ports;
+  }
 
   /** @throws SwarmError `failed_precondition` while batches of another request change the stack. */
   assertUnlocked(name: string): void {
@@ -49,14 +45,14 @@ export class StackBatches {
     }
   }
 
-  async apply<T, R>(caller: Caller, change: BatchedChange<T, R>): Promise<R> {
+  async apply<T, R>(caller: C, change: BatchedChange<T, R>): Promise<R> {
     const { name } = change;
     this.assertUnlocked(name);
     this.#locked.add(name.toLowerCase());
     const done: StackChange[] = [];
     try {
-      const { value } = await this.planner.rehearse(caller, (tx) =>
-        withinHostRights(tx, caller.principal.role, change.validate),
+      const value = await dryRun(this.#ports, caller, (tx) =>
+        this.#ports.authorizer.withinHostRights(tx, caller, change.validate),
       );
       await this.#writeBatches(caller, change, done);
       return await change.finish(value, done);
@@ -76,7 +72,7 @@ export class StackBatches {
   }
 
   async #writeBatches<T, R>(
-    caller: Caller,
+    caller: C,
     { name, action, batch }: BatchedChange<T, R>,
     done: StackChange[],
   ): Promise<void> {
@@ -89,7 +85,7 @@ export class StackBatches {
     for (;;) {
       const size = limit;
       try {
-        const { value } = await this.writer.write<StackChange[]>(caller, audit, (tx) =>
+        const { value } = await this.#ports.writer.write<StackChange[]>(caller, audit, (tx) =>
           batch(tx, size, done),
         );
         done.push(...value);

@@ -1,12 +1,8 @@
-import { Inject, Injectable } from '@nestjs/common';
-
 import { listNames, type StackSpecs } from '@skep/compose';
-import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf, StackView } from '@skep/contract';
-import type { ControlPlane, UpdateResult } from '@skep/controlplane';
+import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf } from '@skep/contract';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { ConfigSpec, Service, Stack, StackGit } from '@skep/model';
 import {
-  STACK_LABEL,
   deployStack,
   deployStackBatch,
   originalNameOf,
@@ -15,26 +11,18 @@ import {
   type StackPayload,
   removeStack,
   removeStackBatch,
-  resolveStack,
   unknownHostAddresses,
   type StackChange,
 } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import { assertStanding } from '../../../../apps/manager/src/access/standing.ts';
-import { Ids } from '../../../../apps/manager/src/core/ids.ts';
-import { toPage } from '../../../../apps/manager/src/request/list.ts';
-import type { Caller } from '../../../../apps/manager/src/request/request-context.ts';
-import { Writer } from '../../../../apps/manager/src/audit/writer.ts';
+import type { UpdateResult } from '../control-plane-api.ts';
 import { composeError } from './parse-compose.ts';
 import { toPlan, toPlanAction, type PlannedObject } from './plan-builder.ts';
-import { Planner } from './dry-run.ts';
+import { dryRunWithReview } from './dry-run.ts';
 import { stackBlockers, stackError } from './stack-errors.ts';
 import { orderWarnings, socketWarnings } from './stack-warnings.ts';
 import { assertNoBlockers, type ServiceUpdate, type VolumeProblems } from './volume-problems.ts';
-import { CONTROL_PLANE } from '../../../../apps/manager/src/core/tokens.ts';
-import { servicesOfStack, toStackView } from '../../../../apps/manager/src/views/views.ts';
-import { ImagePins } from '../../../../apps/manager/src/http/services/image-pins.ts';
 import {
   recordHistory,
   recordServiceChanges,
@@ -43,7 +31,8 @@ import {
   type Deployed,
 } from './deploy-history.ts';
 import { StackBatches, fitsInBatches } from './stack-batches.ts';
-import { WantedStacks, isOwn, type WantedStack } from './stack-sources.ts';
+import { StackSources, isOwn, type WantedStack } from './stack-sources.ts';
+import type { Requester, StackPorts } from './stack-ports.ts';
 
 type DeployBody = RequestOf<'deployStack'>['body'];
 type PlanBody = RequestOf<'planStack'>['body'];
@@ -59,62 +48,47 @@ export const FOLLOWS_GIT = 'follows_git';
 /** What a stack that is deployed from git remembers of it, from what it was. */
 export type FollowGit = (former: Stack | undefined, nowMs: number) => StackGit;
 
+export interface DeployResult extends Omit<ResponseOf<'deployStack'>, 'item'> {
+  readonly stack: Stack;
+}
+
 interface Outcome extends Deployed {
   /** What is known of the cluster and may keep tasks from starting. */
   readonly doubts: readonly FieldProblem[];
   readonly volumes: VolumeProblems;
 }
 
-interface DeployRequest {
+interface DeployRequest<C> {
   readonly stack: WantedStack;
   readonly how: HowToDeploy;
   readonly packed: string | undefined;
   readonly planId: string | undefined;
   readonly follow: FollowGit | undefined;
-  readonly caller: Caller;
+  readonly caller: C;
 }
 
-@Injectable()
-export class StacksService {
-  constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(Writer) private readonly writer: Writer,
-    @Inject(Planner) private readonly planner: Planner,
-    @Inject(Ids) private readonly ids: Ids,
-    @Inject(WantedStacks) private readonly wanted: WantedStacks,
-    @Inject(ImagePins) private readonly pins: ImagePins,
-    @Inject(StackBatches) private readonly batches: StackBatches,
-  ) {}
+/** Plans, deploys and removes stacks. Use one instance per manager, because it holds the locks of batched changes. */
+export class StackDeployer<C extends Requester> {
+  readonly sources: StackSources;
+  readonly #batches: StackBatches<C>;
+  readonly #ports: StackPorts<C>;
 
-  list(query: RequestOf<'listStacks'>['query']): ResponseOf<'listStacks'> {
-    return this.controlPlane.view((tx) => {
-      const page = toPage(tx.list('stack'), query, ({ id, name }) => ({ id, name }));
-      const services = Map.groupBy(tx.list('service'), ({ spec }) => spec.labels?.[STACK_LABEL]);
-      const items = page.items.map((stack) => toStackView(tx, stack, services.get(stack.name) ?? []));
-      return { ...page, items, rev: tx.logIndex };
-    });
+  constructor(ports: StackPorts<C>) {
+    this.#ports = ports;
+    this.sources = new StackSources(ports);
+    this.#batches = new StackBatches(ports);
   }
 
-  find(name: string): Stack {
-    return this.controlPlane.view((tx) => resolveStack(tx, name));
-  }
-
-  get(name: string): StackView {
-    return this.controlPlane.view((tx) => {
-      const stack = resolveStack(tx, name);
-      return toStackView(tx, stack, servicesOfStack(tx, stack.name));
-    });
-  }
-
-  async plan(name: string, body: PlanBody, caller: Caller): Promise<Plan> {
-    const { stack, errors, warnings, missing } = await this.wanted.read(name, body);
-    const told = { baseRev: this.controlPlane.appliedRev(), warnings, missingFiles: missing };
+  async plan(name: string, body: PlanBody, caller: C): Promise<Plan> {
+    const { stack, errors, warnings, missing } = await this.sources.read(name, body);
+    const told = { baseRev: this.#ports.appliedRev(), warnings, missingFiles: missing };
     if (stack === undefined) {
       return toPlan({ ...told, actions: [], blockers: errors });
     }
     try {
-      await this.pins.settle(stack.services, caller, 'plan');
-      const { value, ...remarks } = await this.planner.rehearse(
+      await this.#ports.images.settle(stack.services, caller, 'plan');
+      const { value, ...remarks } = await dryRunWithReview(
+        this.#ports,
         caller,
         (tx) =>
           this.#deploy(tx, stack, {
@@ -142,26 +116,21 @@ export class StacksService {
   }
 
   /** @throws SwarmError `invalid_argument` with all errors at line and column; `version_conflict` for an outdated plan. */
-  async deploy(
-    name: string,
-    body: DeployBody,
-    caller: Caller,
-    follow?: FollowGit,
-  ): Promise<ResponseOf<'deployStack'>> {
+  async deploy(name: string, body: DeployBody, caller: C, follow?: FollowGit): Promise<DeployResult> {
     const { prune, reset, revision } = body;
     const message =
       body.message ?? (revision === undefined ? undefined : `rollback to revision ${String(revision)}`);
-    const { stack, errors, warnings } = await this.wanted.read(name, body);
+    const { stack, errors, warnings } = await this.sources.read(name, body);
     if (stack === undefined) {
       throw composeError(errors);
     }
-    const baseRev = this.controlPlane.appliedRev();
-    const packed = await this.wanted.pack(stack);
-    await this.pins.settle(stack.services, caller);
+    const baseRev = this.#ports.appliedRev();
+    const packed = await this.sources.pack(stack);
+    await this.#ports.images.settle(stack.services, caller);
     const told = follow === undefined ? [...warnings, ...this.#gitWarnings(name)] : warnings;
     const how = defined<HowToDeploy>({ prune: prune !== false, isReset: reset === true, message });
     const request = { stack, how, packed, planId: body.planId, follow, caller };
-    this.batches.assertUnlocked(name);
+    this.#batches.assertUnlocked(name);
     const { value, rev } = await this.#write(request)
       .catch((error: unknown) => {
         if (!isSwarmError(error, 'too_large')) {
@@ -175,7 +144,7 @@ export class StacksService {
     const messages = orderWarnings(told, value.volumes.warnings).map(sentenceOf);
     return {
       rev,
-      item: this.get(name),
+      stack: value.stack,
       plan: toPlan({
         baseRev,
         actions: value.actions,
@@ -186,11 +155,11 @@ export class StacksService {
   }
 
   /** Deploys in one Raft entry. `validated` is the outcome of the complete deploy, if batches have done most of it. */
-  #write(request: DeployRequest, validated?: Outcome): Promise<UpdateResult<Outcome>> {
+  #write(request: DeployRequest<C>, validated?: Outcome): Promise<UpdateResult<Outcome>> {
     const { stack, packed, follow, caller } = request;
     const { name } = stack;
     const write = (how: HowToDeploy) =>
-      this.writer.write<Outcome>(
+      this.#ports.writer.write<Outcome>(
         caller,
         {
           action: 'stack.deploy',
@@ -224,14 +193,14 @@ export class StacksService {
     });
   }
 
-  #writeInBatches(request: DeployRequest, tooLarge: unknown): Promise<UpdateResult<Outcome>> {
+  #writeInBatches(request: DeployRequest<C>, tooLarge: unknown): Promise<UpdateResult<Outcome>> {
     const { stack, how, caller } = request;
     const { name } = stack;
     const after = (done: readonly StackChange[]): HowToDeploy => {
       const services = done.filter(({ kind, op }) => kind === 'service' && op !== 'remove');
       return { ...how, deployed: new Map(services.map((service) => [service.name, service.id])) };
     };
-    return this.batches.apply(caller, {
+    return this.#batches.apply(caller, {
       name,
       action: 'stack.deploy',
       validate: (tx) => {
@@ -245,7 +214,7 @@ export class StacksService {
       },
       batch: (tx, limit, done) => {
         const input = this.#input(tx, stack, { how: after(done), caller });
-        const changes = deployStackBatch(tx, { ...input, limit }, this.ids);
+        const changes = deployStackBatch(tx, { ...input, limit }, this.#ports);
         const revision = (tx.byName('stack', name)?.revision ?? 0) + 1;
         recordServiceChanges(tx, { name, revision, message: how.message }, changes, caller);
         return changes;
@@ -254,9 +223,9 @@ export class StacksService {
     });
   }
 
-  async remove(name: string, caller: Caller): Promise<ResponseOf<'removeStack'>> {
+  async remove(name: string, caller: C): Promise<ResponseOf<'removeStack'>> {
     const write = (remove: (tx: WriteTx) => readonly StackChange[]) =>
-      this.writer.write<readonly StackChange[]>(
+      this.#ports.writer.write<readonly StackChange[]>(
         caller,
         {
           action: 'stack.remove',
@@ -265,12 +234,12 @@ export class StacksService {
         },
         remove,
       );
-    this.batches.assertUnlocked(name);
+    this.#batches.assertUnlocked(name);
     const { rev } = await write((tx) => removeStack(tx, name)).catch((error: unknown) => {
       if (!isSwarmError(error, 'too_large')) {
         throw error;
       }
-      return this.batches.apply(caller, {
+      return this.#batches.apply(caller, {
         name,
         action: 'stack.remove',
         validate: (tx) => removeStack(tx, name),
@@ -288,7 +257,7 @@ export class StacksService {
 
   /** For a text that comes from elsewhere than the repository that the stack follows. */
   #gitWarnings(name: string): FieldProblem[] {
-    const git = this.controlPlane.view((tx) => tx.byName('stack', name)?.git);
+    const git = this.#ports.view((tx) => tx.byName('stack', name)?.git);
     const message = `stack ${name} syncs from ${git?.address ?? ''}: the next commit will overwrite this deploy; run "swarm stack git ${name} --stop" to stop syncing`;
     return git === undefined ? [] : [{ path: '', code: FOLLOWS_GIT, message }];
   }
@@ -296,7 +265,7 @@ export class StacksService {
   #input(
     tx: WriteTx,
     stack: WantedStack,
-    { how, caller }: Pick<DeployRequest, 'how' | 'caller'>,
+    { how, caller }: Pick<DeployRequest<C>, 'how' | 'caller'>,
   ): DeployStackInput {
     return {
       name: stack.name,
@@ -304,7 +273,7 @@ export class StacksService {
       secrets: ownPayloads('secret', stack),
       configs: ownPayloads('config', stack),
       services: stack.services,
-      images: this.pins.ofStack(tx, stack.services),
+      images: this.#ports.images.ofStack(tx, stack.services),
       oneShotCandidates: stack.oneShotCandidates,
       ...how,
       ...stack.stored,
@@ -315,12 +284,12 @@ export class StacksService {
   #deploy(
     tx: WriteTx,
     stack: WantedStack,
-    { how, caller }: { readonly how: HowToDeploy; readonly caller: Caller },
+    { how, caller }: { readonly how: HowToDeploy; readonly caller: C },
   ): Outcome {
     // Reading the text took its time, in which rights may have ended.
-    assertStanding(tx, caller.principal, { access: 'stack.write', nowMs: tx.nowMs });
+    this.#ports.authorizer.assertMayDeploy(tx, caller);
     const before = snapshotOf(tx, stack.name);
-    const result = deployStack(tx, this.#input(tx, stack, { how, caller }), this.ids);
+    const result = deployStack(tx, this.#input(tx, stack, { how, caller }), this.#ports);
     const actions = result.changes
       .filter(({ op, id }) => op !== 'remove' || !isFormerVersion(before.get(id)))
       .map((change) =>
@@ -338,9 +307,9 @@ export class StacksService {
         after: op === 'remove' ? undefined : tx.get('service', id),
         isForecastWaiting: waiting.has(name),
       }));
-    const volumes = this.pins.volumes.problems(tx, updates);
+    const volumes = this.#ports.images.volumes.problems(tx, updates);
     const builds = updates.flatMap(({ after }) =>
-      after === undefined ? [] : this.pins.outdatedBuild(tx, after.spec),
+      after === undefined ? [] : this.#ports.images.outdatedBuild(tx, after.spec),
     );
     const changed = updates.flatMap(({ before: old, after }) =>
       after === undefined || after === old ? [] : [after.spec],

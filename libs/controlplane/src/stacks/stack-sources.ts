@@ -1,5 +1,3 @@
-import { Inject, Injectable } from '@nestjs/common';
-
 import { FILE_LABEL, type StackSpecs } from '@skep/compose';
 import {
   STACK_SOURCE_BYTES_MAX,
@@ -7,19 +5,17 @@ import {
   type RequestOf,
   type StackSourceView,
 } from '@skep/contract';
-import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { StackSnapshot } from '@skep/model';
 import { originalNameOf, objectsOfStack, resolveStack } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { HistoryReader } from '../../../../apps/manager/src/history/history-reader.ts';
 import type { ComposeReading, ComposeText, KeptPayloads } from './parse-compose.ts';
-import { ComposeReader } from './compose-reader.ts';
 import { exportInput } from './export-input.ts';
 import { packTexts, unpackTexts } from './stack-copy.ts';
-import { CONTROL_PLANE } from '../../../../apps/manager/src/core/tokens.ts';
+import type { StackPorts } from './stack-ports.ts';
 
+type SourcePorts = Pick<StackPorts<unknown>, 'view' | 'compose' | 'history'>;
 type PlanBody = RequestOf<'planStack'>['body'];
 
 /** What a stack is to be. */
@@ -36,25 +32,24 @@ export interface WantedReading extends ComposeReading {
 const PACKED_LENGTH_MAX = 128 * 1024;
 
 /** Finds out what people want of a stack: from a text, or from a revision of it. */
-@Injectable()
-export class WantedStacks {
-  constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(ComposeReader) private readonly reader: ComposeReader,
-    @Inject(HistoryReader) private readonly history: HistoryReader,
-  ) {}
+export class StackSources {
+  readonly #ports: SourcePorts;
+
+  constructor(ports: SourcePorts) {
+    this.#ports = ports;
+  }
 
   /** A compose file that makes the stack as it is. @throws SwarmError `not_found`. */
   export(name: string): Promise<string> {
-    return this.reader.export(this.controlPlane.view((tx) => exportInput(tx, name)));
+    return this.#ports.compose.export(this.#ports.view((tx) => exportInput(tx, name)));
   }
 
   /** The text of a revision as it was written; one of its objects where a client sent those and no text. */
   async source(name: string, revision?: number): Promise<StackSourceView> {
-    const stack = this.controlPlane.view((tx) => resolveStack(tx, name));
+    const stack = this.#ports.view((tx) => resolveStack(tx, name));
     const view: StackSourceView =
       revision !== undefined && revision !== stack.revision
-        ? await this.history.stackSource(stack.id, revision)
+        ? await this.#ports.history.stackSource(stack.id, revision)
         : defined({
             name: stack.name,
             revision: stack.revision,
@@ -65,7 +60,7 @@ export class WantedStacks {
             message: stack.message,
           });
     // Earlier versions stored texts with the secrets in them.
-    return { ...view, ...(await this.reader.clean(view.source, view.variables ?? {})) };
+    return { ...view, ...(await this.#ports.compose.clean(view.source, view.variables ?? {})) };
   }
 
   /** @throws SwarmError `too_large` for a text, `not_found` for a stack or revision, `unavailable` without the history. */
@@ -75,13 +70,13 @@ export class WantedStacks {
       assertSize(source);
       return this.#read({ name, source, variables, files });
     }
-    const copies = this.controlPlane.view((tx) => resolveStack(tx, name)).copies ?? [];
+    const copies = this.#ports.view((tx) => resolveStack(tx, name)).copies ?? [];
     const copy = copies.find((one) => one.revision === revision);
     const reading =
       copy === undefined ? await this.#readOld(name, revision) : await this.#readCopy(name, copy);
     const { stack } = reading;
     const gone =
-      stack === undefined ? [] : this.controlPlane.view((tx) => goneTexts(tx, stack, copy?.payloads ?? {}));
+      stack === undefined ? [] : this.#ports.view((tx) => goneTexts(tx, stack, copy?.payloads ?? {}));
     return {
       ...reading,
       errors: reading.errors.map((error) => ofRevision(error, revision)),
@@ -116,11 +111,9 @@ export class WantedStacks {
   }
 
   #read(text: ComposeText, payloads: StackSnapshot['payloads'] = {}): Promise<ComposeReading> {
-    return this.reader.read(
+    return this.#ports.compose.read(
       text,
-      this.controlPlane.view(
-        (tx) => new Map([...livingPayloads(tx, payloads), ...keptPayloads(tx, text.name)]),
-      ),
+      this.#ports.view((tx) => new Map([...livingPayloads(tx, payloads), ...keptPayloads(tx, text.name)])),
     );
   }
 
@@ -130,14 +123,14 @@ export class WantedStacks {
       return stack.former.packed;
     }
     try {
-      const whole = await this.reader.export({
+      const whole = await this.#ports.compose.export({
         name: stack.name,
         services: stack.services,
         networks: stack.networks.filter(({ isExternal }) => !isExternal).map(({ spec }) => spec),
         secrets: stack.secrets
           .filter(isOwn)
           .map(({ name, labels, templating }) => ({ name, labels, templating })),
-        configs: this.controlPlane.view((tx) =>
+        configs: this.#ports.view((tx) =>
           stack.configs.filter(isOwn).map(({ name, labels, data, templating }) => ({
             ...{ name, labels, templating },
             data: data ?? tx.byName('config', name)?.data,

@@ -1,1 +1,2 @@
 export { TinyS3 } from './tiny-s3.ts';
+export { GitServer } from './git-server.ts';

@@ -2,12 +2,12 @@ import { Controller, Inject } from '@nestjs/common';
 
 import type { ClusterView, JoinTokensView, RaftView, RequestOf, ResponseOf } from '@skep/contract';
 import { settleUnlockKey, type ControlPlane } from '@skep/controlplane';
+import { fieldChanges, summarize } from '@skep/controlplane/audit';
 import { type RandomBytes, mergePatch } from '@skep/kernel';
 import { Cluster, ClusterSpec } from '@skep/model';
 import { requireCluster, updateCluster } from '@skep/orchestrator';
 
 import { AuditNotes } from '../../audit/audit-notes.ts';
-import { summarize, fieldChanges } from '../../../../../libs/controlplane/src/audit/diff.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { findNode } from '../../core/lookup.ts';
 import type { Caller } from '../../request/request-context.ts';

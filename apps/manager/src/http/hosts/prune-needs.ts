@@ -1,10 +1,10 @@
 import { neededImages } from '@skep/controlplane';
+import { unpackTexts } from '@skep/controlplane/stacks';
 import { imagesOf, volumeIdOf } from '@skep/model';
 import { VolumeIndex } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { HostImage } from '@skep/wire';
 
-import { unpackTexts } from '../../../../../libs/controlplane/src/stacks/stack-copy.ts';
 import { askedNames, namesOf } from './image-names.ts';
 
 /** Returns what needs an image that no registry has, such as `service web`; undefined when it may be removed. */

@@ -1,10 +1,10 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contract';
+import { coded } from '@skep/controlplane/audit';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
-import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { assertAccess, deployerRightsIn } from '../../access/standing.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';

@@ -2,13 +2,13 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import { roleHolds, type NodeView, type RequestOf, type ResponseOf } from '@skep/contract';
 import type { ControlPlane, UpdateContext } from '@skep/controlplane';
+import { coded, type AuditDetail } from '@skep/controlplane/audit';
 import { SwarmError, mergePatch } from '@skep/kernel';
 import { NodeSpec, type Node, type NodeRole } from '@skep/model';
 import { assertVersion, updateNode } from '@skep/orchestrator';
 import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import { coded, type AuditDetail } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { hasLabel, isAny, toPage } from '../../request/list.ts';
 import { LeaderDoor } from '../../core/leader-gate.ts';
 import { findNode, nodeName } from '../../core/lookup.ts';

@@ -4,10 +4,10 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import { coded, detailFields } from '@skep/controlplane/audit';
 import { SwarmError, type Clock } from '@skep/kernel';
 import { resolveSecret } from '@skep/orchestrator';
 
-import { coded, detailFields } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { AuditNotes } from '../../audit/audit-notes.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { specTarget } from '../../audit/targets.ts';

@@ -2,6 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { ConfigDataView, RequestOf, ResponseOf, SecretView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import { coded } from '@skep/controlplane/audit';
 import { defined } from '@skep/kernel';
 import type { Config, Secret } from '@skep/model';
 import {
@@ -15,7 +16,6 @@ import {
   updateSecret,
 } from '@skep/orchestrator';
 
-import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { Ids } from '../../core/ids.ts';
 import { hasLabel, toPage, type ListFacts } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';

@@ -2,6 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import { changeEvent, coded, recordRevision } from '@skep/controlplane/audit';
 import { defined } from '@skep/kernel';
 import {
   resolveConfig,
@@ -11,15 +12,12 @@ import {
   type RotatedPayload,
 } from '@skep/orchestrator';
 
-import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { assertAccess } from '../../access/standing.ts';
 import { Ids } from '../../core/ids.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { specTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
-import { changeEvent } from '../../../../../libs/controlplane/src/audit/service-change.ts';
-import { recordRevision } from '../services/services.service.ts';
 import { toConfigView, toSecretView, toServiceView } from '../../views/views.ts';
 
 type PayloadKind = 'secret' | 'config';

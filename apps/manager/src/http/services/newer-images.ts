@@ -1,12 +1,12 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
+import { coded } from '@skep/controlplane/audit';
 import { SwarmError } from '@skep/kernel';
 import type { Service, Task } from '@skep/model';
 import { resolveService } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { HostsService, reasonNotToAsk } from '../../nodes/hosts.service.ts';
 import { ImagePins } from './image-pins.ts';

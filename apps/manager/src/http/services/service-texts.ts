@@ -5,20 +5,22 @@ import { Inject, Injectable } from '@nestjs/common';
 import { stackOfOne } from '@skep/compose';
 import type { FieldProblem, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import {
+  ComposeReader,
+  ServicePlanner,
+  toBlockers,
+  toPlan,
+  withNetworkNames,
+  withTextChange,
+  type ComposeReading,
+} from '@skep/controlplane/stacks';
 import { ServiceSpec } from '@skep/model';
 import { resolveService } from '@skep/orchestrator';
 
 import type { Caller } from '../../request/request-context.ts';
 import { validateValue } from '../../request/validate.ts';
 import { isMaskedFor, mask } from '../../masking/mask.ts';
-import type { ComposeReading } from '../../../../../libs/controlplane/src/stacks/parse-compose.ts';
-import { ComposeReader } from '../../../../../libs/controlplane/src/stacks/compose-reader.ts';
-import { toPlan } from '../../../../../libs/controlplane/src/stacks/plan-builder.ts';
-import { toBlockers } from '../../../../../libs/controlplane/src/stacks/dry-run.ts';
-import { withNetworkNames } from '../../../../../libs/controlplane/src/stacks/readable-spec.ts';
-import { withTextChange } from '../../../../../libs/controlplane/src/stacks/spec-merge.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
-import { PlansService } from '../../../../../libs/controlplane/src/stacks/service-planner.ts';
 
 interface Known {
   readonly id: string;
@@ -33,7 +35,7 @@ export class ServiceTexts {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(ComposeReader) private readonly reader: ComposeReader,
-    @Inject(PlansService) private readonly plans: PlansService,
+    @Inject(ServicePlanner) private readonly plans: ServicePlanner<Caller>,
   ) {}
 
   /** @throws SwarmError `not_found`. */

@@ -1,9 +1,9 @@
 import { Controller, Inject, type StreamableFile } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf, ServiceView } from '@skep/contract';
+import { coded } from '@skep/controlplane/audit';
 import type { Reader } from '@skep/reasons';
 
-import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Reads } from '../../core/reads.ts';
 import type { Caller } from '../../request/request-context.ts';

@@ -2,6 +2,17 @@ import { Inject, Injectable, type StreamableFile } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf, ServiceView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import {
+  changeEvent,
+  coded,
+  fieldChanges,
+  partsOf,
+  recordRevision,
+  summarize,
+  type AuditDetail,
+  type ServiceChange,
+} from '@skep/controlplane/audit';
+import { assertNoBlockers } from '@skep/controlplane/stacks';
 import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
 import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
 import {
@@ -19,8 +30,6 @@ import {
 import type { Reader } from '@skep/reasons';
 import type { WriteTx } from '@skep/store';
 
-import { coded, partsOf, type AuditDetail } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
-import { fieldChanges, summarize } from '../../../../../libs/controlplane/src/audit/diff.ts';
 import { Ids } from '../../core/ids.ts';
 import { hasLabel, isAny, toPage } from '../../request/list.ts';
 import { listAnswer } from '../../request/long-answer.ts';
@@ -28,16 +37,10 @@ import type { Caller } from '../../request/request-context.ts';
 import { specTarget, versionOf } from '../../audit/targets.ts';
 import { validateValue } from '../../request/validate.ts';
 import { Writer } from '../../audit/writer.ts';
-import { assertNoBlockers } from '../../../../../libs/controlplane/src/stacks/volume-problems.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { nodesNow, nodesOf } from '../../views/why.ts';
 import { stackLabel, toServiceView } from '../../views/views.ts';
 import { ImagePins } from './image-pins.ts';
-import { revisionOf } from '../../../../../libs/controlplane/src/audit/revision.ts';
-import {
-  changeEvent,
-  type ServiceChange,
-} from '../../../../../libs/controlplane/src/audit/service-change.ts';
 import { ServiceLines, subjectOf, viewOf } from './service-views.ts';
 
 /** Which service, and the optimistic lock. */
@@ -255,30 +258,6 @@ function isAboutImage({ action }: Command, { before, after }: Replaced): boolean
     !isDeepEqual(before.spec.mode, after.spec.mode) &&
     before.specVersion === after.specVersion;
   return !isScaled && action !== 'service.scale' && action !== 'service.rollback';
-}
-
-/** Puts the spec into the history in the same entry, so that any of them can be gone back to. */
-export function recordRevision(
-  tx: WriteTx,
-  service: Service,
-  { actor }: Pick<Caller, 'actor'>,
-  message?: string,
-): void {
-  const revision = revisionOf(service, tx.logIndex);
-  if (revision === undefined) {
-    return;
-  }
-  tx.record(
-    defined({
-      type: 'serviceRevision',
-      atMs: tx.nowMs,
-      actor,
-      serviceId: service.id,
-      revision,
-      spec: service.spec,
-      message,
-    }),
-  );
 }
 
 function detailOf(command: Command, before: Service | undefined, after: Service): AuditDetail {

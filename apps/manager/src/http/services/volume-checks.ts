@@ -1,15 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { resolvesWithin } from '@skep/io/timers';
+import { volumeProblems, type ServiceUpdate, type VolumeProblems } from '@skep/controlplane/stacks';
 import { DISPOSABLE_LABEL, isLabelSet, volumeClaimsOf, type ServiceSpec } from '@skep/model';
 import { VolumeIndex, canTransfer, isFailoverEnabled } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import {
-  volumeProblems,
-  type ServiceUpdate,
-  type VolumeProblems,
-} from '../../../../../libs/controlplane/src/stacks/volume-problems.ts';
 import type { HostsService } from '../../nodes/hosts.service.ts';
 
 /** How long a request waits for the config of an image. The lookup goes on, so a later request finds the result. */

@@ -1,7 +1,13 @@
+import type { ControlPlane } from '@skep/controlplane';
+import { isLoopbackHost, unwrap } from '@skep/kernel';
+import { isMetadataAddress } from '@skep/controlplane';
+import { refusedField, type AddressCheck } from '@skep/controlplane/gitops';
 import type { StackGitOwner } from '@skep/model';
 
 import { localPrincipal, type Principal } from '../../access/principal.ts';
 import type { Caller } from '../../request/request-context.ts';
+import { loopbackRefusal, mayReachLoopback } from '../../access/loopback.ts';
+import { assertStanding } from '../../access/standing.ts';
 
 /** Whoever sets a stack up to follow git, as the stack remembers them. */
 export function ownerOf({ kind, id, name, userId, tokenId }: Principal): StackGitOwner {
@@ -24,4 +30,29 @@ export function callerFor(owner: StackGitOwner, hostname: string, requestId: str
       ? { ...localPrincipal(hostname, undefined), id: actor, name, ...from }
       : { kind: kind === 'user' ? 'duty' : 'token', id: actor, name, role: 'viewer', ...own, ...from };
   return { principal, actor: { name: actor, ...from }, requestId, access: 'stack.write' };
+}
+
+/** Returns undefined if any address is allowed. @throws SwarmError if the caller may no longer deploy. */
+export function addressCheck(
+  controlPlane: ControlPlane,
+  { principal, requestId }: Caller,
+  owner: StackGitOwner | undefined,
+  nowMs: number,
+): AddressCheck | undefined {
+  const chooser = owner === undefined ? principal : callerFor(owner, principal.from, requestId).principal;
+  const isAllowed = controlPlane.view((tx) => {
+    assertStanding(tx, principal, { access: 'stack.write', nowMs });
+    return [principal, chooser].some((each) => mayReachLoopback(tx, each, nowMs));
+  });
+  if (isAllowed) {
+    return undefined;
+  }
+  return (host, address) => {
+    if (isLoopbackHost(address)) {
+      throw controlPlane.view((tx) => loopbackRefusal(tx, `the git server ${host}`, 'address'));
+    }
+    if (isMetadataAddress(address)) {
+      unwrap(refusedField('address', `the git server ${host} has the address of a cloud metadata service`));
+    }
+  };
 }

@@ -2,22 +2,19 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { Plan, RequestOf, ResponseOf, StackGitDeployed, StackGitView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import { NO_LOOKS, type GitSettings, type GitSyncController } from '@skep/controlplane/gitops';
+import type { DeployResult } from '@skep/controlplane/stacks';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
-import { changeStackGit, requireStackGit } from '@skep/orchestrator';
+import { changeStackGit, requireStackGit, resolveStack } from '@skep/orchestrator';
 
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
 import { apiUrl, type ManagerConfig } from '../../core/config.ts';
-import {
-  GitDeployer,
-  type GitDeployed,
-  type GitSettings,
-} from '../../../../../libs/controlplane/src/gitops/git-deployer.ts';
 import { ownerOf } from './git-authorizer.ts';
 import { toGitView, webhookPath } from '../../views/git-view.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
-import { StacksService } from '../../../../../libs/controlplane/src/stacks/stack-deployer.ts';
+import { GIT_SYNC, type GitSync } from './stacks.provider.ts';
 
 /** For the repository and its server: a follower that passed a request on gives up after 30 s. */
 const LIMIT_MS = 20_000;
@@ -34,18 +31,17 @@ export class StackGitService {
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
     @Inject(Writer) private readonly writer: Writer,
-    @Inject(StacksService) private readonly stacks: StacksService,
-    @Inject(GitDeployer) private readonly deployer: GitDeployer,
+    @Inject(GIT_SYNC) private readonly sync: GitSync,
   ) {}
 
   get(name: string): StackGitView | null {
-    const { git, ...stack } = this.stacks.find(name);
-    const about = { memory: this.deployer.memoryOf(name), nowMs: this.clock.nowMs() };
+    const { git, ...stack } = this.controlPlane.view((tx) => resolveStack(tx, name));
+    const about = { memory: this.sync.current?.stateOf(name) ?? NO_LOOKS, nowMs: this.clock.nowMs() };
     return git === undefined ? null : toGitView(stack, git, about);
   }
 
   plan(name: string, body: RequestOf<'planStackGit'>['body'], caller: Caller): Promise<Plan> {
-    return this.deployer.plan(defined(body), { name, caller, limitMs: LIMIT_MS });
+    return this.#controller().plan(defined(body), { name, caller, limitMs: LIMIT_MS });
   }
 
   /** Deploys from a repository and follows it from then on; a webhook that is there stays, with its secret. */
@@ -62,7 +58,7 @@ export class StackGitService {
       webhookSecret,
       ...this.#setBy(caller),
     });
-    const deployed = await this.deployer.deploy({ name, caller, limitMs: LIMIT_MS, settings, reset });
+    const deployed = await this.#controller().deploy({ name, caller, limitMs: LIMIT_MS, settings, reset });
     return this.#answer(name, deployed, webhookSecret === former?.webhookSecret ? undefined : webhookSecret);
   }
 
@@ -84,10 +80,10 @@ export class StackGitService {
     const shown = webhook === true ? webhookSecret : undefined;
     if (Object.keys(given).length > 0 || prune !== undefined || forgetHostKey === true) {
       const settings = defined<GitSettings>({ ...former, ...changes });
-      const deployed = await this.deployer.deploy({ name, caller, limitMs: LIMIT_MS, settings });
+      const deployed = await this.#controller().deploy({ name, caller, limitMs: LIMIT_MS, settings });
       return this.#answer(name, deployed, shown);
     }
-    const { rev } = await this.deployer.alone(name, LIMIT_MS, () =>
+    const { rev } = await this.#controller().withLock(name, LIMIT_MS, () =>
       this.writer.write(
         caller,
         { action: 'stackGit.update', target: { kind: 'stack', name }, detail: Object.keys(body).join(', ') },
@@ -100,19 +96,27 @@ export class StackGitService {
   /** Deploys the newest commit, unless it is what runs. */
   async look(name: string, reset: boolean | undefined, caller: Caller): Promise<StackGitDeployed> {
     const { revision } = this.controlPlane.view((tx) => requireStackGit(tx, name));
-    const isWhole = reset === true || this.stacks.find(name).revision !== revision;
+    const isWhole =
+      reset === true || this.controlPlane.view((tx) => resolveStack(tx, name)).revision !== revision;
     const order = { name, caller, limitMs: LIMIT_MS, isWhole, reset };
-    return this.#answer(name, await this.deployer.deploy(order));
+    return this.#answer(name, await this.#controller().deploy(order));
   }
 
   async remove(name: string, caller: Caller): Promise<ResponseOf<'removeStackGit'>> {
-    const { rev } = await this.deployer.alone(name, LIMIT_MS, () =>
+    const { rev } = await this.#controller().withLock(name, LIMIT_MS, () =>
       this.writer.write(caller, { action: 'stackGit.remove', target: { kind: 'stack', name } }, (tx) =>
         changeStackGit(tx, name, () => undefined),
       ),
     );
-    this.deployer.forget(name);
+    this.sync.current?.forget(name);
     return { rev };
+  }
+
+  #controller(): GitSyncController<Caller> {
+    if (this.sync.current === undefined) {
+      throw new SwarmError('not_leader', 'this manager is no longer the leader');
+    }
+    return this.sync.current;
   }
 
   #setBy({ principal }: Caller): Pick<GitSettings, 'owner' | 'setAtMs'> {
@@ -123,7 +127,7 @@ export class StackGitService {
     return isWanted === true ? Buffer.from(this.randomBytes(32)).toString('base64url') : undefined;
   }
 
-  #answer(name: string, deployed: Partial<GitDeployed> | undefined, secret?: string): StackGitDeployed {
+  #answer(name: string, deployed: Partial<DeployResult> | undefined, secret?: string): StackGitDeployed {
     const item = this.get(name);
     if (item === null) {
       throw new SwarmError(

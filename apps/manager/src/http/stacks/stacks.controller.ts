@@ -1,39 +1,49 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { Plan, RequestOf, ResponseOf, StackView } from '@skep/contract';
+import type { ControlPlane } from '@skep/controlplane';
+import { ServicePlanner, StackDeployer } from '@skep/controlplane/stacks';
+import { STACK_LABEL, resolveStack } from '@skep/orchestrator';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
-import { PlansService } from '../../../../../libs/controlplane/src/stacks/service-planner.ts';
-import { StacksService } from '../../../../../libs/controlplane/src/stacks/stack-deployer.ts';
-import { WantedStacks } from '../../../../../libs/controlplane/src/stacks/stack-sources.ts';
+import { assertAccess } from '../../access/standing.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { toPage } from '../../request/list.ts';
+import { servicesOfStack, toStackView } from '../../views/views.ts';
 
 @Controller()
 export class StacksController {
   constructor(
-    @Inject(StacksService) private readonly stacks: StacksService,
-    @Inject(WantedStacks) private readonly wanted: WantedStacks,
-    @Inject(PlansService) private readonly plans: PlansService,
+    @Inject(StackDeployer) private readonly stacks: StackDeployer<Caller>,
+    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(ServicePlanner) private readonly plans: ServicePlanner<Caller>,
     @Inject(HistoryReader) private readonly history: HistoryReader,
   ) {}
 
   @Handles('listStacks')
   list(@Input() { query }: RequestOf<'listStacks'>): ResponseOf<'listStacks'> {
-    return this.stacks.list(query);
+    return this.controlPlane.view((tx) => {
+      const page = toPage(tx.list('stack'), query, ({ id, name }) => ({ id, name }));
+      const services = Map.groupBy(tx.list('service'), ({ spec }) => spec.labels?.[STACK_LABEL]);
+      const items = page.items.map((stack) => toStackView(tx, stack, services.get(stack.name) ?? []));
+      return { ...page, items, rev: tx.logIndex };
+    });
   }
 
   @Handles('getStack')
   get(@Input() { params }: RequestOf<'getStack'>): StackView {
-    return this.stacks.get(params.stack);
+    return this.#view(params.stack);
   }
 
   @Handles('deployStack')
-  deploy(
+  async deploy(
     @Input() { params, body }: RequestOf<'deployStack'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'deployStack'>> {
-    return this.stacks.deploy(params.stack, body, caller);
+    const { rev, stack: _stack, ...result } = await this.stacks.deploy(params.stack, body, caller);
+    return { rev, item: this.#view(params.stack), ...result };
   }
 
   @Handles('planStack')
@@ -43,19 +53,22 @@ export class StacksController {
 
   @Handles('getStackSource')
   source(@Input() { params, query }: RequestOf<'getStackSource'>): Promise<ResponseOf<'getStackSource'>> {
-    return this.wanted.source(params.stack, query.revision);
+    return this.stacks.sources.source(params.stack, query.revision);
   }
 
   @Handles('exportStack')
   async export(@Input() { params }: RequestOf<'exportStack'>): Promise<ResponseOf<'exportStack'>> {
-    return { name: params.stack, source: await this.wanted.export(params.stack) };
+    return { name: params.stack, source: await this.stacks.sources.export(params.stack) };
   }
 
   @Handles('listStackRevisions')
   revisions(
     @Input() { params, query }: RequestOf<'listStackRevisions'>,
   ): Promise<ResponseOf<'listStackRevisions'>> {
-    return this.history.stackRevisions(this.stacks.find(params.stack).id, query);
+    return this.history.stackRevisions(
+      this.controlPlane.view((tx) => resolveStack(tx, params.stack)).id,
+      query,
+    );
   }
 
   @Handles('removeStack')
@@ -68,6 +81,17 @@ export class StacksController {
 
   @Handles('createPlan')
   createPlan(@Input() { body }: RequestOf<'createPlan'>, @From() caller: Caller): Promise<Plan> {
-    return this.plans.plan(body, caller);
+    if (body.kind !== 'stack') {
+      return this.plans.plan(body, caller);
+    }
+    assertAccess(caller.principal, 'stack.write');
+    return this.stacks.plan(body.name, body, caller);
+  }
+
+  #view(name: string): StackView {
+    return this.controlPlane.view((tx) => {
+      const stack = resolveStack(tx, name);
+      return toStackView(tx, stack, servicesOfStack(tx, stack.name));
+    });
   }
 }

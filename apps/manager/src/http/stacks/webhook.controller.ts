@@ -12,10 +12,10 @@ import { networkOf } from '../../auth/sign-in-throttle.ts';
 import { LeaderDoor } from '../../core/leader-gate.ts';
 import { contextOf } from '../../request/request-context.ts';
 import { CallLimit } from '../../request/rate-limiter.ts';
-import { GitWatch } from '../../../../../libs/controlplane/src/gitops/git-sync-controller.ts';
 import { webhookPath } from '../../views/git-view.ts';
 import { isSame, proofOf, signatureOf } from './webhook-signature.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
+import { GIT_SYNC, type GitSync } from './stacks.provider.ts';
 
 /** GitHub sends payloads of up to 25 MB. The body is only hashed, never kept. */
 const BODY_BYTES_MAX = 25 * 1024 * 1024;
@@ -37,7 +37,7 @@ export class WebhookController {
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly logger: Logger,
     @Inject(LeaderDoor) private readonly door: LeaderDoor,
-    @Inject(GitWatch) private readonly watch: GitWatch,
+    @Inject(GIT_SYNC) private readonly sync: GitSync,
   ) {}
 
   @Post(`${API_PREFIX}/stacks/:stack/git/webhook`)
@@ -71,7 +71,8 @@ export class WebhookController {
       headers: { 'x-request-id': requestId, authorization: `Bearer ${secret}` },
     });
     if (answer === undefined) {
-      this.watch.ask(name);
+      // Without a controller the poll is left to the next leader, which starts with one.
+      this.sync.current?.requestPoll(name);
     } else if (answer.status > 299) {
       throw new SwarmError('unavailable', 'the managers cannot sync the stack now; try again later');
     }

@@ -2,12 +2,12 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import { ROLE_PERMISSIONS, roleHolds, type RequestOf, type ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import { coded } from '@skep/controlplane/audit';
 import { SwarmError, defined, type RandomBytes } from '@skep/kernel';
 import type { ApiToken } from '@skep/model';
 import { createApiToken, removeApiToken, resolveApiToken } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { newCredential } from '../../access/credential.ts';
 import type { Principal } from '../../access/principal.ts';
 import { Ids } from '../../core/ids.ts';

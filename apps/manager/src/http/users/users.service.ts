@@ -2,6 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf, UserView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import { coded } from '@skep/controlplane/audit';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import { isLoginToken, type ApiToken, type User } from '@skep/model';
 import {
@@ -14,7 +15,6 @@ import {
 } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { PasswordHasher } from '../../auth/password.ts';
 import { SessionService } from '../../auth/session.service.ts';
 import { Ids } from '../../core/ids.ts';

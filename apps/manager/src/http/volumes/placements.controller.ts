@@ -1,6 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import { coded } from '@skep/controlplane/audit';
 import { defined } from '@skep/kernel';
 import type { Volume } from '@skep/model';
 import {
@@ -13,7 +14,6 @@ import {
 } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded } from '../../../../../libs/controlplane/src/audit/audit-detail.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';

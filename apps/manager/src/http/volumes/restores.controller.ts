@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Controller, Inject } from '@nestjs/common';
 import type { RequestOf, ResponseOf, VolumeTransferView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import { dryRun } from '@skep/controlplane/stacks';
 import { ERROR_CODES, SwarmError } from '@skep/kernel';
 import { isTransferActive, type VolumeTransfer } from '@skep/model';
 import { endRecovery, recoverVolumes, restoreVolume } from '@skep/orchestrator';
@@ -12,7 +13,6 @@ import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Ids } from '../../core/ids.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
-import { Planner } from '../../../../../libs/controlplane/src/stacks/dry-run.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { startedResponse, transferResponse } from './volume-views.ts';
 
@@ -30,7 +30,6 @@ export class RestoresController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
-    @Inject(Planner) private readonly planner: Planner,
     @Inject(Ids) private readonly ids: Ids,
   ) {}
 
@@ -111,7 +110,7 @@ export class RestoresController {
     const start = (tx: WriteTx): ReturnType<typeof startedResponse> =>
       startedResponse(tx, recoverVolumes(tx, { ...body, copies }, this.ids));
     if (body.dryRun === true) {
-      const { value } = await this.planner.rehearse(caller, start);
+      const value = await dryRun(this.controlPlane, caller, start);
       return { ...value, rev: this.controlPlane.appliedRev() };
     }
     const { value, rev } = await this.writer.write<ReturnType<typeof start>>(

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+
+import { isSame, proofOf } from './webhook-signature.ts';
+
+test('a call brings a signature or the secret itself', () => {
+  const hex = 'ab'.repeat(32);
+  expect(proofOf({ 'x-hub-signature-256': `sha256=${hex}`, 'x-hub-signature': 'sha1=00' })).toMatchObject({
+    hex,
+  });
+  expect(proofOf({ 'x-gitea-signature': hex })).toMatchObject({ hex });
+  expect(proofOf({ 'x-gitlab-token': 's' })).toMatchObject({ text: 's' });
+  expect(proofOf({ authorization: 'Bearer s' })).toMatchObject({ text: 's' });
+  expect(proofOf({ 'x-hub-signature': `sha1=${hex.slice(24)}`, authorization: 'Basic s' })).toBeUndefined();
+  expect([isSame('a', 'a'), isSame('a', 'b'), isSame('', 'a')]).toEqual([true, false, false]);
+});

@@ -1,0 +1,18 @@
+export { ComposeReader } from './compose-reader.ts';
+export { dryRun, toBlockers } from './dry-run.ts';
+export { readCompose, type ComposeReading } from './parse-compose.ts';
+export { toPlan } from './plan-builder.ts';
+export { withNetworkNames } from './readable-spec.ts';
+export { ServicePlanner } from './service-planner.ts';
+export { sourceMigration } from './source-migration.ts';
+export { withTextChange } from './spec-merge.ts';
+export { unpackTexts } from './stack-copy.ts';
+export { StackDeployer, type DeployResult } from './stack-deployer.ts';
+export type { StackAuthorizer, StackPorts } from './stack-ports.ts';
+export { socketWarnings } from './stack-warnings.ts';
+export {
+  assertNoBlockers,
+  volumeProblems,
+  type ServiceUpdate,
+  type VolumeProblems,
+} from './volume-problems.ts';
