@@ -17,13 +17,13 @@ import {
 
 import type { PoolSpec } from './ipam-checks.ts';
 
-/** The addresses of a network, of one family. */
+/** An address pool of one family. */
 export interface AddressPool {
   readonly subnet: string;
   readonly gateway: string;
-  /** Part of the subnet that addresses are chosen from; the whole subnet when absent. */
+  /** The part of the subnet to allocate from. Defaults to the entire subnet. */
   readonly range?: string;
-  /** Addresses that other machines of the subnet have, by their names: no container gets them. */
+  /** Addresses reserved for other machines on the subnet, by name. */
   readonly auxiliary?: Readonly<Record<string, string>>;
 }
 
@@ -32,25 +32,25 @@ export const DEFAULT_POOLS: readonly string[] = [
   ...Array.from({ length: 15 }, (_, index) => `172.${String(17 + index)}.0.0/16`),
   ...Array.from({ length: 16 }, (_, index) => `192.168.${String(index * 16)}.0/20`),
 ];
-/** Subnets of IPv6 are /64, out of the /48 of the host (RFC 4193). */
+/** The number of /64 subnets in the host's /48 (RFC 4193). */
 const IPV6_SUBNETS_MAX = 1 << 16;
-/** A gateway and a container need an address each, besides those that no machine has. */
+/** Leaves room for a gateway and one container besides the reserved addresses. */
 const PREFIX_LENGTH_MAX = { 4: 30, 6: 126 } as const;
 
 export interface PoolRequest {
   readonly networkName: string;
   readonly family: IpFamily;
-  /** Checked with `checkPools`; the subnet is chosen when there is none. */
+  /** Already validated by `checkPools`. A subnet is chosen if it has none. */
   readonly wanted?: PoolSpec | undefined;
-  /** Subnets of other networks and of the host; those of the other family do not matter. */
+  /** Subnets of other networks and of the host. Those of the other family are ignored. */
   readonly taken: readonly string[];
-  /** What tells this host from all others: its block of local IPv6 addresses follows from it. */
+  /** A value unique to this host, from which its IPv6 ULA prefix is derived. */
   readonly hostSeed: string;
 }
 
 /**
- * Chooses subnet and gateway of a new local network: what the user wants, else the first free of Docker's pools, or of
- * the host's own block of local addresses.
+ * Chooses the subnet and gateway of a new local network: the requested ones, else the first free subnet of Docker's
+ * default pools or of the host's ULA prefix.
  * @throws SwarmError `invalid_argument`, `failed_precondition` (overlap) or `resource_exhausted` (no pool left).
  */
 export function choosePool(request: PoolRequest): AddressPool {
@@ -106,15 +106,15 @@ function gatewayOf(subnet: IpPrefix, { gateway, auxiliary = {} }: PoolSpec, fiel
 export interface AddressRequest {
   readonly networkName: string;
   readonly pool: AddressPool;
-  /** Plain addresses that are in use, in their usual form. */
+  /** Addresses in use, in canonical form and without prefix length. */
   readonly taken: ReadonlySet<string>;
-  /** Plain address the user asks for. */
+  /** The address that the user requested, without prefix length. */
   readonly wanted?: string | undefined;
 }
 
 /**
- * Chooses a container's address: the wanted one, else the lowest free one.
- * @throws SwarmError `invalid_argument`, `already_exists` (wanted but taken), `resource_exhausted`.
+ * Chooses a container's address: the requested one, else the lowest free one.
+ * @throws SwarmError `invalid_argument`, `already_exists` (the requested one is in use) or `resource_exhausted`.
  */
 export function chooseAddress({ networkName, pool, taken, wanted }: AddressRequest): string {
   const subnet = requirePrefix(pool.subnet);
@@ -166,7 +166,7 @@ function freeSubnet({ family, networkName, hostSeed }: PoolRequest, taken: reado
   );
 }
 
-/** The block of unique local addresses of a host: 40 bits that no other host is likely to have (RFC 4193, 3.2.2). */
+/** Yields the subnets of the host's ULA prefix, which has a pseudo-random 40-bit global ID (RFC 4193, 3.2.2). */
 function* hostSubnets(hostSeed: string): Generator<IpPrefix> {
   const globalId = BigInt(`0x${sha256Hex(new TextEncoder().encode(hostSeed)).slice(0, 10)}`);
   const block = (0xfdn << 120n) | (globalId << 80n);
@@ -195,7 +195,6 @@ function freeOf(subnet: IpPrefix, taken: readonly IpPrefix[], field: string): Ip
   return subnet;
 }
 
-/** The lowest address of a range that nobody has. */
 function lowestFree(range: IpPrefix, isFree: (address: string) => boolean): string | undefined {
   const last = lastOf(range);
   for (let value = range.first; value <= last; value += 1n) {

@@ -12,8 +12,8 @@ import { NetworkManager } from '../network-manager.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
 
 /**
- * What a large network costs a host: the time until its first rules stand, and time and processor time of one change. To
- * be run in a network namespace of its own. Usage: change-bench.ts [--services N] [--changes N]; prints JSON.
+ * Measures the cost of a large network: the time to apply its first rules, and the wall and CPU time of one change. Run
+ * it in a separate network namespace. Usage: change-bench.ts [--services N] [--changes N]. Prints JSON.
  */
 const valueOf = (name: string, standard: number): number => {
   const at = process.argv.indexOf(name);
@@ -40,7 +40,7 @@ function taskAt(index: number, place: number): WireEndpoint {
   };
 }
 
-/** Services behind virtual addresses, without their tasks. */
+/** Services with VIPs and no tasks. */
 const empty: ClusterNetworkState = {
   self: { nodeId: 'self', dataPathAddr: '10.0.0.1', dataPathPort: 4789 },
   networks: [
@@ -62,7 +62,7 @@ const empty: ClusterNetworkState = {
   endpoints: [],
 };
 
-/** Processor time of this process and of all that it has started and that has ended. */
+/** CPU time of this process and its exited children. */
 function cpuMs(): number {
   const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]?.split(' ') ?? [];
   const children = (Number(fields[13]) + Number(fields[14])) * TICK_MS;

@@ -11,9 +11,9 @@ import { assemble, call, exit, set } from '../shortcut/bpf-code.ts';
 import { abilitiesOf } from '../shortcut/shortcut-programs.ts';
 
 /**
- * Joins a VXLAN device and the host's end of a container's cable by the least that the kernel can do for a packet: whatever
- * arrives at one goes to the other, and nothing asks whether it may. A network that keeps containers apart costs more.
- * Usage: least-way.ts VXLAN CABLE, in the host's namespace; the devices keep their programs.
+ * Baseline for network benchmarks. Redirects every packet between a VXLAN device and the host end of a veth pair,
+ * without any check. A network that isolates containers cannot be faster.
+ * Usage: bare-redirect.ts VXLAN VETH, in the host's namespace. The programs stay attached.
  */
 const REDIRECT = 23;
 const REDIRECT_TO_PEER = 155;

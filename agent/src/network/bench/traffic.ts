@@ -2,10 +2,10 @@ import { SwarmError } from '@skep/kernel';
 import koffi from 'koffi';
 
 /**
- * One end of measured traffic, by system calls that wait: what the program itself costs is small and the same on every
- * way through the network. Prints one line of JSON at its end; a server says `ready` first. Usage:
+ * Traffic generator and sink. It uses blocking system calls, so its own overhead is small and equal on every network
+ * path. Prints one line of JSON at exit, and a server prints `ready` first. Usage:
  * traffic.ts sink tcp|udp PORT | send tcp|udp ADDRESS PORT SECONDS | echo PORT | ask ADDRESS PORT COUNT | end PORT
- * | names ADDRESS COUNT AT_ONCE NAME...
+ * | names ADDRESS COUNT CONCURRENCY NAME...
  */
 const libc = koffi.load('libc.so.6');
 const call = {
@@ -28,12 +28,11 @@ const SO_RCVTIMEO = 20;
 const IPPROTO_TCP = 6;
 const TCP_CONGESTION = 13;
 const BLOCK_BYTES = 128 * 1024;
-/** What an MTU of 1450 leaves of a packet: IP takes 20 bytes, UDP 8. */
+/** An MTU of 1450 minus the IP (20) and UDP (8) headers. */
 const DATAGRAM_BYTES = 1422;
 const SILENCE_SECONDS = 1;
-/** How long a server waits for somebody: none outlives a measurement that failed. */
+/** How long a server waits for a client, so that it does not outlive a failed measurement. */
 const PATIENCE_SECONDS = 20;
-/** Between two looks at the clock. */
 const BLOCKS_PER_LOOK = 64;
 
 function invoke(name: string, ...args: readonly unknown[]): number {
@@ -55,7 +54,7 @@ function socketName(address: string, port: number): Buffer {
 function open(protocol: Protocol): number {
   const fd = invoke('socket', 2, protocol === 'tcp' ? 1 : 2, 0);
   if (protocol === 'tcp') {
-    // The host's own choice may hold packets back by the clock, which would hide what the way costs.
+    // The host's default congestion control may pace packets, which would hide the cost of the path.
     invoke('setsockopt', fd, IPPROTO_TCP, TCP_CONGESTION, Buffer.from('reno'), 4);
   }
   return fd;
@@ -87,13 +86,13 @@ function giveUpAfter(fd: number, seconds: number): void {
   invoke('setsockopt', fd, SOL_SOCKET, SO_RCVTIMEO, limit, 16);
 }
 
-/** Processor time of this process since `start`, with what the kernel does in its name: most of a packet's way. */
+/** CPU time of this process since `start`. It includes kernel time, which is most of a packet's cost. */
 function cpuMsSince(start: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(start);
   return (user + system) / 1000;
 }
 
-/** Takes what comes until nothing does any more. */
+/** Receives until the sender stops. */
 function sink(protocol: Protocol, port: number): object {
   const door = serving(protocol, port);
   const fd = protocol === 'tcp' ? invoke('accept', door, null, null) : door;
@@ -104,7 +103,7 @@ function sink(protocol: Protocol, port: number): object {
   let endMs = startMs;
   for (let blocks = 1; ; blocks += 1) {
     const length = call['recv']?.(fd, buffer, buffer.length, 0) ?? 0;
-    // A datagram of one byte is the end.
+    // A one-byte datagram marks the end.
     if (length <= 1) {
       return { bytes, bitsPerSecond: (bytes * 8000) / (endMs - startMs), cpuMs: cpuMsSince(startCpu) };
     }
@@ -132,7 +131,7 @@ function send(protocol: Protocol, address: string, port: number, seconds: number
   return { cpuMs: cpuMsSince(startCpu) };
 }
 
-/** One answer to each connection, until one of them says nothing. */
+/** Echoes one message per connection, until a connection sends nothing. */
 function echo(port: number): object {
   const door = serving('tcp', port);
   const buffer = Buffer.alloc(64);
@@ -147,13 +146,13 @@ function echo(port: number): object {
   }
 }
 
-/** Ends the server of {@link echo} in this namespace. */
+/** Stops the {@link echo} server in this namespace. */
 function end(port: number): object {
   invoke('close', connected('tcp', '127.0.0.1', port));
   return {};
 }
 
-/** Small requests one after another, each with a connection of its own. */
+/** Measures the latency of sequential small requests, each on a new connection. */
 function ask(address: string, port: number, count: number): object {
   const buffer = Buffer.alloc(64);
   const tookUs = Array.from({ length: count }, () => {
@@ -168,7 +167,7 @@ function ask(address: string, port: number, count: number): object {
   return spread(tookUs);
 }
 
-/** Questions for addresses, so many at once; the next follow when all are answered. */
+/** Measures DNS latency and throughput, with batches of concurrent queries. */
 function names(address: string, count: number, atOnce: number, known: readonly string[]): object {
   const fd = connected('udp', address, 53);
   giveUpAfter(fd, SILENCE_SECONDS);

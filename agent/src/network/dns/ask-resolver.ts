@@ -11,16 +11,15 @@ export interface AskOptions {
   readonly transport: 'udp' | 'tcp';
   readonly timeoutMs: number;
   /**
-   * Descriptor of a bound UDP socket from which alone a resolver can be reached; undefined for one that this host reaches.
-   * It is closed here.
+   * Returns a bound UDP socket for a resolver that the host cannot reach directly, else undefined. The query closes it.
    */
   readonly socketToward?: (server: string) => number | undefined;
 }
 
-/** Asks one resolver; rejects when no answer comes. */
+/** Sends a query to one resolver. Rejects if it does not respond. */
 export type AskResolver = (message: Buffer, server: string, options: AskOptions) => Promise<Buffer>;
 
-/** {@link AskResolver} over the network. */
+/** {@link QueryResolver} over UDP or TCP. */
 export const askResolver: AskResolver = (message, server, { transport, timeoutMs, socketToward }) => {
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
   const fd = socketToward?.(server);
@@ -42,7 +41,7 @@ interface Outcome {
   readonly reject: (error: Error) => void;
 }
 
-/** Returns what closes the socket. */
+/** Returns a function that closes the socket. */
 function askUdp(
   message: Buffer,
   server: string,
@@ -51,13 +50,13 @@ function askUdp(
   const socket = createSocket(isIP(server) === 6 ? 'udp6' : 'udp4');
   socket.on('error', reject);
   socket.on('message', (answer) => {
-    // A late or forged answer with another id is not ours; the right one may still come.
+    // Ignore a late or forged response with another ID. The right one may still arrive.
     if (answer.length >= 12 && answer.readUInt16BE(0) === message.readUInt16BE(0)) {
       resolve(answer);
     }
   });
-  // A connected socket takes datagrams from its peer only.
-  // Without a route to the server the callback gets the error (its type does not say so).
+  // A connected socket receives datagrams from its peer only. Without a route to the server, the callback gets an
+  // error, which its type omits.
   const onConnect = (failure?: Error): void => {
     if (failure instanceof Error) {
       reject(failure);
@@ -76,7 +75,7 @@ function askUdp(
   return () => socket.close();
 }
 
-/** Returns what closes the socket. */
+/** Returns a function that closes the socket. */
 function askTcp(message: Buffer, server: string, { resolve, reject }: Outcome): () => void {
   const socket = connect({ host: server, port: DNS_PORT });
   const splitter = new MessageSplitter();

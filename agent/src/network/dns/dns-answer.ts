@@ -4,12 +4,12 @@ import type { Link } from '../../engine/api/link.ts';
 import type { LocalAttachment } from '../state/state.ts';
 import type { NameIndex, NetworkNames } from './dns-names.ts';
 
-/** What the embedded DNS does with one question of a container. */
+/** How the embedded DNS server handles one question from a container. */
 export type DnsDecision =
-  /** Our name: these addresses, all of one family (none: the name exists, but has no record of the wanted type). */
+  /** A local name. The addresses are of one family, and empty if the name has no record of the requested type. */
   | { readonly type: 'addresses'; readonly addresses: readonly string[] }
   | { readonly type: 'pointer'; readonly name: string }
-  /** Not ours: ask the resolvers of the host. */
+  /** An unknown name, for the upstream resolvers. */
   | { readonly type: 'forward' };
 
 export interface DnsQuestion {
@@ -20,15 +20,17 @@ export interface DnsQuestion {
 
 export interface DnsView {
   readonly index: NameIndex;
-  /** Where the container that asks is; an earlier network wins, and its own names for others win over theirs. */
+  /**
+   * The client's attachments. An earlier network takes precedence, and link aliases take precedence over other names.
+   */
   readonly places: readonly (Pick<LocalAttachment, 'networkId' | 'links'> & { readonly address?: string })[];
-  /** Turns the list of addresses, so that clients that take the first one spread. */
+  /** Rotates the address list (round-robin DNS), for clients that use only the first address. */
   readonly rotation: number;
 }
 
 /**
- * Decides the answer to one question. Names are compared without case; `name.network` is understood for the networks
- * of the container. A name of ours never leaves the host, whatever record is asked for.
+ * Decides the answer to one question. Names are case-insensitive, and `name.network` works for the container's
+ * networks. A local name is never forwarded, whatever the record type.
  */
 export function decideDns(question: DnsQuestion, view: DnsView): DnsDecision {
   const name = question.name.toLowerCase().replace(/\.$/, '');
@@ -72,7 +74,7 @@ function decidePointer(name: string, view: DnsView): DnsDecision {
   return { type: 'forward' };
 }
 
-/** The address a reverse name stands for (RFC 1035 3.5, RFC 3596 2.5). */
+/** Parses the address in a reverse lookup name (RFC 1035 3.5, RFC 3596 2.5). */
 function addressOfPointer(name: string): string | undefined {
   const v4 = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.in-addr\.arpa$/.exec(name);
   if (v4 !== null) {
@@ -83,7 +85,7 @@ function addressOfPointer(name: string): string | undefined {
   return digits === undefined ? undefined : formatIp({ family: 6, value: BigInt(`0x${digits}`) });
 }
 
-/** Where a name was found, and under which key. */
+/** The network and key under which a name was found. */
 interface FoundName {
   readonly network: NetworkNames;
   readonly key: string;
@@ -111,7 +113,7 @@ function lookUp(name: string, view: DnsView): FoundName | undefined {
   return host === undefined ? undefined : { network: host.network, key: host.name, self: undefined };
 }
 
-/** A link is a name even while nobody is behind it. */
+/** A link alias exists even if its target does not. */
 function keyIn(network: NetworkNames, links: readonly Link[], name: string): string | undefined {
   const link = links.find(({ alias }) => alias.toLowerCase() === name);
   return link?.target.toLowerCase() ?? (network.addresses.has(name) ? name : undefined);

@@ -5,7 +5,7 @@ import { DnsForwarder } from './dns-forward.ts';
 
 const QUERY = Buffer.from('0007010000010000000000000161076578616d706c6500000100 01'.replace(' ', ''), 'hex');
 
-/** Resolvers by what they do: answer with a code, or say nothing. */
+/** Fake resolvers that respond with an RCODE or time out. */
 function someResolvers(behaviour: Record<string, number | 'silent'>) {
   const asked: string[] = [];
   const time = { nowMs: 0 };

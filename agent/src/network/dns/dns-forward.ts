@@ -6,18 +6,18 @@ import { askResolver, type AskOptions, type AskResolver } from './ask-resolver.t
 import { RCODE } from './dns-message.ts';
 
 export interface ForwardRequest extends AskOptions {
-  /** The client's message as it came. */
+  /** The client's query, unmodified. */
   readonly message: Buffer;
   readonly servers: readonly string[];
 }
 
-/** For this long a resolver that did not answer is asked after the others. */
+/** How long an unresponsive resolver is tried last. */
 const SILENCE_MS = 30_000;
 
-/** Answers that say nothing of the name: the resolver failed, does not do this, or does not serve us. */
+/** RCODEs that describe the resolver and not the name, so the next resolver is tried. */
 const REFUSALS: readonly number[] = [RCODE.serverFailure, RCODE.notImplemented, RCODE.refused];
 
-/** Passes queries on to resolvers, and remembers which of them are silent. */
+/** Forwards queries to upstream resolvers and tracks which of them are unresponsive. */
 export class DnsForwarder {
   readonly #ask: AskResolver;
   readonly #monotonicMs: () => number;
@@ -29,10 +29,10 @@ export class DnsForwarder {
   }
 
   /**
-   * Passes a query to the resolvers, one after the other, until one answers; the answer is passed back byte for byte but
-   * for its id. One that refuses or fails is an answer only if no other has a better one. Each query goes out under a new
-   * random id and port, and only its own server may answer it (RFC 5452).
-   * @throws SwarmError `unavailable` when no resolver answers.
+   * Tries the resolvers in turn and returns the first response, changing only its ID. An error response is returned
+   * only if no resolver has a better one. Each query uses a new random ID and port, and only its server may respond
+   * (RFC 5452).
+   * @throws SwarmError `unavailable` if no resolver responds.
    */
   async forward(request: ForwardRequest): Promise<Buffer> {
     let refusal: Buffer | undefined;
@@ -62,7 +62,7 @@ export class DnsForwarder {
     );
   }
 
-  /** The order of the settings counts, for the first may know names that others do not; silent ones come last. */
+  /** Keeps the configured order, because the first resolver may know more names, but puts unresponsive ones last. */
   #inOrder(servers: readonly string[]): readonly string[] {
     const nowMs = this.#monotonicMs();
     const isSilent = (server: string): boolean => (this.#silentUntil.get(server) ?? 0) > nowMs;

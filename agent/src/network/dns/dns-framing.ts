@@ -1,7 +1,7 @@
 /** Largest DNS message (RFC 1035 4.2.2: a 16-bit length). */
 export const DNS_MESSAGE_BYTES_MAX = 65_535;
 
-/** A message as it travels over TCP: its length in two bytes first (RFC 1035 4.2.2). */
+/** Prefixes a message with its two-byte length for TCP (RFC 1035 4.2.2). */
 export function withLength(message: Buffer): Buffer {
   const framed = Buffer.alloc(message.length + 2);
   framed.writeUInt16BE(message.length, 0);
@@ -9,7 +9,7 @@ export function withLength(message: Buffer): Buffer {
   return framed;
 }
 
-/** Cuts a TCP stream into messages. It holds at most one incomplete message. */
+/** Splits a TCP stream into messages. Buffers at most one incomplete message. */
 export class MessageSplitter {
   #pending: Buffer = Buffer.alloc(0);
 

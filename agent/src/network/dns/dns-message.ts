@@ -2,11 +2,11 @@ import * as dnsPacket from 'dns-packet';
 
 import type { DnsDecision, DnsQuestion } from './dns-answer.ts';
 
-/** A query that could be read. */
+/** A parsed query. */
 export interface DnsQuery {
   readonly question: DnsQuestion;
   readonly packet: dnsPacket.DecodedPacket;
-  /** Bytes the client takes over UDP: 512, or what its EDNS record says (RFC 6891). */
+  /** The client's UDP payload limit: 512, or the size in its EDNS record (RFC 6891). */
   readonly udpBytesMax: number;
 }
 
@@ -15,10 +15,10 @@ export const RCODE = { ok: 0, formatError: 1, serverFailure: 2, notImplemented: 
 
 const UDP_BYTES_DEFAULT = 512;
 const UDP_BYTES_MAX = 4096;
-/** No answer of ours is kept by anyone: an address may be another task's a second later. */
+/** Answers must not be cached, because an address can move to another task at any time. */
 const TTL_SECONDS = 0;
 
-/** Reads a query with one question; undefined when it is not one. */
+/** Parses a query with exactly one question. Returns undefined for anything else. */
 export function readQuery(message: Buffer): DnsQuery | undefined {
   let packet: dnsPacket.DecodedPacket;
   try {
@@ -39,7 +39,10 @@ export function readQuery(message: Buffer): DnsQuery | undefined {
   };
 }
 
-/** The answer to a name of ours. When it does not fit `bytesMax`, it is cut and says so, and the client asks by TCP. */
+/**
+ * Encodes the answer for a local name. Beyond `bytesMax` it is truncated and has the TC flag, so the client retries
+ * over TCP.
+ */
 export function writeAnswer(
   query: DnsQuery,
   decision: Exclude<DnsDecision, { type: 'forward' }>,
@@ -59,13 +62,13 @@ export function writeAnswer(
   if (full.length <= bytesMax) {
     return full;
   }
-  // Each address record takes at most name (compressed to 2 bytes, but not by this encoder) plus 14 or 26 bytes.
+  // Each address record takes the name, which this encoder does not compress, plus 14 or 26 bytes.
   const perRecord = Buffer.byteLength(name) + 2 + (query.question.type === 'AAAA' ? 26 : 14);
   const room = Math.max(0, Math.floor((bytesMax - encode(query, RCODE.ok, [], true).length) / perRecord));
   return encode(query, RCODE.ok, answers.slice(0, room), true);
 }
 
-/** An answer without records. */
+/** Encodes an error response. */
 export function writeFailure(query: DnsQuery, rcode: number): Buffer {
   return encode(query, rcode, [], false);
 }

@@ -3,22 +3,22 @@ import type { WireEndpoint, WireService } from '@skep/wire';
 import { startingEndpoints } from '../state/starting-endpoints.ts';
 import type { ClusterNetworkState, LocalContainer, LocalNetwork } from '../state/state.ts';
 
-/** Names and addresses of every network of this host, made once per change of state and read for each query. */
+/** The names and addresses of all networks on this host. Built once per state change. */
 export interface NameIndex {
   readonly networks: ReadonlyMap<string, NetworkNames>;
 }
 
 export interface NetworkNames {
   readonly name: string;
-  /** Lower-case name to plain addresses; an empty list is a known name without an address now. */
+  /** IPv4 addresses by lower-case name. An empty list means that the name exists but has no address. */
   readonly addresses: ReadonlyMap<string, readonly string[]>;
-  /** The same for IPv6; names of containers that have it, on networks that have it. */
+  /** The same for IPv6, only for containers that have an IPv6 address. */
   readonly ipv6Addresses: ReadonlyMap<string, readonly string[]>;
   /** Host names of tasks. They apply only when no other name on any of the client's networks matches. */
   readonly hostnames: ReadonlyMap<string, readonly string[]>;
   /** By the address of a starting task: the names that list the tasks of its service. It finds itself first in them. */
   readonly ownNames: ReadonlyMap<string, readonly string[]>;
-  /** Plain address to the name that PTR queries get. */
+  /** PTR names by address. */
   readonly reverse: ReadonlyMap<string, string>;
 }
 
@@ -38,10 +38,9 @@ interface NamesBuilder {
 }
 
 /**
- * Gathers what each network answers: containers by name, short id and alias; services by name and alias (their
- * virtual address, or the tasks' own with dnsrr); `tasks.<service>`; tasks by name; containers of other hosts as those of
- * this one. A service wins over a container of
- * the same name. Docker's default bridge answers nothing.
+ * Builds the names of each network: containers by name, short ID and alias, including those on other hosts; services by
+ * name and alias (the VIP, or the task addresses with dnsrr); `tasks.<service>`; and tasks by name. A service takes
+ * precedence over a container of the same name. Docker's default bridge has no names.
  */
 export function buildNameIndex(sources: NameSources): NameIndex {
   const networks = new Map<string, NamesBuilder>();
@@ -61,7 +60,7 @@ export function buildNameIndex(sources: NameSources): NameIndex {
     }
   }
   for (const network of sources.cluster?.networks ?? []) {
-    // Tasks that publish ports share the ingress network, and nothing else: they do not know each other by it.
+    // The ingress network carries only published ports, so it has no service discovery.
     if (!network.isIngress) {
       open(network.id, network.name);
     }
@@ -109,8 +108,8 @@ function addContainers(
 }
 
 /**
- * Containers by themselves on other hosts; those of this one are known at first hand. One whose host is not ready has a name
- * only when nobody else has it.
+ * Adds the standalone containers of other hosts. A container on a host that is not ready gets a name only if no other
+ * has it.
  */
 function addAttached(
   { self, peers, endpoints }: ClusterNetworkState,
@@ -172,7 +171,7 @@ function addHostnames(
   }
 }
 
-/** A virtual address needs no entry here: a NAT rule leads it to the starting task. */
+/** A VIP needs no entry here, because a NAT rule sends it to the starting task. */
 function addOwnNames(
   { services, endpoints }: ClusterNetworkState,
   containers: readonly LocalContainer[],

@@ -10,16 +10,16 @@ import { DnsForwarder } from './dns-forward.ts';
 import { DNS_MESSAGE_BYTES_MAX, MessageSplitter, withLength } from './dns-framing.ts';
 import { RCODE, readQuery, writeAnswer, writeFailure } from './dns-message.ts';
 
-/** Where the server gets its answers. */
+/** The source of the server's answers. */
 export interface DnsBackend {
   decide(containerId: string, question: DnsQuestion): DnsDecision;
-  /** Resolvers for what is not ours; empty for a container without a way out. */
+  /** Returns the upstream resolvers. Empty for a container without external connectivity. */
   serversOf(containerId: string): readonly string[];
-  /** See `AskOptions.socketToward`. */
+  /** See {@link QueryOptions}. */
   socketToward(containerId: string, server: string): number | undefined;
 }
 
-/** Descriptors of the sockets to which 127.0.0.11:53 leads in a container's namespace; the server closes them. */
+/** The sockets to which 127.0.0.11:53 is redirected in a container's namespace. The server closes them. */
 export interface DnsSockets {
   readonly udp: number;
   readonly tcp: number;
@@ -31,7 +31,7 @@ export interface DnsCounters {
   failures: number;
 }
 
-/** Bounds: a container that asks too much is refused, not buffered. */
+/** Queries beyond these limits fail and are not queued. */
 const FORWARDS_MAX = 512;
 const FORWARDS_PER_CONTAINER_MAX = 128;
 const TCP_CONNECTIONS_PER_CONTAINER_MAX = 16;
@@ -45,7 +45,7 @@ interface Served {
   forwards: number;
 }
 
-/** Answers the queries of containers, each on sockets inside its own namespace. */
+/** The embedded DNS server. Serves each container on sockets in its network namespace. */
 export class DnsServer {
   readonly counters: DnsCounters = { queries: 0, forwarded: 0, failures: 0 };
   readonly #backend: DnsBackend;
@@ -59,7 +59,7 @@ export class DnsServer {
     this.#logger = logger;
   }
 
-  /** Begins to serve a container. */
+  /** Starts serving a container. */
   attach(containerId: string, sockets: DnsSockets): void {
     this.detach(containerId);
     const udp = createSocket('udp4');
@@ -81,7 +81,7 @@ export class DnsServer {
     this.#served.set(containerId, served);
   }
 
-  /** Ends serving a container; its namespace is free of us after this. Idempotent. */
+  /** Stops serving a container and closes all sockets in its namespace. Idempotent. */
   detach(containerId: string): void {
     const served = this.#served.get(containerId);
     if (served !== undefined) {
@@ -145,7 +145,7 @@ export class DnsServer {
     });
   }
 
-  /** The answer to one message; undefined: silence, for what is no query. Never rejects. */
+  /** Returns the response to one message, or undefined if it is not a query. Never rejects. */
   async #answer(
     containerId: string,
     served: Served,

@@ -130,7 +130,7 @@ describe('answers', () => {
     expect(look('crate')).toEqual(addresses('10.0.1.21', '10.0.1.23'));
     expect(look('a2')).toEqual(addresses('10.0.1.22'));
     expect(look('a4')).toEqual({ type: 'forward' });
-    // A service wins over containers of its name.
+    // A service takes precedence over containers of the same name.
     expect(look('web')).toEqual(addresses('10.0.1.2'));
   });
 

@@ -6,7 +6,7 @@ import { parseResolvConf, type ResolverConfig } from './resolv-conf.ts';
 
 const MAX_AGE_MS = 5000;
 
-/** The resolvers of this host, read anew now and then: DHCP and VPNs change them. */
+/** Caches the host's resolver configuration for a few seconds, because DHCP and VPNs change it. */
 export class HostResolvers {
   readonly #path: string;
   readonly #logger: Logger;

@@ -1,6 +1,6 @@
 import type { DnsSettings } from '../../engine/api/network-provider.ts';
 
-/** Address the embedded DNS has in each container's own namespace, as in Docker. */
+/** Address of the embedded DNS server in each container's namespace, as in Docker. */
 export const EMBEDDED_DNS_ADDRESS = '127.0.0.11';
 
 export interface ResolverConfig {
@@ -9,7 +9,7 @@ export interface ResolverConfig {
   readonly options: readonly string[];
 }
 
-/** Reads the text of a resolv.conf (resolv.conf(5)); the last `search` line counts. */
+/** Parses resolv.conf(5). The last `search` line wins. */
 export function parseResolvConf(text: string): ResolverConfig {
   const nameservers: string[] = [];
   let searches: string[] = [];
@@ -30,7 +30,7 @@ export function parseResolvConf(text: string): ResolverConfig {
   return { nameservers, searches, options };
 }
 
-/** Whether a container on Docker's default bridge can use the host's resolvers as they are: none is a loopback one. */
+/** Whether a container on Docker's default bridge can use the host's resolvers directly: none is on the loopback. */
 export function areReachableByContainers(nameservers: readonly string[]): boolean {
   return nameservers.length > 0 && nameservers.every((address) => !/^127\.|^::1$/.test(address));
 }
@@ -38,11 +38,14 @@ export function areReachableByContainers(nameservers: readonly string[]): boolea
 export interface ContainerResolverInput {
   readonly host: ResolverConfig;
   readonly dns: DnsSettings;
-  /** Whether the container asks {@link EMBEDDED_DNS_ADDRESS}, which then forwards to the wanted resolvers. */
+  /** Whether the container queries {@link EMBEDDED_DNS_ADDRESS}, which forwards to the configured resolvers. */
   readonly isEmbedded: boolean;
 }
 
-/** The container's `/etc/resolv.conf`: the user's settings, else the host's; `.` as the only search means none. */
+/**
+ * Renders a container's `/etc/resolv.conf` from the user's settings, else the host's. A sole search domain `.` means
+ * none.
+ */
 export function renderResolvConf(input: ContainerResolverInput): string {
   const { dns, host } = input;
   const wanted = dns.nameservers ?? [];
@@ -54,7 +57,7 @@ export function renderResolvConf(input: ContainerResolverInput): string {
   const searches = (dns.searches ?? []).length > 0 ? (dns.searches ?? []) : host.searches;
   const given = (dns.options ?? []).length > 0 ? (dns.options ?? []) : host.options;
   const hasDots = given.some((option) => option.startsWith('ndots:'));
-  // With the embedded DNS a bare name is always tried as it is first: it may be a service.
+  // With the embedded DNS, a bare name is tried before the search domains, because it may be a service.
   const options = input.isEmbedded && !hasDots ? [...given, 'ndots:0'] : given;
   const lines = nameservers.map((address) => `nameserver ${address}`);
   if (searches.length > 0 && !(searches.length === 1 && searches[0] === '.')) {

@@ -7,8 +7,8 @@ export interface HostPort {
 }
 
 /**
- * Whether a chain that filters what comes in drops new packets from other hosts to a port. In doubt it does not: an
- * administrator who lets a network or an interface in has seen to the port as well.
+ * Whether an input chain drops new connections from other hosts to a port. If in doubt, returns false: an administrator
+ * who allows a network or an interface has also allowed the port.
  */
 export function isPortClosed(table: ForeignTable, base: ForeignChain, port: HostPort): boolean {
   return new ForeignWays(table, '').openingsOf(base).length > 0 && !mayEnter(table, base, port);
@@ -30,7 +30,7 @@ function mayEnter(table: ForeignTable, chain: ForeignChain, port: HostPort): boo
   });
 }
 
-/** Chains that a verdict map leads to. */
+/** Returns the target chains of a rule's verdict maps. */
 function mappedTargets({ matches }: ForeignRule): string[] {
   const maps = matches.flatMap((match) =>
     match['vmap'] === undefined ? [] : [JSON.stringify(match['vmap'])],
@@ -40,14 +40,17 @@ function mappedTargets({ matches }: ForeignRule): string[] {
 
 function mayConcern({ matches }: ForeignRule, port: HostPort): boolean {
   const answers = matches.map((match) => answerOf(match, port));
-  // The iptables command hides which states it asks for: with nothing about a port they are those of old connections.
+  // nft does not show the states of an iptables conntrack match. Without a port match, assume established connections.
   const isOfOldConnections = answers.includes('state') && !answers.includes('port');
   return !answers.includes('no') && !isOfOldConnections;
 }
 
 const PROTOCOLS: ReadonlySet<unknown> = new Set(['icmp', 'icmp6', 'tcp', 'udp']);
 
-/** What one condition says of a new packet to the port: `port` names it, `state` is one of unknown connection states. */
+/**
+ * Evaluates one match for a new packet to the port. `port`: it names the port. `state`: it tests unknown conntrack
+ * states.
+ */
 function answerOf(match: ForeignRule['matches'][number], port: HostPort): 'no' | 'maybe' | 'port' | 'state' {
   const extension = fieldOf(match['xt'], 'name');
   if (extension !== undefined) {
@@ -93,7 +96,7 @@ function payloadAnswer(
   return field === 'dport' && includes(right, port.number) ? 'port' : 'no';
 }
 
-/** Whether the right side of a comparison holds a value: itself, a set, a range, or a set by name, which may. */
+/** Whether the right side of a comparison can contain a value: a literal, a set, a range, or any named set. */
 function includes(right: unknown, value: string | number): boolean {
   if (right === value || (typeof right === 'string' && right.startsWith('@'))) {
     return true;

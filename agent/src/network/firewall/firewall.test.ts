@@ -18,7 +18,7 @@ const meta = (key: string, right: unknown): object => ({
 });
 const [accept, drop, reject] = [{ accept: null }, { drop: null }, { reject: null }];
 
-/** As `nft -j list table ip filter` prints it; rules get handles in their order, from 1. */
+/** Builds the output of `nft -j list table ip filter`. Rule handles count from 1. */
 function listing(bases: Readonly<Record<string, [hook: string, policy: string]>>, rules: Rules): string {
   let handle = 0;
   const [family, table] = ['ip', 'filter'];
@@ -55,7 +55,7 @@ const OWN_RULES = [
   [meta('oifname', 'skb*'), counter, accept],
 ];
 
-/** Shape of what ufw makes with iptables. */
+/** The structure of ufw's iptables rules. */
 const UFW: Rules = {
   FORWARD: [
     [counter, jump('before')],
@@ -83,13 +83,13 @@ describe('containers pass in a firewall of others', () => {
     const FORWARD = [before ?? [], after ?? [], [counter, jump('skep')], ...rest];
     const base = { FORWARD: ['forward', 'drop'] as [string, string] };
     expect(transaction(listing(base, { ...UFW, FORWARD, skep: OWN_RULES }))).toEqual([]);
-    // The firewall was started anew behind our jump: what it denies is to be asked first.
+    // The firewall was reloaded after our jump, but its deny rules must come first.
     const moved = { ...UFW, FORWARD: [[counter, jump('skep')], ...(UFW['FORWARD'] ?? [])], skep: OWN_RULES };
     expect(transaction(listing(base, moved))).toEqual([
       'delete rule ip filter FORWARD handle 1',
       'insert rule ip filter FORWARD position 4 counter jump skep',
     ]);
-    // A new kind of interface.
+    // A new interface pattern.
     expect(transaction(listing(base, { ...UFW, FORWARD, skep: OWN_RULES }), ['skb*', 'br0'])).toEqual([
       ...OWN,
       'add rule ip filter skep iifname "br0" counter accept',
@@ -105,7 +105,7 @@ describe('containers pass in a firewall of others', () => {
     };
     const text = listing({ fwd: ['forward', 'accept'] }, zones);
     expect(transaction(text)).toEqual([...OWN, 'insert rule ip filter public position 7 counter jump skep']);
-    // Another default in any of these leads elsewhere.
+    // A change to any of these chains can alter the default path.
     expect([...change(text).chains]).toEqual(['fwd', 'zones', 'public']);
   });
 
@@ -171,7 +171,7 @@ describe('a port that the cluster needs', () => {
   test('is closed where nothing lets it in', () => {
     expect(isClosed(usual)).toBe(true);
     expect(isClosed([...usual, [reject]], 'accept')).toBe(true);
-    // What is let in by a chain that only other ports lead to.
+    // An accept in a chain that only other ports reach.
     expect(
       isClosed([...usual, [payload('tcp', 'dport', 22), jump('limited')]], 'drop', { limited: [[accept]] }),
     ).toBe(true);

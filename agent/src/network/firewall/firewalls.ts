@@ -13,33 +13,33 @@ import { filterChains, isAboutDevices, parseForeignTable, tablesWith } from './f
 import type { BaseChain, ForeignTable } from './foreign-table.ts';
 import { renderOpenings } from './openings.ts';
 
-/** What nft says of a table that belongs to a program, as that of firewalld 2 does. */
+/** The error of nft for a table with the owner flag, such as that of firewalld 2. */
 const NOT_OWNER = 'Operation not permitted';
 const FAMILIES: readonly IpFamily[] = [4, 6];
 
-/** What a host's firewalls must let pass. */
+/** The traffic that the host's firewalls must accept. */
 interface Needs {
   readonly devices: readonly string[];
   readonly hasIpv6: boolean;
-  /** Where packets of other hosts come in; absent while there are none. */
+  /** The UDP port for VXLAN. Absent without peers. */
   readonly vxlanPort?: number;
 }
 
 /**
- * The firewalls of other programs on this host, which would cut off every container: in those that drop what is
- * forwarded, a chain of ours lets the packets of our interfaces pass. What may pass there is decided by our own table.
+ * Keeps container traffic flowing through other programs' firewalls. Each firewall that drops forwarded packets gets a
+ * chain that accepts those of our interfaces. Our own table does the actual filtering.
  */
 export class Firewalls {
   readonly #naming: Naming;
   readonly #logger: Logger;
   readonly #ours: string;
   readonly #ourTables: ReadonlySet<string>;
-  /** As of the last look at the kernel. */
+  /** As of the last observation. */
   #bases: readonly BaseChain[] = [];
   #tables: readonly string[] = [];
-  /** `table chain` of those whose rules matter here. */
+  /** The chains, as `table chain`, whose changes trigger a resync. */
   #watched: ReadonlySet<string> = new Set();
-  /** For what the tables were last opened; undefined when they may have changed since. */
+  /** The requirements last applied. Undefined if the tables may have changed since. */
   #openedFor: string | undefined;
   #problems: readonly string[] = [];
 
@@ -50,12 +50,12 @@ export class Firewalls {
     this.#ourTables = new Set(FAMILIES.map((family) => nftTableOf(family, naming.nftTable)));
   }
 
-  /** One sentence each: what an administrator has to do. */
+  /** Messages about what an administrator must fix. */
   get problems(): readonly string[] {
     return this.#problems;
   }
 
-  /** Tells of a look at the kernel: all chains, as `nft -j list chains` prints them. */
+  /** Records the observed chains, as `nft -j list chains` prints them. */
   seen(chains: string): void {
     this.#bases = filterChains(chains).filter(({ table }) => !this.#ourTables.has(table));
     this.#tables = [
@@ -64,7 +64,7 @@ export class Firewalls {
     this.#openedFor = undefined;
   }
 
-  /** Whether others have changed something that may cut containers off. */
+  /** Whether the notifications show a change that may block container traffic. */
   isConcernedBy(notices: readonly TableNotice[]): boolean {
     return notices.some(
       ({ table, what, chain = '', isBase = false, isRemoval }) =>
@@ -75,7 +75,7 @@ export class Firewalls {
     );
   }
 
-  /** Opens what is closed. Never rejects: a firewall that cannot be opened is a problem to be told. */
+  /** Adds the missing rules. Never rejects: a firewall that cannot be changed is reported in {@link problems}. */
   async follow(plan: NetworkPlan): Promise<void> {
     const needs = this.#needsOf(plan);
     const key = JSON.stringify(needs);
@@ -100,7 +100,7 @@ export class Firewalls {
     this.#problems = problems;
   }
 
-  /** Removes what we added to tables of others. */
+  /** Removes our rules from foreign tables. */
   async removeAll(): Promise<void> {
     for (const table of this.#tables) {
       const content = parseForeignTable(await observeNftJson(table));
@@ -116,7 +116,7 @@ export class Firewalls {
     return renderOpenings({ table, content, ours: this.#ours, devices });
   }
 
-  /** Answers what an administrator has to do instead. */
+  /** Applies a transaction. Returns the reason if it fails. */
   async #open(table: string, transaction: string): Promise<string | undefined> {
     if (transaction === '') {
       return undefined;
@@ -162,7 +162,7 @@ export class Firewalls {
     const links = objects.flatMap((object) => (object.kind === 'link' ? [object] : []));
     const isCovered = (name: string): boolean =>
       patterns.some((pattern) => name.startsWith(pattern.slice(0, -1)));
-    // Bridges may be named by users.
+    // Bridges can have user-defined names.
     const named = links
       .filter(({ type, name }) => type === 'bridge' && !isCovered(name))
       .map(({ name }) => name);

@@ -1,6 +1,6 @@
 /**
- * The nft tables of other programs (ufw, Docker, iptables, an administrator's own) as far as it matters here: which way
- * a packet takes through their rules when none of these is about it. Pure.
+ * Parses the nftables tables of other programs (ufw, Docker, iptables, an administrator), in enough detail to trace a
+ * packet that matches none of their conditions.
  */
 import { z } from 'zod';
 
@@ -35,12 +35,12 @@ export interface BaseChain {
 
 export interface ForeignRule {
   readonly handle: number;
-  /** Whether it is about some packets only. */
+  /** Whether the rule matches only some packets. */
   readonly isConditional: boolean;
-  /** What it does with them; a rule that only counts, logs or marks has none. */
+  /** Absent for a rule that only counts, logs or marks. */
   readonly verdict?: 'accept' | 'drop' | 'return';
   readonly target?: string;
-  /** Whether what follows the target's end is left out. */
+  /** Whether the target is entered by `goto`, which does not return to this chain. */
   readonly isGoto: boolean;
   readonly isLog: boolean;
   readonly matches: readonly Statement[];
@@ -55,7 +55,7 @@ export interface ForeignChain {
 
 export type ForeignTable = ReadonlyMap<string, ForeignChain>;
 
-/** Base chains that filter what is forwarded or comes in, in a listing of all chains. */
+/** Returns the forward and input filter base chains in a listing of all chains. */
 export function filterChains(chains: string): BaseChain[] {
   return entriesOf(chains).flatMap(({ chain }) => {
     const hook = chain === undefined ? undefined : filterHookOf(chain);
@@ -65,14 +65,14 @@ export function filterChains(chains: string): BaseChain[] {
   });
 }
 
-/** Tables that have a chain of this name, in a listing of all chains. */
+/** Returns the tables that have a chain of this name, in a listing of all chains. */
 export function tablesWith(chains: string, name: string): string[] {
   return entriesOf(chains).flatMap(({ chain }) =>
     chain?.name === name ? [`${chain.family} ${chain.table}`] : [],
   );
 }
 
-/** Reads `nft -j list table`. */
+/** Parses the output of `nft -j list table`. */
 export function parseForeignTable(text: string): ForeignTable {
   const entries = entriesOf(text);
   const rules = new Map<string, ForeignRule[]>();
@@ -94,7 +94,7 @@ export function parseForeignTable(text: string): ForeignTable {
   );
 }
 
-/** Whether rules name all these interfaces: then their administrator has decided what they may do. */
+/** Whether rules name all these interfaces, which means that the administrator has configured them. */
 export function isAboutDevices(table: ForeignTable, devices: readonly string[]): boolean {
   const matches = JSON.stringify(
     [...table.values()].flatMap(({ rules }) => rules.map((rule) => rule.matches)),
@@ -114,7 +114,7 @@ function filterHookOf({ type, hook }: ChainEntry): FilterHook | undefined {
   return type === 'filter' && (hook === 'forward' || hook === 'input') ? hook : undefined;
 }
 
-/** Statements that let every packet on to the next one and decide nothing. */
+/** Statements that neither match packets nor issue a verdict. */
 const PASSING = new Set([
   'counter',
   'comment',
@@ -133,7 +133,7 @@ const EFFECTS: Readonly<Record<string, Effect>> = {
   reject: { verdict: 'drop' },
   log: { isLog: true },
 };
-/** Targets of iptables that nft knows by name alone. */
+/** iptables targets, of which nft shows only the name. */
 const EXTENSIONS: Readonly<Record<string, Effect>> = {
   LOG: { isLog: true },
   NFLOG: { isLog: true },
@@ -142,7 +142,7 @@ const EXTENSIONS: Readonly<Record<string, Effect>> = {
   DROP: { verdict: 'drop' },
 };
 const Jump = z.looseObject({ target: z.string() });
-/** A match or target of iptables that nft knows by name alone. */
+/** An iptables match or target, of which nft shows only the name. */
 const Extension = z.looseObject({ type: z.string(), name: z.string() });
 
 type Effect = Partial<Pick<ForeignRule, 'verdict' | 'target' | 'isGoto' | 'isLog'>>;
@@ -154,7 +154,7 @@ function parseRule(handle: number, statements: readonly Statement[]): ForeignRul
   return Object.assign(rule, ...effects) as ForeignRule;
 }
 
-/** What a statement does; undefined for one that chooses packets. */
+/** Returns the effect of a statement, or undefined for a match. */
 function effectOf(statement: Statement): Effect | undefined {
   const [[kind, value] = ['', undefined]] = Object.entries(statement);
   if (kind === 'jump' || kind === 'goto') {

@@ -1,11 +1,11 @@
 /**
- * Where the firewalls of others have to let containers pass. All chains of a hook must accept a packet, so that ours
- * can only close, never open. What another's rules say of a packet stands; we step in where they would drop it merely
- * because no rule was about it. Pure.
+ * Computes where foreign firewalls need a rule that accepts container traffic. Every chain on a hook must accept a
+ * packet, so our own table cannot override a drop. Their explicit rules stay in force, and we only preempt their
+ * default drops.
  */
 import type { ForeignChain, ForeignRule, ForeignTable } from './foreign-table.ts';
 
-/** A place for our jump: before the rule with this handle, or at the end of the chain. */
+/** A position for our jump: before the rule with this handle, or at the end of the chain. */
 export interface Opening {
   readonly chain: string;
   readonly before?: number;
@@ -13,13 +13,13 @@ export interface Opening {
 
 interface Way {
   readonly openings: readonly Opening[];
-  /** Whether a packet that no rule is about may come out at the end. */
+  /** Whether an unmatched packet can return from the chain. */
   readonly isOpenEnded: boolean;
 }
 
-/** Ways through the chains of one table, as if `ours` were not there. */
+/** Traces unmatched packets through the chains of one table, ignoring the chain `ours`. */
 export class ForeignWays {
-  /** Names of the chains that a packet passes when no rule is about it: another rule in them changes its way. */
+  /** The chains that an unmatched packet traverses. A new rule in one of them can change its path. */
   readonly passed = new Set<string>();
   readonly #table: ForeignTable;
   readonly #ours: string;
@@ -29,7 +29,7 @@ export class ForeignWays {
     this.#ours = ours;
   }
 
-  /** All places at which a packet that no rule is about is dropped; none in a firewall that is open by default. */
+  /** Returns the positions at which an unmatched packet is dropped. Empty for a firewall that accepts by default. */
   openingsOf(base: ForeignChain): readonly Opening[] {
     const { openings, isOpenEnded } = this.#wayThrough(base, new Set());
     return isOpenEnded && base.isDropPolicy ? [...openings, this.#atEnd(base)] : openings;
@@ -68,7 +68,7 @@ export class ForeignWays {
     return this.#opening(chain, rules, rules.length);
   }
 
-  /** Before the rules that log what is about to be dropped: what we let pass is not to be told as blocked. */
+  /** Goes before the rules that log the drop, so that accepted packets are not logged as blocked. */
   #opening({ name }: ForeignChain, rules: readonly ForeignRule[], closedAt: number): Opening {
     let place = closedAt;
     for (let index = closedAt - 1; index >= 0; index -= 1) {
@@ -99,20 +99,20 @@ export interface OpeningRequest {
   /** `ip filter` */
   readonly table: string;
   readonly content: ForeignTable;
-  /** Name of the chain of ours in tables of others; it marks all that we add. */
+  /** Name of our chain in foreign tables. It identifies everything that we add. */
   readonly ours: string;
-  /** Names of our interfaces, as nft matches them: `skb*`. None: what was added is to go. */
+  /** nft patterns of our interfaces, such as `skb*`. If empty, our rules are removed. */
   readonly devices: readonly string[];
 }
 
 export interface OpeningChange {
-  /** For nft; empty when all is as it should be. */
+  /** nft commands. Empty if nothing needs to change. */
   readonly transaction: string;
-  /** Chains of others in which another rule may call for another change. */
+  /** The foreign chains to watch for changes. */
   readonly chains: ReadonlySet<string>;
 }
 
-/** What lets our interfaces' packets pass in another's table. */
+/** Renders the transaction that accepts our interfaces' packets in a foreign table. */
 export function renderOpenings({ table, content, ours, devices }: OpeningRequest): OpeningChange {
   const ways = new ForeignWays(content, ours);
   const bases = devices.length === 0 ? [] : [...content.values()].filter(({ hook }) => hook === 'forward');
@@ -156,8 +156,8 @@ function placeOf({ chain, before }: Opening): string {
 }
 
 /**
- * Interfaces are told by name, not by group: the iptables command refuses to work on a table with rules that it cannot
- * write itself, and ufw with it.
+ * Matches interfaces by name, not by group. The iptables command, and thus ufw, fails on a table with rules that it
+ * cannot express.
  */
 function ownChain(table: string, ours: string, devices: readonly string[]): string[] {
   return [

@@ -1,7 +1,4 @@
-/**
- * Messages of ctnetlink, the kernel's language for connection tracking (linux/netfilter/nfnetlink_conntrack.h). Only what
- * is needed to find flows by their addresses and to end them.
- */
+/** The ctnetlink messages that list and delete conntrack entries (linux/netfilter/nfnetlink_conntrack.h). */
 import { formatIp } from '@skep/kernel';
 
 import { attributesOf, messagesOf } from '../kernel/netlink-reader.ts';
@@ -18,22 +15,22 @@ const TUPLE = { ip: 1, protocol: 2 } as const;
 const IP = { source: 1, destination: 2, source6: 3, destination6: 4 } as const;
 const PROTOCOL = { number: 1, sourcePort: 2, destinationPort: 3 } as const;
 
-/** One tracked flow, as far as it matters here. */
+/** A conntrack entry. */
 export interface Flow {
   /** IP protocol number: 6 is TCP, 17 is UDP. */
   readonly protocol: number;
   readonly source: string;
-  /** Where the client sent it. */
+  /** The original destination. */
   readonly destination: string;
   /** 0 for a protocol without ports. */
   readonly destinationPort: number;
-  /** Who answers: another address than the destination when that was translated. */
+  /** The source of replies. It differs from the destination after DNAT. */
   readonly answerer: string;
   readonly answererPort: number;
   /** Where replies are sent: an address and port of this host when the source was masqueraded. */
   readonly replyDestination: string;
   readonly replyDestinationPort: number;
-  /** Address family and attributes by which the kernel finds it again. */
+  /** The address family and attributes that identify the entry to the kernel. */
   readonly identity: Buffer;
 }
 
@@ -56,11 +53,11 @@ export function deleteFlow({ identity }: Flow): NetlinkRequest {
 
 export interface FlowsPart {
   readonly flows: readonly Flow[];
-  /** Whether this was the last part of the list. */
+  /** Whether this datagram ends the dump. */
   readonly isLast: boolean;
 }
 
-/** Reads one datagram of the list. */
+/** Decodes one datagram of the dump. */
 export function decodeFlows(datagram: Buffer): FlowsPart {
   const messages = messagesOf(datagram);
   const end = messages.findIndex(({ type }) => type === NLMSG_DONE || type === NLMSG_ERROR);
@@ -87,7 +84,7 @@ function decodeFlow(body: Buffer): Flow | undefined {
     answererPort: reply.sourcePort,
     replyDestination: reply.destination,
     replyDestinationPort: reply.destinationPort,
-    // The datagram's memory is used again for the next one.
+    // Copied, because the receive buffer is reused.
     identity: Buffer.concat([Buffer.of(body.readUInt8(0), 0, 0, 0), ...identity]),
   };
 }

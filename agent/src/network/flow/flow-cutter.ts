@@ -8,12 +8,12 @@ import { LIST_FLOWS, decodeFlows, deleteFlow, type Flow } from './conntrack-mess
 
 const DATAGRAM_BYTES = 64 * 1024;
 const DELETIONS_PER_BATCH = 500;
-/** Parts of the list that are read before others get a turn. */
+/** Datagrams of the dump to read before yielding to the event loop. */
 const PARTS_PER_TURN = 16;
 
 /**
- * Ends tracked flows of this host's namespace, so that their next packet finds its way anew.
- * Answers how many there were. @throws SwarmError `unavailable`.
+ * Deletes the matching conntrack entries in the host namespace, so that their next packet passes the NAT rules again.
+ * Returns their number. @throws SwarmError `unavailable`.
  */
 export async function cutFlows(isStale: (flow: Flow) => boolean): Promise<number> {
   const fd = openFilterSocket();
@@ -21,7 +21,7 @@ export async function cutFlows(isStale: (flow: Flow) => boolean): Promise<number
     const stale = await findFlows(fd, isStale);
     for (let done = 0; done < stale.length; done += DELETIONS_PER_BATCH) {
       await sendBlocking(fd, encodeBatch(stale.slice(done, done + DELETIONS_PER_BATCH).map(deleteFlow), 2));
-      // One that has ended by itself meanwhile is refused, which is as good.
+      // Errors are ignored, because an entry may have expired in the meantime.
       discardAnswers(fd);
     }
     return stale.length;

@@ -12,7 +12,7 @@ import { changedPorts, isMisrouted, type UdpPorts } from './udp-ports.ts';
 /** Deletes conntrack entries that lead to a task that has left, or that disagree with a published UDP port. */
 export class FlowFollower {
   readonly #logger: Logger;
-  /** As of the last state that the kernel follows. */
+  /** As of the last state that was applied to the kernel. */
   #targets: FlowTargets = new Map();
   /** As of the last check. Undefined makes the next pass check all ports. */
   #udpPorts: UdpPorts | undefined;

@@ -8,7 +8,7 @@ const { endpoints } = SAMPLE_CLUSTER;
 const state = (change: Partial<typeof SAMPLE_CLUSTER>) => flowTargets({ ...SAMPLE_CLUSTER, ...change });
 const before = state({});
 
-/** Flows of a client: to a service's address, which the kernel gave to 10.0.1.12, and to that task itself. */
+/** A client's flow to task 10.0.1.12, either through the VIP or directly. */
 const flow = (protocol: number, destination: string): Flow => ({
   protocol,
   source: '10.0.1.13',

@@ -3,14 +3,14 @@ import type { Flow } from './conntrack-message.ts';
 
 const UDP = 17;
 
-/** Addresses of tasks as flows see them: whether new ones go there. */
+/** Task addresses, and whether each receives new flows. */
 export type FlowTargets = ReadonlyMap<string, 'serving' | 'ending'>;
 
-/** Addresses whose flows have to end. */
+/** Addresses whose conntrack entries must be deleted. */
 export interface Stale {
-  /** The task serves no more. Its datagrams go elsewhere; connections are its own to end. */
+  /** The task has stopped serving. Its UDP flows move elsewhere, and it closes its TCP connections itself. */
   readonly left: ReadonlySet<string>;
-  /** The task is gone, or was replaced and its host is not heard of: whoever waits for it waits for nothing. */
+  /** The task is gone, or was replaced while its host is unreachable, so its peers would wait in vain. */
   readonly gone: ReadonlySet<string>;
 }
 
@@ -41,12 +41,12 @@ export function staleBetween(before: FlowTargets, after: FlowTargets): Stale {
   return { left, gone };
 }
 
-/** Whether a flow is bound to a task that it must not wait for any more. */
+/** Whether a flow is bound to a task that has stopped serving it. */
 export function isStale({ protocol, source, destination, answerer }: Flow, { left, gone }: Stale): boolean {
   return (
     gone.has(answerer) ||
     gone.has(source) ||
-    // The kernel chose this task for a service's address or port, and would go on sending there.
+    // DNAT chose this task for a VIP or published port and would keep sending there.
     (protocol === UDP && answerer !== destination && left.has(answerer))
   );
 }

@@ -11,21 +11,20 @@ import { renderOps } from './render-ip.ts';
 import type { RenderedBatch } from './render-ip.ts';
 import { routeRequests } from './route-messages.ts';
 
-/** More at a time are read by `ip` in less time than they take to write here. */
+/** Beyond this number, `ip -batch` is faster than encoding the messages here. */
 const ROUTES_MAX = 100;
 
-/** An operation the kernel refused. */
+/** An operation that the kernel rejected. */
 export interface FailedOp {
-  /** The command or parameter as it was given. */
+  /** The command or sysctl as it was issued. */
   readonly command: string;
   readonly reason: string;
-  /** Device the operation was about. */
   readonly device?: string;
 }
 
 /**
- * Does the ops, each kind in one child process (a few routes need none), going on after a refusal. Answers what was
- * refused; an empty list means the kernel now is as wanted.
+ * Applies operations with one child process per tool, or with none for a few routes. Continues after errors and returns
+ * the failed operations.
  */
 export async function applyKernelOps(ops: readonly KernelOp[]): Promise<FailedOp[]> {
   if (ops.length === 0 || (await setRoutes(ops))) {
@@ -36,7 +35,7 @@ export async function applyKernelOps(ops: readonly KernelOp[]): Promise<FailedOp
   failures.push(...(await runBatch('bridge', [], rendered.bridge)));
   for (const { path, value, device } of rendered.sysctls) {
     try {
-      // Synchronous on purpose: /proc/sys/net shows the namespace of the thread that opens it, and this one is home.
+      // Synchronous, because /proc/sys/net shows the namespace of the opening thread, and this thread is in the host's.
       writeFileSync(`/proc/sys/net/${path}`, value);
     } catch (error) {
       failures.push(
@@ -48,14 +47,14 @@ export async function applyKernelOps(ops: readonly KernelOp[]): Promise<FailedOp
       );
     }
   }
-  // After the parameters, which may have to allow IPv6 on a device first.
+  // After the sysctls, which may first have to enable IPv6 on a device.
   failures.push(...(await runBatch('ip', ['-6'], rendered.ip6)));
   return failures;
 }
 
 /**
- * Does a few ops that are of routes alone, as a task that comes or goes elsewhere is. Answers false when there is more to
- * do, or when the kernel refused one: all may be done again, by the tool that says what is wrong with each.
+ * Applies a few route-only operations over netlink, as when a remote task starts or stops. Returns false for other
+ * operations or after an error. The caller then repeats them all with `ip`, which reports each failure.
  */
 async function setRoutes(ops: readonly KernelOp[]): Promise<boolean> {
   if (ops.length > ROUTES_MAX) {
@@ -85,7 +84,7 @@ async function setRoutes(ops: readonly KernelOp[]): Promise<boolean> {
   }
 }
 
-/** Runs one nft transaction: all of it or nothing. @throws SwarmError `unavailable` with nft's own words. */
+/** Runs one atomic nft transaction. @throws SwarmError `unavailable` with nft's error message. */
 export async function applyNft(transaction: string): Promise<void> {
   const result = await runChild({ command: 'nft', args: ['-f', '-'], input: transaction });
   if (result.exitCode !== 0) {
@@ -109,7 +108,7 @@ async function runBatch(
   return result.exitCode === 0 ? [] : failedLines(result.stderr, batch);
 }
 
-/** iproute2 prints a reason and then `Command failed -:<line>` for each line it could not do. */
+/** Parses iproute2's errors. It prints a reason and then `Command failed -:<line>` for each failed line. */
 export function failedLines(stderr: string, batch: RenderedBatch): FailedOp[] {
   const failures: FailedOp[] = [];
   let reason = '';
@@ -121,7 +120,7 @@ export function failedLines(stderr: string, batch: RenderedBatch): FailedOp[] {
     }
     const index = Number(match[1]) - 1;
     const op = batch.ops[index];
-    // What is to go and is not there has gone by itself: with its device, or with a namespace.
+    // An object to remove may already have been deleted with its device or namespace.
     if (op?.type !== 'remove' || !isAbsence(reason)) {
       const device = op === undefined ? undefined : deviceOf(op.object);
       failures.push(

@@ -1,4 +1,4 @@
-/** Programs that the kernel runs for packets, and their memory: bpf(2). */
+/** Loads eBPF programs and creates their maps with bpf(2). */
 import { ERRNO, callInBackground, errnoName, lastErrno } from '@skep/io/libc/errno';
 import { addressOf } from '@skep/io/libc/memory';
 import { prlimit } from '@skep/io/libc/process';
@@ -9,21 +9,21 @@ const COMMAND = { createMap: 0, updateElement: 2, loadProgram: 5 } as const;
 const MAP_TYPE = { array: 2, lruHash: 9 } as const;
 const TRAFFIC_CLASSIFIER = 3;
 const INSTRUCTION_BYTES = 8;
-/** What kernels from 5.10 on know of each request; the rest of the structure counts as zero. */
+/** The part of union bpf_attr that kernels since 5.10 know. The rest counts as zero. */
 const REQUEST_BYTES = 72;
 const NAME_BYTES_MAX = 15;
 const RLIMIT_MEMLOCK = 8;
 
 export interface BpfMap {
   readonly name: string;
-  /** Of a hash, those that were used least make room for others. */
+  /** `lruHash` evicts the least recently used entries. */
   readonly type: keyof typeof MAP_TYPE;
   readonly keyBytes: number;
   readonly valueBytes: number;
   readonly entriesMax: number;
 }
 
-/** Answers its descriptor, which children do not inherit. @throws SwarmError `unavailable` with the kernel's reason. */
+/** Creates a map and returns its close-on-exec descriptor. @throws SwarmError `unavailable` with the kernel's error. */
 export function createMap({ name, type, keyBytes, valueBytes, entriesMax }: BpfMap): number {
   const request = Buffer.alloc(REQUEST_BYTES);
   for (const [index, value] of [MAP_TYPE[type], keyBytes, valueBytes, entriesMax].entries()) {
@@ -33,7 +33,7 @@ export function createMap({ name, type, keyBytes, valueBytes, entriesMax }: BpfM
   return withMemory(() => bpf(COMMAND.createMap, request));
 }
 
-/** Sets one value of an array. */
+/** Sets one element of an array map. */
 export function setInArray(map: number, index: number, value: Buffer): void {
   const key = Buffer.alloc(4);
   key.writeUInt32LE(index);
@@ -44,9 +44,9 @@ export function setInArray(map: number, index: number, value: Buffer): void {
   bpf(COMMAND.updateElement, request);
 }
 
-/** Loads a program for packets that come to a device or leave it; answers its descriptor. */
+/** Loads a traffic classifier program and returns its descriptor. */
 export function loadProgram(name: string, code: Buffer): number {
-  // The programs call nothing that the kernel keeps for those under the GPL.
+  // The programs call no GPL-only helpers.
   const license = Buffer.from('Apache-2.0\0');
   const request = Buffer.alloc(REQUEST_BYTES);
   request.writeUInt32LE(TRAFFIC_CLASSIFIER, 0);
@@ -57,7 +57,7 @@ export function loadProgram(name: string, code: Buffer): number {
   return withMemory(() => bpf(COMMAND.loadProgram, request));
 }
 
-/** Answers what the kernel does. @throws SwarmError `unavailable` with its reason, in `details.errno` too. */
+/** Calls bpf(2). @throws SwarmError `unavailable` with `details.errno`. */
 export function bpf(command: number, request: Buffer): number {
   const result = bpfSyscall(SYS_BPF, command, request, request.length);
   if (result < 0) {
@@ -67,8 +67,8 @@ export function bpf(command: number, request: Buffer): number {
 }
 
 /**
- * As {@link bpf}, on another thread: for what waits behind the kernel's lock for networks. Answers the request, with what
- * the kernel has written into it.
+ * Like {@link bpf}, on another thread, for commands that wait for the RTNL lock. Returns the request with the kernel's
+ * output.
  */
 export async function bpfInBackground(command: number, request: Buffer): Promise<Buffer> {
   const { result, errno } = await callInBackground(bpfSyscall, SYS_BPF, command, request, request.length);
@@ -84,7 +84,10 @@ function bpfError(errno: number): SwarmError {
   });
 }
 
-/** Kernels before 5.11 count this memory as locked, and services may lock next to none. */
+/**
+ * Lifts RLIMIT_MEMLOCK if needed. Kernels before 5.11 count eBPF memory against it, and its default for services is
+ * tiny.
+ */
 function withMemory(work: () => number): number {
   try {
     return work();
@@ -99,7 +102,7 @@ function withMemory(work: () => number): number {
     try {
       return work();
     } finally {
-      // Containers inherit it.
+      // Restore the limit, because containers inherit it.
       prlimit(0, RLIMIT_MEMLOCK, former, null);
     }
   }

@@ -18,7 +18,7 @@ export interface ChildOptions {
   readonly timeoutMs?: number;
 }
 
-/** What a child may print before it is cut off: a listing of 100,000 routes fits. */
+/** Output beyond this limit is discarded. A listing of 100,000 routes fits. */
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 const TIMEOUT_MS = 20_000;
 
@@ -26,9 +26,9 @@ const SIGKILL = 9;
 const ENVIRONMENT = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C' };
 
 /**
- * Runs a program to its end. The child is started before this function returns, so it lives in whatever network
- * namespace the calling thread is in at the call.
- * @throws SwarmError `unavailable` when the program cannot be run, `deadline_exceeded` when it takes too long.
+ * Runs a program to completion. It is spawned synchronously, so it inherits the calling thread's current network
+ * namespace.
+ * @throws SwarmError `unavailable` if it cannot be started, `deadline_exceeded` on timeout.
  */
 export async function runChild(options: ChildOptions): Promise<ChildResult> {
   const child = startChild(options);
@@ -73,7 +73,7 @@ function startChild(options: ChildOptions): {
   }
 }
 
-/** All that comes out of a pipe, which is then closed. */
+/** Reads a pipe to EOF and closes it. */
 function readAll(fd: number): Promise<string> {
   return new Promise((resolve) => {
     let output = '';

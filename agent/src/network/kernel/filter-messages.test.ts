@@ -4,14 +4,14 @@ import { addFilterPlace, setFilter } from './filter-messages.ts';
 
 test('filters are said as the kernel takes them', () => {
   const place = addFilterPlace(7);
-  // Device, handle, parent, nothing; then the kind `clsact`.
+  // Device, handle, parent, info; then the kind `clsact`.
   expect(`${String(place.type)} ${place.body.toString('hex')}`).toBe(
     '36 00000000070000000000fffff1ffffff000000000b000100636c736163740000',
   );
   const filter = setFilter({ deviceIndex: 7, end: 'leaving', name: 'one', program: 12 });
   expect(filter.type).toBe(44);
   expect(filter.body.toString('hex').match(/.{8}/g)?.join(' ')).toBe(
-    // Device, handle, the end at which packets leave, first preference for IPv4; the kind `bpf`.
+    // Device, handle, egress parent, priority 1 for IPv4; the kind `bpf`.
     '00000000 07000000 01000000 f3ffffff 08000100 08000100 62706600 ' +
       // Descriptor, name, direct action.
       '1c000200 08000600 0c000000 08000700 6f6e6500 08000800 01000000',

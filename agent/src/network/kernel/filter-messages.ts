@@ -1,4 +1,4 @@
-/** Programs at the ends of a device, as messages of rtnetlink(7): what `tc filter replace ... bpf direct-action` says. */
+/** The rtnetlink(7) equivalent of `tc filter replace ... bpf direct-action`. */
 import { nested, text, uint32 } from './netlink.ts';
 import type { NetlinkRequest } from './netlink.ts';
 
@@ -7,13 +7,13 @@ const CREATE = 0x400;
 const TCA = { kind: 1, options: 2 } as const;
 const TCA_BPF = { fd: 6, name: 7, flags: 8 } as const;
 const DIRECT_ACTION = 1;
-/** The place for filters of both ends, and each end of it. */
+/** The clsact qdisc, and the parent handles of its ingress and egress hooks. */
 const CLSACT = { handle: 0xffff0000, parent: 0xfffffff1 } as const;
 const END = { arriving: 0xfffffff2, leaving: 0xfffffff3 } as const;
-/** First preference, for IPv4 as it stands in a frame. */
+/** Priority 1, and ETH_P_IP in network byte order. */
 const FIRST_IPV4 = 0x10000 | 0x0008;
 
-/** Makes the place for filters; nothing changes where there is one. */
+/** Creates the clsact qdisc unless it exists. */
 export function addFilterPlace(deviceIndex: number): NetlinkRequest {
   const body = Buffer.concat([
     header(deviceIndex, CLSACT.handle, CLSACT.parent, 0),
@@ -22,7 +22,7 @@ export function addFilterPlace(deviceIndex: number): NetlinkRequest {
   return { type: MESSAGE.newQueue, flags: CREATE, body, what: 'create a qdisc for filters' };
 }
 
-/** Lets a program see the IPv4 packets that arrive at a device or leave by it, in place of the one before. */
+/** Attaches a program to a device's incoming or outgoing IPv4 packets, replacing the previous one. */
 export function setFilter(filter: {
   readonly deviceIndex: number;
   readonly end: keyof typeof END;

@@ -1,6 +1,6 @@
 /**
- * What the networks of a host consist of in the kernel, as data: the plan wants a set of these, the observation finds
- * a set of these, and the difference is what has to be done.
+ * A kernel networking object as data. The plan is a desired set of these, an observation is the actual set, and
+ * reconciliation applies the difference.
  */
 export type KernelObject =
   | VxlanLink
@@ -38,18 +38,18 @@ export interface BridgeLink {
   readonly isUp: boolean;
 }
 
-/** Host's end of a container's veth. It is made together with the container's end, never by a reconciliation. */
+/** The host end of a container's veth pair. It is created with the container's end, never by reconciliation. */
 export interface VethLink {
   readonly kind: 'link';
   readonly type: 'veth';
   readonly name: string;
   readonly group: number;
   readonly isUp: boolean;
-  /** Bridge it is a port of; absent for routed ones. */
+  /** The bridge that it is a port of. Absent for a routed veth. */
   readonly master?: string;
   /**
-   * Whether the bridge sends a frame back where it came from: with br_netfilter loaded, a container that reaches
-   * itself by a published port is bridged, not routed. True for all ports of ours.
+   * Whether the bridge may send a frame back out of its ingress port. With br_netfilter loaded, a container's
+   * connection to its own published port is bridged, not routed. True for all our ports.
    */
   readonly isHairpin?: boolean;
   /** The bridge forwards no frames between isolated ports. Absent when false. */
@@ -71,7 +71,7 @@ export interface Neighbour {
   readonly macAddress: string;
 }
 
-/** Where VXLAN frames for a hardware address go. */
+/** A VXLAN forwarding entry: the remote host for a MAC address. */
 export interface FdbEntry {
   readonly kind: 'fdb';
   readonly device: string;
@@ -86,7 +86,7 @@ export interface Route {
   readonly destination: string;
   readonly type: 'unicast' | 'unreachable';
   readonly device?: string;
-  /** Next hop, reached on the link whatever its address. */
+  /** The next hop, treated as on-link. */
   readonly via?: string;
   readonly madeAs?: MadeAs;
 }
@@ -102,35 +102,35 @@ export interface PolicyRule {
 }
 
 /**
- * The routing protocol that the kernel names as the maker of a route or rule; absent for `kernel`, which ours carry:
- * programs that manage the host's links, such as systemd-networkd, remove what others made, but not what the kernel did.
+ * The protocol field of a route or rule. Absent for `kernel`, which ours use: network managers such as systemd-networkd
+ * delete foreign routes, but not the kernel's.
  */
 export type MadeAs = string;
 
-/** A kernel parameter below /proc/sys/net. Set when it differs; never set back, since others may rely on it. */
+/** A sysctl. It is set if it differs and never reverted, because other programs may rely on it. */
 export interface Sysctl {
   readonly kind: 'sysctl';
-  /** Below /proc/sys/net, with slashes: `ipv4/ip_forward`. */
+  /** Relative to /proc/sys/net: `ipv4/ip_forward`. */
   readonly path: string;
   readonly value: string;
-  /** Device the parameter belongs to; it goes with it. */
+  /** The device that the sysctl belongs to and is deleted with. */
   readonly device?: string;
 }
 
 /**
- * Programs at a device of a cluster network, by which packets of open flows take a shortcut. A look at the kernel does not
- * see them, so they are set anew after each; they go with their device.
+ * The eBPF fast path programs on an overlay device. Observations do not include them, so they are attached again after
+ * each one. They are deleted with their device.
  */
 export interface Shortcut {
   readonly kind: 'shortcut';
   readonly device: string;
-  /** Where packets go that leave by the device. */
+  /** The destination of packets that leave through the device. */
   readonly leadsTo: 'container' | 'hosts';
 }
 
 export type KernelState = ReadonlyMap<string, KernelObject>;
 
-/** Identity of an object: two with the same key cannot exist side by side. */
+/** Returns an object's identity. Two objects with the same key cannot coexist. */
 export function keyOf(object: KernelObject): string {
   switch (object.kind) {
     case 'link':
@@ -152,7 +152,7 @@ export function keyOf(object: KernelObject): string {
   }
 }
 
-/** The device whose end ends the object too. */
+/** Returns the device whose deletion also deletes the object. */
 export function deviceOf(object: KernelObject): string | undefined {
   switch (object.kind) {
     case 'link':
@@ -190,7 +190,7 @@ function isObject(value: unknown): value is object {
   return typeof value === 'object' && value !== null;
 }
 
-/** Puts objects into a state, refusing none: a later one with the same key replaces an earlier one. */
+/** Indexes objects by key. A later object replaces an earlier one with the same key. */
 export function toKernelState(objects: Iterable<KernelObject>): KernelState {
   const state = new Map<string, KernelObject>();
   for (const object of objects) {

@@ -6,16 +6,13 @@ import { closeFd, openFilterSocket, openRouteSocket, receiveNow, sendBlocking } 
 import { decodeAnswers, encodeBatch } from './netlink.ts';
 import type { NetlinkAnswer, NetlinkRequest } from './netlink.ts';
 
-/** For one answer at a time, which is read at once. */
+/** Shared receive buffer. Each datagram is decoded at once. */
 const datagram = Buffer.alloc(64 * 1024);
 
-/** Batches about links and routes all wait behind the kernel's one lock for them: more than one thread would only wait. */
+/** Link and route requests all wait for the RTNL lock, so more than one thread would only block. */
 const routeMutex = new Mutex();
 
-/**
- * A socket to the kernel's networks: its links and routes, or its filters. It speaks for the namespace in which its
- * maker's thread was when it was opened, wherever that thread is later.
- */
+/** A netlink socket for rtnetlink or netfilter. It stays bound to the namespace in which it was opened. */
 export class KernelSocket {
   readonly #about: 'routes' | 'filters';
   readonly #fd: number;
@@ -27,8 +24,9 @@ export class KernelSocket {
   }
 
   /**
-   * Does all requests in their order, in a thread of their own: the kernel may hold its lock for long when it ends
-   * other namespaces. @throws SwarmError `unavailable` that names the first refused one; those behind it were tried too.
+   * Sends the requests in order from a worker thread, because the kernel can hold the RTNL lock for long while it
+   * destroys other namespaces. @throws SwarmError `unavailable` for the first rejected request. Later ones were still
+   * attempted.
    */
   async request(requests: readonly NetlinkRequest[]): Promise<void> {
     const first = this.#sequence;
@@ -55,7 +53,9 @@ export class KernelSocket {
     return routeMutex.run(() => sendBlocking(this.#fd, batch));
   }
 
-  /** All answers wait when a batch has been sent: the kernel works in the sender's thread. */
+  /**
+   * All acknowledgements are queued once the send returns, because the kernel processes a batch in the sender's thread.
+   */
   #answers(count: number): NetlinkAnswer[] {
     const answers: NetlinkAnswer[] = [];
     while (answers.length < count) {

@@ -4,18 +4,18 @@ import type { TableNotice } from './notices.ts';
 
 const DATAGRAM_BYTES = 64 * 1024;
 
-/** What has changed in the kernel's networks since the last reading, by whomever. */
+/** The changes, by any program, since the last read. */
 export interface KernelNews {
   /** Keys of addresses, routes and rules that were removed. */
   readonly removed: readonly string[];
   readonly tables: readonly TableNotice[];
-  /** Whether more came than could be kept. */
+  /** Whether the socket buffer overflowed and notifications were lost. */
   readonly isIncomplete: boolean;
 }
 
 /**
- * Hears of changes in the namespace in which its maker's thread was. The kernel keeps the news until they are read:
- * Node cannot wait for a socket of this kind, and a thread or a child process that does would cost more than to ask.
+ * Subscribes to netlink notifications in the current namespace. The kernel queues them until they are polled: Node
+ * cannot wait on a netlink socket, and a thread or child process for it would cost more than polling.
  */
 export class KernelWatch {
   readonly #routes: number;

@@ -4,7 +4,7 @@ import { mount, setns, umount2, unshare } from '@skep/io/libc/mount';
 import { bind, ioctl, listen, recv, send, setsockopt, socket } from '@skep/io/libc/socket';
 import { SwarmError, type IpAddress } from '@skep/kernel';
 
-/** Numbers of the Linux ABI that are the same on every architecture Node runs on here. */
+/** Linux ABI constants that are equal on all supported architectures. */
 const AF_INET = 2;
 const AF_INET6 = 10;
 const IPPROTO_IPV6 = 41;
@@ -21,7 +21,7 @@ const IP_PROTOCOL = { tcp: 6, udp: 17, sctp: 132 } as const;
 const SOL_SOCKET = 1;
 const SO_REUSEADDR = 2;
 const SO_RCVBUFFORCE = 33;
-/** Memory is only taken by what waits. */
+/** Receive buffer limit. Only queued messages use memory. */
 const NOTICE_BYTES_MAX = 8 * 1024 * 1024;
 const SIOCSIFFLAGS = 0x8914;
 const SIOCGIFMTU = 0x8921;
@@ -29,7 +29,7 @@ const SIOCGIFINDEX = 0x8933;
 const IFF_UP = 1;
 const IFF_RUNNING = 0x40;
 
-/** A system call that failed; `details.errno` holds the number. */
+/** Throws if a system call failed, with the number in `details.errno`. */
 function check(name: string, result: number): number {
   if (result < 0) {
     const errno = lastErrno();
@@ -39,12 +39,12 @@ function check(name: string, result: number): number {
   return result;
 }
 
-/** CLONE_NEWNET: the calling thread gets a new network namespace. */
+/** Moves the calling thread into a new network namespace (CLONE_NEWNET). */
 export function unshareNetwork(): void {
   check('unshare', unshare(0x40000000));
 }
 
-/** The calling thread joins the network namespace open as `fd`. */
+/** Moves the calling thread into the network namespace open as `fd`. */
 export function joinNetwork(fd: number): void {
   check('setns', setns(fd, 0x40000000));
 }
@@ -53,7 +53,7 @@ export function bindMount(source: string, target: string): void {
   check('mount', mount(source, target, 'none', 4096, null));
 }
 
-/** Takes the mount away at once; the kernel frees it when its last user is gone. */
+/** Unmounts lazily (MNT_DETACH). */
 export function detachMount(target: string): void {
   check('umount2', umount2(target, 2));
 }
@@ -75,7 +75,7 @@ export function bringUp(device: string): void {
   }
 }
 
-/** Index of a device in the calling thread's namespace; undefined when there is none of this name. */
+/** Returns the index of a device in the calling thread's namespace, or undefined if it does not exist. */
 export function deviceIndexOf(device: string): number | undefined {
   const fd = check('socket', socket(AF_INET, SOCKET_TYPE.udp | SOCK_NONBLOCK_CLOEXEC, 0));
   try {
@@ -87,17 +87,20 @@ export function deviceIndexOf(device: string): number | undefined {
   }
 }
 
-/** A socket to the kernel's networks that speaks for the calling thread's namespace. */
+/** Opens an rtnetlink socket in the calling thread's namespace. */
 export function openRouteSocket(): number {
   return check('socket', socket(AF_NETLINK, SOCK_RAW_CLOEXEC, NETLINK_ROUTE));
 }
 
-/** A socket to the kernel's connection tracking, for the calling thread's namespace. */
+/** Opens a netfilter netlink socket in the calling thread's namespace. */
 export function openFilterSocket(): number {
   return check('socket', socket(AF_NETLINK, SOCK_RAW_CLOEXEC, NETLINK_NETFILTER));
 }
 
-/** A socket that hears what changes in the calling thread's namespace; bit n - 1 of `groups` stands for group n. */
+/**
+ * Opens a netlink socket for notifications in the calling thread's namespace. Bit n - 1 of `groups` selects multicast
+ * group n.
+ */
 export function openNoticeSocket(about: 'routes' | 'filters', groups: number): number {
   const protocol = about === 'routes' ? NETLINK_ROUTE : NETLINK_NETFILTER;
   const fd = check('socket', socket(AF_NETLINK, SOCK_RAW_CLOEXEC, protocol));
@@ -116,7 +119,7 @@ export function openNoticeSocket(about: 'routes' | 'filters', groups: number): n
   }
 }
 
-/** A socket for the Ethernet frames of one type on one device. */
+/** Opens a packet socket for one EtherType on one device. */
 export function openPacketSocket(deviceIndex: number, etherType: number): number {
   // Protocol 0 receives nothing until the socket is bound.
   const fd = check('socket', socket(AF_PACKET, SOCK_RAW_CLOEXEC, 0));
@@ -150,7 +153,7 @@ export function sendNow(fd: number, message: Buffer): void {
   send(fd, message, message.length, MSG_DONTWAIT);
 }
 
-/** Sends a message from another thread, however long the kernel takes to work on it. */
+/** Sends a message from a worker thread, so that the kernel's processing does not block the event loop. */
 export async function sendBlocking(fd: number, message: Buffer): Promise<void> {
   const { result } = await callInBackground(send, fd, message, message.length, 0);
   if (result !== message.length) {
@@ -158,12 +161,12 @@ export async function sendBlocking(fd: number, message: Buffer): Promise<void> {
   }
 }
 
-/** Reads what waits in a socket; 0 when nothing does. */
+/** Receives without blocking. Returns 0 if nothing is queued. */
 export function receiveNow(fd: number, buffer: Buffer): number {
   return Math.max(0, recv(fd, buffer, buffer.length, MSG_DONTWAIT));
 }
 
-/** As {@link receiveNow}; `lost` when more came than the socket could keep. */
+/** Like {@link receiveNow}, but returns `lost` after a buffer overflow. */
 export function receiveNotice(fd: number, buffer: Buffer): number | 'lost' {
   const length = recv(fd, buffer, buffer.length, MSG_DONTWAIT);
   return length < 0 && lastErrno() === ERRNO.ENOBUFS ? 'lost' : Math.max(0, length);
@@ -173,11 +176,11 @@ export interface SocketRequest {
   readonly protocol: 'tcp' | 'udp' | 'sctp';
   readonly address: IpAddress;
   readonly port: number;
-  /** `hold-shared` takes the port although closing connections still use it; `serve` listens. */
+  /** `hold` only binds. `hold-shared` binds despite connections in TIME_WAIT. `serve` listens. */
   readonly mode: 'hold' | 'hold-shared' | 'serve';
 }
 
-/** A bound socket of the calling thread's namespace; non-blocking, closed in children. Answers its descriptor. */
+/** Opens a bound, non-blocking, close-on-exec socket in the calling thread's namespace and returns its descriptor. */
 export function openSocket(request: SocketRequest): number {
   const { protocol, address } = request;
   const family = address.family === 4 ? AF_INET : AF_INET6;

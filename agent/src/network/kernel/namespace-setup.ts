@@ -18,26 +18,26 @@ const DNS_TABLE = 'skep_dns';
 const DNS_PORT_FIRST = 65_053;
 const DNS_PORT_LAST = 65_152;
 
-/** Parameters of each new namespace, as Docker sets them: any user may bind low ports and ping. */
+/** Sysctls of each new namespace, as in Docker: any user may bind low ports and ping. */
 const NAMESPACE_SYSCTLS: readonly (readonly [string, string])[] = [
   ['ipv6/conf/default/disable_ipv6', '1'],
   ['ipv4/ip_unprivileged_port_start', '0'],
   ['ipv4/ping_group_range', '0 2147483647'],
 ];
 
-/** Sets the parameters of the namespace the calling thread is in. */
+/** Sets the default sysctls in the calling thread's namespace. */
 export function setNamespaceSysctls(): void {
   const proc = freshProc();
   for (const [path, value] of NAMESPACE_SYSCTLS) {
     try {
       writeFileSync(`${proc}/sys/net/${path}`, value);
     } catch {
-      // A kernel without this parameter (IPv6 left out) has nothing to set.
+      // The kernel lacks this sysctl, for example without IPv6.
     }
   }
 }
 
-/** Sets parameters below /proc/sys/net of the namespace the calling thread is in; one that is missing is an error. */
+/** Sets sysctls, relative to /proc/sys/net, in the calling thread's namespace. A missing one is an error. */
 export function setSysctls(sysctls: readonly (readonly [path: string, value: string])[]): void {
   if (sysctls.length === 0) {
     return;
@@ -60,13 +60,13 @@ export function setSysctls(sysctls: readonly (readonly [path: string, value: str
 /** The embedded DNS inside a container's namespace. */
 export interface NamespaceDns {
   readonly sockets: DnsSockets;
-  /** Leads the port of DNS to the sockets; to be called once. Nothing asks them before. */
+  /** Redirects port 53 to the sockets. Call it once. They receive no queries before. */
   readonly redirect: () => Promise<void>;
 }
 
 /**
- * Opens the embedded DNS in the namespace the calling thread is in. It listens at a port that it leads port 53 to: a
- * container may serve DNS itself, on all of its addresses.
+ * Opens the embedded DNS sockets in the calling thread's namespace. They use a high port to which port 53 is
+ * redirected, so the container can still bind port 53 on all addresses.
  */
 export function openDns(): NamespaceDns {
   const address = requireIp(EMBEDDED_DNS_ADDRESS);
@@ -85,7 +85,6 @@ export function openDns(): NamespaceDns {
   };
 }
 
-/** Where the embedded DNS listens. */
 interface DnsPlace {
   readonly address: IpAddress;
   readonly port: number;
@@ -94,7 +93,7 @@ interface DnsPlace {
 async function leadDns(kernel: KernelSocket, to: DnsPlace): Promise<void> {
   try {
     await kernel.request(requestsFor(to, 'rewriting')).catch((error: unknown) => {
-      // The namespace may belong to remapped users, from whom the kernel takes no rule that writes into packets.
+      // In a namespace owned by a remapped user, the kernel rejects rules that modify packet payloads.
       if (!isSwarmError(error) || error.details['errno'] !== ERRNO.EPERM) {
         throw error;
       }
@@ -105,7 +104,9 @@ async function leadDns(kernel: KernelSocket, to: DnsPlace): Promise<void> {
   }
 }
 
-/** They are the same for nearly all containers, and take longer to write than the kernel takes to read them. */
+/**
+ * The requests are equal for nearly all containers, and encoding them takes longer than the kernel takes to apply them.
+ */
 const known = new Map<string, readonly NetlinkRequest[]>();
 
 function requestsFor(to: DnsPlace, way: RedirectWay): readonly NetlinkRequest[] {
@@ -126,8 +127,8 @@ function requestsFor(to: DnsPlace, way: RedirectWay): readonly NetlinkRequest[] 
 }
 
 /**
- * Leaves port 53 of the namespace the calling thread is in as it was before {@link openDns}: an earlier version of this
- * program, should one follow, listens there itself.
+ * Removes the redirect of {@link openDns} in the calling thread's namespace. After a downgrade, an earlier version
+ * listens on port 53 itself.
  */
 export async function closeDns(): Promise<void> {
   const kernel = new KernelSocket('filters');
@@ -139,8 +140,8 @@ export async function closeDns(): Promise<void> {
 }
 
 /**
- * The same port each time, so that a client's flow finds its way after a restart of ours. Connections leave by lower ports,
- * and no known program listens there; where one does, the next port serves.
+ * Prefers the same port each time, so that client flows survive a daemon restart. The port is above the ephemeral range
+ * and no known program uses it. If it is taken, the next one is tried.
  */
 function openAtFreePort(address: IpAddress): DnsSockets & { readonly port: number } {
   for (let port = DNS_PORT_FIRST; ; port += 1) {
@@ -165,13 +166,13 @@ function openBoth(address: IpAddress, port: number): DnsSockets {
   }
 }
 
-/** Runs `ip -batch` in the namespace the calling thread is in at the call; it ends at the first refusal. */
+/** Runs `ip -batch` in the calling thread's current namespace. It stops at the first error. */
 export function runIpBatch(family: IpFamily, lines: readonly string[]): Promise<ChildResult> {
   const option = `-${String(family)}`;
   return runChild({ command: 'ip', args: [option, '-batch', '-'], input: `${lines.join('\n')}\n` });
 }
 
-/** @throws SwarmError `unavailable` with the words of iproute2 when it refused a line. */
+/** @throws SwarmError `unavailable` with iproute2's message if a command failed. */
 export function requireSuccess(result: ChildResult, containerName: string): void {
   if (result.exitCode !== 0) {
     throw new SwarmError(

@@ -1,11 +1,11 @@
-/** Reads what the kernel says by netlink(7): messages in datagrams, and attributes in messages. */
+/** Splits netlink(7) datagrams into messages, and messages into attributes. */
 const HEADER_BYTES = 16;
-/** The upper two bits of an attribute's type say how it is written. */
+/** The upper two bits of an attribute's type are encoding flags. */
 const TYPE_MASK = 0x3fff;
 
 export interface NetlinkMessage {
   readonly type: number;
-  /** In an answer: the number of the request. */
+  /** In a response, the sequence number of the request. */
   readonly sequence: number;
   readonly body: Buffer;
 }
@@ -28,7 +28,7 @@ export function messagesOf(datagram: Buffer): NetlinkMessage[] {
   return messages;
 }
 
-/** By type; of several of one type the last. */
+/** Returns the attributes by type. The last of a repeated type wins. */
 export function attributesOf(body: Buffer): Map<number, NetlinkAttribute> {
   const found = new Map<number, NetlinkAttribute>();
   for (let offset = 0; offset + 4 <= body.length;) {

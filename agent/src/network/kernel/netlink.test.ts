@@ -31,10 +31,10 @@ describe('a new interface', () => {
       'set the route to 0.0.0.0/0',
     ]);
     const [pair] = hostRequests(ROUTED, 9, undefined);
-    // The host's end: its name, and the hardware address that all routed ones have.
+    // The host end: its name, and the MAC address shared by all routed veths.
     expect(pair?.body.includes('skv')).toBe(true);
     expect(pair?.body.includes(Buffer.from('025300000001', 'hex'))).toBe(true);
-    // The container's end: its name, its own hardware address.
+    // The container end: its name and MAC address.
     expect(pair?.body.includes('eth0\0')).toBe(true);
     expect(pair?.body.includes(Buffer.from('02420a00010b', 'hex'))).toBe(true);
   });

@@ -1,6 +1,6 @@
 /**
- * Messages of rtnetlink(7), the kernel's own language for links, addresses and routes. What each new container needs
- * is said in it directly: a child process for the same few messages costs ten times as much.
+ * rtnetlink(7) messages for links, addresses and routes. Container setup sends them directly, because a child process
+ * would cost ten times as much.
  */
 import { formatIp, formatPrefix, type IpAddress, type IpPrefix } from '@skep/kernel';
 
@@ -57,13 +57,13 @@ export interface NetlinkRequest {
   readonly type: number;
   readonly flags: number;
   readonly body: Buffer;
-  /** What it is about, for the message of a refusal. */
+  /** Describes the operation for error messages. */
   readonly what: string;
-  /** Whether the kernel is not asked for an answer. */
+  /** Whether to omit NLM_F_ACK. */
   readonly isSilent?: boolean;
 }
 
-/** One end of a veth pair that is to be made. */
+/** One end of a new veth pair. */
 export interface VethEnd {
   readonly name: string;
   readonly mtu: number;
@@ -71,7 +71,7 @@ export interface VethEnd {
   readonly macAddress?: string;
 }
 
-/** Makes a veth pair: `near` in the namespace of the socket, `far` in the one open as `farNamespaceFd`. */
+/** Creates a veth pair: `near` in the socket's namespace, `far` in the one open as `farNamespaceFd`. */
 export function addVeth(pair: {
   readonly near: VethEnd & { readonly group: number; readonly masterIndex?: number };
   readonly far: VethEnd;
@@ -122,7 +122,7 @@ export function renameLink(deviceIndex: number, name: string): NetlinkRequest {
   return { type: RTM_NEWLINK, flags: 0, body, what: `rename an interface to ${name}` };
 }
 
-/** Keeps the kernel from giving a link an IPv6 address of its own; before it comes up. */
+/** Disables the automatic IPv6 link-local address. Send it before the link comes up. */
 export function withoutOwnAddress(name: string): NetlinkRequest {
   const mode = uint8(IFLA_INET6_ADDR_GEN_MODE, ADDR_GEN_MODE_NONE);
   const body = Buffer.concat([
@@ -133,7 +133,7 @@ export function withoutOwnAddress(name: string): NetlinkRequest {
   return { type: RTM_NEWLINK, flags: 0, body, what: `set up interface ${name}` };
 }
 
-/** Lets a bridge send frames back to the port that they came from. Isolated ports exchange no frames. */
+/** Enables hairpin mode on a bridge port. Isolated ports exchange no frames. */
 export function withHairpin(name: string, isIsolated = false): NetlinkRequest {
   const body = Buffer.concat([
     linkHeader(),
@@ -154,15 +154,15 @@ export function bringLinkUp(name: string): NetlinkRequest {
   return { type: RTM_NEWLINK, flags: 0, body, what: `bring up interface ${name}` };
 }
 
-/** Removes a link, with the other end of a pair. */
+/** Deletes a link, and the peer of a veth. */
 export function removeLink(name: string): NetlinkRequest {
   const body = Buffer.concat([linkHeader(), text(IFLA.name, name)]);
   return { type: RTM_DELLINK, flags: 0, body, what: `remove interface ${name}` };
 }
 
 /**
- * Gives a link an address. The kernel makes the route of the subnet too, but for one of IPv4 without a `broadcast`.
- * It can be used at once: addresses are given by one allocator, so no other machine has to be asked whether it has it.
+ * Adds an address, with the subnet route except for IPv4 without `broadcast`. Duplicate address detection is skipped,
+ * because a single allocator assigns the addresses.
  */
 export function addAddress(wanted: {
   readonly deviceIndex: number;
@@ -186,7 +186,7 @@ export function addAddress(wanted: {
   return { type: RTM_NEWADDR, flags: NLM_F_CREATE | NLM_F_EXCL, body, what: `give ${formatIp(address)}` };
 }
 
-/** A permanent neighbour: nobody is ever asked for its hardware address. */
+/** Adds a permanent neighbour entry, which needs no ARP. */
 export function addNeighbour(wanted: {
   readonly deviceIndex: number;
   readonly address: IpAddress;
@@ -209,7 +209,7 @@ export function addNeighbour(wanted: {
   };
 }
 
-/** A route of the main table; without a gateway the destination is on the link itself. */
+/** Adds a route to the main table. Without a gateway the destination is on-link. */
 export function addRoute(wanted: {
   readonly deviceIndex: number;
   readonly destination: IpPrefix;
@@ -232,7 +232,7 @@ export function addRoute(wanted: {
   return { type: RTM_NEWROUTE, flags: NLM_F_CREATE | NLM_F_REPLACE, body, what };
 }
 
-/** The bytes of a batch; request n has sequence number `firstSequence` + n, and each that is not silent is answered. */
+/** Encodes a batch. Request n has the sequence number `firstSequence` + n, and is acknowledged unless it is silent. */
 export function encodeBatch(requests: readonly NetlinkRequest[], firstSequence: number): Buffer {
   return Buffer.concat(
     requests.map(({ type, flags, body, isSilent = false }, index) => {
@@ -246,13 +246,13 @@ export function encodeBatch(requests: readonly NetlinkRequest[], firstSequence: 
   );
 }
 
-/** The kernel's answer to one request: its sequence number, and an errno that is 0 for success. */
+/** The acknowledgement of one request. `errno` is 0 on success. */
 export interface NetlinkAnswer {
   readonly sequence: number;
   readonly errno: number;
 }
 
-/** Reads the answers of one datagram; what is no answer to a request is left out. */
+/** Decodes the acknowledgements in a datagram and skips other messages. */
 export function decodeAnswers(datagram: Buffer): NetlinkAnswer[] {
   return messagesOf(datagram).flatMap(({ type, sequence, body }) =>
     type === NLMSG_ERROR && body.length >= 4 ? [{ sequence, errno: Math.abs(body.readInt32LE(0)) }] : [],

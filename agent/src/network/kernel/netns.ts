@@ -19,18 +19,18 @@ import { INVARIANT_EXIT_CODE, SwarmError, errorMessage } from '@skep/kernel';
 import { bindMount, bringUp, detachMount, joinNetwork, unshareNetwork } from './libc.ts';
 
 /**
- * Network namespaces as files below the run root: each is a bind mount that keeps its namespace alive without a
- * process. Entering one moves only the calling thread, and every method here is synchronous: no other code of this
- * process ever runs while the thread is away. Making one takes about half a millisecond; the slow part of removal
- * (waiting for all readers of the kernel's device lists) happens in the kernel's own background.
+ * Network namespaces as files under the run directory. Each is a bind mount that keeps its namespace alive without a
+ * process. Entering one moves only the calling thread, and all methods are synchronous, so no other code runs in it.
+ * Creation takes about half a millisecond, and the kernel does the slow part of removal (RCU grace periods) in the
+ * background.
  */
 export class NetnsDirectory {
   readonly #directory: string;
   readonly #home: number;
-  /** Of those that were left to a process. */
+  /** Open descriptors of the namespaces that were handed over to a process. */
   readonly #kept = new Map<string, number>();
 
-  /** @param directory where the files go; made when it is missing. */
+  /** @param directory created if it is missing. */
   constructor(directory: string) {
     this.#directory = directory;
     mkdirSync(directory, { recursive: true, mode: 0o711 });
@@ -42,8 +42,8 @@ export class NetnsDirectory {
   }
 
   /**
-   * Makes a namespace with its loopback up, runs `inside` in it, and keeps it as the file `name`. With `existingPath`
-   * it takes that one: a namespace belongs to the user namespace it was made in. On failure nothing stays.
+   * Creates a namespace with its loopback up, runs `inside` in it, and mounts it as `name`. `existingPath` adopts a
+   * namespace instead, which is needed when another user namespace must own it. Cleans up on failure.
    */
   create<T>(name: string, inside: () => T, existingPath?: string): T {
     const path = this.pathOf(name);
@@ -71,8 +71,8 @@ export class NetnsDirectory {
   }
 
   /**
-   * Leaves a namespace to a process that is in it: the file becomes a link to the process's own. The kernel copies all
-   * mounts of the host for each new container; this one is not among them any more. Until {@link remove} it is held open.
+   * Replaces the bind mount with a symlink to the namespace of a process in it. The kernel copies all host mounts for
+   * each new container, so fewer mounts are faster. The namespace is held open until {@link remove}.
    */
   leaveTo(name: string, pid: number): void {
     const own = `/proc/${String(pid)}/ns/net`;
@@ -82,7 +82,7 @@ export class NetnsDirectory {
     }
     const known = statSync(this.pathOf(name), { throwIfNoEntry: false });
     if (known !== undefined && known.ino !== fstatSync(fd).ino) {
-      // The process has ended, and its number is another one's.
+      // The process has exited and its PID was reused.
       closeSync(fd);
       return;
     }
@@ -91,7 +91,7 @@ export class NetnsDirectory {
     symlinkSync(own, this.pathOf(name));
   }
 
-  /** Runs `inside` in the namespace `name`. @throws SwarmError `not_found` when it is not there. */
+  /** Runs `inside` in the namespace `name`. @throws SwarmError `not_found` if it does not exist. */
   enter<T>(name: string, inside: () => T): T {
     const kept = this.#kept.get(name);
     if (kept !== undefined) {
@@ -129,7 +129,7 @@ export class NetnsDirectory {
     }
   }
 
-  /** Lets go of a namespace; the kernel ends it when no process uses it. Idempotent. */
+  /** Releases a namespace. The kernel destroys it once no process uses it. Idempotent. */
   remove(name: string): void {
     const kept = this.#kept.get(name);
     this.#kept.delete(name);
@@ -142,7 +142,7 @@ export class NetnsDirectory {
   #removeFile(name: string): void {
     const path = this.pathOf(name);
     const isLink = lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
-    // Several mounts may lie on one file after a crash between mount and record.
+    // A crash between mounting and recording can leave several mounts stacked on one file.
     for (let depth = 0; depth < 4 && !isLink && this.#isMounted(name); depth += 1) {
       detachMount(path);
     }
@@ -181,7 +181,7 @@ export class NetnsDirectory {
     }
   }
 
-  /** Without the way home this process would act on a container's network from here on: no caller may go on. */
+  /** Exits on failure, because the process would otherwise keep acting on a container's network. */
   #returnHome(): void {
     try {
       joinNetwork(this.#home);
@@ -192,7 +192,7 @@ export class NetnsDirectory {
   }
 }
 
-/** Undefined when its process has ended: a short one may at any moment. */
+/** Returns undefined if the process has exited. */
 function openNamespace(path: string): number | undefined {
   try {
     return openSync(path, 'r');

@@ -17,11 +17,11 @@ test('removed addresses, routes and rules are told by the keys of their objects'
     message(21, '02 10 80 00 07000000  0800 0200 ac110001  0900 0300 736b623000 000000'),
     // rtmsg of 10.0.1.0/24; RTA_TABLE 5300, RTA_DST
     message(25, '02 18 00 00 fc 02 00 07 00000000  0800 0f00 b4140000  0800 0100 0a000100'),
-    // Its default route has no RTA_DST, and a small table is in the header alone.
+    // A default route has no RTA_DST, and a small table number is only in the header.
     message(25, '02 00 00 00 fe 03 00 01 00000000'),
     // fib_rule_hdr; FRA_PRIORITY 9396
     message(33, '02 00 00 00 00 00 00 01 00000000  0800 0600 b4240000'),
-    // Additions, and what is not of IPv4, are no news.
+    // Additions and non-IPv4 messages are ignored.
     message(24, '02 18 00 00 fc 02 00 07 00000000  0800 0100 0a000100'),
     message(25, '0a 40 00 00 fe 02 00 01 00000000'),
   ]);

@@ -1,11 +1,11 @@
 /**
- * What the kernel tells of changes: removed addresses, routes and rules (rtnetlink), and changes of nft tables
- * (linux/netfilter/nf_tables.h). Pure.
+ * Decodes netlink notifications: removed addresses, routes and rules (rtnetlink), and changes to nftables
+ * (linux/netfilter/nf_tables.h).
  */
 import { keyOf } from './kernel-object.ts';
 import { attributesOf, messagesOf } from './netlink-reader.ts';
 
-/** Groups to listen to, as a mask: addresses, routes and rules of IPv4; all nft tables. */
+/** Multicast group masks: IPv4 addresses, routes and rules; and nftables. */
 export const ROUTE_GROUPS = (1 << 4) | (1 << 6) | (1 << 7);
 export const FILTER_GROUPS = 1 << 6;
 
@@ -24,11 +24,11 @@ const NFT = {
   addRule: 6,
   removeRule: 8,
 } as const;
-/** The table's name has the same number everywhere. */
+/** The table name is attribute 1 in every message type. */
 const NFTA = { table: 1, chainName: 3, chainHook: 4, chainOfRule: 2 } as const;
 const FAMILIES: Readonly<Record<number, string>> = { 1: 'inet', 2: 'ip', 10: 'ip6' };
 
-/** Keys, as {@link keyOf} makes them, of what was removed, by whomever. */
+/** Returns the {@link keyOf} keys of the removed objects. */
 export function decodeRemovals(datagram: Buffer): string[] {
   return messagesOf(datagram).flatMap(({ type, body }) => {
     if (body.length < 8 || body[0] !== AF_INET) {
@@ -57,7 +57,7 @@ export function decodeRemovals(datagram: Buffer): string[] {
   });
 }
 
-/** A change in the frame of an nft table: `rule` is one of its rules, `chain` a chain, `table` the table itself. */
+/** A change to an nftables table, chain or rule. */
 export interface TableNotice {
   /** `ip filter` */
   readonly table: string;
@@ -65,7 +65,7 @@ export interface TableNotice {
   readonly isRemoval: boolean;
   /** Name of the chain, or of the rule's chain. */
   readonly chain?: string;
-  /** Whether the kernel itself sends packets to this chain. */
+  /** Whether this is a base chain, which is attached to a hook. */
   readonly isBase?: boolean;
 }
 

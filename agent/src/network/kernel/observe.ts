@@ -13,7 +13,7 @@ import type { IpListings } from './parse-ip.ts';
 
 const LISTINGS = 'address show\nroute show table all\nrule show\nneigh show nud permanent\n';
 
-/** Asks the kernel for all listings, with two child processes. */
+/** Reads all listings with two child processes. */
 export async function observeListings(): Promise<IpListings> {
   const [ip, bridge] = await Promise.all([
     runChild({ command: 'ip', args: ['-d', '-j', '-batch', '-'], input: LISTINGS }),
@@ -35,16 +35,16 @@ export async function observeListings(): Promise<IpListings> {
   };
 }
 
-/** What was seen at one look at the kernel. */
+/** A snapshot of the kernel's network state. */
 export interface Observation {
-  /** What is ours, plus the present value of each kernel parameter that was asked for. */
+  /** Our objects, plus the current value of each requested sysctl. */
   readonly kernel: KernelState;
   readonly listings: IpListings;
   /** Base chains of all nft tables, as `nft -j list chains` prints them. */
   readonly chains: string;
 }
 
-/** Looks at the kernel: our objects, and the parameters that are in `wanted`. */
+/** Reads our objects from the kernel, and the sysctls that are in `desired`. */
 export async function observeKernel(naming: Naming, wanted: KernelState): Promise<Observation> {
   const [listings, chains] = await Promise.all([
     observeListings(),
@@ -64,8 +64,8 @@ export async function observeKernel(naming: Naming, wanted: KernelState): Promis
 }
 
 /**
- * Why this host cannot do IPv6, or undefined when it can. Synchronous: /proc/sys/net and /proc/net show the namespace of
- * the thread that opens them.
+ * Returns why this host has no IPv6, or undefined if it has. Synchronous, because /proc/sys/net and /proc/net show the
+ * namespace of the opening thread.
  */
 export function ipv6Obstacle(): string | undefined {
   if (!existsSync('/proc/net/if_inet6')) {
@@ -76,7 +76,7 @@ export function ipv6Obstacle(): string | undefined {
     : undefined;
 }
 
-/** What the plan has to know of IPv6 on this host; undefined when it has none. */
+/** Returns the IPv6 facts for the plan, or undefined if the host has no IPv6. */
 export function observeIpv6(devices: readonly string[]): Ipv6Facts | undefined {
   if (ipv6Obstacle() !== undefined) {
     return undefined;
@@ -95,7 +95,7 @@ function readSysctlNow(path: string): string | undefined {
   }
 }
 
-/** Value of a parameter below /proc/sys/net; undefined when the kernel has no such one. */
+/** Reads a sysctl relative to /proc/sys/net. Returns undefined if it does not exist. */
 export async function readSysctl(path: string): Promise<string | undefined> {
   try {
     return (await readFile(`/proc/sys/net/${path}`, 'utf8')).trim();
@@ -104,14 +104,14 @@ export async function readSysctl(path: string): Promise<string | undefined> {
   }
 }
 
-/** A table (`ip skep`) as JSON, or its sets alone; empty when there is no such table. */
+/** Returns a table (`ip skep`) or only its sets as JSON. Empty if the table does not exist. */
 export async function observeNftJson(table: string, part: 'table' | 'sets' = 'table'): Promise<string> {
   const what = part === 'table' ? ['table'] : ['sets', 'table'];
   const result = await runChild({ command: 'nft', args: ['-j', 'list', ...what, ...table.split(' ')] });
   return result.exitCode === 0 ? result.stdout : '';
 }
 
-/** Whether a table (`ip skep`) exists, and if so its text without counters and handles. */
+/** Returns the text of a table (`ip skep`) without counters and handles, or undefined if it does not exist. */
 export async function observeNftTable(table: string): Promise<string | undefined> {
   const result = await runChild({ command: 'nft', args: ['-s', '-n', 'list', 'table', ...table.split(' ')] });
   return result.exitCode === 0 ? result.stdout : undefined;

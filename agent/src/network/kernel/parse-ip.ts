@@ -5,7 +5,7 @@ import { BRIDGE_GROUP_MASK, BRIDGE_LINK_LOCAL, NODE_INDEX_MAX, bridgeGroup } fro
 import type { Naming } from '../state/naming.ts';
 import type { KernelObject, VethLink, VxlanLink } from './kernel-object.ts';
 
-/** The listings an observation consists of, as `ip -j` and `bridge -j` print them: one JSON array each. */
+/** The output of `ip -j` and `bridge -j` for one observation, each a JSON array. */
 export interface IpListings {
   /** `ip -d -j address show` */
   readonly addresses: string;
@@ -69,7 +69,7 @@ const FdbListing = z.looseObject({
   flags: z.array(z.string()).default([]),
 });
 
-/** Turns listings into the objects that are ours by name, group, table or priority. Pure. */
+/** Parses the objects that are ours by name, group, table or priority. */
 export function parseListings(naming: Naming, listings: IpListings): KernelObject[] {
   const links = parseArray(LinkEntry, listings.addresses, 'ip address').filter((link) =>
     isOurLink(naming, link),
@@ -92,7 +92,7 @@ export function parseListings(naming: Naming, listings: IpListings): KernelObjec
   ];
 }
 
-/** Subnets of both families the host is in by itself: what the address pools of local networks must avoid. */
+/** Returns the subnets of the host's own interfaces, which the pools of local networks must avoid. */
 export function parseForeignSubnets(naming: Naming, addresses: string): string[] {
   return parseArray(LinkEntry, addresses, 'ip address')
     .filter((link) => !isOurLink(naming, link))
@@ -104,10 +104,12 @@ export function parseForeignSubnets(naming: Naming, addresses: string): string[]
     );
 }
 
-/** A host tells the managers of this many: more would be no list of networks but a routing table. */
+/** Limit on the networks reported to the managers, so that a large routing table is not sent. */
 const HOST_NETWORKS_MAX = 64;
 
-/** IPv4 networks of the host's own interfaces and static routes, without those of containers, the loopback and the link. */
+/**
+ * Returns the IPv4 networks of the host's interfaces and static routes, except container, loopback and link-local ones.
+ */
 export function parseHostNetworks(naming: Naming, listings: IpListings): string[] {
   const links = parseArray(LinkEntry, listings.addresses, 'ip address');
   const ours = new Set(links.filter((link) => isOurLink(naming, link)).map(({ ifname }) => ifname));
@@ -125,7 +127,7 @@ export function parseGateways(routes: string): string[] {
   );
 }
 
-/** Largest MTU that the kernel gives a bridge. */
+/** The largest MTU of a bridge. */
 const MTU_MAX = 65_535;
 
 /** MTU of the device that has `address`; undefined for the loopback. */
@@ -133,7 +135,7 @@ export function parseUnderlayMtu(addresses: string, address: string): number | u
   const link = parseArray(LinkEntry, addresses, 'ip address').find((one) =>
     one.addr_info.some((info) => info.local === address),
   );
-  // Nothing leaves the host by the loopback, and no bridge can have its MTU.
+  // No traffic leaves the host through the loopback, and its MTU is too large for a bridge.
   return link === undefined || link.flags.includes('LOOPBACK') ? undefined : Math.min(link.mtu, MTU_MAX);
 }
 
@@ -151,7 +153,7 @@ export function parseForeignDevices(naming: Naming, addresses: string): string[]
     .map((link) => link.ifname);
 }
 
-/** `link-netnsid` veths and others of ours begin with the prefix and a letter for their kind; bridges may be named by users. */
+/** VXLAN and veth devices are recognized by name. Bridges can have user-defined names and are recognized by group. */
 function isOurLink(naming: Naming, link: LinkEntry): boolean {
   const kind = link.linkinfo?.info_kind;
   const { devicePrefix } = naming;
@@ -204,7 +206,7 @@ function portOf(link: LinkEntry): Pick<VethLink, 'master' | 'isHairpin' | 'isIso
     : { master: link.master, isHairpin: hairpin, ...(isolated ? { isIsolated: true } : {}) };
 }
 
-/** IPv6 addresses of a bridge; link-local ones are the kernel's own affair, but for the one we give. */
+/** Returns a bridge's IPv6 addresses, without the link-local ones that the kernel assigns. */
 function ipv6Of(link: LinkEntry): LinkEntry['addr_info'] {
   return link.linkinfo?.info_kind === 'bridge'
     ? link.addr_info.filter(
@@ -288,7 +290,7 @@ function parseArray<S extends z.ZodType>(schema: S, text: string, what: string):
   } catch (error) {
     throw new SwarmError('internal', `the output of ${what} is not valid JSON`, { cause: error });
   }
-  // iproute2 prints an empty object for a listing without entries of the wanted kind.
+  // iproute2 prints an empty object for entries that a filter excludes.
   const entries = (Array.isArray(json) ? json : []).filter(
     (entry: unknown) => typeof entry === 'object' && entry !== null && Object.keys(entry).length > 0,
   );

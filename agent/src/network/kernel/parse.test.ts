@@ -15,7 +15,7 @@ import type { IpListings } from './parse-ip.ts';
 
 const inet = (local: string, prefixlen: number): object => ({ family: 'inet', local, prefixlen });
 
-/** As iproute2 6.1 prints them, shortened to the fields that are read and some that are not. */
+/** Output of iproute2 6.1, shortened to the parsed fields and a few others. */
 const LISTINGS: IpListings = {
   addresses: JSON.stringify([
     {

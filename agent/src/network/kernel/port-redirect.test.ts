@@ -28,7 +28,7 @@ test('a redirect is one transaction, whose ends alone ask for no answer', () => 
   for (const part of ['7f00000b', '0035', 'fe1d']) {
     expect(rule?.body.toString('hex')).toContain(part);
   }
-  // Flags: a request, and for all but the ends one that is answered.
+  // Flags: NLM_F_REQUEST, plus NLM_F_ACK except for the batch delimiters.
   const [begin, table] = requests.map((request) => encodeBatch([request], 1).readUInt16LE(6));
   expect([begin, (table ?? 0) & 0x5]).toEqual([0x1, 0x5]);
 });

@@ -1,6 +1,6 @@
 /**
- * Messages of nftables (linux/netfilter/nf_tables.h) that lead a port inside a container to another one. They are said
- * directly, as those of interfaces are: a child process for each container would cost many times as much.
+ * nftables messages (linux/netfilter/nf_tables.h) that redirect a port inside a container. They are sent directly,
+ * because a child process per container would cost many times as much.
  */
 import { formatIp, type IpAddress } from '@skep/kernel';
 
@@ -19,7 +19,7 @@ const MESSAGE = {
 };
 const IPV4 = 2;
 const LOCAL_OUT = 3;
-/** Ports are written anew before connections are tracked, and after addresses were translated. */
+/** Responses are rewritten before conntrack, and queries after DNAT. */
 const CHAINS = {
   answers: { type: 'filter', priority: -300 },
   questions: { type: 'filter', priority: -99 },
@@ -39,35 +39,34 @@ const PORT = { source: 0, destination: 2 } as const;
 const META_PROTOCOL = 16;
 const NAT_DESTINATION = 1;
 const CHECKSUM_OF_INTERNET = 1;
-/** Where each has its checksum. */
+/** Protocol numbers and checksum offsets. */
 const PROTOCOL = {
   udp: { number: 17, checksum: 6 },
   tcp: { number: 6, checksum: 16 },
   icmp: { number: 1, checksum: 2 },
 } as const;
 const ICMP_UNREACHABLE = 3;
-/** Behind the head of a refusal and the IP header of what is refused: the port that it went to. */
+/** Offset of the original destination port in an ICMP error: after the ICMP header and the quoted IP header. */
 const REFUSED_PORT = 8 + 20 + PORT.destination;
 
 interface PortRedirect {
   readonly protocol: 'udp' | 'tcp';
   readonly address: IpAddress;
   readonly port: number;
-  /** Port of the same address at which its connections end. */
+  /** The target port, on the same address. */
   readonly toPort: number;
 }
 
 /**
- * `rewriting` changes the port in each packet. `translating` leaves that to the kernel, which tracks connections for it, so that
- * all packets of the container pay for its questions about names; but it may be done by the users of a remapped container,
- * too. Containers that track connections for rules of their own see those that are rewritten as if the server listened
- * at the first port.
+ * `rewriting` changes the port in each packet, statelessly. A container that uses conntrack itself sees the server on
+ * the original port. `translating` uses DNAT, which enables conntrack for all of the container's packets, but is also
+ * allowed in a remapped user namespace.
  */
 export type RedirectWay = 'rewriting' | 'translating';
 
 /**
- * One transaction that makes a table of these redirects, for what comes from inside the namespace itself, or that removes
- * it when there are none.
+ * Returns one transaction that replaces the table with these redirects for locally generated packets, or deletes it if
+ * there are none.
  */
 export function redirectPorts(
   table: string,
@@ -110,7 +109,7 @@ export function redirectPorts(
   const made = way === 'rewriting' ? rewriting : translating;
   return [
     { type: BATCH.begin, flags: 0, body: header(0, NF_TABLES >> 8), what, isSilent: true },
-    // Whatever an earlier process made gives way; there is no table to remove unless one is made first.
+    // Replace any existing table. Creating it first keeps the deletion from failing.
     message(MESSAGE.newTable, [name]),
     message(MESSAGE.removeTable, [name]),
     ...(redirects.length === 0 ? [] : [message(MESSAGE.newTable, [name]), ...made()]),
@@ -118,7 +117,7 @@ export function redirectPorts(
   ];
 }
 
-/** `ip daddr 127.0.0.11 udp dport 53 udp dport set 65053`, step by step. */
+/** `ip daddr 127.0.0.11 udp dport 53 udp dport set 65053` */
 function questionExpressions({ protocol, address, port, toPort }: PortRedirect): Buffer[] {
   return [
     ...isOf(protocol, IP.destination, address),
@@ -134,7 +133,7 @@ function answerExpressions({ protocol, address, port, toPort }: PortRedirect): B
   ];
 }
 
-/** While nobody listens, who asks over UDP is told so: by a message that quotes the question. */
+/** Rewrites the port quoted in the ICMP error that a UDP client gets while no server is listening. */
 function refusalExpressions({ address, port, toPort }: PortRedirect): Buffer[] {
   return [
     ...isOf('icmp', IP.source, address),
@@ -151,7 +150,7 @@ function translationExpressions({ protocol, address, port, toPort }: PortRedirec
     load(PAYLOAD.transport, PORT.destination, 2),
     isEqual(portBytes(port)),
     setRegister(portBytes(toPort)),
-    // Type, family, and the register with the port; without one for the address that stays as it is.
+    // Type, family, and the register with the port. Without an address register, the address is unchanged.
     expression('nat', [number(1, NAT_DESTINATION), number(2, IPV4), number(5, REGISTER)]),
   ];
 }
@@ -160,7 +159,7 @@ function isOf(protocol: keyof typeof PROTOCOL, field: number, address: IpAddress
   const wanted = Buffer.alloc(4);
   wanted.writeUInt32BE(Number(address.value));
   return [
-    // First what lets nearly all packets go.
+    // The address comes first, because it rules out nearly all packets.
     load(PAYLOAD.network, field, 4),
     isEqual(wanted),
     expression('meta', [number(1, REGISTER), number(2, META_PROTOCOL)]),
@@ -205,7 +204,7 @@ function header(family: number, resource: number): Buffer {
   return Buffer.of(family, 0, resource >> 8, resource & 0xff);
 }
 
-/** Numbers of nftables are in the byte order of the network. */
+/** nftables attributes use network byte order. */
 function number(type: number, value: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32BE(value);

@@ -1,6 +1,6 @@
 /**
- * Programs at the ends of a device, as Linux has them from 6.6 on: each packet goes straight to them, past the filters of
- * `tc`, whose own work costs it more than a small program does. They outlast the process that sets them, and go with the device.
+ * Attaches eBPF programs with tcx (Linux 6.6 and later). This bypasses tc filters, whose overhead per packet exceeds
+ * that of a small program. The programs outlive this process and are deleted with the device.
  */
 import { ERRNO } from '@skep/io/libc/errno';
 import { addressOf } from '@skep/io/libc/memory';
@@ -12,9 +12,9 @@ import { closeFd } from './libc.ts';
 const COMMAND = { attach: 8, detach: 9, open: 13, describe: 15, list: 16 } as const;
 const END = { arriving: 46, leaving: 47 } as const;
 const REQUEST_BYTES = 64;
-/** No end of a device takes more. */
+/** The kernel's limit per hook. */
 const PROGRAMS_MAX = 64;
-/** Of struct bpf_prog_info, up to the name. */
+/** Layout of struct bpf_prog_info, up to the name. */
 const INFO = { bytes: 80, id: 4, name: 64 } as const;
 
 export interface ProgramPlace {
@@ -23,8 +23,8 @@ export interface ProgramPlace {
 }
 
 /**
- * Lets a program see the packets that arrive at a device or leave by it: after those of others, and in place of one of the
- * same name that an earlier process has left. @throws SwarmError `unavailable` with the kernel's reason.
+ * Attaches a program to a device's ingress or egress hook, after the existing ones. Detaches a program of the same name
+ * that an earlier process left. @throws SwarmError `unavailable` with the kernel's error.
  */
 export async function placeProgram(place: ProgramPlace, program: number): Promise<void> {
   try {
@@ -54,7 +54,7 @@ function requestFor({ deviceIndex, end }: ProgramPlace, program: number): Buffer
   return request;
 }
 
-/** Numbers of the programs there, in the order in which packets come to them. */
+/** Returns the IDs of the attached programs in execution order. */
 async function programsAt({ deviceIndex, end }: ProgramPlace): Promise<number[]> {
   const ids = new Uint32Array(PROGRAMS_MAX);
   const request = Buffer.alloc(REQUEST_BYTES);

@@ -58,7 +58,7 @@ const object: fc.Arbitrary<KernelObject> = fc.oneof(
   }),
 );
 
-/** A state as a kernel can hold it: nothing hangs on a device that is not there. */
+/** A valid kernel state, in which no object refers to a missing device. */
 const state: fc.Arbitrary<KernelState> = fc.array(object, { maxLength: 24 }).map((objects) => {
   const all = toKernelState(objects);
   const devices = new Set([...all.values()].flatMap((item) => (item.kind === 'link' ? [item.name] : [])));

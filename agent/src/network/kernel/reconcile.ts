@@ -2,20 +2,20 @@ import { IPV6_FORWARDING } from '../state/naming.ts';
 import { deviceOf, isSameObject, keyOf } from './kernel-object.ts';
 import type { KernelObject, KernelState } from './kernel-object.ts';
 
-/** One step towards the wanted state. */
+/** One step towards the desired state. */
 export interface KernelOp {
-  /** `change` brings an existing object of the same key to the wanted form. */
+  /** `change` updates the existing object of the same key. */
   readonly type: 'add' | 'change' | 'remove';
   readonly object: KernelObject;
 }
 
-/** What to do, in the order in which it is to be done. */
+/** The operations of a pass, in execution order. */
 export interface KernelOps {
-  /** Objects that come or change: first, so that nothing points to what is not there yet. */
+  /** Applied first, so that no rule refers to a missing object. */
   readonly additions: readonly KernelOp[];
-  /** Objects that go: last, when nothing leads to them any more. */
+  /** Applied last, when no rule refers to them. */
   readonly removals: readonly KernelOp[];
-  /** Wanted veth ends that do not exist: only making the container's interface anew brings them back. */
+  /** Desired veth devices that do not exist. Only recreating the container's interface restores them. */
   readonly lostVeths: readonly string[];
 }
 
@@ -31,8 +31,8 @@ const ORDER: Readonly<Record<KernelObject['kind'], number>> = {
 };
 
 /**
- * Compares wanted with found state. A device that must be made anew takes its addresses, neighbours and routes with
- * it, so these are added again; what hangs on a device that goes is not removed one by one.
+ * Compares the desired with the actual state. A recreated device loses its addresses, neighbours and routes, so they
+ * are added again. The dependents of a removed device are not removed individually.
  */
 export function reconcile(wanted: KernelState, found: KernelState): KernelOps {
   const fates = fatesOfLinks(wanted, found);
@@ -52,9 +52,9 @@ export function reconcile(wanted: KernelState, found: KernelState): KernelOps {
 }
 
 interface LinkFates {
-  /** Devices that nobody wants any more. */
+  /** Devices that are not desired. */
   readonly gone: ReadonlySet<string>;
-  /** Devices that can only become what is wanted by being made anew. */
+  /** Devices that cannot be changed in place and must be recreated. */
   readonly renewed: ReadonlyMap<string, KernelObject>;
 }
 
@@ -98,7 +98,7 @@ function planAdditions(
   return { additions, lostVeths };
 }
 
-/** The state after `ops` have been done on `found`. */
+/** Returns the state that results from applying `ops` to `actual`. */
 export function applyOps(found: KernelState, ops: readonly KernelOp[]): KernelState {
   if (ops.length === 0) {
     return found;
@@ -121,7 +121,7 @@ export function applyOps(found: KernelState, ops: readonly KernelOp[]): KernelSt
   return state;
 }
 
-/** Whether the kernel lets a link be changed in place; the tunnel's end points and kind are fixed at its making. */
+/** Whether a link can be changed in place. Its type and tunnel parameters are fixed at creation. */
 function canChange(from: KernelObject, to: KernelObject): boolean {
   if (from.kind !== 'link' || to.kind !== 'link' || from.type !== to.type) {
     return false;
@@ -134,8 +134,8 @@ function canChange(from: KernelObject, to: KernelObject): boolean {
 }
 
 /**
- * The moment a host begins to forward IPv6 it forgets the routes that routers told it of, unless their devices have been
- * told before to go on listening.
+ * IPv6 forwarding is enabled after the other sysctls. It discards routes learned from router advertisements, except on
+ * devices that already have `accept_ra=2`.
  */
 function isForwarding({ object }: KernelOp): boolean {
   return object.kind === 'sysctl' && object.path === IPV6_FORWARDING;

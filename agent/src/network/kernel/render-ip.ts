@@ -3,7 +3,7 @@ import { assertNever } from '@skep/kernel';
 import type { KernelObject, PolicyRule, Route, Sysctl, VethLink } from './kernel-object.ts';
 import type { KernelOp } from './reconcile.ts';
 
-/** Text for `ip -4 -batch`, `ip -6 -batch`, `bridge -batch` and /proc/sys; line n of a text belongs to op n of its list. */
+/** Input for `ip -4 -batch`, `ip -6 -batch`, `bridge -batch` and /proc/sys. */
 export interface RenderedOps {
   readonly ip: RenderedBatch;
   readonly ip6: RenderedBatch;
@@ -13,11 +13,11 @@ export interface RenderedOps {
 
 export interface RenderedBatch {
   readonly lines: readonly string[];
-  /** The op each line came from; an op may need several lines. */
+  /** The operation behind each line. One operation may need several lines. */
   readonly ops: readonly KernelOp[];
 }
 
-/** Turns ops into commands. Every command may be given twice without harm, except where the kernel has no such form. */
+/** Renders operations as commands, which are idempotent wherever the kernel allows it. */
 export function renderOps(ops: readonly KernelOp[]): RenderedOps {
   const ip: { lines: string[]; ops: KernelOp[] } = { lines: [], ops: [] };
   const ip6: { lines: string[]; ops: KernelOp[] } = { lines: [], ops: [] };
@@ -51,7 +51,7 @@ function linesOf(op: KernelOp): string[] {
       return [
         isRemoval
           ? `address del ${object.address} dev ${object.device}`
-          : // Nobody else is asked whether the address is free: it can be used at once.
+          : // Skip duplicate address detection, so that the address is usable at once.
             `address replace ${object.address} dev ${object.device}${isIpv6(op) ? ' nodad' : ''}`,
       ];
     case 'neighbour':
@@ -83,7 +83,7 @@ function linkLines(op: KernelOp, object: Extract<KernelObject, { kind: 'link' }>
     return [`link del dev ${object.name}`];
   }
   const group = `group ${String(object.group)}`;
-  // No IPv6 address of its own, and so none of the chatter that comes with one; before the device comes up.
+  // No link-local address, and thus no neighbour discovery traffic. Must be set before the device comes up.
   const up = [`link set dev ${object.name} addrgenmode none`, `link set dev ${object.name} up`];
   switch (object.type) {
     case 'vxlan': {

@@ -1,6 +1,6 @@
 /**
- * Routes to tasks, as messages of rtnetlink(7). Each task that comes or goes anywhere on a network changes one of them on
- * every host of it, and a child process for that costs many times as much.
+ * rtnetlink(7) messages for routes to tasks. Each task that starts or stops changes a route on every host of its
+ * network, and a child process would cost many times as much.
  */
 import { requireIp, requirePrefix } from '@skep/kernel';
 
@@ -19,8 +19,8 @@ const SCOPE = { universe: 0, link: 253, any: 255 } as const;
 const RTNH_F_ONLINK = 4;
 
 /**
- * The requests that do these operations; undefined when there is another one among them than of an IPv4 route, or a device
- * is not there. `indexOf` answers the number of a device.
+ * Returns the requests for these operations, or undefined if one is not an IPv4 route or its device does not exist.
+ * `indexOf` returns a device's index.
  */
 export function routeRequests(
   ops: readonly KernelOp[],
@@ -59,14 +59,14 @@ function addition(route: Route, deviceIndex: number | undefined): NetlinkRequest
   };
 }
 
-/** Whatever made it, and wherever it leads. */
+/** Matches any protocol and next hop. */
 function removal(route: Route): NetlinkRequest {
   const type = route.type === 'unreachable' ? RTN.unreachable : RTN.any;
   const body = header(route, { protocol: 0, scope: SCOPE.any, type, flags: 0 });
   return { type: RTM.remove, flags: 0, body, what: `remove the route to ${route.destination}` };
 }
 
-/** struct rtmsg, with the table (whose number may not fit into it) and the destination. */
+/** struct rtmsg, followed by the table (whose number may not fit the struct) and the destination. */
 function header(
   { destination, table }: Route,
   rest: {

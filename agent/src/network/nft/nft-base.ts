@@ -2,7 +2,7 @@ import type { IpFamily } from '@skep/kernel';
 
 import type { NftChain, NftSet } from './render-nft.ts';
 
-/** What nft calls the same thing in the table of each family. */
+/** nft keywords by address family. */
 const WORDS = {
   4: { ip: 'ip', type: 'ipv4_addr', icmp: 'icmp' },
   6: { ip: 'ip6', type: 'ipv6_addr', icmp: 'ipv6-icmp' },
@@ -10,14 +10,14 @@ const WORDS = {
 
 type Sets = Readonly<Record<string, Omit<NftSet, 'elements'>>>;
 
-/** Sets and maps of a family's table; their elements are planned. Cluster networks and the mesh have no IPv6. */
+/** Returns the set and map definitions of a family's table. Overlay networks and the routing mesh have no IPv6. */
 export function baseSets(family: IpFamily, hasNumberedMaps: boolean): Sets {
   const { type } = WORDS[family];
   return {
-    /** Pairs of device groups (in, out) that may talk: both of one network. */
+    /** Pairs of input and output device groups that belong to the same network. */
     same_network: { kind: 'set', definition: 'type devgroup . devgroup' },
     internal: { kind: 'set', definition: 'type devgroup' },
-    /** Containers' subnets, all and those with a way out. */
+    /** All container subnets, and those with external connectivity. */
     subnets: { kind: 'set', definition: `type ${type}; flags interval` },
     masqueraded: { kind: 'set', definition: `type ${type}; flags interval` },
     published: { kind: 'map', definition: `type inet_proto . inet_service : ${type} . inet_service` },
@@ -33,50 +33,50 @@ export function baseSets(family: IpFamily, hasNumberedMaps: boolean): Sets {
 const CLUSTER_SETS: Sets = {
   ingress_groups: { kind: 'set', definition: 'type devgroup' },
   gateways: { kind: 'map', definition: 'type ipv4_addr : ipv4_addr; flags interval' },
-  /** Local containers with themselves: connections that come back to their origin. */
+  /** Each local container's address paired with itself, to detect hairpin connections. */
   hairpin: { kind: 'set', definition: 'type ipv4_addr . ipv4_addr' },
-  /** Hosts with the tasks that run on them: a mesh connection of such a pair would come home by another host. */
+  /** Hosts paired with their tasks. A mesh reply between such a pair would bypass the entry host. */
   mesh_returns: { kind: 'set', definition: 'type ipv4_addr . ipv4_addr' },
-  /** Tasks of this host for which one client's port counts once for each entry host. */
+  /** Local tasks whose mesh connections use one conntrack zone per entry host. */
   told_apart: { kind: 'set', definition: 'type ipv4_addr' },
   /** Address and target port of each task behind a UDP port of the mesh that is starting or stopping. */
   udp_not_serving: { kind: 'set', definition: 'type ipv4_addr . inet_service' },
   vip_addresses: { kind: 'set', definition: 'type ipv4_addr' },
   service_vips: { kind: 'map', definition: 'type devgroup . ipv4_addr : verdict' },
-  /** A starting task and the virtual address of its service, to the task itself. */
+  /** Maps a starting task and its service's VIP to the task itself. */
   own_service: { kind: 'map', definition: 'type ipv4_addr . ipv4_addr : ipv4_addr' },
   mesh_ports: { kind: 'map', definition: 'type inet_proto . inet_service : verdict' },
-  /** Hardware address of another host's VXLAN device to the mark of connections that come in by it. */
+  /** Maps the MAC address of a peer's VXLAN device to the connection mark for that entry host. */
   entry_marks: { kind: 'map', definition: 'type ether_addr : mark' },
 };
 
 const NUMBERED_MAPS: Sets = {
-  /** A service's address and the number of one of its tasks to the address of that. */
+  /** Maps a VIP and a backend index to the backend's address. */
   service_targets: { kind: 'map', definition: 'typeof ip daddr . numgen random mod 2 : ip daddr' },
 };
 
-/** Where connections to a service go that has no task in service. */
+/** Handles connections to a service without serving tasks. */
 export const NO_TASKS_CHAIN = 'no_tasks';
 
-/** Chain that tells connections apart by the host that they came in by. */
+/** Assigns the conntrack zone of a connection's entry host. */
 export const ENTRY_ZONES_CHAIN = 'entry_zones';
 
 export interface BaseParameters {
   readonly prefix: string;
-  /** Device groups of ours: `iifgroup and groupMask == group`. */
+  /** Matches our device groups: `iifgroup and groupMask == group`. */
   readonly group: string;
   readonly groupMask: string;
-  /** Those of them that are bridges of local networks. */
+  /** Matches the groups of local networks' bridges. */
   readonly bridgeGroup: string;
   readonly bridgeGroupMask: string;
   readonly markMask: string;
-  /** Whether the kernel's own strict reverse path filter works on each container's veth. */
+  /** Whether strict rp_filter is in effect on each container's veth. */
   readonly isSourceChecked: boolean;
-  /** Priority for packets whose flow may take the shortcut; absent where the kernel has none. */
+  /** Packet priority that marks a flow as eligible for the eBPF fast path. Absent without the fast path. */
   readonly shortcutPriority?: string;
   /** Underlay address of this host, once it is in a cluster. */
   readonly nodeAddress?: string;
-  /** Device group of the ingress network, by which the mesh comes; absent while this host is not on it. */
+  /** Device group of the ingress network. Absent while this host is not on it. */
   readonly ingressGroup?: string;
   /** Device groups of the bridges with `enable_icc=false`. */
   readonly isolatedGroups: readonly string[];
@@ -85,10 +85,10 @@ export interface BaseParameters {
 type Chains = Readonly<Record<string, NftChain>>;
 
 /**
- * The fixed chains of a family's table. Each base chain accepts by default: what is not ours is not our business.
+ * Returns the fixed chains of a family's table. Base chains accept by default, so unrelated traffic is unaffected.
  *
- * Chains of the types filter and route see every packet, those of type nat the first one of a connection alone. So the
- * former are few, and each of their rules begins with the comparison that lets most packets go.
+ * Filter and route chains see every packet, and nat chains only the first of a connection. The former are therefore
+ * few, and each of their rules starts with its most selective match.
  */
 export function baseChains(family: IpFamily, base: BaseParameters): Chains {
   const { ip, icmp } = WORDS[family];
@@ -104,13 +104,13 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
           `iifname "${base.prefix}v*" dnat to ip saddr . ip daddr map @own_service`,
           'meta iifgroup . ip daddr vmap @service_vips',
         ),
-        // A neighbour on the wire must not reach what is published on the loopback alone. Of IPv6 the kernel sees to it.
+        // A LAN neighbour must not reach ports published only on the loopback. For IPv6 the kernel enforces this.
         `${family === 4 ? 'ip daddr != 127.0.0.0/8 ' : ''}fib daddr type local jump ports`,
       ],
     },
     output_nat: {
       hook: 'type nat hook output priority -100; policy accept;',
-      // The kernel lets no packet of ::1 leave the loopback, nor its reply come back: a relay serves that address.
+      // The kernel never routes packets from ::1 off the loopback, so a relay serves that address.
       rules: [`${family === 6 ? 'ip6 daddr != ::1 ' : ''}fib daddr type local jump ports`],
     },
     ports: {
@@ -134,7 +134,7 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
     forward_ours: {
       rules: [
         ...cluster(
-          // No host is a transit host: a packet that came in by a tunnel ends here.
+          // Hosts do not forward from one tunnel into another.
           `iifname ${vxlan} oifname ${vxlan} drop`,
           'meta oifgroup @ingress_groups ip saddr @subnets jump forward_ingress',
         ),
@@ -166,14 +166,14 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
   };
 }
 
-/** A rule for what comes in by devices of the ingress network. */
+/** Restricts a rule to packets that arrive on the ingress network. */
 function onIngress({ ingressGroup }: BaseParameters, rule: string): readonly string[] {
   return ingressGroup === undefined ? [] : [`meta iifgroup ${ingressGroup} ${rule}`];
 }
 
 /**
- * Packets within a cluster network whose addresses are not translated, from the second of a flow on: whether the first one
- * will be is not known yet. Only when all firewalls of the host let such a packet pass is its flow learned.
+ * Marks untranslated packets within an overlay network for the fast path. The first packet of a flow is skipped,
+ * because it may still be translated. A flow is learned only if all of the host's firewalls accept the packet.
  */
 function shortcutRules({ shortcutPriority, ...base }: BaseParameters): readonly string[] {
   return shortcutPriority === undefined
@@ -185,7 +185,7 @@ function shortcutRules({ shortcutPriority, ...base }: BaseParameters): readonly 
       ];
 }
 
-/** Connections of the mesh remember the host that they came in by. */
+/** Marks each mesh connection with its entry host. */
 function entryMarkRules(base: BaseParameters): readonly string[] {
   return onIngress(base, `iifname "${base.prefix}x*" ct mark set ether saddr map @entry_marks`);
 }
@@ -199,8 +199,8 @@ function clusterChains(base: BaseParameters): Chains {
     prerouting_guard: {
       hook: 'type filter hook prerouting priority raw; policy accept;',
       rules: [
-        // A container may only use the address that is routed to it. Where the host lets it, each veth's own
-        // rp_filter sees to that without a second look at the routes.
+        // Prevents source address spoofing. Where the host allows strict rp_filter on each veth, that does the job
+        // without a second route lookup.
         ...(base.isSourceChecked ? [] : [`${veth} fib saddr . iif oif missing drop`]),
         // route_localnet must not open the host's loopback to containers and other hosts.
         `ip daddr 127.0.0.0/8 ${isOurs('iifgroup')} drop`,
@@ -225,9 +225,10 @@ function clusterChains(base: BaseParameters): Chains {
               `icmp type { destination-unreachable, time-exceeded } oifname ${vxlan} ip saddr set ${base.nodeAddress}`,
             ],
     },
-    // To this host, which refuses them below: an address that nothing answers for is only refused now and then.
+    // DNAT to this host, whose input chain rejects the connection. ICMP errors for an unreachable address are
+    // rate-limited.
     [NO_TASKS_CHAIN]: { rules: ['dnat to ip daddr map @gateways'] },
-    // Tasks of other networks are reached by their published ports alone.
+    // Tasks of other networks are reachable only through their published ports.
     forward_ingress: { rules: ['ct status dnat return', 'drop'] },
   };
 }
@@ -237,7 +238,7 @@ function sourceNatRules(family: IpFamily, base: BaseParameters): readonly string
   const { isOurs, isNotOurs } = groupTests(base);
   const bridge = `meta oifgroup and ${base.bridgeGroupMask} == ${base.bridgeGroup}`;
   const fromSubnets = `ct status dnat ${ip} saddr @subnets ${ip} daddr @subnets`;
-  // Replies to a neighbour would not pass this host: it speaks in the host's name.
+  // Masquerade, because a reply to a container on the same bridge would bypass NAT.
   const neighbours = (published: string): string => `${published} ${bridge} masquerade`;
   const wayOut = `${ip} saddr @masqueraded ${isNotOurs('oifgroup')} masquerade`;
   if (family === 6) {
@@ -246,11 +247,12 @@ function sourceNatRules(family: IpFamily, base: BaseParameters): readonly string
   const fromPublished = `${fromSubnets} ct original ip daddr != @vip_addresses`;
   const toNode = base.nodeAddress === undefined ? 'masquerade' : `snat to ${base.nodeAddress}`;
   return [
-    // A container that reaches itself through a service's address must not see its own as the source.
+    // A container that reaches itself through a VIP must not see its own address as the source.
     'ct status dnat ip saddr . ip daddr @hairpin snat to ip daddr map @gateways',
     neighbours(fromPublished),
     `${fromPublished} ${toNode}`,
-    // The task's host would take the reply for its own; here alone the client's address is not kept.
+    // The task's host would deliver the reply locally. This is the only case in which the client address is not
+    // preserved.
     `ct status dnat ip saddr . ip daddr @mesh_returns ${toNode}`,
     `ip saddr 127.0.0.0/8 ${bridge} masquerade`,
     `ip saddr 127.0.0.0/8 ${isOurs('oifgroup')} ${toNode}`,

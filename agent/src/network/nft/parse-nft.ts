@@ -34,7 +34,9 @@ const SetListing = z.looseObject({
   ),
 });
 
-/** Plain elements of a set in a listing of a table's sets: none when it lacks the set, undefined when there is no table. */
+/**
+ * Returns the simple elements of a set in a listing of sets. Empty if the set is missing, undefined if the table is.
+ */
 export function plainElements(text: string, name: string): ReadonlySet<string> | undefined {
   if (text === '') {
     return undefined;
@@ -44,7 +46,7 @@ export function plainElements(text: string, name: string): ReadonlySet<string> |
   return new Set(elements.filter((element) => typeof element === 'string'));
 }
 
-/** In which families a table of this name is there; none for text that is no listing. */
+/** Returns the families that have a table of this name. Empty for an invalid listing. */
 export function ourTableFamilies(ourTable: string, text: string): ReadonlySet<IpFamily> {
   const families = chainsIn(text).filter(({ table }) => table === ourTable);
   return new Set(

@@ -22,7 +22,7 @@ import { ServingEndpoints } from './serving-endpoints.ts';
 type Elements = Map<string, string>;
 type Into = (set: string) => Elements;
 
-/** A family's table with the elements that `fill` puts in, and chains besides the fixed ones. */
+/** Builds a family's table. `fill` adds the set elements and the dynamic chains. */
 function tableOf(
   family: IpFamily,
   { naming, host, cluster, localNetworks }: PlanInput,
@@ -55,7 +55,7 @@ function tableOf(
   return { sets, chains };
 }
 
-/** Plans the content of the nft table: isolation, way out, published ports, service addresses and the mesh. */
+/** Plans the IPv4 table: isolation, masquerading, published ports, VIPs and the routing mesh. */
 export function planNft(input: PlanInput, overlays: readonly ActiveOverlay[], problems: string[]): NftModel {
   const ingress = overlays.find(({ network }) => network.isIngress);
   return tableOf(4, input, ingress, (into, chains) => {
@@ -72,7 +72,7 @@ export function planNft(input: PlanInput, overlays: readonly ActiveOverlay[], pr
   });
 }
 
-/** The same for IPv6, which cluster networks and the routing mesh do not have. */
+/** Plans the IPv6 table, which covers local networks only. */
 export function planNft6(input: PlanInput): NftModel {
   return tableOf(6, input, undefined, (into) => {
     planLocal(6, input, into);
@@ -134,7 +134,7 @@ function planOverlays({ host }: PlanInput, overlays: readonly ActiveOverlay[], i
   }
 }
 
-/** New connections to a virtual address are spread over the serving endpoints of its service. */
+/** Load-balances new connections to a VIP over its service's serving endpoints. */
 function planServices(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Sink): void {
   const { into, serving } = sink;
   const active = new Map(overlays.map((overlay) => [overlay.network.id, overlay]));
@@ -144,7 +144,7 @@ function planServices(input: PlanInput, overlays: readonly ActiveOverlay[], sink
       if (overlay === undefined || overlay.attachments.length === 0 || parseIp(address)?.family !== 4) {
         continue;
       }
-      // Tasks meet on the ingress network because they publish a port, not because they are to talk.
+      // The ingress network carries only published ports, so it has no VIPs.
       if (overlay.network.isIngress) {
         continue;
       }
@@ -214,8 +214,8 @@ function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Si
     }
   }
   if (zones.size > 0) {
-    // Of the original direction alone: replies find their connection, and where two would look the same to the task, the
-    // kernel gives the later one another port.
+    // The zone applies only to the original direction, so replies still find their connection. If two connections would
+    // look the same to the task, the kernel gives the later one another source port.
     const rule = `ct original zone set ether saddr map { ${[...zones.values()].join(', ')} }`;
     sink.chains.set(ENTRY_ZONES_CHAIN, { rules: [rule] });
   }
@@ -259,7 +259,7 @@ function planUdpNotServing({ cluster }: PlanInput, ingress: ActiveOverlay | unde
   }
 }
 
-/** Addresses a mesh port leads to: those of this host alone when it has any, unless all are to serve alike. */
+/** Returns the backends of a mesh port: the local ones if there are any, unless the port is balanced evenly. */
 function meshTargets(
   serving: ServingEndpoints,
   port: { readonly networkId: string; readonly serviceId: string; readonly isEven: boolean },

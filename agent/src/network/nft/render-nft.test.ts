@@ -6,7 +6,7 @@ import { SAMPLE_CLUSTER, SAMPLE_INPUT } from '../testing/sample-cluster.ts';
 import { renderNftDelta, renderNftTable } from './render-nft.ts';
 import type { NftChain, NftModel, NftSet } from './render-nft.ts';
 
-/** Reads the lines this renderer writes, as nft would, refusing what nft refuses. */
+/** Interprets the renderer's output like nft, and throws where nft would fail. */
 function interpret(start: NftModel, text: string): NftModel {
   let sets = new Map(
     [...start.sets].map(([name, set]) => [name, { ...set, elements: new Map(set.elements) }]),
@@ -62,7 +62,7 @@ function interpret(start: NftModel, text: string): NftModel {
   return { sets, chains };
 }
 
-/** An element may only lead to a chain that is there. */
+/** An element may refer only to an existing chain. */
 function requireTarget(chains: ReadonlyMap<string, unknown>, value: string): void {
   const target = /^goto (\S+)$/.exec(value)?.[1];
   if (target !== undefined && !chains.has(target)) {
@@ -72,7 +72,7 @@ function requireTarget(chains: ReadonlyMap<string, unknown>, value: string): voi
 
 const EMPTY: NftModel = { sets: new Map(), chains: new Map() };
 
-/** Models of one frame: chains to go to, and a map that leads to those that exist. */
+/** Models with the same set definitions: target chains, and a verdict map that refers to them. */
 const model: fc.Arbitrary<NftModel> = fc
   .record({
     services: fc.dictionary(fc.constantFrom('s1', 's2', 's3'), fc.array(fc.constantFrom('accept', 'drop'))),

@@ -1,8 +1,8 @@
 import type { IpFamily } from '@skep/kernel';
 
 /**
- * The content of our nft table as data: sets and maps with their elements, chains with their rules. Names and
- * elements come only from the planner, which builds them from parsed numbers and checked names.
+ * Our nftables table as data: sets, maps and chains. Names and elements come only from the planner, which builds them
+ * from parsed numbers and validated names.
  */
 export interface NftModel {
   readonly sets: ReadonlyMap<string, NftSet>;
@@ -19,17 +19,17 @@ export interface NftSet {
 }
 
 export interface NftChain {
-  /** `type nat hook prerouting priority dstnat; policy accept;`; absent for a chain that others jump to. */
+  /** `type nat hook prerouting priority dstnat; policy accept;`. Absent for a regular chain. */
   readonly hook?: string;
   readonly rules: readonly string[];
 }
 
-/** Family and name of a table of ours, as nft writes it: `ip skep`, `ip6 skep`. */
+/** Returns a table's family and name in nft syntax: `ip skep`, `ip6 skep`. */
 export function nftTableOf(family: IpFamily, name: string): string {
   return `${family === 4 ? 'ip' : 'ip6'} ${name}`;
 }
 
-/** The whole model as one transaction that replaces whatever table of this family and name exists. */
+/** Renders one transaction that replaces the table with the model. */
 export function renderNftTable(table: string, model: NftModel): string {
   const lines = [`add table ${table}`, `delete table ${table}`, `add table ${table}`];
   for (const [name, set] of sorted(model.sets)) {
@@ -48,8 +48,8 @@ export function renderNftTable(table: string, model: NftModel): string {
 }
 
 /**
- * The transaction that turns a table with content `from` into one with content `to`; empty when they are the same.
- * Elements that go leave first, so that chains they lead to can be emptied; chains that go leave last.
+ * Renders the transaction that changes a table from `from` to `to`, or nothing if they are equal. Elements are deleted
+ * first and chains last, because a referenced chain cannot be deleted.
  */
 export function renderNftDelta(table: string, from: NftModel, to: NftModel): string {
   if (!hasSameFrame(from, to)) {
@@ -74,7 +74,7 @@ export function renderNftDelta(table: string, from: NftModel, to: NftModel): str
   return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
 }
 
-/** Sets and hooks are as fixed as the program that made them: another frame needs the whole table. */
+/** Whether the set definitions and hooks are equal. They cannot be changed in place. */
 function hasSameFrame(from: NftModel, to: NftModel): boolean {
   const sets = [...to.sets].every(([name, set]) => {
     const old = from.sets.get(name);
@@ -103,7 +103,7 @@ function chainDelta(
   return isSameRules(from, to) ? [] : [`flush chain ${table} ${name}`, ...rules];
 }
 
-/** The transaction that removes the table, whether it exists or not. */
+/** Renders a transaction that deletes the table if it exists. */
 export function renderNftRemoval(table: string): string {
   return `add table ${table}\ndelete table ${table}\n`;
 }

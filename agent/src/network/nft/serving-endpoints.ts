@@ -4,8 +4,8 @@ import type { ActiveOverlay } from '../state/active-overlays.ts';
 import type { PlanInput } from '../state/plan-input.ts';
 
 /**
- * Endpoints that take new connections, by network and service. Those of this host count only while their container
- * runs, whatever the managers believe; those of hosts that are not ready only when a service has no others.
+ * The endpoints that accept new connections, by network and service. Local ones count only while their container runs,
+ * regardless of the managers' view. Those on hosts that are not ready count only if a service has no others.
  */
 export class ServingEndpoints {
   readonly #byService = new Map<string, WireEndpoint[]>();
@@ -39,7 +39,7 @@ export class ServingEndpoints {
     }
   }
 
-  /** Plain addresses in a stable order. */
+  /** Returns the addresses in a stable order. */
   addressesOf(networkId: string, serviceId: string): readonly string[] {
     const serving = this.#byService.get(`${networkId} ${serviceId}`) ?? [];
     const reachable = serving.filter(
@@ -48,7 +48,7 @@ export class ServingEndpoints {
     return addresses(reachable.length > 0 ? reachable : serving);
   }
 
-  /** As {@link addressesOf}, those of this host only. */
+  /** Like {@link addressesOf}, for this host only. */
   localAddressesOf(networkId: string, serviceId: string): readonly string[] {
     const serving = this.#byService.get(`${networkId} ${serviceId}`) ?? [];
     return addresses(serving.filter((endpoint) => endpoint.nodeId === this.#selfId));

@@ -5,7 +5,7 @@ export const PROBE_ETHER_TYPE = 0x88b5;
 
 const ETHERNET_BYTES = 14;
 const VERSION = 1;
-/** Payload of a small probe: the least that Ethernet carries. */
+/** Payload size of a small probe: the Ethernet minimum. */
 export const SMALL_BYTES = 46;
 const ID_OFFSET = 7;
 const ID_BYTES_MAX = SMALL_BYTES - ID_OFFSET;

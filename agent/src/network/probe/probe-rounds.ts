@@ -19,7 +19,7 @@ interface PeerState {
   readonly since: number;
   /** The last tick at which a probe arrived, by size. */
   readonly arrivals: Map<number, number>;
-  /** Of the peer's VXLAN device. */
+  /** MTU of the peer's VXLAN device. */
   mtu: number;
   /** The last tick at which a full-size probe arrived, or since which one is expected. */
   fullSizeAt: number;

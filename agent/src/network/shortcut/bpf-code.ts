@@ -1,10 +1,7 @@
-/**
- * Programs for the kernel's own machine (RFC 9669), written as instructions: the few that are needed here are small, and a
- * host has no compiler for them.
- */
+/** A minimal eBPF assembler (RFC 9669). The programs are small, and hosts have no compiler for them. */
 import { SwarmError } from '@skep/kernel';
 
-/** r0 holds results, r1 to r5 arguments, r6 to r9 outlast calls, r10 is the end of the stack. */
+/** r0 holds results, r1 to r5 hold arguments, r6 to r9 are callee-saved, and r10 is the frame pointer. */
 export type Register = 'r0' | 'r1' | 'r2' | 'r3' | 'r4' | 'r5' | 'r6' | 'r7' | 'r8' | 'r9' | 'r10';
 
 export interface Instruction {
@@ -13,13 +10,13 @@ export interface Instruction {
   readonly from?: Register | number;
   readonly offset?: number;
   readonly value?: number;
-  /** Label that a jump leads to. */
+  /** The label that a jump targets. */
   readonly target?: string;
-  /** Upper half of a value of 64 bits, which takes the place of two instructions. */
+  /** Upper half of a 64-bit immediate, which takes a second instruction slot. */
   readonly upper?: number;
 }
 
-/** A label is a name of its own in the list, before the instruction that it stands for. */
+/** A string is a label for the next instruction. */
 export type Line = Instruction | string;
 
 const INSTRUCTION_BYTES = 8;
@@ -30,7 +27,7 @@ const MAP_VALUE = 2;
 
 export type Size = keyof typeof SIZE;
 
-/** `to = from`, a register or a number of 32 bits with its sign. */
+/** `to = from`, where `from` is a register or a signed 32-bit immediate. */
 export function set(to: Register, from: Register | number): Instruction {
   return typeof from === 'number' ? { code: 0xb7, to, value: from } : { code: 0xbf, to, from };
 }
@@ -47,7 +44,7 @@ export function and(to: Register, value: number): Instruction {
   return { code: 0x57, to, value };
 }
 
-/** Of the lower 32 bits; the upper ones are 0 afterwards. */
+/** Operates on the lower 32 bits and clears the upper ones. */
 export function or32(to: Register, value: number): Instruction {
   return { code: 0x44, to, value };
 }
@@ -62,7 +59,7 @@ export function store(size: Size, to: Register, offset: number, from: Register |
     : { code: 0x63 | SIZE[size], to, offset, from };
 }
 
-/** Compares without signs. */
+/** Compares unsigned values. */
 export function jumpIf(
   left: Register,
   comparison: keyof typeof JUMP,
@@ -78,7 +75,7 @@ export function jump(target: string): Instruction {
   return { code: 0x05, target };
 }
 
-/** Calls a function of the kernel by its number in linux/bpf.h; r1 to r5 are lost. */
+/** Calls a helper by its number in linux/bpf.h. Clobbers r1 to r5. */
 export function call(helper: number): Instruction {
   return { code: 0x85, value: helper };
 }
@@ -87,17 +84,17 @@ export function exit(): Instruction {
   return { code: 0x95 };
 }
 
-/** The map that is open as `fd`. */
+/** Loads the map that is open as `fd`. */
 export function loadMap(to: Register, fd: number): Instruction {
   return { code: 0x18, to, from: MAP_DESCRIPTOR, value: fd, upper: 0 };
 }
 
-/** Where the first value of an array lies. */
+/** Loads the address of an array map's first element. */
 export function loadArray(to: Register, fd: number): Instruction {
   return { code: 0x18, to, from: MAP_VALUE, value: fd, upper: 0 };
 }
 
-/** The bytes of a program. @throws SwarmError `internal` when a jump leads nowhere. */
+/** Assembles a program. @throws SwarmError `internal` for an undefined label. */
 export function assemble(lines: readonly Line[]): Buffer {
   const places = new Map<string, number>();
   let length = 0;

@@ -1,7 +1,7 @@
 /**
- * The two programs of the shortcut (decision 16). `learn` sees what leaves a device: a packet that the host has forwarded
- * and that our rules have marked puts its flow into a map. `use` sees what arrives: a packet of a flow that was learned
- * just now goes where the last one went, without routing, rules and connection tracking. All others take the long way.
+ * The two programs of the eBPF fast path (decision 16). `learn` runs on egress and records the flow of each forwarded
+ * packet that our rules have marked. `use` runs on ingress and redirects packets of recently learned flows, bypassing
+ * routing, netfilter and conntrack. All other packets take the slow path.
  */
 import type { BpfMap } from '../kernel/bpf.ts';
 import type { Shortcut } from '../kernel/kernel-object.ts';
@@ -24,10 +24,12 @@ import {
 } from './bpf-code.ts';
 import type { Line } from './bpf-code.ts';
 
-/** After this time a packet takes the long way again: rules, time limits of connections and routes keep their say. */
+/**
+ * Lifetime of a learned flow. Then a packet takes the slow path, so rules, conntrack timeouts and routes still apply.
+ */
 const FRESH_NS = 2_000_000_000;
 
-/** Functions of the kernel, by their numbers in linux/bpf.h. */
+/** Helper numbers from linux/bpf.h. */
 const KERNEL = {
   findInMap: 1,
   putIntoMap: 2,
@@ -43,7 +45,7 @@ const KERNEL = {
 /** Fields of struct __sk_buff. */
 const PACKET = { mark: 8, hasVlan: 20, priority: 32, arrivedBy: 36, device: 40 } as const;
 
-/** Where things lie in a frame with an IPv4 header of 20 bytes. */
+/** Offsets in an Ethernet frame with a 20-byte IPv4 header. */
 const FRAME = { type: 12, version: 14, fragment: 20, protocol: 23, tcpFlags: 47 } as const;
 const HARDWARE_ADDRESSES = 12;
 const IPV4 = 0x0008;
@@ -54,15 +56,15 @@ const UDP = 17;
 const FIN_SYN_RST = 7;
 
 /**
- * The stack, from its end: the frame's bytes from its type to the flags of TCP, and what is learned of a flow. Datagrams of
- * less than six bytes do not reach that far, and take the long way.
+ * Stack layout, relative to r10: the frame from the EtherType to the TCP flags, then the map value. Datagrams with less
+ * than six bytes of payload are too short for this read and take the slow path.
  */
 const HEAD = { at: -62, from: FRAME.type, bytes: FRAME.tcpFlags + 1 - FRAME.type } as const;
 const LEARNED_AT = -96;
 
 /**
- * Number of the device that a flow comes by, its two addresses and its two ports. The latter lie in the frame as they do in
- * the key, so the number is written before them, where nothing is needed any more. Its highest bit stands for UDP.
+ * The map key: ingress device index, both addresses and both ports. Addresses and ports are already contiguous in the
+ * frame, so the index overwrites the unused bytes before them. Its highest bit marks UDP.
  */
 const KEY_AT = inHead(22);
 const UDP_BIT = 0x80000000;
@@ -73,7 +75,7 @@ export const FLOWS_MAP: BpfMap = {
   ...{ keyBytes: 16, valueBytes: 32 },
 };
 
-/** One number: what was learned under another one is forgotten. */
+/** Holds one counter. Flows learned under another value are invalid. */
 export const GENERATION_MAP: BpfMap = {
   ...{ name: 'skep_generation', type: 'array', entriesMax: 1 },
   ...{ keyBytes: 4, valueBytes: 4 },
@@ -85,20 +87,17 @@ export interface ShortcutMaps {
   readonly generation: number;
 }
 
-/** What the programs use of a kernel. */
+/** The kernel features that the programs depend on. */
 export interface KernelAbilities {
-  /** Whether it has a clock that is read for next to nothing. */
+  /** Whether bpf_ktime_get_coarse_ns is available. */
   readonly hasCheapClock: boolean;
-  /**
-   * Whether it counts packets that are handed to a container directly, past the host's end of its cable: `docker stats`
-   * shows them.
-   */
+  /** Whether the kernel counts packets sent with bpf_redirect_peer, which `docker stats` must show. */
   readonly hasCountedPeers: boolean;
-  /** Whether devices have places for programs beside the filters of `tc`. */
+  /** Whether programs can be attached with tcx instead of tc filters. */
   readonly hasProgramPlaces: boolean;
 }
 
-/** By its release, as `uname -r` prints it. */
+/** Derives the features from the release that `uname -r` prints. */
 export function abilitiesOf(kernelRelease: string): KernelAbilities {
   const [major = 0, minor = 0] = kernelRelease.split('.').map((part) => Number.parseInt(part, 10));
   const isFrom = (wantedMajor: number, wantedMinor: number): boolean =>
@@ -106,7 +105,7 @@ export function abilitiesOf(kernelRelease: string): KernelAbilities {
   return { hasCheapClock: isFrom(5, 11), hasCountedPeers: isFrom(6, 7), hasProgramPlaces: isFrom(6, 6) };
 }
 
-/** For what leaves a device towards the containers or the other hosts. */
+/** Assembles the egress program of a device that leads to a container or to other hosts. */
 export function learnProgram(
   { flows, generation }: ShortcutMaps,
   kernel: KernelAbilities,
@@ -117,7 +116,7 @@ export function learnProgram(
     set('r6', 'r1'),
     load(4, 'r1', 'r6', PACKET.priority),
     jumpIf('r1', '!=', SHORTCUT_PRIORITY.number, 'done'),
-    // It has done its work, and would mean something to the queues of the host's own devices.
+    // Clear the priority, because the host's own qdiscs would interpret it.
     set('r1', 0),
     store(4, 'r6', PACKET.priority, 'r1'),
     ...readFlow(PACKET.arrivedBy, 'done'),
@@ -140,7 +139,7 @@ export function learnProgram(
   ]);
 }
 
-/** For what arrives at a device. */
+/** Assembles the ingress program. */
 export function useProgram({ flows, generation }: ShortcutMaps, kernel: KernelAbilities): Buffer {
   return assemble([
     set('r6', 'r1'),
@@ -165,7 +164,7 @@ export function useProgram({ flows, generation }: ShortcutMaps, kernel: KernelAb
     set('r5', 0),
     call(KERNEL.writePacket),
     jumpIf('r0', '!=', 0, 'done'),
-    // As the long way does. A container could renew its flows for ever by the priority.
+    // Clear both, as the slow path does. With the priority, a container could renew its flows forever.
     set('r1', 0),
     store(4, 'r6', PACKET.mark, 'r1'),
     store(4, 'r6', PACKET.priority, 'r1'),
@@ -186,8 +185,8 @@ export function useProgram({ flows, generation }: ShortcutMaps, kernel: KernelAb
 }
 
 /**
- * Writes the key of the packet's flow to the stack. Goes to `done` with anything but whole TCP and UDP packets over IPv4
- * without options and VLAN, and to `atEnds` with those that begin or end a connection.
+ * Writes the packet's flow key to the stack. Jumps to `done` for anything but unfragmented TCP or UDP over IPv4 without
+ * options or VLAN, and to `onControl` for SYN, FIN and RST.
  */
 function readFlow(deviceField: number, atEnds: string): Line[] {
   return [
@@ -233,17 +232,17 @@ function readClock({ hasCheapClock }: KernelAbilities): Line {
   return call(hasCheapClock ? KERNEL.nowByTick : KERNEL.now);
 }
 
-/** A map and the key on the stack as the first two arguments. */
+/** Loads a map and the key on the stack as the first two arguments. */
 function withKey(map: number): Line[] {
   return [loadMap('r1', map), set('r2', 'r10'), add('r2', KEY_AT)];
 }
 
-/** Leaves the packet to whatever comes next. */
+/** Passes the packet on to the next program (TC_ACT_UNSPEC). */
 function goOn(): Line[] {
   return ['done', set('r0', -1), exit()];
 }
 
-/** Place on the stack of a byte of the frame. */
+/** Returns the stack offset of a frame offset. */
 function inHead(offset: number): number {
   return HEAD.at + offset - HEAD.from;
 }

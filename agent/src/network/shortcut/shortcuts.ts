@@ -14,43 +14,43 @@ import { FLOWS_MAP, GENERATION_MAP, abilitiesOf, learnProgram, useProgram } from
 import type { KernelAbilities } from './shortcut-programs.ts';
 
 /**
- * Connection tracking misses the packets of the shortcut. It would take those that it sees later for none of the
- * connection, not notice its end, and keep it for days.
+ * Conntrack does not see fast path packets. Without this sysctl it would treat later packets as out of window, miss the
+ * end of the connection, and keep the entry for days.
  */
 const LENIENT_TRACKING = '/proc/sys/net/netfilter/nf_conntrack_tcp_be_liberal';
 
-/** The kernel's answers have to find room in the socket. */
+/** Limited so that the acknowledgements fit the socket buffer. */
 const DEVICES_AT_ONCE = 20;
 
 interface Programs {
   readonly generation: number;
   readonly use: number;
   readonly learn: Readonly<Record<Shortcut['leadsTo'], number>>;
-  /** All that is open, to be closed. */
+  /** All open descriptors, for closing. */
   readonly descriptors: readonly number[];
 }
 
-/** Gives the devices of cluster networks the programs by which packets of open flows take a shortcut. */
+/** Attaches the eBPF fast path programs to the devices of overlay networks. */
 export class Shortcuts {
   readonly #logger: Logger;
   readonly #kernel: KernelAbilities;
   #loaded: { readonly programs: Programs | undefined } | undefined;
   #generation = 0;
 
-  /** The release is that of `uname -r`. */
+  /** @param kernelRelease as `uname -r` prints it. */
   constructor(logger: Logger, kernelRelease: string) {
     this.#logger = logger;
     this.#kernel = abilitiesOf(kernelRelease);
   }
 
-  /** Whether this host can have them. The first question loads the programs. */
+  /** Whether this host supports the fast path. The first call loads the programs. */
   get arePossible(): boolean {
     return this.#programs() !== undefined;
   }
 
   /**
-   * Sets the programs that are among `ops`. Never rejects, and nobody needs to wait for it: without a program all packets
-   * take the long way.
+   * Attaches the programs that `ops` adds. Never rejects and need not be awaited: without a program, packets take the
+   * slow path.
    */
   async follow(ops: readonly KernelOp[]): Promise<void> {
     const wanted = ops.flatMap(({ object }) => (object.kind === 'shortcut' ? [object] : []));
@@ -71,7 +71,7 @@ export class Shortcuts {
       }
     } catch (err) {
       if (this.arePossible) {
-        // Not tried again before the next start: without programs, nothing would clear the priority that our rules set.
+        // Disabled until the next start. Without the programs, nothing would clear the priority that our rules set.
         this.close();
         this.#logger.warn(
           { err },
@@ -81,7 +81,7 @@ export class Shortcuts {
     }
   }
 
-  /** Forgets all flows: each has to pass routes, rules and firewalls as they are now. */
+  /** Invalidates all learned flows, so that each passes the current routes, rules and firewalls. */
   forgetFlows(): void {
     const programs = this.#loaded?.programs;
     if (programs === undefined) {
@@ -100,7 +100,7 @@ export class Shortcuts {
     }
   }
 
-  /** Devices keep the programs that they have; these learn nothing more once our rules mark no packets. */
+  /** Attached programs remain, but learn no flows once our rules stop marking packets. */
   close(): void {
     const programs = this.#loaded?.programs;
     this.#loaded = { programs: undefined };
@@ -140,8 +140,8 @@ export class Shortcuts {
 }
 
 /**
- * The faster way for packets. To set it takes the kernel some milliseconds in which it changes no other network: little for
- * the one device that all containers of a network share, and much for each container.
+ * Attaches with tcx, which is faster per packet but holds the RTNL lock for some milliseconds. That is acceptable for a
+ * network's single VXLAN device, but not for each container.
  */
 async function placePrograms(programs: Programs, { device, leadsTo }: Shortcut): Promise<void> {
   const deviceIndex = deviceIndexOf(device);
@@ -158,7 +158,7 @@ async function placePrograms(programs: Programs, { device, leadsTo }: Shortcut):
   }
 }
 
-/** Those of devices that have gone meanwhile, with their containers, need none. */
+/** Attaches as tc filters. Skips devices that were deleted with their containers in the meantime. */
 async function setFilters(programs: Programs, shortcuts: readonly Shortcut[]): Promise<void> {
   const numbered = shortcuts.flatMap(({ device, leadsTo }) => {
     const deviceIndex = deviceIndexOf(device);

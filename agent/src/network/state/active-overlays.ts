@@ -7,7 +7,7 @@ import type { ClusterNetworkState, LocalAttachment } from './state.ts';
 
 type Ipv4Attachment = LocalAttachment & { readonly address: string };
 
-/** A cluster network this host takes part in, with its numbers parsed. */
+/** An overlay network that is set up on this host, with validated subnets and endpoints. */
 export interface ActiveOverlay {
   readonly network: WireNetwork;
   readonly device: string;
@@ -17,7 +17,10 @@ export interface ActiveOverlay {
   readonly attachments: readonly Ipv4Attachment[];
 }
 
-/** Networks that are built here: those with a local container, and ingress, by which the mesh reaches every host. */
+/**
+ * Returns the networks to set up: those with a local container, and ingress, which the routing mesh needs on every
+ * host.
+ */
 export function activeOverlays(input: PlanInput, problems: string[]): ActiveOverlay[] {
   if (input.cluster === undefined) {
     return [];
@@ -78,7 +81,7 @@ function validSubnets(network: WireNetwork, problems: string[]): ActiveOverlay['
   });
 }
 
-/** The endpoints whose address is in one of the subnets. */
+/** Returns the endpoints whose address is in one of the subnets. */
 function inside(
   endpoints: readonly WireEndpoint[],
   subnets: ActiveOverlay['subnets'],

@@ -1,7 +1,7 @@
 import type { Naming } from './naming.ts';
 import type { ClusterNetworkState, LocalContainer, LocalNetwork } from './state.ts';
 
-/** Everything the plan of a host's networks is made from. */
+/** The input from which a host's network plan is computed. */
 export interface PlanInput {
   readonly naming: Naming;
   readonly host: HostFacts;
@@ -15,30 +15,27 @@ export interface PlanInput {
 export interface HostFacts {
   /** MTU of the device that carries the VXLAN packets. */
   readonly underlayMtu: number;
-  /** The host's `net.ipv4.conf.all.rp_filter`: a device's own value can only make it stricter or looser than this. */
+  /** The host's `net.ipv4.conf.all.rp_filter`. The kernel uses the maximum of this and a device's own value. */
   readonly allRpFilter: number;
-  /** Whether the kernel takes programs for packets, by which those of open flows take a shortcut. */
+  /** Whether the kernel supports the eBPF fast path. */
   readonly hasShortcuts: boolean;
   /** Whether nft accepts `numgen` in the key of a named map. */
   readonly hasNumberedMaps: boolean;
-  /** Absent where the host has no IPv6: networks are planned without it. */
+  /** Absent if the host has no IPv6. Networks are then planned without it. */
   readonly ipv6?: Ipv6Facts;
-  /** Index of each other node in the mesh's marks; stable over restarts, since connections carry them. */
+  /** Each peer's index in the mesh's marks. Stable across restarts, because connections carry them. */
   readonly nodeIndexes: ReadonlyMap<string, number>;
-  /**
-   * Running containers from before connections were told apart by their entry host: theirs are tracked in the old way,
-   * and would end with the new one.
-   */
+  /** Running containers that predate conntrack zones per entry host. Assigning zones would break their connections. */
   readonly earlierContainers: ReadonlySet<string>;
-  /** Mesh ports, as `tcp/8080`, that a process of this host holds: they are left to it. */
+  /** Mesh ports, as `tcp/8080`, that a host process holds. They are skipped. */
   readonly heldPorts: ReadonlySet<string>;
 }
 
-/** What matters once this host forwards IPv6. */
+/** Facts that matter once this host forwards IPv6. */
 export interface Ipv6Facts {
   /**
-   * Devices that learn their routes from a router (`accept_ra` = 1) while they do not forward. A host that forwards
-   * stops listening to routers unless it is told to listen all the same.
+   * Devices that learn routes from router advertisements (`accept_ra=1`) and do not forward. With forwarding enabled,
+   * they ignore advertisements unless `accept_ra` is 2.
    */
   readonly advertisedDevices: readonly string[];
 }

@@ -6,7 +6,7 @@ import { WriteRetry, isDiskFull } from '@skep/oci';
 import { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
 import { z } from 'zod';
 
-/** What the managers last said, so that names and routes are served before they speak again. */
+/** The last cluster state from the managers, so that DNS and routes work before they reconnect. */
 export const ClusterFile = z.strictObject({
   v: z.literal(1),
   nodeIndexes: z.record(z.string(), z.int().positive()),
@@ -23,7 +23,7 @@ export const ClusterFile = z.strictObject({
 });
 export type ClusterFile = z.infer<typeof ClusterFile>;
 
-/** A small JSON file that is replaced as a whole, so that a crash leaves the old or the new one. */
+/** A small JSON file that is replaced atomically. */
 export class StateFile<T> {
   readonly #path: string;
   readonly #schema: z.ZodType<T>;
@@ -35,7 +35,7 @@ export class StateFile<T> {
     this.#schema = schema;
   }
 
-  /** @throws SwarmError `data_loss` when the file is there but cannot be understood. */
+  /** @throws SwarmError `data_loss` if the file is corrupt. */
   read(): T | undefined {
     let text: string;
     try {

@@ -6,32 +6,32 @@ import { familyOf, type PoolSpec } from '../address/ipam-checks.ts';
 import type { AddressPool } from '../address/pools.ts';
 
 /**
- * What the managers tell this host about the cluster's networks: the sum of the `network`, `peer`, `service` and
- * `endpoint` assignments, plus who this host is. The order of the lists has no meaning.
+ * The cluster's network state from the managers: the `network`, `peer`, `service` and `endpoint` assignments, plus this
+ * host's identity. The lists are unordered.
  */
 export interface ClusterNetworkState {
   readonly self: SelfNode;
-  /** Networks this host takes part in or may be asked to join, the ingress network always among them. */
+  /** Networks that this host is on or may have to join. Always includes the ingress network. */
   readonly networks: readonly WireNetwork[];
   /** The other hosts; an entry for this host itself is ignored. */
   readonly peers: readonly WirePeer[];
   readonly services: readonly WireService[];
   /** One per running task and network, those of this host included. */
   readonly endpoints: readonly WireEndpoint[];
-  /** Plain addresses by which the managers are reached. */
+  /** IP addresses of the managers. */
   readonly managers?: readonly string[] | undefined;
 }
 
-/** This host as the cluster knows it. */
+/** This host's identity in the cluster. */
 export interface SelfNode {
   readonly nodeId: string;
   /** Underlay IPv4 address that VXLAN packets of this host come from. */
   readonly dataPathAddr: string;
-  /** UDP port of the VXLAN data path; 4789 unless the cluster was made with another one. */
+  /** UDP port of the VXLAN data path. The default is 4789. */
   readonly dataPathPort: number;
 }
 
-/** One interface of a local container, as it is (or shall be) in the kernel. */
+/** One existing or planned interface of a local container. */
 export interface LocalAttachment {
   readonly containerId: string;
   readonly networkId: string;
@@ -39,17 +39,17 @@ export interface LocalAttachment {
   /** Name inside the container: `eth0`. */
   readonly interfaceName: string;
   readonly macAddress: string;
-  /** Plain IPv4 address. Absent on an IPv6-only network. */
+  /** IPv4 address without prefix length. Absent on an IPv6-only network. */
   readonly address?: string;
   readonly prefixLength?: number;
   /** Set when the interface is created. Paths are below /proc/sys/net, with `IFNAME` in place of the interface. */
   readonly sysctls?: readonly (readonly [path: string, value: string])[];
   /** On networks with IPv6 only. */
   readonly ipv6?: { readonly address: string; readonly prefixLength: number };
-  /** Further ones of the interface. */
+  /** Additional link-local addresses of the interface. */
   readonly linkLocalAddresses?: readonly string[];
   readonly aliases: readonly string[];
-  /** Names that this container alone uses for others on this network. */
+  /** Aliases (`--link`) that only this container uses for others on this network. */
   readonly links?: readonly Link[];
 }
 
@@ -103,13 +103,13 @@ export interface LocalNetwork extends Partial<AddressPool> {
   readonly name: string;
   /** Name of the Linux bridge, if it {@link hasBridge}. */
   readonly bridgeName: string;
-  /** Small number, unique among the local networks of this host while the network lives. */
+  /** A small number, unique among the existing local networks. */
   readonly groupIndex: number;
-  /** Absent on a network without IPv6, which most are. */
+  /** Absent on a network without IPv6. */
   readonly ipv6?: AddressPool;
   readonly isInternal: boolean;
   readonly isMasqueraded: boolean;
-  /** Docker's `bridge`: no names are answered on it. */
+  /** Docker's default `bridge` network, which has no DNS names. */
   readonly isDefault: boolean;
   readonly mtu?: number;
   readonly createdAtMs: number;

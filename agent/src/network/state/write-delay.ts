@@ -4,8 +4,8 @@ const DELAY_MS = { min: 200, max: 10_000 } as const;
 const OBJECTS_PER_MS = 10;
 
 /**
- * How long a changed state of the cluster waits until it is written: a large one is written less often. By its size, not by
- * how long the last writing took: on a busy host that is long for any, and a crash would bring back a state of seconds ago.
+ * Returns the debounce for writing the cluster state, which grows with its size. It does not depend on the duration of
+ * the last write: on a busy host that is always long, and a crash would restore a state that is seconds old.
  */
 export function writeDelayMs({ peers, services, endpoints }: ClusterNetworkState): number {
   const objects = peers.length + services.length + endpoints.length;

@@ -6,7 +6,7 @@ const server = createSocket('udp4');
 server.on('message', (query, client) => {
   const question = query.subarray(12, query.indexOf(0, 12) + 5);
   const header = Buffer.from([query[0], query[1], 0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0]);
-  // A name that is written above, type A, class IN, a minute, four bytes.
+  // Compressed name, type A, class IN, TTL 60, four bytes of data.
   const answer = Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4, ...address]);
   server.send(Buffer.concat([header, question, answer]), client.port, client.address);
 });

@@ -1,4 +1,4 @@
-// Answers each connection with its own name and the address the client has, then closes. Arguments: port, name.
+// Sends its name and the client's address on each connection, then closes it. Arguments: port, name.
 import { createServer } from 'node:net';
 
 const [port, name] = process.argv.slice(2);

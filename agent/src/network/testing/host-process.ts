@@ -7,7 +7,7 @@ import { NetworkManager } from '../network-manager.ts';
 import type { NetworkManagerOptions } from '../network-manager.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
 
-/** Commands of the integration tests to a network manager that lives in a host's namespace. */
+/** The commands that integration tests send to a network manager in a test host's namespace. */
 export interface HostCommands {
   open(options: Omit<NetworkManagerOptions, 'logger'>): void;
   adopt(live: readonly LiveNetwork[]): void;
