@@ -29,20 +29,20 @@ function someResolvers(behaviour: Record<string, number | 'silent'>) {
   return { asked, time, behaviour, query };
 }
 
-test.each([2, 4, 5])('a resolver that answers with code %i does not end the search', async (code) => {
+test.each([2, 4, 5])('tries the next resolver after RCODE %i', async (code) => {
   const { asked, query } = someResolvers({ first: code, second: 0 });
   expect(await query('first', 'second')).toBe(0);
   expect(asked).toEqual(['first', 'second']);
   expect(await query('first')).toBe(code);
 });
 
-test('that a name does not exist is an answer', async () => {
+test('treats NXDOMAIN as final', async () => {
   const { asked, query } = someResolvers({ first: 3, second: 0 });
   expect(await query('first', 'second')).toBe(3);
   expect(asked).toEqual(['first']);
 });
 
-test('a silent resolver costs its time once, and is asked first again later', async () => {
+test('tries a resolver last after a timeout, and first again later', async () => {
   const { asked, time, behaviour, query } = someResolvers({ second: 0 });
   await query('first', 'second');
   await query('first', 'second');
@@ -54,7 +54,7 @@ test('a silent resolver costs its time once, and is asked first again later', as
   expect(asked.at(-1)).toBe('first');
 });
 
-test('when all are silent, that is said', async () => {
+test('rejects if no resolver responds', async () => {
   const { query } = someResolvers({});
   await expect(query('first', 'second')).rejects.toThrow('no resolver responded (silent)');
 });

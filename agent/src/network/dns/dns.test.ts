@@ -72,22 +72,22 @@ describe('answers', () => {
     expect(decide(name)).toEqual(expected);
   });
 
-  test('do not come by the ingress network: tasks on it share a way in, not a network', () => {
+  test('do not use the ingress network', () => {
     expect(decide('web', 'A', ['ingress'])).toEqual({ type: 'forward' });
     expect(decide('tasks.web', 'A', ['ingress', 'app'])).toEqual({ type: 'forward' });
   });
 
-  test('hold only for the networks of the container that asks', () => {
+  test("cover only the client's networks", () => {
     expect(decide('web', 'A', ['app'])).toEqual({ type: 'forward' });
     expect(decide('postgres', 'A', ['front'])).toEqual({ type: 'forward' });
   });
 
-  test('of a known name have no record of another type, and the question stays here', () => {
+  test('are empty, and not forwarded, for other record types of a local name', () => {
     expect(decide('web', 'AAAA')).toEqual(addresses());
     expect(decide('web', 'MX')).toEqual(addresses());
   });
 
-  test('of IPv6 come for AAAA, of containers that have it; those that have none are known all the same', () => {
+  test('include AAAA records for containers with IPv6, and are empty for the others', () => {
     const index = buildNameIndex({
       localNetworks: [IPV6_BRIDGE],
       containers: [
@@ -107,7 +107,7 @@ describe('answers', () => {
     expect(ask('2.0.ip6.arpa', 'PTR')).toEqual({ type: 'forward' });
   });
 
-  test('of containers that are no tasks come from all hosts, those that are not ready last', () => {
+  test('include standalone containers of all hosts, preferring ready hosts', () => {
     const attached = (id: string, nodeId: string, address: string, changes: Partial<WireEndpoint> = {}) => ({
       ...sampleEndpoint(id, nodeId, 'front', address),
       taskName: 'Box',
@@ -134,7 +134,7 @@ describe('answers', () => {
     expect(look('web')).toEqual(addresses('10.0.1.2'));
   });
 
-  test('turn round by round', () => {
+  test('rotate round-robin', () => {
     expect(decide('tasks.web', 'A', ['front'], 1)).toEqual(addresses('10.0.1.12', '10.0.1.13', '10.0.1.11'));
     expect(decide('tasks.web', 'A', ['front'], 5)).toEqual(addresses('10.0.1.13', '10.0.1.11', '10.0.1.12'));
   });
@@ -146,7 +146,7 @@ describe('answers', () => {
     expect(decide('8.8.8.8.in-addr.arpa', 'PTR')).toEqual({ type: 'forward' });
   });
 
-  test('with dnsrr are the tasks that serve; a service without one is known all the same', () => {
+  test('with dnsrr list the serving tasks, and are empty without any', () => {
     const services = SAMPLE_CLUSTER.services.map((service) => ({
       ...service,
       mode: 'dnsrr' as const,
@@ -210,7 +210,7 @@ describe('messages', () => {
     expect(answer.answers).toMatchObject([{ type: 'A', name: 'web', ttl: 0, data: '10.0.1.2' }]);
   });
 
-  test('that do not fit are cut, say so, and still fit', () => {
+  test('are truncated to the size limit and flagged', () => {
     const query = readQuery(ask('tasks.web', 512));
     const many = addresses(...Array.from({ length: 200 }, (_, index) => `10.1.0.${String(index)}`));
     const cut = query === undefined ? Buffer.alloc(0) : writeAnswer(query, many as never, query.udpBytesMax);
@@ -236,18 +236,18 @@ describe('messages', () => {
         ],
       }),
     ],
-  ])('%s is no query', (_name, message) => {
+  ])('ignore %s as a query', (_name, message) => {
     expect(readQuery(message)).toBeUndefined();
   });
 
-  test('of failure carry their code', () => {
+  test('carry the RCODE of a failure', () => {
     const query = readQuery(ask('x'));
     expect(query && dnsPacket.decode(writeFailure(query, RCODE.serverFailure))).toMatchObject({
       rcode: 'SERVFAIL',
     });
   });
 
-  test('are cut out of a TCP stream wherever it is broken', () => {
+  test('are reassembled from any TCP segmentation', () => {
     const messages = [Buffer.from('first'), Buffer.alloc(300, 7), Buffer.from('last')];
     const stream = Buffer.concat(messages.map((message) => withLength(message)));
     for (const step of [1, 2, 3, 7, 1000]) {
@@ -266,7 +266,7 @@ describe('resolver settings', () => {
     '# made by hand\nnameserver 10.0.0.2 ; first\nnameserver ::1\nsearch a.org b.org\noptions edns0\n',
   );
 
-  test('are read', () => {
+  test('are parsed', () => {
     expect(host).toEqual({
       nameservers: ['10.0.0.2', '::1'],
       searches: ['a.org', 'b.org'],
@@ -297,12 +297,12 @@ describe('resolver settings', () => {
       true,
       'nameserver 127.0.0.11\nsearch a.org b.org\noptions ndots:2\n',
     ],
-  ])('become %s', (_name, dns, isEmbedded, expected) => {
+  ])('are rendered for %s', (_name, dns, isEmbedded, expected) => {
     expect(renderResolvConf({ host, dns, isEmbedded })).toBe(expected);
   });
 });
 
-test('a link is a name for the one who has it, before others of that name and while nobody is behind it', () => {
+test('a link alias is private to its container, takes precedence, and exists without its target', () => {
   const links = [
     { alias: 'Store', target: 'postgres' },
     { alias: 'web', target: 'postgres' },

@@ -70,15 +70,15 @@ const UFW: Rules = {
   reject: [],
 };
 
-describe('containers pass in a firewall of others', () => {
-  test('behind its rules, before it logs what it blocks and drops by policy', () => {
+describe('accepting container traffic in a foreign firewall', () => {
+  test('inserts the jump after its rules and before it logs and drops', () => {
     expect(transaction(listing({ FORWARD: ['forward', 'drop'] }, UFW))).toEqual([
       ...OWN,
       'insert rule ip filter FORWARD position 3 counter jump skep',
     ]);
   });
 
-  test('and nothing changes when all is in its place', () => {
+  test('changes only what is misplaced or missing', () => {
     const [before, after, ...rest] = UFW['FORWARD'] ?? [];
     const FORWARD = [before ?? [], after ?? [], [counter, jump('skep')], ...rest];
     const base = { FORWARD: ['forward', 'drop'] as [string, string] };
@@ -97,7 +97,7 @@ describe('containers pass in a firewall of others', () => {
     ]);
   });
 
-  test('in the chain that refuses all, however it is reached', () => {
+  test('inserts the jump into the chain that rejects everything', () => {
     const zones: Rules = {
       fwd: [[meta('iifname', 'lo'), accept], [jump('zones')], [reject]],
       zones: [[meta('iifname', 'eth0'), goto('public')], [goto('public')]],
@@ -109,7 +109,7 @@ describe('containers pass in a firewall of others', () => {
     expect([...change(text).chains]).toEqual(['fwd', 'zones', 'public']);
   });
 
-  test('at each place where it drops what no rule is about', () => {
+  test('inserts a jump before each default drop', () => {
     const rules: Rules = {
       fwd: [[jump('local')], [payload('ip', 'saddr', '10.9.0.0/16'), accept]],
       local: [[xt('match', 'addrtype'), { return: null }], [drop]],
@@ -121,7 +121,7 @@ describe('containers pass in a firewall of others', () => {
     ]);
   });
 
-  test('without a change where it is open, and what we added goes when it is not needed', () => {
+  test('leaves an open firewall alone and removes rules that are not needed', () => {
     const open = {
       fwd: ['forward', 'accept'] as [string, string],
       in: ['input', 'drop'] as [string, string],
@@ -139,7 +139,7 @@ describe('containers pass in a firewall of others', () => {
   });
 });
 
-test('a firewall that names our interfaces has been told about them', () => {
+test('detects a firewall that has rules for all our interfaces', () => {
   const zones = {
     fwd: [
       [meta('iifname', 'skb*'), goto('zone')],
@@ -168,7 +168,7 @@ describe('a port that the cluster needs', () => {
     [payload('udp', 'dport', { range: [60_000, 61_000] }), accept],
   ];
 
-  test('is closed where nothing lets it in', () => {
+  test('is closed if no rule accepts it', () => {
     expect(isClosed(usual)).toBe(true);
     expect(isClosed([...usual, [reject]], 'accept')).toBe(true);
     // An accept in a chain that only other ports reach.
@@ -177,7 +177,7 @@ describe('a port that the cluster needs', () => {
     ).toBe(true);
   });
 
-  test('is open where a rule lets it in, or all that comes from somewhere', () => {
+  test('is open if a rule accepts it, or accepts everything from some source', () => {
     expect(isClosed(usual, 'accept')).toBe(false);
     for (const opening of [
       payload('udp', 'dport', 4789),
@@ -196,7 +196,7 @@ describe('a port that the cluster needs', () => {
   });
 });
 
-test('only chains that filter what is forwarded or comes in are looked at', () => {
+test('lists only forward and input filter chains', () => {
   const chain = (more: object): object => ({ chain: { family: 'ip', table: 'filter', name: 'c', ...more } });
   const text = JSON.stringify({
     nftables: [

@@ -24,25 +24,25 @@ const udp = flow(17, '10.0.1.2');
 const tcp = flow(6, '10.0.1.2');
 const direct = flow(17, '10.0.1.12');
 
-test('nothing is stale where nothing changed', () => {
+test('nothing is stale if nothing changed', () => {
   expect(staleBetween(before, state({}))).toEqual({ left: new Set(), gone: new Set() });
 });
 
-test('a task that serves no more loses the datagrams of its service, and keeps its connections', () => {
+test('a task that stops serving loses its load-balanced UDP flows and keeps its TCP connections', () => {
   const ending = endpoints.map((endpoint) => ({ ...endpoint, isServing: endpoint.taskId !== 't2' }));
   const stale = staleBetween(before, state({ endpoints: ending }));
   expect([...stale.left]).toEqual(['10.0.0.12', '10.0.1.12']);
   expect([udp, tcp, direct].map((one) => isStale(one, stale))).toEqual([true, false, false]);
 });
 
-test('a task that is gone loses all, in both directions', () => {
+test('a removed task loses all flows in both directions', () => {
   const stale = staleBetween(before, state({ endpoints: endpoints.filter(({ taskId }) => taskId !== 't2') }));
   expect([udp, tcp, direct].map((one) => isStale(one, stale))).toEqual([true, true, true]);
   expect(isStale({ ...tcp, source: '10.0.1.12', answerer: '10.0.1.11' }, stale)).toBe(true);
   expect(isStale({ ...tcp, answerer: '10.0.1.11' }, stale)).toBe(false);
 });
 
-test('on a host that is not heard of, tasks that were replaced count as gone, others do not', () => {
+test('on a host that is not ready, only replaced tasks count as gone', () => {
   const peers = SAMPLE_CLUSTER.peers.map((peer) => ({ ...peer, isReady: peer.nodeId !== 'n2' }));
   expect(staleBetween(before, state({ peers })).gone.size).toBe(0);
   const replaced = endpoints.map((endpoint) => ({ ...endpoint, isServing: endpoint.taskId !== 't2' }));
@@ -52,7 +52,7 @@ test('on a host that is not heard of, tasks that were replaced count as gone, ot
   ]);
 });
 
-test('a list that is cut short or strange is read as far as it makes sense', () => {
+test('tolerates a truncated or malformed dump', () => {
   const done = Buffer.alloc(20);
   done.writeUInt32LE(20, 0);
   done.writeUInt16LE(3, 4);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { addFilterPlace, setFilter } from './filter-messages.ts';
 
-test('filters are said as the kernel takes them', () => {
+test('encodes the clsact qdisc and a bpf filter', () => {
   const place = addFilterPlace(7);
   // Device, handle, parent, info; then the kind `clsact`.
   expect(`${String(place.type)} ${place.body.toString('hex')}`).toBe(

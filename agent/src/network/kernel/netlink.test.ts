@@ -21,7 +21,7 @@ const BRIDGED: InterfacePlan = { ...ROUTED, bridgeName: 'skb0', group: 0 };
 const whatOf = (requests: readonly { readonly what: string }[]): string[] => requests.map(({ what }) => what);
 
 describe('a new interface', () => {
-  test('on a routed network reaches all others through the host without asking', () => {
+  test('on a routed network reaches its subnet through the host, without ARP', () => {
     expect(whatOf(containerRequests(ROUTED, 2))).toEqual([
       'give 10.0.1.11',
       'bring up interface eth0',
@@ -39,7 +39,7 @@ describe('a new interface', () => {
     expect(pair?.body.includes(Buffer.from('02420a00010b', 'hex'))).toBe(true);
   });
 
-  test('on a bridge is a port that may send back what it gets, once the bridge is there', () => {
+  test('on a bridge becomes a hairpin port if the bridge exists', () => {
     expect(whatOf(containerRequests({ ...BRIDGED, isDefaultRoute: false }, 2))).toEqual([
       'give 10.0.1.11',
       'bring up interface eth0',
@@ -49,7 +49,7 @@ describe('a new interface', () => {
   });
 });
 
-describe('messages to the kernel', () => {
+describe('netlink messages', () => {
   const address = addAddress({ deviceIndex: 2, address: requireIp('10.0.1.11'), prefixLength: 24 });
   const route = addRoute({
     deviceIndex: 2,
@@ -57,7 +57,7 @@ describe('messages to the kernel', () => {
     gateway: requireIp('10.0.1.1'),
   });
 
-  test('are as the kernel reads them, byte for byte', () => {
+  test('are encoded byte for byte', () => {
     expect(encodeBatch([address, route], 7).toString('hex')).toBe(
       [
         // length, RTM_NEWADDR, flags, sequence, port
@@ -71,7 +71,7 @@ describe('messages to the kernel', () => {
     );
   });
 
-  test('are answered one by one', () => {
+  test('are acknowledged individually', () => {
     const answer = (sequence: number, code: number): Buffer => {
       const bytes = Buffer.alloc(36);
       bytes.writeUInt32LE(36, 0);

@@ -19,7 +19,7 @@ afterAll(() => {
 
 const current = (): number => statSync('/proc/thread-self/ns/net').ino;
 
-test('a namespace is left to a process that is in it, to no other, and can be entered until it is removed', async () => {
+test('hands a namespace over only to a process in it, and can enter it until it is removed', async () => {
   const own = namespaces.create('a', current);
   expect(own).not.toBe(current());
 

@@ -12,7 +12,7 @@ test.each([
   expect(await checkNftVersion(output)).toBe(expected);
 });
 
-test.each(['0.9.8', '1.0.1'])('nft %s is refused with the found and the needed version', async (version) => {
+test.each(['0.9.8', '1.0.1'])('rejects nft %s and names the required version', async (version) => {
   await expect(checkNftVersion(`nftables v${version}`)).rejects.toThrow(
     `nft ${version} is too old for container networks: install nftables 1.0.2 or later`,
   );

@@ -11,7 +11,7 @@ function message(type: number, hex: string): Buffer {
   return Buffer.concat([header, body]);
 }
 
-test('removed addresses, routes and rules are told by the keys of their objects', () => {
+test('decodes removed addresses, routes and rules into object keys', () => {
   const news = Buffer.concat([
     // ifaddrmsg of 172.17.0.1/16; IFA_LOCAL, IFA_LABEL "skb0"
     message(21, '02 10 80 00 07000000  0800 0200 ac110001  0900 0300 736b623000 000000'),
@@ -33,7 +33,7 @@ test('removed addresses, routes and rules are told by the keys of their objects'
   ]);
 });
 
-test('changes of nft tables are told by family and name', () => {
+test('decodes changes to nft tables with family and name', () => {
   const news = Buffer.concat([
     // nfgenmsg; NFTA_TABLE_NAME "skep"
     message(0xa02, '02 00 0000  0900 0100 736b657000 000000'),

@@ -112,8 +112,8 @@ const LISTINGS: IpListings = {
   ]),
 };
 
-describe('listings of the kernel', () => {
-  test('are told apart into ours and foreign', () => {
+describe('kernel listings', () => {
+  test('yield only our objects', () => {
     expect(parseListings(DEFAULT_NAMING, LISTINGS).map((object) => keyOf(object))).toEqual([
       'link skx1000',
       'address skx1000 10.0.0.1/32',
@@ -131,7 +131,7 @@ describe('listings of the kernel', () => {
     ]);
   });
 
-  test('give objects in the form the plan uses', () => {
+  test("yield objects in the plan's format", () => {
     const objects = parseListings(DEFAULT_NAMING, LISTINGS);
     expect(objects).toContainEqual({
       kind: 'link',
@@ -168,7 +168,7 @@ describe('listings of the kernel', () => {
     });
   });
 
-  test('tell who made a route or rule, unless it counts as made by the kernel', () => {
+  test('include the protocol of a route or rule unless it is kernel', () => {
     const makers = parseListings(DEFAULT_NAMING, LISTINGS).flatMap((object) =>
       (object.kind === 'route' || object.kind === 'rule') && object.madeAs !== undefined
         ? [[keyOf(object), object.madeAs]]
@@ -180,7 +180,7 @@ describe('listings of the kernel', () => {
     ]);
   });
 
-  test('name the subnets of the host and the MTU of its underlay', () => {
+  test("yield the host's subnets and its underlay MTU", () => {
     expect(parseForeignSubnets(DEFAULT_NAMING, LISTINGS.addresses)).toEqual([
       '10.88.0.1/24',
       '172.18.0.1/16',
@@ -201,7 +201,7 @@ describe('listings of the kernel', () => {
     expect(parseUnderlayMtu(JSON.stringify(loopback), '127.0.0.1')).toBeUndefined();
   });
 
-  test('that are none are refused by name', () => {
+  test('that are malformed fail with the name of the command', () => {
     expect(() => parseListings(DEFAULT_NAMING, { ...LISTINGS, rules: 'Usage: ip rule' })).toThrow(
       /the output of ip rule/,
     );
@@ -213,7 +213,7 @@ describe('listings of the kernel', () => {
   });
 });
 
-test('of IPv6, the addresses that we give a bridge are ours, and those of the host are foreign', () => {
+test("IPv6 addresses that we assign to a bridge are ours, and the host's are foreign", () => {
   const inet6 = (local: string): object => ({ family: 'inet6', local, prefixlen: 64 });
   const addresses = JSON.stringify([
     { ifname: 'lo', flags: ['LOOPBACK'], addr_info: [inet6('::1')] },

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { encodeBatch } from './netlink.ts';
 import { redirectPorts } from './port-redirect.ts';
 
-test('a redirect is one transaction, whose ends alone ask for no answer', () => {
+test('a redirect is one transaction in which only the delimiters are unacknowledged', () => {
   const address = requireIp('127.0.0.11');
   const requests = redirectPorts('dns', [
     { protocol: 'udp', address, port: 53, toPort: 65_053 },
@@ -33,7 +33,7 @@ test('a redirect is one transaction, whose ends alone ask for no answer', () => 
   expect([begin, (table ?? 0) & 0x5]).toEqual([0x1, 0x5]);
 });
 
-test('a translation takes one rule for each protocol', () => {
+test('NAT mode uses one rule per protocol', () => {
   const redirect = { protocol: 'udp', address: requireIp('127.0.0.11'), port: 53, toPort: 65_053 } as const;
   const requests = redirectPorts('dns', [redirect, { ...redirect, protocol: 'tcp' }], 'translating');
   expect(requests.map(({ type }) => type.toString(16))).toEqual([

@@ -76,7 +76,7 @@ function deviceName(item: KernelObject): string {
 const sorted = (value: KernelState): KernelObject[] =>
   [...value.values()].sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 
-test('doing the ops on what was found gives what is wanted', () => {
+test('applying the operations to the actual state yields the desired state', () => {
   fc.assert(
     fc.property(state, state, (wanted, found) => {
       const ops = reconcile(wanted, found);
@@ -85,7 +85,7 @@ test('doing the ops on what was found gives what is wanted', () => {
   );
 });
 
-test('there is nothing to do when all is as wanted', () => {
+test('there are no operations if the states are equal', () => {
   fc.assert(
     fc.property(state, (wanted) => {
       expect(reconcile(wanted, wanted)).toEqual({ additions: [], removals: [], lostVeths: [] });
@@ -93,7 +93,7 @@ test('there is nothing to do when all is as wanted', () => {
   );
 });
 
-test('devices come before what hangs on them and go after it', () => {
+test('devices are added before their dependents and removed after them', () => {
   fc.assert(
     fc.property(state, state, (wanted, found) => {
       const ops = reconcile(wanted, found);

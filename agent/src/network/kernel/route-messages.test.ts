@@ -12,7 +12,7 @@ const remote = route({ device: 'skx1001', via: '10.88.0.2' });
 const bytes = (op: KernelOp): string[] =>
   (routeRequests([op], () => 7) ?? []).map(({ type, body }) => `${String(type)} ${body.toString('hex')}`);
 
-test('routes are said as the kernel takes them', () => {
+test('encodes route operations byte for byte', () => {
   // Family, length, ..., protocol `kernel`, scope, kind; flags; then table 5300, destination, gateway and device.
   const [table, destination] = ['08000f00b4140000', '080001000a00010c'];
   expect(bytes({ type: 'add', object: remote })).toEqual([
@@ -29,7 +29,7 @@ test('routes are said as the kernel takes them', () => {
   ]);
 });
 
-test('what else there is to do is left to others, and so is a route by a device that is not there', () => {
+test('returns undefined for other operations and for a route through a missing device', () => {
   const rule: KernelObject = { kind: 'rule', priority: 1, action: { type: 'lookup', table: 5300 } };
   const add = (object: KernelObject): KernelOp => ({ type: 'add', object });
   expect(routeRequests([add(remote), add(rule)], () => 7)).toBeUndefined();

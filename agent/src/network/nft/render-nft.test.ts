@@ -117,7 +117,7 @@ const model: fc.Arbitrary<NftModel> = fc
   });
 
 describe('transactions', () => {
-  test('the whole table replaces whatever was there', () => {
+  test('a full table replaces the existing one', () => {
     fc.assert(
       fc.property(model, model, (from, to) => {
         expect(renderNftTable('ip t', interpret(from, renderNftTable('ip t', to)))).toBe(
@@ -144,12 +144,12 @@ describe('transactions', () => {
     );
   });
 
-  test('another frame is made anew as a whole', () => {
+  test('different set definitions replace the table', () => {
     const { nft } = planNetworks(SAMPLE_INPUT);
     expect(renderNftDelta('ip skep', EMPTY, nft)).toBe(renderNftTable('ip skep', nft));
   });
 
-  test('an endpoint that leaves costs a few elements, however many services there are', () => {
+  test('removing an endpoint changes only a few elements', () => {
     const { nft } = planNetworks(SAMPLE_INPUT);
     const endpoints = SAMPLE_CLUSTER.endpoints.map((endpoint) => ({
       ...endpoint,

@@ -20,7 +20,7 @@ import type { Line } from './bpf-code.ts';
 
 const bytes = (...lines: readonly Line[]): string[] => assemble(lines).toString('hex').match(/.{16}/g) ?? [];
 
-test('instructions are said as the kernel takes them', () => {
+test('encodes instructions byte for byte', () => {
   expect(bytes(set('r0', -1), set('r6', 'r1'), add('r3', -62), subtract('r0', 'r1'), and('r1', 7))).toEqual([
     'b7000000ffffffff',
     'bf16000000000000',
@@ -41,7 +41,7 @@ test('instructions are said as the kernel takes them', () => {
   ]);
 });
 
-test('a map takes the place of two instructions, which jumps count', () => {
+test('a map load takes two instruction slots, which jump offsets count', () => {
   const program = [
     jumpIf('r0', '==', 0, 'end'),
     loadMap('r1', 9),
@@ -65,6 +65,6 @@ test('a map takes the place of two instructions, which jumps count', () => {
   ]);
 });
 
-test('a jump to nowhere is refused', () => {
+test('rejects a jump to an undefined label', () => {
   expect(() => assemble([jump('nowhere')])).toThrow(/nowhere/);
 });

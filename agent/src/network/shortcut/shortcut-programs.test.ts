@@ -11,7 +11,7 @@ test.each([
   ['7.0.0-rc1', true, true, true],
   ['strange', false, false, false],
 ])(
-  'kernel %s has a cheap clock: %s, counts all packets of containers: %s, has places for programs: %s',
+  'kernel %s has a coarse clock: %s, counts packets redirected to a peer: %s, has tcx: %s',
   (release, hasCheapClock, hasCountedPeers, hasProgramPlaces) => {
     expect(abilitiesOf(release)).toEqual({ hasCheapClock, hasCountedPeers, hasProgramPlaces });
   },

@@ -10,7 +10,7 @@ import {
   vxlanName,
 } from './naming.ts';
 
-describe('names in the kernel', () => {
+describe('kernel object names', () => {
   test('fit into 15 characters', () => {
     const endpointId = endpointIdOf('c'.repeat(64), 'n'.repeat(25));
     for (const name of [
@@ -22,7 +22,7 @@ describe('names in the kernel', () => {
     }
   });
 
-  test('hardware addresses follow from addresses', () => {
+  test('MAC addresses derive from IP addresses', () => {
     expect(nodeMac('10.88.0.1')).toBe('02:53:0a:58:00:01');
     expect(containerMac('172.17.0.2')).toBe('02:42:ac:11:00:02');
   });
