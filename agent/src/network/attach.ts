@@ -6,8 +6,8 @@ import {
   addRoute,
   addVeth,
   bringLinkUp,
-  withHairpin,
-  withoutOwnAddress,
+  enableHairpin,
+  disableAddressGeneration,
 } from './kernel/netlink.ts';
 import type { NetlinkRequest } from './kernel/netlink.ts';
 import { VETH_HOST_MAC, bridgedVethName, routedVethName } from './state/naming.ts';
@@ -78,8 +78,8 @@ export function hostRequests(
   const far = { name: attachment.interfaceName, mtu, macAddress: attachment.macAddress };
   return [
     addVeth({ near, far, farNamespaceFd: namespaceFd }),
-    withoutOwnAddress(name),
-    ...(bridgeIndex === undefined ? [] : [withHairpin(name, plan.isIsolated)]),
+    disableAddressGeneration(name),
+    ...(bridgeIndex === undefined ? [] : [enableHairpin(name, plan.isIsolated)]),
     bringLinkUp(name),
   ];
 }

@@ -100,7 +100,7 @@ export class ContainerNetworks implements NetworkProvider {
     try {
       const attachments = this.#planAll(request, networks);
       const gateways = gatewaysOf(attachments, networks, request);
-      const isEmbeddedDns = this.#wantsEmbeddedDns(request, attachments, networks);
+      const isEmbeddedDns = this.#needsEmbeddedDns(request, attachments, networks);
       const publications = this.#published.publish({ request, attachments, gateways });
       const plans = attachments.map((attachment) => this.#interfacePlan(attachment, networks, gateways));
       const openInside = (): NamespaceDns | undefined => {
@@ -213,7 +213,7 @@ export class ContainerNetworks implements NetworkProvider {
         gateways,
       });
       await this.#moveRoutes(container, { before: record.gateways, gateways, attachments, networks });
-      const isEmbeddedDns = record.isEmbeddedDns || this.#wantsEmbeddedDns(request, attachments, networks);
+      const isEmbeddedDns = record.isEmbeddedDns || this.#needsEmbeddedDns(request, attachments, networks);
       if (isEmbeddedDns && !record.isEmbeddedDns) {
         await this.#serveDns(containerId, netns.enter(containerId, openDns));
       }
@@ -418,7 +418,7 @@ export class ContainerNetworks implements NetworkProvider {
     return interfacePlan(attachment, { naming, underlayMtu, networks, gateways });
   }
 
-  #wantsEmbeddedDns(
+  #needsEmbeddedDns(
     { dns }: NetworkRequest,
     attachments: readonly LocalAttachment[],
     networks: readonly JoinableNetwork[],

@@ -6,7 +6,7 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import { containerRequests, plannedVethName, hostRequests, interfaceSysctls } from './attach.ts';
 import type { InterfacePlan } from './attach.ts';
 import type { VethLink } from './kernel/kernel-object.ts';
-import { KernelSocket } from './kernel/kernel-socket.ts';
+import { NetlinkSocket } from './kernel/kernel-socket.ts';
 import { deviceIndexOf } from './kernel/libc.ts';
 import { setSysctls } from './kernel/namespace-setup.ts';
 import { addMacvlan, removeLink, renameLink } from './kernel/netlink.ts';
@@ -18,7 +18,7 @@ import { ensureParent } from './macvlan/parent-links.ts';
 export class ContainerInterfaces {
   readonly #netns: NetnsDirectory;
   /** Netlink socket in the host namespace. */
-  readonly #host = new KernelSocket('routes');
+  readonly #host = new NetlinkSocket('routes');
 
   constructor(netns: NetnsDirectory) {
     this.#netns = netns;
@@ -31,7 +31,7 @@ export class ContainerInterfaces {
    */
   async make(containerId: string, name: string, plans: readonly InterfacePlan[]): Promise<VethLink[]> {
     const namespaceFd = openSync(this.#netns.pathOf(containerId), 'r');
-    const inside = this.#netns.enter(containerId, () => new KernelSocket('routes'));
+    const inside = this.#netns.enter(containerId, () => new NetlinkSocket('routes'));
     try {
       const links: VethLink[] = [];
       for (const plan of plans) {
@@ -73,7 +73,7 @@ export class ContainerInterfaces {
 
   /** Deletes interfaces of a container. Interfaces that do not exist are skipped. */
   async remove(containerId: string, names: readonly string[]): Promise<void> {
-    const inside = this.#netns.enter(containerId, () => new KernelSocket('routes'));
+    const inside = this.#netns.enter(containerId, () => new NetlinkSocket('routes'));
     try {
       for (const name of names) {
         await removeIfPresent(inside, name);
@@ -104,7 +104,7 @@ export class ContainerInterfaces {
   }
 }
 
-async function removeIfPresent(socket: KernelSocket, name: string): Promise<void> {
+async function removeIfPresent(socket: NetlinkSocket, name: string): Promise<void> {
   await socket.request([removeLink(name)]).catch((error: unknown) => {
     if (!hasErrno(error, ERRNO.ENODEV)) {
       throw error;

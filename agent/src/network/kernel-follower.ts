@@ -6,8 +6,8 @@ import { applyKernelOps } from './kernel/apply.ts';
 import type { FailedOp } from './kernel/apply.ts';
 import { deviceOf } from './kernel/kernel-object.ts';
 import type { KernelObject, KernelState } from './kernel/kernel-object.ts';
-import { KernelWatch } from './kernel/kernel-watch.ts';
-import type { KernelNews } from './kernel/kernel-watch.ts';
+import { NetlinkMonitor } from './kernel/kernel-watch.ts';
+import type { NetlinkEvents } from './kernel/kernel-watch.ts';
 import { observeKernel } from './kernel/observe.ts';
 import type { Observation } from './kernel/observe.ts';
 import { applyOps, reconcile } from './kernel/reconcile.ts';
@@ -15,7 +15,7 @@ import { NftTables } from './nft-tables.ts';
 import { ourTableFamilies } from './nft/parse-nft.ts';
 import type { NetworkPlan } from './plan.ts';
 import { CoalescingRunner } from './shared-pass.ts';
-import type { Shortcuts } from './shortcut/shortcuts.ts';
+import type { FastPath } from './shortcut/shortcuts.ts';
 import type { Naming } from './state/naming.ts';
 
 export interface KernelReconcilerOptions {
@@ -27,7 +27,7 @@ export interface KernelReconcilerOptions {
   readonly onLook: (observation: Observation) => void;
   /** Called after each successful pass, including retries. `isNewTable`: the pass replaced the nft tables. */
   readonly onFollowed: (plan: NetworkPlan, isNewTable: boolean) => void;
-  readonly shortcuts: Shortcuts;
+  readonly shortcuts: FastPath;
   readonly monotonicMs: () => number;
 }
 
@@ -66,7 +66,7 @@ export class KernelReconciler {
   readonly #firewalls: Firewalls;
   #retries = 0;
   #timer: NodeJS.Timeout | undefined;
-  #watch: KernelWatch | undefined;
+  #watch: NetlinkMonitor | undefined;
   #pollTimer: NodeJS.Timeout | undefined;
   /** Whether another program has changed our objects since the last resync. */
   #hasDrift = false;
@@ -214,7 +214,7 @@ export class KernelReconciler {
       return;
     }
     try {
-      this.#watch = new KernelWatch();
+      this.#watch = new NetlinkMonitor();
     } catch (err) {
       this.#options.logger.warn(
         { err },
@@ -247,7 +247,7 @@ export class KernelReconciler {
     }
   }
 
-  #isDrift({ removed, tables }: KernelNews): boolean {
+  #isDrift({ removed, tables }: NetlinkEvents): boolean {
     return (
       removed.some((key) => this.#observed?.has(key)) ||
       this.#nft.isRemoved(tables) ||

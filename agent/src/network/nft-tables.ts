@@ -1,7 +1,7 @@
 import type { IpFamily } from '@skep/kernel';
 
 import { applyNft } from './kernel/apply.ts';
-import type { TableNotice } from './kernel/notices.ts';
+import type { NftEvent } from './kernel/notices.ts';
 import { observeNftTable } from './kernel/observe.ts';
 import { nftTableOf, renderNftDelta, renderNftRemoval, renderNftTable } from './nft/render-nft.ts';
 import type { NftModel } from './nft/render-nft.ts';
@@ -27,7 +27,7 @@ export class NftTables {
   }
 
   /** Whether the notifications show that one of our tables was deleted and not recreated. */
-  isRemoved(notices: readonly TableNotice[]): boolean {
+  isRemoved(notices: readonly NftEvent[]): boolean {
     return [...this.#applied.keys()].some((family) => {
       const name = nftTableOf(family, this.#name);
       return notices.findLast(({ table, what }) => table === name && what === 'table')?.isRemoval ?? false;

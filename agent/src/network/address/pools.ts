@@ -63,7 +63,7 @@ export function choosePool(request: PoolRequest): AddressPool {
   const subnet =
     wanted.subnet === undefined
       ? freeSubnet(request, taken)
-      : freeOf(requirePrefix(wanted.subnet, `${field}: subnet`, family), taken, field);
+      : requireUsable(requirePrefix(wanted.subnet, `${field}: subnet`, family), taken, field);
   const { auxiliary = {}, range } = wanted;
   return defined({
     subnet: formatPrefix(subnet),
@@ -75,7 +75,7 @@ export function choosePool(request: PoolRequest): AddressPool {
 
 function gatewayOf(subnet: IpPrefix, { gateway, auxiliary = {} }: PoolSpec, field: string): string {
   const { family, first } = subnet;
-  const reserved = new Set([...Object.values(auxiliary).map(usual), formatIp({ family, value: first })]);
+  const reserved = new Set([...Object.values(auxiliary).map(canonical), formatIp({ family, value: first })]);
   if (gateway === undefined) {
     const free = lowestFree(subnet, (address) => !reserved.has(address));
     if (free === undefined) {
@@ -119,7 +119,7 @@ export interface AddressRequest {
 export function chooseAddress({ networkName, pool, taken, wanted }: AddressRequest): string {
   const subnet = requirePrefix(pool.subnet);
   const { family } = subnet;
-  const reserved = new Set([pool.gateway, ...Object.values(pool.auxiliary ?? {})].map(usual));
+  const reserved = new Set([pool.gateway, ...Object.values(pool.auxiliary ?? {})].map(canonical));
   if (family === 4) {
     reserved.add(formatIp({ family, value: lastOf(subnet) }));
   }
@@ -175,13 +175,13 @@ function* hostSubnets(hostSeed: string): Generator<IpPrefix> {
   }
 }
 
-function freeOf(subnet: IpPrefix, taken: readonly IpPrefix[], field: string): IpPrefix {
-  const clash = taken.find((prefix) => overlapsPrefix(prefix, subnet));
-  if (clash !== undefined) {
+function requireUsable(subnet: IpPrefix, taken: readonly IpPrefix[], field: string): IpPrefix {
+  const overlap = taken.find((prefix) => overlapsPrefix(prefix, subnet));
+  if (overlap !== undefined) {
     throw new SwarmError(
       'failed_precondition',
       `invalid pool request: Pool overlaps with other one on this address space: ${field}: ` +
-        `subnet ${formatPrefix(subnet)} overlaps ${formatPrefix(clash)}, which is in use; choose another one`,
+        `subnet ${formatPrefix(subnet)} overlaps ${formatPrefix(overlap)}, which is in use; choose another one`,
       { details: { dockerStatus: 403 } },
     );
   }
@@ -206,7 +206,7 @@ function lowestFree(range: IpPrefix, isFree: (address: string) => boolean): stri
   return undefined;
 }
 
-function usual(text: string): string {
+function canonical(text: string): string {
   const address = parseIp(text);
   return address === undefined ? text : formatIp(address);
 }

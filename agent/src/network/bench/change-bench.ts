@@ -15,9 +15,9 @@ import type { ClusterNetworkState } from '../state/state.ts';
  * Measures the cost of a large network: the time to apply its first rules, and the wall and CPU time of one change. Run
  * it in a separate network namespace. Usage: change-bench.ts [--services N] [--changes N]. Prints JSON.
  */
-const valueOf = (name: string, standard: number): number => {
+const valueOf = (name: string, fallback: number): number => {
   const at = process.argv.indexOf(name);
-  return at === -1 ? standard : Number(process.argv[at + 1]);
+  return at === -1 ? fallback : Number(process.argv[at + 1]);
 };
 const services = valueOf('--services', 1000);
 const changes = valueOf('--changes', 20);
@@ -31,12 +31,12 @@ const numbers = (length: number): number[] => Array.from({ length }, (_, index) 
 
 const FIRST_SERVICE = 16;
 
-function taskAt(index: number, place: number): WireEndpoint {
-  const id = `task${String(place)}`;
+function taskAt(index: number, serial: number): WireEndpoint {
+  const id = `task${String(serial)}`;
   return {
     ...{ id, taskId: id, taskName: id, networkId: 'large', isServing: true },
     ...{ serviceId: `service${String(index % services)}`, nodeId: `n${String(index % HOSTS)}` },
-    address: address(FIRST_SERVICE + services + place),
+    address: address(FIRST_SERVICE + services + serial),
   };
 }
 
@@ -91,12 +91,12 @@ try {
     ...{ publications: [], publishAllPorts: false, exposedPorts: [], dns: {}, labels: {}, sysctls: {} },
   });
   const endpoints = numbers(services * TASKS).map((index) => taskAt(index, index));
-  const follow = (): Promise<void> => manager.setClusterState({ ...empty, endpoints: [...endpoints] });
-  const first = await measured(follow);
+  const applyState = (): Promise<void> => manager.setClusterState({ ...empty, endpoints: [...endpoints] });
+  const first = await measured(applyState);
   const each: { readonly ms: number; readonly cpuMs: number }[] = [];
   for (const index of numbers(changes)) {
     endpoints[index] = taskAt(index, services * TASKS + index);
-    each.push(await measured(follow));
+    each.push(await measured(applyState));
   }
   const total = each.reduce((sum, one) => sum + one.cpuMs, 0);
   const change = { ms: median(each.map(({ ms }) => ms)), cpuMs: total / changes };

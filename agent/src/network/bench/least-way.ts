@@ -3,12 +3,12 @@ import { release } from 'node:os';
 import { SwarmError } from '@skep/kernel';
 
 import { loadProgram } from '../kernel/bpf.ts';
-import { addFilterPlace, setFilter } from '../kernel/filter-messages.ts';
-import { KernelSocket } from '../kernel/kernel-socket.ts';
+import { addClsactQdisc, setFilter } from '../kernel/filter-messages.ts';
+import { NetlinkSocket } from '../kernel/kernel-socket.ts';
 import { deviceIndexOf } from '../kernel/libc.ts';
-import { placeProgram } from '../kernel/program-places.ts';
+import { attachTcx } from '../kernel/program-places.ts';
 import { assemble, call, exit, set } from '../shortcut/bpf-code.ts';
-import { abilitiesOf } from '../shortcut/shortcut-programs.ts';
+import { kernelFeatures } from '../shortcut/shortcut-programs.ts';
 
 /**
  * Baseline for network benchmarks. Redirects every packet between a VXLAN device and the host end of a veth pair,
@@ -27,19 +27,19 @@ function indexOf(device = ''): number {
   return index;
 }
 
-const kernel = new KernelSocket('routes');
+const kernel = new NetlinkSocket('routes');
 
-async function lead(deviceIndex: number, to: number, redirect: number): Promise<void> {
+async function attachRedirect(deviceIndex: number, to: number, redirect: number): Promise<void> {
   const program = loadProgram(NAME, assemble([set('r1', to), set('r2', 0), call(redirect), exit()]));
-  const place = { deviceIndex, end: 'arriving' } as const;
-  if (abilitiesOf(release()).hasProgramPlaces) {
-    await placeProgram(place, program);
+  const hook = { deviceIndex, end: 'arriving' } as const;
+  if (kernelFeatures(release()).hasProgramPlaces) {
+    await attachTcx(hook, program);
   } else {
-    await kernel.request([addFilterPlace(deviceIndex), setFilter({ ...place, name: NAME, program })]);
+    await kernel.request([addClsactQdisc(deviceIndex), setFilter({ ...hook, name: NAME, program })]);
   }
 }
 
-const [vxlan, cable] = [indexOf(process.argv[2]), indexOf(process.argv[3])];
-await lead(cable, vxlan, REDIRECT);
-await lead(vxlan, cable, REDIRECT_TO_PEER);
+const [vxlan, veth] = [indexOf(process.argv[2]), indexOf(process.argv[3])];
+await attachRedirect(veth, vxlan, REDIRECT);
+await attachRedirect(vxlan, veth, REDIRECT_TO_PEER);
 kernel.close();

@@ -30,10 +30,10 @@ const TCP_CONGESTION = 13;
 const BLOCK_BYTES = 128 * 1024;
 /** An MTU of 1450 minus the IP (20) and UDP (8) headers. */
 const DATAGRAM_BYTES = 1422;
-const SILENCE_SECONDS = 1;
+const IDLE_TIMEOUT_SECONDS = 1;
 /** How long a server waits for a client, so that it does not outlive a failed measurement. */
-const PATIENCE_SECONDS = 20;
-const BLOCKS_PER_LOOK = 64;
+const ACCEPT_TIMEOUT_SECONDS = 20;
+const BLOCKS_PER_CLOCK_READ = 64;
 
 function invoke(name: string, ...args: readonly unknown[]): number {
   const result = call[name]?.(...args) ?? -1;
@@ -75,12 +75,12 @@ function serving(protocol: Protocol, port: number): number {
   if (protocol === 'tcp') {
     invoke('listen', fd, 128);
   }
-  giveUpAfter(fd, PATIENCE_SECONDS);
+  setReceiveTimeout(fd, ACCEPT_TIMEOUT_SECONDS);
   process.stdout.write('ready\n');
   return fd;
 }
 
-function giveUpAfter(fd: number, seconds: number): void {
+function setReceiveTimeout(fd: number, seconds: number): void {
   const limit = Buffer.alloc(16);
   limit.writeBigInt64LE(BigInt(seconds), 0);
   invoke('setsockopt', fd, SOL_SOCKET, SO_RCVTIMEO, limit, 16);
@@ -94,11 +94,11 @@ function cpuMsSince(start: NodeJS.CpuUsage): number {
 
 /** Receives until the sender stops. */
 function sink(protocol: Protocol, port: number): object {
-  const door = serving(protocol, port);
-  const fd = protocol === 'tcp' ? invoke('accept', door, null, null) : door;
+  const listener = serving(protocol, port);
+  const fd = protocol === 'tcp' ? invoke('accept', listener, null, null) : listener;
   const buffer = Buffer.alloc(BLOCK_BYTES);
   let bytes = invoke('recv', fd, buffer, buffer.length, 0);
-  giveUpAfter(fd, SILENCE_SECONDS);
+  setReceiveTimeout(fd, IDLE_TIMEOUT_SECONDS);
   const [startMs, startCpu] = [performance.now(), process.cpuUsage()];
   let endMs = startMs;
   for (let blocks = 1; ; blocks += 1) {
@@ -108,7 +108,7 @@ function sink(protocol: Protocol, port: number): object {
       return { bytes, bitsPerSecond: (bytes * 8000) / (endMs - startMs), cpuMs: cpuMsSince(startCpu) };
     }
     bytes += length;
-    if (blocks % BLOCKS_PER_LOOK === 0) {
+    if (blocks % BLOCKS_PER_CLOCK_READ === 0) {
       endMs = performance.now();
     }
   }
@@ -120,7 +120,7 @@ function send(protocol: Protocol, address: string, port: number, seconds: number
   const startCpu = process.cpuUsage();
   const endMs = performance.now() + seconds * 1000;
   while (performance.now() < endMs) {
-    for (let blocks = 0; blocks < BLOCKS_PER_LOOK; blocks += 1) {
+    for (let blocks = 0; blocks < BLOCKS_PER_CLOCK_READ; blocks += 1) {
       call['send']?.(fd, block, block.length, 0);
     }
   }
@@ -133,10 +133,10 @@ function send(protocol: Protocol, address: string, port: number, seconds: number
 
 /** Echoes one message per connection, until a connection sends nothing. */
 function echo(port: number): object {
-  const door = serving('tcp', port);
+  const listener = serving('tcp', port);
   const buffer = Buffer.alloc(64);
   for (;;) {
-    const fd = invoke('accept', door, null, null);
+    const fd = invoke('accept', listener, null, null);
     const length = invoke('recv', fd, buffer, buffer.length, 0);
     if (length === 0) {
       return {};
@@ -153,9 +153,9 @@ function end(port: number): object {
 }
 
 /** Measures the latency of sequential small requests, each on a new connection. */
-function ask(address: string, port: number, count: number): object {
+function measureRequests(address: string, port: number, count: number): object {
   const buffer = Buffer.alloc(64);
-  const tookUs = Array.from({ length: count }, () => {
+  const latenciesUs = Array.from({ length: count }, () => {
     const startMs = performance.now();
     const fd = connected('tcp', address, port);
     invoke('send', fd, buffer, buffer.length, 0);
@@ -164,20 +164,25 @@ function ask(address: string, port: number, count: number): object {
     invoke('close', fd);
     return took;
   });
-  return spread(tookUs);
+  return percentiles(latenciesUs);
 }
 
 /** Measures DNS latency and throughput, with batches of concurrent queries. */
-function names(address: string, count: number, atOnce: number, known: readonly string[]): object {
+function measureDns(
+  address: string,
+  count: number,
+  concurrency: number,
+  hostnames: readonly string[],
+): object {
   const fd = connected('udp', address, 53);
-  giveUpAfter(fd, SILENCE_SECONDS);
-  const questions = Array.from({ length: atOnce }, (_, index) =>
-    question(index, known[index % known.length] ?? ''),
+  setReceiveTimeout(fd, IDLE_TIMEOUT_SECONDS);
+  const questions = Array.from({ length: concurrency }, (_, index) =>
+    question(index, hostnames[index % hostnames.length] ?? ''),
   );
   const buffer = Buffer.alloc(4096);
-  const tookUs: number[] = [];
+  const latenciesUs: number[] = [];
   const beganMs = performance.now();
-  while (tookUs.length < count) {
+  while (latenciesUs.length < count) {
     const startMs = performance.now();
     questions.forEach((one) => invoke('send', fd, one, one.length, 0));
     questions.forEach(() => {
@@ -185,10 +190,13 @@ function names(address: string, count: number, atOnce: number, known: readonly s
       if (buffer.readUInt16BE(6) === 0) {
         throw new SwarmError('not_found', 'a name that is to be known has no address');
       }
-      tookUs.push((performance.now() - startMs) * 1000);
+      latenciesUs.push((performance.now() - startMs) * 1000);
     });
   }
-  return { perSecond: (tookUs.length * 1000) / (performance.now() - beganMs), ...spread(tookUs) };
+  return {
+    perSecond: (latenciesUs.length * 1000) / (performance.now() - beganMs),
+    ...percentiles(latenciesUs),
+  };
 }
 
 /** A query for the IPv4 address of a name (RFC 1035 4.1). */
@@ -197,15 +205,15 @@ function question(id: number, name: string): Buffer {
   return Buffer.from([id >> 8, id & 0xff, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, ...labels, 0, 0, 1, 0, 1]);
 }
 
-function spread(values: readonly number[]): { readonly medianUs: number; readonly p99Us: number } {
+function percentiles(values: readonly number[]): { readonly medianUs: number; readonly p99Us: number } {
   const sorted = values.toSorted((a, b) => a - b);
   const at = (part: number): number => sorted[Math.floor((sorted.length - 1) * part)] ?? Number.NaN;
   return { medianUs: at(0.5), p99Us: at(0.99) };
 }
 
-function work([what = '', ...args]: readonly string[]): object {
+function runCommand([command = '', ...args]: readonly string[]): object {
   const [first = '', second = '', third = ''] = args;
-  switch (what) {
+  switch (command) {
     case 'sink':
       return sink(first as Protocol, Number(second));
     case 'send':
@@ -215,12 +223,12 @@ function work([what = '', ...args]: readonly string[]): object {
     case 'end':
       return end(Number(first));
     case 'ask':
-      return ask(first, Number(second), Number(third));
+      return measureRequests(first, Number(second), Number(third));
     case 'names':
-      return names(first, Number(second), Number(third), args.slice(3));
+      return measureDns(first, Number(second), Number(third), args.slice(3));
     default:
-      throw new SwarmError('invalid_argument', `there is no traffic "${what}"`);
+      throw new SwarmError('invalid_argument', `there is no traffic "${command}"`);
   }
 }
 
-process.stdout.write(`${JSON.stringify(work(process.argv.slice(2)))}\n`);
+process.stdout.write(`${JSON.stringify(runCommand(process.argv.slice(2)))}\n`);

@@ -7,7 +7,7 @@ import { MessageSplitter, withLength } from './dns-framing.ts';
 
 const DNS_PORT = 53;
 
-export interface AskOptions {
+export interface QueryOptions {
   readonly transport: 'udp' | 'tcp';
   readonly timeoutMs: number;
   /**
@@ -17,16 +17,16 @@ export interface AskOptions {
 }
 
 /** Sends a query to one resolver. Rejects if it does not respond. */
-export type AskResolver = (message: Buffer, server: string, options: AskOptions) => Promise<Buffer>;
+export type QueryResolver = (message: Buffer, server: string, options: QueryOptions) => Promise<Buffer>;
 
 /** {@link QueryResolver} over UDP or TCP. */
-export const askResolver: AskResolver = (message, server, { transport, timeoutMs, socketToward }) => {
+export const queryResolver: QueryResolver = (message, server, { transport, timeoutMs, socketToward }) => {
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
   const fd = socketToward?.(server);
   const close =
     transport === 'udp' || fd !== undefined
-      ? askUdp(message, server, { resolve, reject, fd })
-      : askTcp(message, server, { resolve, reject });
+      ? queryUdp(message, server, { resolve, reject, fd })
+      : queryTcp(message, server, { resolve, reject });
   const timer = setTimeout(() => {
     reject(new SwarmError('deadline_exceeded', `query to resolver ${server} timed out`));
   }, timeoutMs);
@@ -37,22 +37,22 @@ export const askResolver: AskResolver = (message, server, { transport, timeoutMs
 };
 
 interface Outcome {
-  readonly resolve: (answer: Buffer) => void;
+  readonly resolve: (response: Buffer) => void;
   readonly reject: (error: Error) => void;
 }
 
 /** Returns a function that closes the socket. */
-function askUdp(
+function queryUdp(
   message: Buffer,
   server: string,
   { resolve, reject, fd }: Outcome & { readonly fd: number | undefined },
 ): () => void {
   const socket = createSocket(isIP(server) === 6 ? 'udp6' : 'udp4');
   socket.on('error', reject);
-  socket.on('message', (answer) => {
+  socket.on('message', (response) => {
     // Ignore a late or forged response with another ID. The right one may still arrive.
-    if (answer.length >= 12 && answer.readUInt16BE(0) === message.readUInt16BE(0)) {
-      resolve(answer);
+    if (response.length >= 12 && response.readUInt16BE(0) === message.readUInt16BE(0)) {
+      resolve(response);
     }
   });
   // A connected socket receives datagrams from its peer only. Without a route to the server, the callback gets an
@@ -76,7 +76,7 @@ function askUdp(
 }
 
 /** Returns a function that closes the socket. */
-function askTcp(message: Buffer, server: string, { resolve, reject }: Outcome): () => void {
+function queryTcp(message: Buffer, server: string, { resolve, reject }: Outcome): () => void {
   const socket = connect({ host: server, port: DNS_PORT });
   const splitter = new MessageSplitter();
   socket.on('error', reject);

@@ -94,17 +94,17 @@ interface FoundName {
 }
 
 function lookUp(name: string, view: DnsView): FoundName | undefined {
-  const places = view.places.flatMap(({ networkId, links = [], address = '' }) => {
+  const scopes = view.places.flatMap(({ networkId, links = [], address = '' }) => {
     const network = view.index.networks.get(networkId);
     return network === undefined ? [] : [{ network, links, address, name }];
   });
-  const qualified = places.flatMap((place) => {
-    const suffix = `.${place.network.name.toLowerCase()}`;
-    return name.endsWith(suffix) ? [{ ...place, name: name.slice(0, -suffix.length) }] : [];
+  const qualified = scopes.flatMap((scope) => {
+    const suffix = `.${scope.network.name.toLowerCase()}`;
+    return name.endsWith(suffix) ? [{ ...scope, name: name.slice(0, -suffix.length) }] : [];
   });
-  const candidates = [...places, ...qualified];
-  for (const { network, links, address, name: wanted } of candidates) {
-    const key = keyIn(network, links, wanted);
+  const candidates = [...scopes, ...qualified];
+  for (const { network, links, address, name: candidateName } of candidates) {
+    const key = keyIn(network, links, candidateName);
     if (key !== undefined) {
       return { network, key, self: network.ownNames.get(address)?.includes(key) ? address : undefined };
     }

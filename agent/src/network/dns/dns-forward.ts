@@ -2,29 +2,29 @@ import { randomInt } from 'node:crypto';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 
-import { askResolver, type AskOptions, type AskResolver } from './ask-resolver.ts';
+import { queryResolver, type QueryOptions, type QueryResolver } from './ask-resolver.ts';
 import { RCODE } from './dns-message.ts';
 
-export interface ForwardRequest extends AskOptions {
+export interface ForwardRequest extends QueryOptions {
   /** The client's query, unmodified. */
   readonly message: Buffer;
   readonly servers: readonly string[];
 }
 
 /** How long an unresponsive resolver is tried last. */
-const SILENCE_MS = 30_000;
+const PENALTY_MS = 30_000;
 
 /** RCODEs that describe the resolver and not the name, so the next resolver is tried. */
-const REFUSALS: readonly number[] = [RCODE.serverFailure, RCODE.notImplemented, RCODE.refused];
+const RETRYABLE_RCODES: readonly number[] = [RCODE.serverFailure, RCODE.notImplemented, RCODE.refused];
 
 /** Forwards queries to upstream resolvers and tracks which of them are unresponsive. */
 export class DnsForwarder {
-  readonly #ask: AskResolver;
+  readonly #query: QueryResolver;
   readonly #monotonicMs: () => number;
-  readonly #silentUntil = new Map<string, number>();
+  readonly #penalizedUntil = new Map<string, number>();
 
-  constructor(ask: AskResolver = askResolver, monotonicMs: () => number = () => performance.now()) {
-    this.#ask = ask;
+  constructor(query: QueryResolver = queryResolver, monotonicMs: () => number = () => performance.now()) {
+    this.#query = query;
     this.#monotonicMs = monotonicMs;
   }
 
@@ -35,23 +35,23 @@ export class DnsForwarder {
    * @throws SwarmError `unavailable` if no resolver responds.
    */
   async forward(request: ForwardRequest): Promise<Buffer> {
-    let refusal: Buffer | undefined;
+    let errorResponse: Buffer | undefined;
     let lastError: unknown;
     for (const server of this.#inOrder(request.servers)) {
       try {
-        const answer = await this.#askOne(server, request);
-        this.#silentUntil.delete(server);
-        if (!REFUSALS.includes(answer.readUInt16BE(2) & 0x0f)) {
-          return answer;
+        const response = await this.#queryOne(server, request);
+        this.#penalizedUntil.delete(server);
+        if (!RETRYABLE_RCODES.includes(response.readUInt16BE(2) & 0x0f)) {
+          return response;
         }
-        refusal ??= answer;
+        errorResponse ??= response;
       } catch (error) {
-        this.#silentUntil.set(server, this.#monotonicMs() + SILENCE_MS);
+        this.#penalizedUntil.set(server, this.#monotonicMs() + PENALTY_MS);
         lastError = error;
       }
     }
-    if (refusal !== undefined) {
-      return refusal;
+    if (errorResponse !== undefined) {
+      return errorResponse;
     }
     throw new SwarmError(
       'unavailable',
@@ -65,19 +65,19 @@ export class DnsForwarder {
   /** Keeps the configured order, because the first resolver may know more names, but puts unresponsive ones last. */
   #inOrder(servers: readonly string[]): readonly string[] {
     const nowMs = this.#monotonicMs();
-    const isSilent = (server: string): boolean => (this.#silentUntil.get(server) ?? 0) > nowMs;
-    return [...servers.filter((server) => !isSilent(server)), ...servers.filter(isSilent)];
+    const isPenalized = (server: string): boolean => (this.#penalizedUntil.get(server) ?? 0) > nowMs;
+    return [...servers.filter((server) => !isPenalized(server)), ...servers.filter(isPenalized)];
   }
 
-  async #askOne(server: string, request: ForwardRequest): Promise<Buffer> {
+  async #queryOne(server: string, request: ForwardRequest): Promise<Buffer> {
     const id = randomInt(0x10000);
     const message = Buffer.from(request.message);
     message.writeUInt16BE(id, 0);
-    const answer = await this.#ask(message, server, request);
-    if (answer.length < 12 || answer.readUInt16BE(0) !== id) {
+    const response = await this.#query(message, server, request);
+    if (response.length < 12 || response.readUInt16BE(0) !== id) {
       throw new SwarmError('unavailable', `the response from resolver ${server} does not match the query`);
     }
-    answer.writeUInt16BE(request.message.readUInt16BE(0), 0);
-    return answer;
+    response.writeUInt16BE(request.message.readUInt16BE(0), 0);
+    return response;
   }
 }

@@ -31,11 +31,11 @@ export function readQuery(message: Buffer): DnsQuery | undefined {
     return undefined;
   }
   const edns = packet.additionals?.find((record) => record.type === 'OPT');
-  const wanted = edns?.udpPayloadSize ?? UDP_BYTES_DEFAULT;
+  const advertised = edns?.udpPayloadSize ?? UDP_BYTES_DEFAULT;
   return {
     question: { name: question.name, type: question.type },
     packet,
-    udpBytesMax: Math.min(Math.max(wanted, UDP_BYTES_DEFAULT), UDP_BYTES_MAX),
+    udpBytesMax: Math.min(Math.max(advertised, UDP_BYTES_DEFAULT), UDP_BYTES_MAX),
   };
 }
 
@@ -64,8 +64,11 @@ export function writeAnswer(
   }
   // Each address record takes the name, which this encoder does not compress, plus 14 or 26 bytes.
   const perRecord = Buffer.byteLength(name) + 2 + (query.question.type === 'AAAA' ? 26 : 14);
-  const room = Math.max(0, Math.floor((bytesMax - encode(query, RCODE.ok, [], true).length) / perRecord));
-  return encode(query, RCODE.ok, answers.slice(0, room), true);
+  const recordsMax = Math.max(
+    0,
+    Math.floor((bytesMax - encode(query, RCODE.ok, [], true).length) / perRecord),
+  );
+  return encode(query, RCODE.ok, answers.slice(0, recordsMax), true);
 }
 
 /** Encodes an error response. */

@@ -68,7 +68,7 @@ export function buildNameIndex(sources: NameSources): NameIndex {
   const clusterIds = new Set(sources.cluster?.networks.map(({ id }) => id));
   addContainers(sources.containers, networks, clusterIds);
   if (sources.cluster !== undefined) {
-    addAttached(sources.cluster, networks);
+    addRemoteContainers(sources.cluster, networks);
     addServices(sources.cluster, networks);
     addHostnames(sources.cluster, sources.containers, networks);
     addOwnNames(sources.cluster, sources.containers, networks);
@@ -111,7 +111,7 @@ function addContainers(
  * Adds the standalone containers of other hosts. A container on a host that is not ready gets a name only if no other
  * has it.
  */
-function addAttached(
+function addRemoteContainers(
   { self, peers, endpoints }: ClusterNetworkState,
   networks: ReadonlyMap<string, NamesBuilder>,
 ): void {
@@ -213,9 +213,9 @@ function addServices(cluster: ClusterNetworkState, networks: ReadonlyMap<string,
 function addService(
   service: WireService,
   members: readonly WireEndpoint[],
-  place: { readonly networkId: string; readonly network: NamesBuilder },
+  target: { readonly networkId: string; readonly network: NamesBuilder },
 ): void {
-  const { networkId, network } = place;
+  const { networkId, network } = target;
   const virtualIp = service.virtualIps.find((vip) => vip.networkId === networkId)?.address;
   if (virtualIp === undefined && members.length === 0) {
     return;
@@ -223,9 +223,9 @@ function addService(
   const serving = [
     ...new Set(members.filter((member) => member.isServing).map((member) => member.address)),
   ].sort();
-  const own = service.mode === 'vip' && virtualIp !== undefined ? [virtualIp] : serving;
+  const addresses = service.mode === 'vip' && virtualIp !== undefined ? [virtualIp] : serving;
   for (const name of namesOf(service, networkId)) {
-    network.addresses.set(name, own);
+    network.addresses.set(name, addresses);
     network.addresses.set(`tasks.${name}`, serving);
   }
   if (virtualIp !== undefined) {

@@ -38,7 +38,7 @@ const TCP_CONNECTIONS_PER_CONTAINER_MAX = 16;
 const TCP_IDLE_MS = 5000;
 const FORWARD_TIMEOUT_MS = 2000;
 
-interface Served {
+interface Listener {
   readonly udp: UdpSocket;
   readonly tcp: Server;
   readonly connections: Set<Socket>;
@@ -50,7 +50,7 @@ export class DnsServer {
   readonly counters: DnsCounters = { queries: 0, forwarded: 0, failures: 0 };
   readonly #backend: DnsBackend;
   readonly #logger: Logger;
-  readonly #served = new Map<string, Served>();
+  readonly #listeners = new Map<string, Listener>();
   readonly #forwarder = new DnsForwarder();
   #forwards = 0;
 
@@ -64,59 +64,62 @@ export class DnsServer {
     this.detach(containerId);
     const udp = createSocket('udp4');
     const tcp = createServer({ allowHalfOpen: true });
-    const served: Served = { udp, tcp, connections: new Set(), forwards: 0 };
+    const listener: Listener = { udp, tcp, connections: new Set(), forwards: 0 };
     const onError = (err: Error): void => {
       this.#logger.warn({ err, containerId }, 'DNS socket failed');
     };
     udp.on('error', onError);
     tcp.on('error', onError);
     udp.on('message', (message, sender) => {
-      void this.#onDatagram(containerId, served, { message, sender });
+      void this.#onDatagram(containerId, listener, { message, sender });
     });
     tcp.on('connection', (socket) => {
-      this.#onConnection(containerId, served, socket);
+      this.#onConnection(containerId, listener, socket);
     });
     udp.bind({ fd: sockets.udp });
     tcp.listen({ fd: sockets.tcp });
-    this.#served.set(containerId, served);
+    this.#listeners.set(containerId, listener);
   }
 
   /** Stops serving a container and closes all sockets in its namespace. Idempotent. */
   detach(containerId: string): void {
-    const served = this.#served.get(containerId);
-    if (served !== undefined) {
-      this.#served.delete(containerId);
-      served.udp.close();
-      served.tcp.close();
-      for (const connection of served.connections) {
+    const listener = this.#listeners.get(containerId);
+    if (listener !== undefined) {
+      this.#listeners.delete(containerId);
+      listener.udp.close();
+      listener.tcp.close();
+      for (const connection of listener.connections) {
         connection.destroy();
       }
     }
   }
 
   close(): void {
-    for (const containerId of [...this.#served.keys()]) {
+    for (const containerId of [...this.#listeners.keys()]) {
       this.detach(containerId);
     }
   }
 
   async #onDatagram(
     containerId: string,
-    served: Served,
+    listener: Listener,
     datagram: { readonly message: Buffer; readonly sender: RemoteInfo },
   ): Promise<void> {
-    const answer = await this.#answer(containerId, served, { message: datagram.message, transport: 'udp' });
-    if (answer !== undefined && this.#served.get(containerId) === served) {
-      served.udp.send(answer, datagram.sender.port, datagram.sender.address, () => undefined);
+    const response = await this.#respond(containerId, listener, {
+      message: datagram.message,
+      transport: 'udp',
+    });
+    if (response !== undefined && this.#listeners.get(containerId) === listener) {
+      listener.udp.send(response, datagram.sender.port, datagram.sender.address, () => undefined);
     }
   }
 
-  #onConnection(containerId: string, served: Served, socket: Socket): void {
-    if (served.connections.size >= TCP_CONNECTIONS_PER_CONTAINER_MAX) {
+  #onConnection(containerId: string, listener: Listener, socket: Socket): void {
+    if (listener.connections.size >= TCP_CONNECTIONS_PER_CONTAINER_MAX) {
       socket.destroy();
       return;
     }
-    served.connections.add(socket);
+    listener.connections.add(socket);
     const splitter = new MessageSplitter();
     let pending = 0;
     // A client may half-close after its queries, and still gets their answers.
@@ -130,13 +133,13 @@ export class DnsServer {
     socket.on('end', endWhenAnswered);
     socket.on('drain', () => socket.resume());
     socket.on('error', () => socket.destroy());
-    socket.on('close', () => served.connections.delete(socket));
+    socket.on('close', () => listener.connections.delete(socket));
     socket.on('data', (data) => {
       for (const message of splitter.push(data)) {
         pending += 1;
-        void this.#answer(containerId, served, { message, transport: 'tcp' }).then((answer) => {
+        void this.#respond(containerId, listener, { message, transport: 'tcp' }).then((response) => {
           pending -= 1;
-          if (answer !== undefined && socket.writable && !socket.write(withLength(answer))) {
+          if (response !== undefined && socket.writable && !socket.write(withLength(response))) {
             socket.pause();
           }
           endWhenAnswered();
@@ -146,9 +149,9 @@ export class DnsServer {
   }
 
   /** Returns the response to one message, or undefined if it is not a query. Never rejects. */
-  async #answer(
+  async #respond(
     containerId: string,
-    served: Served,
+    listener: Listener,
     request: { readonly message: Buffer; readonly transport: 'udp' | 'tcp' },
   ): Promise<Buffer | undefined> {
     const query = readQuery(request.message);
@@ -165,13 +168,13 @@ export class DnsServer {
     if (
       servers.length === 0 ||
       this.#forwards >= FORWARDS_MAX ||
-      served.forwards >= FORWARDS_PER_CONTAINER_MAX
+      listener.forwards >= FORWARDS_PER_CONTAINER_MAX
     ) {
       this.counters.failures += 1;
       return writeFailure(query, RCODE.serverFailure);
     }
     this.#forwards += 1;
-    served.forwards += 1;
+    listener.forwards += 1;
     this.counters.forwarded += 1;
     try {
       return await this.#forwarder.forward({
@@ -186,7 +189,7 @@ export class DnsServer {
       return writeFailure(query, RCODE.serverFailure);
     } finally {
       this.#forwards -= 1;
-      served.forwards -= 1;
+      listener.forwards -= 1;
     }
   }
 }

@@ -124,14 +124,14 @@ describe('answers', () => {
     ];
     const peers = SAMPLE_CLUSTER.peers.map((peer) => ({ ...peer, isReady: peer.nodeId === 'n2' }));
     const index = buildNameIndex({ ...SOURCES, cluster: { ...SAMPLE_CLUSTER, peers, endpoints } });
-    const look = (name: string): DnsDecision =>
+    const resolve = (name: string): DnsDecision =>
       decideDns({ name, type: 'A' }, { index, places: [{ networkId: 'front' }], rotation: 0 });
-    expect(look('box')).toEqual(addresses('10.0.1.21'));
-    expect(look('crate')).toEqual(addresses('10.0.1.21', '10.0.1.23'));
-    expect(look('a2')).toEqual(addresses('10.0.1.22'));
-    expect(look('a4')).toEqual({ type: 'forward' });
+    expect(resolve('box')).toEqual(addresses('10.0.1.21'));
+    expect(resolve('crate')).toEqual(addresses('10.0.1.21', '10.0.1.23'));
+    expect(resolve('a2')).toEqual(addresses('10.0.1.22'));
+    expect(resolve('a4')).toEqual({ type: 'forward' });
     // A service takes precedence over containers of the same name.
-    expect(look('web')).toEqual(addresses('10.0.1.2'));
+    expect(resolve('web')).toEqual(addresses('10.0.1.2'));
   });
 
   test('rotate round-robin', () => {
@@ -156,7 +156,7 @@ describe('answers', () => {
       ...endpoint,
       isServing: endpoint.taskId === 't2',
     }));
-    const look = (list: typeof endpoints): DnsDecision =>
+    const resolve = (list: typeof endpoints): DnsDecision =>
       decideDns(
         { name: 'web', type: 'A' },
         {
@@ -165,8 +165,8 @@ describe('answers', () => {
           rotation: 0,
         },
       );
-    expect(look(endpoints)).toEqual(addresses('10.0.1.12'));
-    expect(look(endpoints.map((endpoint) => ({ ...endpoint, isServing: false })))).toEqual(addresses());
+    expect(resolve(endpoints)).toEqual(addresses('10.0.1.12'));
+    expect(resolve(endpoints.map((endpoint) => ({ ...endpoint, isServing: false })))).toEqual(addresses());
   });
 });
 
@@ -213,12 +213,13 @@ describe('messages', () => {
   test('are truncated to the size limit and flagged', () => {
     const query = readQuery(ask('tasks.web', 512));
     const many = addresses(...Array.from({ length: 200 }, (_, index) => `10.1.0.${String(index)}`));
-    const cut = query === undefined ? Buffer.alloc(0) : writeAnswer(query, many as never, query.udpBytesMax);
-    expect(cut.length).toBeLessThanOrEqual(512);
-    expect(dnsPacket.decode(cut).flag_tc).toBe(true);
-    expect(dnsPacket.decode(cut).answers?.length).toBeGreaterThan(10);
-    const whole = query === undefined ? Buffer.alloc(0) : writeAnswer(query, many as never, 65_535);
-    expect(dnsPacket.decode(whole).answers).toHaveLength(200);
+    const truncated =
+      query === undefined ? Buffer.alloc(0) : writeAnswer(query, many as never, query.udpBytesMax);
+    expect(truncated.length).toBeLessThanOrEqual(512);
+    expect(dnsPacket.decode(truncated).flag_tc).toBe(true);
+    expect(dnsPacket.decode(truncated).answers?.length).toBeGreaterThan(10);
+    const complete = query === undefined ? Buffer.alloc(0) : writeAnswer(query, many as never, 65_535);
+    expect(dnsPacket.decode(complete).answers).toHaveLength(200);
   });
 
   test.each([

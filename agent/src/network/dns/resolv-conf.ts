@@ -15,16 +15,16 @@ export function parseResolvConf(text: string): ResolverConfig {
   let searches: string[] = [];
   const options: string[] = [];
   for (const line of text.split('\n')) {
-    const [keyword, ...words] = line
+    const [keyword, ...fields] = line
       .replace(/[#;].*$/, '')
       .trim()
       .split(/\s+/);
-    if (keyword === 'nameserver' && words[0] !== undefined) {
-      nameservers.push(words[0]);
+    if (keyword === 'nameserver' && fields[0] !== undefined) {
+      nameservers.push(fields[0]);
     } else if (keyword === 'search' || keyword === 'domain') {
-      searches = words;
+      searches = fields;
     } else if (keyword === 'options') {
-      options.push(...words);
+      options.push(...fields);
     }
   }
   return { nameservers, searches, options };
@@ -48,17 +48,17 @@ export interface ContainerResolverInput {
  */
 export function renderResolvConf(input: ContainerResolverInput): string {
   const { dns, host } = input;
-  const wanted = dns.nameservers ?? [];
+  const configured = dns.nameservers ?? [];
   const nameservers = input.isEmbedded
     ? [EMBEDDED_DNS_ADDRESS]
-    : wanted.length > 0
-      ? wanted
+    : configured.length > 0
+      ? configured
       : host.nameservers;
   const searches = (dns.searches ?? []).length > 0 ? (dns.searches ?? []) : host.searches;
-  const given = (dns.options ?? []).length > 0 ? (dns.options ?? []) : host.options;
-  const hasDots = given.some((option) => option.startsWith('ndots:'));
+  const baseOptions = (dns.options ?? []).length > 0 ? (dns.options ?? []) : host.options;
+  const hasDots = baseOptions.some((option) => option.startsWith('ndots:'));
   // With the embedded DNS, a bare name is tried before the search domains, because it may be a service.
-  const options = input.isEmbedded && !hasDots ? [...given, 'ndots:0'] : given;
+  const options = input.isEmbedded && !hasDots ? [...baseOptions, 'ndots:0'] : baseOptions;
   const lines = nameservers.map((address) => `nameserver ${address}`);
   if (searches.length > 0 && !(searches.length === 1 && searches[0] === '.')) {
     lines.push(`search ${searches.join(' ')}`);

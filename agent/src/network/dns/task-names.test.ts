@@ -12,13 +12,13 @@ import { decideDns } from './dns-answer.ts';
 import { buildNameIndex } from './dns-names.ts';
 
 const SELF = '10.0.1.11';
-const PLACES = [{ networkId: 'inner' }, { networkId: 'front', address: SELF }];
+const ATTACHMENTS = [{ networkId: 'inner' }, { networkId: 'front', address: SELF }];
 const peers = SAMPLE_CLUSTER.peers.map((peer) => ({ ...peer, isReady: peer.nodeId === 'n2' }));
 
 function resolve(name: string, change: Partial<ClusterNetworkState>, containers: LocalContainer[] = []) {
   const cluster = { ...SAMPLE_CLUSTER, peers, ...change };
   const index = buildNameIndex({ localNetworks: [], containers, cluster });
-  const decision = decideDns({ name, type: 'A' }, { index, places: PLACES, rotation: 0 });
+  const decision = decideDns({ name, type: 'A' }, { index, places: ATTACHMENTS, rotation: 0 });
   return decision.type === 'addresses' ? decision.addresses : decision.type;
 }
 

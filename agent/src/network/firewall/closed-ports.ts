@@ -1,5 +1,5 @@
 import type { ForeignChain, ForeignRule, ForeignTable } from './foreign-table.ts';
-import { ForeignWays } from './openings.ts';
+import { ChainTracer } from './openings.ts';
 
 export interface HostPort {
   readonly protocol: 'tcp' | 'udp';
@@ -11,12 +11,12 @@ export interface HostPort {
  * who allows a network or an interface has also allowed the port.
  */
 export function isPortClosed(table: ForeignTable, base: ForeignChain, port: HostPort): boolean {
-  return new ForeignWays(table, '').openingsOf(base).length > 0 && !mayEnter(table, base, port);
+  return new ChainTracer(table, '').openingsOf(base).length > 0 && !mayAccept(table, base, port);
 }
 
-function mayEnter(table: ForeignTable, chain: ForeignChain, port: HostPort): boolean {
+function mayAccept(table: ForeignTable, chain: ForeignChain, port: HostPort): boolean {
   return chain.rules.some((rule) => {
-    if (!mayConcern(rule, port)) {
+    if (!mayMatch(rule, port)) {
       return false;
     }
     const targets = [...(rule.target === undefined ? [] : [rule.target]), ...mappedTargets(rule)];
@@ -24,7 +24,7 @@ function mayEnter(table: ForeignTable, chain: ForeignChain, port: HostPort): boo
       rule.verdict === 'accept' ||
       targets.some((name) => {
         const target = table.get(name);
-        return target !== undefined && mayEnter(table, target, port);
+        return target !== undefined && mayAccept(table, target, port);
       })
     );
   });
@@ -38,11 +38,11 @@ function mappedTargets({ matches }: ForeignRule): string[] {
   return maps.flatMap((text) => [...text.matchAll(/"target":"([^"]+)"/g)].map(([, name = '']) => name));
 }
 
-function mayConcern({ matches }: ForeignRule, port: HostPort): boolean {
-  const answers = matches.map((match) => answerOf(match, port));
+function mayMatch({ matches }: ForeignRule, port: HostPort): boolean {
+  const results = matches.map((match) => evaluateMatch(match, port));
   // nft does not show the states of an iptables conntrack match. Without a port match, assume established connections.
-  const isOfOldConnections = answers.includes('state') && !answers.includes('port');
-  return !answers.includes('no') && !isOfOldConnections;
+  const isEstablishedOnly = results.includes('state') && !results.includes('port');
+  return !results.includes('no') && !isEstablishedOnly;
 }
 
 const PROTOCOLS: ReadonlySet<unknown> = new Set(['icmp', 'icmp6', 'tcp', 'udp']);
@@ -51,7 +51,10 @@ const PROTOCOLS: ReadonlySet<unknown> = new Set(['icmp', 'icmp6', 'tcp', 'udp'])
  * Evaluates one match for a new packet to the port. `port`: it names the port. `state`: it tests unknown conntrack
  * states.
  */
-function answerOf(match: ForeignRule['matches'][number], port: HostPort): 'no' | 'maybe' | 'port' | 'state' {
+function evaluateMatch(
+  match: ForeignRule['matches'][number],
+  port: HostPort,
+): 'no' | 'maybe' | 'port' | 'state' {
   const extension = fieldOf(match['xt'], 'name');
   if (extension !== undefined) {
     return extension === 'conntrack' || extension === 'state'
@@ -67,7 +70,7 @@ function answerOf(match: ForeignRule['matches'][number], port: HostPort): 'no' |
   }
   const [payload, meta, tracked] = [fieldOf(left, 'payload'), fieldOf(left, 'meta'), fieldOf(left, 'ct')];
   if (payload !== undefined) {
-    return payloadAnswer(
+    return evaluatePayload(
       String(fieldOf(payload, 'protocol')),
       String(fieldOf(payload, 'field')),
       right,
@@ -75,13 +78,13 @@ function answerOf(match: ForeignRule['matches'][number], port: HostPort): 'no' |
     );
   }
   if (meta !== undefined) {
-    const wanted = { l4proto: port.protocol, iifname: 'lo' }[String(fieldOf(meta, 'key'))];
-    return wanted === undefined || includes(right, wanted) === (wanted !== 'lo') ? 'maybe' : 'no';
+    const expected = { l4proto: port.protocol, iifname: 'lo' }[String(fieldOf(meta, 'key'))];
+    return expected === undefined || includes(right, expected) === (expected !== 'lo') ? 'maybe' : 'no';
   }
   return tracked === undefined || includes(right, 'new') ? 'maybe' : 'no';
 }
 
-function payloadAnswer(
+function evaluatePayload(
   protocol: string,
   field: string,
   right: unknown,

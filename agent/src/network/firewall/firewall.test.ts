@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { isPortClosed } from './closed-ports.ts';
-import { filterChains, isAboutDevices, parseForeignTable } from './foreign-table.ts';
+import { filterChains, hasRulesForDevices, parseForeignTable } from './foreign-table.ts';
 import { renderOpenings } from './openings.ts';
 
 type Rules = Readonly<Record<string, readonly (readonly object[])[]>>;
@@ -148,8 +148,8 @@ test('detects a firewall that has rules for all our interfaces', () => {
     zone: [],
   };
   const table = parseForeignTable(listing({ fwd: ['forward', 'drop'] }, zones));
-  expect(isAboutDevices(table, ['skb*', 'skx*'])).toBe(true);
-  expect(isAboutDevices(table, ['skb*', 'skv*'])).toBe(false);
+  expect(hasRulesForDevices(table, ['skb*', 'skx*'])).toBe(true);
+  expect(hasRulesForDevices(table, ['skb*', 'skv*'])).toBe(false);
 });
 
 describe('a port that the cluster needs', () => {

@@ -3,13 +3,13 @@ import type { IpFamily } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { applyNft } from '../kernel/apply.ts';
-import type { TableNotice } from '../kernel/notices.ts';
+import type { NftEvent } from '../kernel/notices.ts';
 import { observeNftJson } from '../kernel/observe.ts';
 import { nftTableOf } from '../nft/render-nft.ts';
 import type { NetworkPlan } from '../plan.ts';
 import type { Naming } from '../state/naming.ts';
 import { isPortClosed } from './closed-ports.ts';
-import { filterChains, isAboutDevices, parseForeignTable, tablesWith } from './foreign-table.ts';
+import { filterChains, hasRulesForDevices, parseForeignTable, tablesWith } from './foreign-table.ts';
 import type { BaseChain, ForeignTable } from './foreign-table.ts';
 import { renderOpenings } from './openings.ts';
 
@@ -18,7 +18,7 @@ const NOT_OWNER = 'Operation not permitted';
 const FAMILIES: readonly IpFamily[] = [4, 6];
 
 /** The traffic that the host's firewalls must accept. */
-interface Needs {
+interface Requirements {
   readonly devices: readonly string[];
   readonly hasIpv6: boolean;
   /** The UDP port for VXLAN. Absent without peers. */
@@ -32,7 +32,7 @@ interface Needs {
 export class Firewalls {
   readonly #naming: Naming;
   readonly #logger: Logger;
-  readonly #ours: string;
+  readonly #chainName: string;
   readonly #ourTables: ReadonlySet<string>;
   /** As of the last observation. */
   #bases: readonly BaseChain[] = [];
@@ -40,13 +40,13 @@ export class Firewalls {
   /** The chains, as `table chain`, whose changes trigger a resync. */
   #watched: ReadonlySet<string> = new Set();
   /** The requirements last applied. Undefined if the tables may have changed since. */
-  #openedFor: string | undefined;
+  #appliedKey: string | undefined;
   #problems: readonly string[] = [];
 
   constructor(naming: Naming, logger: Logger) {
     this.#naming = naming;
     this.#logger = logger;
-    this.#ours = `${naming.nftTable}-forward`;
+    this.#chainName = `${naming.nftTable}-forward`;
     this.#ourTables = new Set(FAMILIES.map((family) => nftTableOf(family, naming.nftTable)));
   }
 
@@ -59,13 +59,13 @@ export class Firewalls {
   seen(chains: string): void {
     this.#bases = filterChains(chains).filter(({ table }) => !this.#ourTables.has(table));
     this.#tables = [
-      ...new Set([...this.#bases.map(({ table }) => table), ...tablesWith(chains, this.#ours)]),
+      ...new Set([...this.#bases.map(({ table }) => table), ...tablesWith(chains, this.#chainName)]),
     ];
-    this.#openedFor = undefined;
+    this.#appliedKey = undefined;
   }
 
   /** Whether the notifications show a change that may block container traffic. */
-  isConcernedBy(notices: readonly TableNotice[]): boolean {
+  isConcernedBy(notices: readonly NftEvent[]): boolean {
     return notices.some(
       ({ table, what, chain = '', isBase = false, isRemoval }) =>
         !this.#ourTables.has(table) &&
@@ -77,24 +77,24 @@ export class Firewalls {
 
   /** Adds the missing rules. Never rejects: a firewall that cannot be changed is reported in {@link problems}. */
   async follow(plan: NetworkPlan): Promise<void> {
-    const needs = this.#needsOf(plan);
-    const key = JSON.stringify(needs);
-    if (this.#openedFor === key) {
+    const requirements = this.#requirementsOf(plan);
+    const key = JSON.stringify(requirements);
+    if (this.#appliedKey === key) {
       return;
     }
-    this.#openedFor = key;
+    this.#appliedKey = key;
     const watched = new Set(this.#bases.map(({ table, name }) => `${table} ${name}`));
     const problems: string[] = [];
     for (const table of this.#tables) {
       const content = parseForeignTable(await observeNftJson(table));
-      const isUsed = needs.hasIpv6 || !table.startsWith('ip6 ');
-      const { transaction, chains } = this.#openingsIn(table, content, isUsed ? needs.devices : []);
+      const isUsed = requirements.hasIpv6 || !table.startsWith('ip6 ');
+      const { transaction, chains } = this.#openingsIn(table, content, isUsed ? requirements.devices : []);
       chains.forEach((chain) => watched.add(`${table} ${chain}`));
-      const obstacle = await this.#open(table, transaction);
-      if (obstacle !== undefined && !isAboutDevices(content, needs.devices)) {
-        problems.push(this.#told(table, needs.devices, obstacle));
+      const failure = await this.#tryApply(table, transaction);
+      if (failure !== undefined && !hasRulesForDevices(content, requirements.devices)) {
+        problems.push(this.#reportProblem(table, requirements.devices, failure));
       }
-      problems.push(...this.#closedPorts(table, content, needs));
+      problems.push(...this.#closedPorts(table, content, requirements));
     }
     this.#watched = watched;
     this.#problems = problems;
@@ -104,7 +104,7 @@ export class Firewalls {
   async removeAll(): Promise<void> {
     for (const table of this.#tables) {
       const content = parseForeignTable(await observeNftJson(table));
-      await this.#open(table, this.#openingsIn(table, content, []).transaction);
+      await this.#tryApply(table, this.#openingsIn(table, content, []).transaction);
     }
   }
 
@@ -113,11 +113,11 @@ export class Firewalls {
     content: ForeignTable,
     devices: readonly string[],
   ): ReturnType<typeof renderOpenings> {
-    return renderOpenings({ table, content, ours: this.#ours, devices });
+    return renderOpenings({ table, content, ours: this.#chainName, devices });
   }
 
   /** Applies a transaction. Returns the reason if it fails. */
-  async #open(table: string, transaction: string): Promise<string | undefined> {
+  async #tryApply(table: string, transaction: string): Promise<string | undefined> {
     if (transaction === '') {
       return undefined;
     }
@@ -131,7 +131,7 @@ export class Firewalls {
     }
   }
 
-  #told(table: string, devices: readonly string[], reason: string): string {
+  #reportProblem(table: string, devices: readonly string[], reason: string): string {
     const problem =
       `table "${table}" of the host firewall drops container traffic, and swarmd cannot change it: ${reason}; ` +
       `allow forwarding from and to the interfaces ${devices.join(', ')}` +
@@ -142,7 +142,7 @@ export class Firewalls {
     return problem;
   }
 
-  #closedPorts(table: string, content: ForeignTable, { vxlanPort }: Needs): string[] {
+  #closedPorts(table: string, content: ForeignTable, { vxlanPort }: Requirements): string[] {
     if (vxlanPort === undefined) {
       return [];
     }
@@ -156,7 +156,7 @@ export class Firewalls {
       );
   }
 
-  #needsOf({ kernel, nft6 }: NetworkPlan): Needs {
+  #requirementsOf({ kernel, nft6 }: NetworkPlan): Requirements {
     const patterns = this.#patterns();
     const objects = [...kernel.values()];
     const links = objects.flatMap((object) => (object.kind === 'link' ? [object] : []));

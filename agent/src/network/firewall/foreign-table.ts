@@ -88,14 +88,14 @@ export function parseForeignTable(text: string): ForeignTable {
       }
       const { name, policy } = chain;
       const hook = filterHookOf(chain);
-      const own = { name, isDropPolicy: policy === 'drop', rules: rules.get(name) ?? [] };
-      return [[name, hook === undefined ? own : { ...own, hook }]];
+      const parsed = { name, isDropPolicy: policy === 'drop', rules: rules.get(name) ?? [] };
+      return [[name, hook === undefined ? parsed : { ...parsed, hook }]];
     }),
   );
 }
 
 /** Whether rules name all these interfaces, which means that the administrator has configured them. */
-export function isAboutDevices(table: ForeignTable, devices: readonly string[]): boolean {
+export function hasRulesForDevices(table: ForeignTable, devices: readonly string[]): boolean {
   const matches = JSON.stringify(
     [...table.values()].flatMap(({ rules }) => rules.map((rule) => rule.matches)),
   );
@@ -115,7 +115,7 @@ function filterHookOf({ type, hook }: ChainEntry): FilterHook | undefined {
 }
 
 /** Statements that neither match packets nor issue a verdict. */
-const PASSING = new Set([
+const NEUTRAL_STATEMENTS = new Set([
   'counter',
   'comment',
   'mangle',
@@ -164,5 +164,5 @@ function effectOf(statement: Statement): Effect | undefined {
     const { type, name = '' } = Extension.safeParse(value).data ?? {};
     return type === 'target' ? (EXTENSIONS[name] ?? {}) : name === 'comment' ? {} : undefined;
   }
-  return EFFECTS[kind] ?? (PASSING.has(kind) ? {} : undefined);
+  return EFFECTS[kind] ?? (NEUTRAL_STATEMENTS.has(kind) ? {} : undefined);
 }

@@ -11,14 +11,14 @@ export interface Opening {
   readonly before?: number;
 }
 
-interface Way {
+interface Trace {
   readonly openings: readonly Opening[];
   /** Whether an unmatched packet can return from the chain. */
   readonly isOpenEnded: boolean;
 }
 
 /** Traces unmatched packets through the chains of one table, ignoring the chain `ours`. */
-export class ForeignWays {
+export class ChainTracer {
   /** The chains that an unmatched packet traverses. A new rule in one of them can change its path. */
   readonly passed = new Set<string>();
   readonly #table: ForeignTable;
@@ -31,7 +31,7 @@ export class ForeignWays {
 
   /** Returns the positions at which an unmatched packet is dropped. Empty for a firewall that accepts by default. */
   openingsOf(base: ForeignChain): readonly Opening[] {
-    const { openings, isOpenEnded } = this.#wayThrough(base, new Set());
+    const { openings, isOpenEnded } = this.#trace(base, new Set());
     return isOpenEnded && base.isDropPolicy ? [...openings, this.#atEnd(base)] : openings;
   }
 
@@ -39,7 +39,7 @@ export class ForeignWays {
     return chain.rules.filter(({ target }) => target !== this.#ours);
   }
 
-  #wayThrough(chain: ForeignChain, above: ReadonlySet<string>): Way {
+  #trace(chain: ForeignChain, callers: ReadonlySet<string>): Trace {
     this.passed.add(chain.name);
     const openings: Opening[] = [];
     let isOpenEnded = false;
@@ -52,8 +52,8 @@ export class ForeignWays {
         return { openings: [...openings, this.#opening(chain, rules, index)], isOpenEnded };
       } else if (rule.verdict !== undefined) {
         return { openings, isOpenEnded: isOpenEnded || rule.verdict === 'return' };
-      } else if (target !== undefined && !above.has(target.name)) {
-        const inner = this.#wayThrough(target, new Set([...above, chain.name]));
+      } else if (target !== undefined && !callers.has(target.name)) {
+        const inner = this.#trace(target, new Set([...callers, chain.name]));
         openings.push(...inner.openings);
         if (rule.isGoto || !inner.isOpenEnded) {
           return { openings, isOpenEnded: isOpenEnded || inner.isOpenEnded };
@@ -70,15 +70,15 @@ export class ForeignWays {
 
   /** Goes before the rules that log the drop, so that accepted packets are not logged as blocked. */
   #opening({ name }: ForeignChain, rules: readonly ForeignRule[], closedAt: number): Opening {
-    let place = closedAt;
+    let position = closedAt;
     for (let index = closedAt - 1; index >= 0; index -= 1) {
       const rule = rules[index];
       if (rule === undefined || this.#isDeciding(rule)) {
         break;
       }
-      place = this.#isLogging(rule) ? index : place;
+      position = this.#isLogging(rule) ? index : position;
     }
-    const before = rules[place]?.handle;
+    const before = rules[position]?.handle;
     return before === undefined ? { chain: name } : { chain: name, before };
   }
 
@@ -114,11 +114,11 @@ export interface OpeningChange {
 
 /** Renders the transaction that accepts our interfaces' packets in a foreign table. */
 export function renderOpenings({ table, content, ours, devices }: OpeningRequest): OpeningChange {
-  const ways = new ForeignWays(content, ours);
+  const tracer = new ChainTracer(content, ours);
   const bases = devices.length === 0 ? [] : [...content.values()].filter(({ hook }) => hook === 'forward');
-  const openings = bases.flatMap((base) => ways.openingsOf(base));
+  const openings = bases.flatMap((base) => tracer.openingsOf(base));
   const isNeeded = openings.length > 0;
-  const wanted = new Map(openings.map((one) => [placeOf(one), one]));
+  const desired = new Map(openings.map((one) => [positionKey(one), one]));
   const removals: string[] = [];
   for (const chain of content.values()) {
     for (const [index, { target, handle }] of chain.rules.entries()) {
@@ -126,32 +126,34 @@ export function renderOpenings({ table, content, ours, devices }: OpeningRequest
         continue;
       }
       const next = chain.rules.slice(index + 1).find((rule) => rule.target !== ours)?.handle;
-      const place = placeOf(next === undefined ? { chain: chain.name } : { chain: chain.name, before: next });
-      if (!wanted.delete(place)) {
+      const position = positionKey(
+        next === undefined ? { chain: chain.name } : { chain: chain.name, before: next },
+      );
+      if (!desired.delete(position)) {
         removals.push(`delete rule ${table} ${chain.name} handle ${String(handle)}`);
       }
     }
   }
-  const own = content.get(ours);
+  const existing = content.get(ours);
   const lines = [
-    ...(isNeeded && !isAsWanted(own, devices) ? ownChain(table, ours, devices) : []),
+    ...(isNeeded && !isUpToDate(existing, devices) ? ownChain(table, ours, devices) : []),
     ...removals,
-    ...[...wanted.values()].map(({ chain, before }) =>
+    ...[...desired.values()].map(({ chain, before }) =>
       before === undefined
         ? `add rule ${table} ${chain} counter jump ${ours}`
         : `insert rule ${table} ${chain} position ${String(before)} counter jump ${ours}`,
     ),
-    ...(!isNeeded && own !== undefined
+    ...(!isNeeded && existing !== undefined
       ? [`flush chain ${table} ${ours}`, `delete chain ${table} ${ours}`]
       : []),
   ];
   return {
     transaction: lines.length === 0 ? '' : `${lines.join('\n')}\n`,
-    chains: ways.passed,
+    chains: tracer.passed,
   };
 }
 
-function placeOf({ chain, before }: Opening): string {
+function positionKey({ chain, before }: Opening): string {
   return `${chain} ${String(before)}`;
 }
 
@@ -169,10 +171,12 @@ function ownChain(table: string, ours: string, devices: readonly string[]): stri
   ];
 }
 
-function isAsWanted(own: ForeignChain | undefined, devices: readonly string[]): boolean {
-  const wanted = devices.flatMap((device) => [`iifname ${device}`, `oifname ${device}`]);
-  const found = own?.rules.map(({ matches, verdict }) => (verdict === 'accept' ? deviceTest(matches) : ''));
-  return found?.join() === wanted.join();
+function isUpToDate(existing: ForeignChain | undefined, devices: readonly string[]): boolean {
+  const desired = devices.flatMap((device) => [`iifname ${device}`, `oifname ${device}`]);
+  const found = existing?.rules.map(({ matches, verdict }) =>
+    verdict === 'accept' ? deviceTest(matches) : '',
+  );
+  return found?.join() === desired.join();
 }
 
 function deviceTest(matches: ForeignRule['matches']): string {

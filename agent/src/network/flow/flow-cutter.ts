@@ -9,20 +9,20 @@ import { LIST_FLOWS, decodeFlows, deleteFlow, type Flow } from './conntrack-mess
 const DATAGRAM_BYTES = 64 * 1024;
 const DELETIONS_PER_BATCH = 500;
 /** Datagrams of the dump to read before yielding to the event loop. */
-const PARTS_PER_TURN = 16;
+const DATAGRAMS_PER_YIELD = 16;
 
 /**
  * Deletes the matching conntrack entries in the host namespace, so that their next packet passes the NAT rules again.
  * Returns their number. @throws SwarmError `unavailable`.
  */
-export async function cutFlows(isStale: (flow: Flow) => boolean): Promise<number> {
+export async function deleteFlows(isStale: (flow: Flow) => boolean): Promise<number> {
   const fd = openFilterSocket();
   try {
     const stale = await findFlows(fd, isStale);
     for (let done = 0; done < stale.length; done += DELETIONS_PER_BATCH) {
       await sendBlocking(fd, encodeBatch(stale.slice(done, done + DELETIONS_PER_BATCH).map(deleteFlow), 2));
       // Errors are ignored, because an entry may have expired in the meantime.
-      discardAnswers(fd);
+      discardAcks(fd);
     }
     return stale.length;
   } finally {
@@ -30,7 +30,7 @@ export async function cutFlows(isStale: (flow: Flow) => boolean): Promise<number
   }
 }
 
-function discardAnswers(fd: number): void {
+function discardAcks(fd: number): void {
   const buffer = Buffer.alloc(DATAGRAM_BYTES);
   let length: number;
   do {
@@ -38,7 +38,7 @@ function discardAnswers(fd: number): void {
   } while (length > 0);
 }
 
-async function findFlows(fd: number, isWanted: (flow: Flow) => boolean): Promise<Flow[]> {
+async function findFlows(fd: number, matches: (flow: Flow) => boolean): Promise<Flow[]> {
   await sendBlocking(fd, encodeBatch([LIST_FLOWS], 1));
   const found: Flow[] = [];
   const buffer = Buffer.alloc(DATAGRAM_BYTES);
@@ -48,11 +48,11 @@ async function findFlows(fd: number, isWanted: (flow: Flow) => boolean): Promise
       throw new SwarmError('unavailable', 'the kernel returned an incomplete list of conntrack entries');
     }
     const { flows, isLast } = decodeFlows(buffer.subarray(0, length));
-    found.push(...flows.filter(isWanted));
+    found.push(...flows.filter(matches));
     if (isLast) {
       return found;
     }
-    if (parts % PARTS_PER_TURN === 0) {
+    if (parts % DATAGRAMS_PER_YIELD === 0) {
       await setImmediate();
     }
   }

@@ -4,13 +4,13 @@ import type { Logger } from 'pino';
 
 import type { ClusterNetworkState } from '../state/state.ts';
 import type { Flow } from './conntrack-message.ts';
-import { cutFlows } from './flow-cutter.ts';
+import { deleteFlows } from './flow-cutter.ts';
 import { raiseHalfCloseTimeout } from './half-close.ts';
 import { flowTargets, isStale, staleBetween, type FlowTargets } from './stale-flows.ts';
 import { changedPorts, isMisrouted, type UdpPorts } from './udp-ports.ts';
 
 /** Deletes conntrack entries that lead to a task that has left, or that disagree with a published UDP port. */
-export class FlowFollower {
+export class ConntrackCleaner {
   readonly #logger: Logger;
   /** As of the last state that was applied to the kernel. */
   #targets: FlowTargets = new Map();
@@ -87,9 +87,9 @@ export class FlowFollower {
   }
 
   /** Returns whether it succeeded. */
-  async #delete(isWanted: (flow: Flow) => boolean): Promise<boolean> {
+  async #delete(matches: (flow: Flow) => boolean): Promise<boolean> {
     try {
-      const count = await cutFlows(isWanted);
+      const count = await deleteFlows(matches);
       this.#logger.debug({ count }, 'deleted stale conntrack entries');
       return true;
     } catch (err) {

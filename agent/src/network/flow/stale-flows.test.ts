@@ -57,8 +57,8 @@ test('tolerates a truncated or malformed dump', () => {
   done.writeUInt32LE(20, 0);
   done.writeUInt16LE(3, 4);
   expect(decodeFlows(done)).toEqual({ flows: [], isLast: true });
-  const strange = Buffer.alloc(24, 0xff);
-  strange.writeUInt32LE(0, 0);
-  strange.writeUInt16LE(0x100, 4);
-  expect(decodeFlows(strange)).toEqual({ flows: [], isLast: false });
+  const malformed = Buffer.alloc(24, 0xff);
+  malformed.writeUInt32LE(0, 0);
+  malformed.writeUInt16LE(0x100, 4);
+  expect(decodeFlows(malformed)).toEqual({ flows: [], isLast: false });
 });

@@ -4,7 +4,7 @@ import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 
 import { runChild } from './child.ts';
 import { deviceOf } from './kernel-object.ts';
-import { KernelSocket } from './kernel-socket.ts';
+import { NetlinkSocket } from './kernel-socket.ts';
 import { deviceIndexOf } from './libc.ts';
 import type { KernelOp } from './reconcile.ts';
 import { renderOps } from './render-ip.ts';
@@ -27,7 +27,7 @@ export interface FailedOp {
  * the failed operations.
  */
 export async function applyKernelOps(ops: readonly KernelOp[]): Promise<FailedOp[]> {
-  if (ops.length === 0 || (await setRoutes(ops))) {
+  if (ops.length === 0 || (await tryApplyRoutes(ops))) {
     return [];
   }
   const rendered = renderOps(ops);
@@ -56,7 +56,7 @@ export async function applyKernelOps(ops: readonly KernelOp[]): Promise<FailedOp
  * Applies a few route-only operations over netlink, as when a remote task starts or stops. Returns false for other
  * operations or after an error. The caller then repeats them all with `ip`, which reports each failure.
  */
-async function setRoutes(ops: readonly KernelOp[]): Promise<boolean> {
+async function tryApplyRoutes(ops: readonly KernelOp[]): Promise<boolean> {
   if (ops.length > ROUTES_MAX) {
     return false;
   }
@@ -70,7 +70,7 @@ async function setRoutes(ops: readonly KernelOp[]): Promise<boolean> {
   if (requests === undefined) {
     return false;
   }
-  const kernel = new KernelSocket('routes');
+  const kernel = new NetlinkSocket('routes');
   try {
     await kernel.request(requests);
     return true;
@@ -121,7 +121,7 @@ export function failedLines(stderr: string, batch: RenderedBatch): FailedOp[] {
     const index = Number(match[1]) - 1;
     const op = batch.ops[index];
     // An object to remove may already have been deleted with its device or namespace.
-    if (op?.type !== 'remove' || !isAbsence(reason)) {
+    if (op?.type !== 'remove' || !isNotFound(reason)) {
       const device = op === undefined ? undefined : deviceOf(op.object);
       failures.push(
         defined({
@@ -136,7 +136,7 @@ export function failedLines(stderr: string, batch: RenderedBatch): FailedOp[] {
   return failures;
 }
 
-function isAbsence(reason: string): boolean {
+function isNotFound(reason: string): boolean {
   return /No such|Cannot find device|does not exist|Cannot assign requested address/i.test(reason);
 }
 

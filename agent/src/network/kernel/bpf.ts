@@ -30,7 +30,7 @@ export function createMap({ name, type, keyBytes, valueBytes, entriesMax }: BpfM
     request.writeUInt32LE(value, index * 4);
   }
   request.write(name.slice(0, NAME_BYTES_MAX), 28, 'latin1');
-  return withMemory(() => bpf(COMMAND.createMap, request));
+  return withMemlockRetry(() => bpf(COMMAND.createMap, request));
 }
 
 /** Sets one element of an array map. */
@@ -54,7 +54,7 @@ export function loadProgram(name: string, code: Buffer): number {
   request.writeBigUInt64LE(addressOf(code), 8);
   request.writeBigUInt64LE(addressOf(license), 16);
   request.write(name.slice(0, NAME_BYTES_MAX), 48, 'latin1');
-  return withMemory(() => bpf(COMMAND.loadProgram, request));
+  return withMemlockRetry(() => bpf(COMMAND.loadProgram, request));
 }
 
 /** Calls bpf(2). @throws SwarmError `unavailable` with `details.errno`. */
@@ -88,7 +88,7 @@ function bpfError(errno: number): SwarmError {
  * Lifts RLIMIT_MEMLOCK if needed. Kernels before 5.11 count eBPF memory against it, and its default for services is
  * tiny.
  */
-function withMemory(work: () => number): number {
+function withMemlockRetry(work: () => number): number {
   try {
     return work();
   } catch (error) {

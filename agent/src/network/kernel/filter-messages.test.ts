@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 
-import { addFilterPlace, setFilter } from './filter-messages.ts';
+import { addClsactQdisc, setFilter } from './filter-messages.ts';
 
 test('encodes the clsact qdisc and a bpf filter', () => {
-  const place = addFilterPlace(7);
+  const qdisc = addClsactQdisc(7);
   // Device, handle, parent, info; then the kind `clsact`.
-  expect(`${String(place.type)} ${place.body.toString('hex')}`).toBe(
+  expect(`${String(qdisc.type)} ${qdisc.body.toString('hex')}`).toBe(
     '36 00000000070000000000fffff1ffffff000000000b000100636c736163740000',
   );
   const filter = setFilter({ deviceIndex: 7, end: 'leaving', name: 'one', program: 12 });

@@ -9,12 +9,12 @@ const TCA_BPF = { fd: 6, name: 7, flags: 8 } as const;
 const DIRECT_ACTION = 1;
 /** The clsact qdisc, and the parent handles of its ingress and egress hooks. */
 const CLSACT = { handle: 0xffff0000, parent: 0xfffffff1 } as const;
-const END = { arriving: 0xfffffff2, leaving: 0xfffffff3 } as const;
+const DIRECTION = { arriving: 0xfffffff2, leaving: 0xfffffff3 } as const;
 /** Priority 1, and ETH_P_IP in network byte order. */
 const FIRST_IPV4 = 0x10000 | 0x0008;
 
 /** Creates the clsact qdisc unless it exists. */
-export function addFilterPlace(deviceIndex: number): NetlinkRequest {
+export function addClsactQdisc(deviceIndex: number): NetlinkRequest {
   const body = Buffer.concat([
     header(deviceIndex, CLSACT.handle, CLSACT.parent, 0),
     text(TCA.kind, 'clsact'),
@@ -25,12 +25,12 @@ export function addFilterPlace(deviceIndex: number): NetlinkRequest {
 /** Attaches a program to a device's incoming or outgoing IPv4 packets, replacing the previous one. */
 export function setFilter(filter: {
   readonly deviceIndex: number;
-  readonly end: keyof typeof END;
+  readonly end: keyof typeof DIRECTION;
   readonly name: string;
   readonly program: number;
 }): NetlinkRequest {
   const body = Buffer.concat([
-    header(filter.deviceIndex, 1, END[filter.end], FIRST_IPV4),
+    header(filter.deviceIndex, 1, DIRECTION[filter.end], FIRST_IPV4),
     text(TCA.kind, 'bpf'),
     nested(TCA.options, [
       uint32(TCA_BPF.fd, filter.program),

@@ -12,7 +12,7 @@ export type KernelObject =
   | Route
   | PolicyRule
   | Sysctl
-  | Shortcut;
+  | FastPathAttachment;
 
 export interface VxlanLink {
   readonly kind: 'link';
@@ -88,7 +88,7 @@ export interface Route {
   readonly device?: string;
   /** The next hop, treated as on-link. */
   readonly via?: string;
-  readonly madeAs?: MadeAs;
+  readonly madeAs?: RouteProtocol;
 }
 
 export interface PolicyRule {
@@ -98,14 +98,14 @@ export interface PolicyRule {
   readonly action:
     | { readonly type: 'lookup'; readonly table: number }
     | { readonly type: 'goto'; readonly priority: number };
-  readonly madeAs?: MadeAs;
+  readonly madeAs?: RouteProtocol;
 }
 
 /**
  * The protocol field of a route or rule. Absent for `kernel`, which ours use: network managers such as systemd-networkd
  * delete foreign routes, but not the kernel's.
  */
-export type MadeAs = string;
+export type RouteProtocol = string;
 
 /** A sysctl. It is set if it differs and never reverted, because other programs may rely on it. */
 export interface Sysctl {
@@ -121,7 +121,7 @@ export interface Sysctl {
  * The eBPF fast path programs on an overlay device. Observations do not include them, so they are attached again after
  * each one. They are deleted with their device.
  */
-export interface Shortcut {
+export interface FastPathAttachment {
   readonly kind: 'shortcut';
   readonly device: string;
   /** The destination of packets that leave through the device. */

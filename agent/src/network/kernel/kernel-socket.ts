@@ -3,8 +3,8 @@ import { errnoName } from '@skep/io/libc/errno';
 import { SwarmError } from '@skep/kernel';
 
 import { closeFd, openFilterSocket, openRouteSocket, receiveNow, sendBlocking } from './libc.ts';
-import { decodeAnswers, encodeBatch } from './netlink.ts';
-import type { NetlinkAnswer, NetlinkRequest } from './netlink.ts';
+import { decodeAcks, encodeBatch } from './netlink.ts';
+import type { NetlinkAck, NetlinkRequest } from './netlink.ts';
 
 /** Shared receive buffer. Each datagram is decoded at once. */
 const datagram = Buffer.alloc(64 * 1024);
@@ -13,14 +13,14 @@ const datagram = Buffer.alloc(64 * 1024);
 const routeMutex = new Mutex();
 
 /** A netlink socket for rtnetlink or netfilter. It stays bound to the namespace in which it was opened. */
-export class KernelSocket {
-  readonly #about: 'routes' | 'filters';
+export class NetlinkSocket {
+  readonly #protocol: 'routes' | 'filters';
   readonly #fd: number;
   #sequence = 1;
 
-  constructor(about: 'routes' | 'filters') {
-    this.#about = about;
-    this.#fd = about === 'routes' ? openRouteSocket() : openFilterSocket();
+  constructor(protocol: 'routes' | 'filters') {
+    this.#protocol = protocol;
+    this.#fd = protocol === 'routes' ? openRouteSocket() : openFilterSocket();
   }
 
   /**
@@ -32,8 +32,8 @@ export class KernelSocket {
     const first = this.#sequence;
     this.#sequence += requests.length;
     await this.#send(encodeBatch(requests, first));
-    const answered = requests.filter(({ isSilent = false }) => !isSilent);
-    const failure = this.#answers(answered.length).find((answer) => answer.errno !== 0);
+    const acknowledged = requests.filter(({ isSilent = false }) => !isSilent);
+    const failure = this.#readAcks(acknowledged.length).find((ack) => ack.errno !== 0);
     if (failure !== undefined) {
       const what = requests[failure.sequence - first]?.what ?? 'process a request';
       throw new SwarmError('unavailable', `the kernel failed to ${what} (${errnoName(failure.errno)})`, {
@@ -47,7 +47,7 @@ export class KernelSocket {
   }
 
   #send(batch: Buffer): Promise<void> {
-    if (this.#about === 'filters') {
+    if (this.#protocol === 'filters') {
       return sendBlocking(this.#fd, batch);
     }
     return routeMutex.run(() => sendBlocking(this.#fd, batch));
@@ -56,15 +56,15 @@ export class KernelSocket {
   /**
    * All acknowledgements are queued once the send returns, because the kernel processes a batch in the sender's thread.
    */
-  #answers(count: number): NetlinkAnswer[] {
-    const answers: NetlinkAnswer[] = [];
-    while (answers.length < count) {
+  #readAcks(count: number): NetlinkAck[] {
+    const acks: NetlinkAck[] = [];
+    while (acks.length < count) {
       const length = receiveNow(this.#fd, datagram);
       if (length <= 0) {
         throw new SwarmError('unavailable', 'the kernel did not acknowledge all netlink requests');
       }
-      answers.push(...decodeAnswers(datagram.subarray(0, length)));
+      acks.push(...decodeAcks(datagram.subarray(0, length)));
     }
-    return answers;
+    return acks;
   }
 }

@@ -1,14 +1,14 @@
-import { closeFd, openNoticeSocket, receiveNotice } from './libc.ts';
-import { FILTER_GROUPS, ROUTE_GROUPS, decodeRemovals, decodeTableNotices } from './notices.ts';
-import type { TableNotice } from './notices.ts';
+import { closeFd, openMonitorSocket, receiveNotification } from './libc.ts';
+import { FILTER_GROUPS, ROUTE_GROUPS, decodeRemovals, decodeNftEvents } from './notices.ts';
+import type { NftEvent } from './notices.ts';
 
 const DATAGRAM_BYTES = 64 * 1024;
 
 /** The changes, by any program, since the last read. */
-export interface KernelNews {
+export interface NetlinkEvents {
   /** Keys of addresses, routes and rules that were removed. */
   readonly removed: readonly string[];
-  readonly tables: readonly TableNotice[];
+  readonly tables: readonly NftEvent[];
   /** Whether the socket buffer overflowed and notifications were lost. */
   readonly isIncomplete: boolean;
 }
@@ -17,24 +17,24 @@ export interface KernelNews {
  * Subscribes to netlink notifications in the current namespace. The kernel queues them until they are polled: Node
  * cannot wait on a netlink socket, and a thread or child process for it would cost more than polling.
  */
-export class KernelWatch {
+export class NetlinkMonitor {
   readonly #routes: number;
   readonly #filters: number;
   readonly #buffer = Buffer.alloc(DATAGRAM_BYTES);
 
   constructor() {
-    this.#routes = openNoticeSocket('routes', ROUTE_GROUPS);
+    this.#routes = openMonitorSocket('routes', ROUTE_GROUPS);
     try {
-      this.#filters = openNoticeSocket('filters', FILTER_GROUPS);
+      this.#filters = openMonitorSocket('filters', FILTER_GROUPS);
     } catch (error) {
       closeFd(this.#routes);
       throw error;
     }
   }
 
-  read(): KernelNews {
+  read(): NetlinkEvents {
     const removed = this.#drain(this.#routes, decodeRemovals);
-    const tables = this.#drain(this.#filters, decodeTableNotices);
+    const tables = this.#drain(this.#filters, decodeNftEvents);
     return {
       removed: removed.items,
       tables: tables.items,
@@ -51,7 +51,7 @@ export class KernelWatch {
     const items: T[] = [];
     let isIncomplete = false;
     for (;;) {
-      const length = receiveNotice(fd, this.#buffer);
+      const length = receiveNotification(fd, this.#buffer);
       if (length === 0) {
         return { items, isIncomplete };
       }

@@ -22,7 +22,7 @@ const SOL_SOCKET = 1;
 const SO_REUSEADDR = 2;
 const SO_RCVBUFFORCE = 33;
 /** Receive buffer limit. Only queued messages use memory. */
-const NOTICE_BYTES_MAX = 8 * 1024 * 1024;
+const RECEIVE_BUFFER_BYTES = 8 * 1024 * 1024;
 const SIOCSIFFLAGS = 0x8914;
 const SIOCGIFMTU = 0x8921;
 const SIOCGIFINDEX = 0x8933;
@@ -101,15 +101,15 @@ export function openFilterSocket(): number {
  * Opens a netlink socket for notifications in the calling thread's namespace. Bit n - 1 of `groups` selects multicast
  * group n.
  */
-export function openNoticeSocket(about: 'routes' | 'filters', groups: number): number {
-  const protocol = about === 'routes' ? NETLINK_ROUTE : NETLINK_NETFILTER;
+export function openMonitorSocket(family: 'routes' | 'filters', groups: number): number {
+  const protocol = family === 'routes' ? NETLINK_ROUTE : NETLINK_NETFILTER;
   const fd = check('socket', socket(AF_NETLINK, SOCK_RAW_CLOEXEC, protocol));
   try {
     const name = Buffer.alloc(12);
     name.writeUInt16LE(AF_NETLINK, 0);
     name.writeUInt32LE(groups, 8);
     const size = Buffer.alloc(4);
-    size.writeInt32LE(NOTICE_BYTES_MAX);
+    size.writeInt32LE(RECEIVE_BUFFER_BYTES);
     check('setsockopt', setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, size, 4));
     check('bind', bind(fd, name, name.length));
     return fd;
@@ -130,7 +130,7 @@ export function openPacketSocket(deviceIndex: number, etherType: number): number
     name.writeUInt16BE(etherType, 2);
     name.writeInt32LE(deviceIndex, 4);
     const size = Buffer.alloc(4);
-    size.writeInt32LE(NOTICE_BYTES_MAX);
+    size.writeInt32LE(RECEIVE_BUFFER_BYTES);
     check('setsockopt', setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, size, 4));
     check('bind', bind(fd, name, name.length));
     return fd;
@@ -167,7 +167,7 @@ export function receiveNow(fd: number, buffer: Buffer): number {
 }
 
 /** Like {@link receiveNow}, but returns `lost` after a buffer overflow. */
-export function receiveNotice(fd: number, buffer: Buffer): number | 'lost' {
+export function receiveNotification(fd: number, buffer: Buffer): number | 'lost' {
   const length = recv(fd, buffer, buffer.length, MSG_DONTWAIT);
   return length < 0 && lastErrno() === ERRNO.ENOBUFS ? 'lost' : Math.max(0, length);
 }

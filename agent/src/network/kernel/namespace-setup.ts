@@ -8,10 +8,10 @@ import type { DnsSockets } from '../dns/dns-server.ts';
 import { EMBEDDED_DNS_ADDRESS } from '../dns/resolv-conf.ts';
 import { runChild } from './child.ts';
 import type { ChildResult } from './child.ts';
-import { KernelSocket } from './kernel-socket.ts';
+import { NetlinkSocket } from './kernel-socket.ts';
 import { closeFd, openSocket } from './libc.ts';
 import type { NetlinkRequest } from './netlink.ts';
-import { redirectPorts, type RedirectWay } from './port-redirect.ts';
+import { redirectPorts, type RedirectMode } from './port-redirect.ts';
 
 /** Name of the nft table in containers' namespaces. */
 const DNS_TABLE = 'skep_dns';
@@ -71,9 +71,9 @@ export interface NamespaceDns {
 export function openDns(): NamespaceDns {
   const address = requireIp(EMBEDDED_DNS_ADDRESS);
   const { port, ...sockets } = openAtFreePort(address);
-  let kernel: KernelSocket;
+  let kernel: NetlinkSocket;
   try {
-    kernel = new KernelSocket('filters');
+    kernel = new NetlinkSocket('filters');
   } catch (error) {
     closeFd(sockets.udp);
     closeFd(sockets.tcp);
@@ -81,16 +81,16 @@ export function openDns(): NamespaceDns {
   }
   return {
     sockets,
-    redirect: () => leadDns(kernel, { address, port }),
+    redirect: () => redirectDns(kernel, { address, port }),
   };
 }
 
-interface DnsPlace {
+interface ListenAddress {
   readonly address: IpAddress;
   readonly port: number;
 }
 
-async function leadDns(kernel: KernelSocket, to: DnsPlace): Promise<void> {
+async function redirectDns(kernel: NetlinkSocket, to: ListenAddress): Promise<void> {
   try {
     await kernel.request(requestsFor(to, 'rewriting')).catch((error: unknown) => {
       // In a namespace owned by a remapped user, the kernel rejects rules that modify packet payloads.
@@ -107,11 +107,11 @@ async function leadDns(kernel: KernelSocket, to: DnsPlace): Promise<void> {
 /**
  * The requests are equal for nearly all containers, and encoding them takes longer than the kernel takes to apply them.
  */
-const known = new Map<string, readonly NetlinkRequest[]>();
+const requestCache = new Map<string, readonly NetlinkRequest[]>();
 
-function requestsFor(to: DnsPlace, way: RedirectWay): readonly NetlinkRequest[] {
-  const key = `${way} ${String(to.port)}`;
-  const found = known.get(key);
+function requestsFor(to: ListenAddress, mode: RedirectMode): readonly NetlinkRequest[] {
+  const key = `${mode} ${String(to.port)}`;
+  const found = requestCache.get(key);
   if (found !== undefined) {
     return found;
   }
@@ -121,8 +121,8 @@ function requestsFor(to: DnsPlace, way: RedirectWay): readonly NetlinkRequest[] 
     port: 53,
     toPort: to.port,
   }));
-  const requests = redirectPorts(DNS_TABLE, redirects, way);
-  known.set(key, requests);
+  const requests = redirectPorts(DNS_TABLE, redirects, mode);
+  requestCache.set(key, requests);
   return requests;
 }
 
@@ -131,7 +131,7 @@ function requestsFor(to: DnsPlace, way: RedirectWay): readonly NetlinkRequest[] 
  * listens on port 53 itself.
  */
 export async function closeDns(): Promise<void> {
-  const kernel = new KernelSocket('filters');
+  const kernel = new NetlinkSocket('filters');
   try {
     await kernel.request(redirectPorts(DNS_TABLE, []));
   } finally {

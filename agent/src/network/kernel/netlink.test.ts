@@ -5,7 +5,7 @@ import { containerRequests, hostRequests } from '../attach.ts';
 import type { InterfacePlan } from '../attach.ts';
 import { DEFAULT_NAMING } from '../state/naming.ts';
 import { sampleAttachment } from '../testing/sample-cluster.ts';
-import { addAddress, addRoute, decodeAnswers, encodeBatch } from './netlink.ts';
+import { addAddress, addRoute, decodeAcks, encodeBatch } from './netlink.ts';
 
 const ROUTED: InterfacePlan = {
   naming: DEFAULT_NAMING,
@@ -72,7 +72,7 @@ describe('netlink messages', () => {
   });
 
   test('are acknowledged individually', () => {
-    const answer = (sequence: number, code: number): Buffer => {
+    const ack = (sequence: number, code: number): Buffer => {
       const bytes = Buffer.alloc(36);
       bytes.writeUInt32LE(36, 0);
       bytes.writeUInt16LE(2, 4);
@@ -80,10 +80,10 @@ describe('netlink messages', () => {
       bytes.writeInt32LE(code, 16);
       return bytes;
     };
-    expect(decodeAnswers(Buffer.concat([answer(7, 0), answer(8, -17)]))).toEqual([
+    expect(decodeAcks(Buffer.concat([ack(7, 0), ack(8, -17)]))).toEqual([
       { sequence: 7, errno: 0 },
       { sequence: 8, errno: 17 },
     ]);
-    expect(decodeAnswers(Buffer.from('00'))).toEqual([]);
+    expect(decodeAcks(Buffer.from('00'))).toEqual([]);
   });
 });

@@ -123,7 +123,7 @@ export function renameLink(deviceIndex: number, name: string): NetlinkRequest {
 }
 
 /** Disables the automatic IPv6 link-local address. Send it before the link comes up. */
-export function withoutOwnAddress(name: string): NetlinkRequest {
+export function disableAddressGeneration(name: string): NetlinkRequest {
   const mode = uint8(IFLA_INET6_ADDR_GEN_MODE, ADDR_GEN_MODE_NONE);
   const body = Buffer.concat([
     linkHeader(),
@@ -134,7 +134,7 @@ export function withoutOwnAddress(name: string): NetlinkRequest {
 }
 
 /** Enables hairpin mode on a bridge port. Isolated ports exchange no frames. */
-export function withHairpin(name: string, isIsolated = false): NetlinkRequest {
+export function enableHairpin(name: string, isIsolated = false): NetlinkRequest {
   const body = Buffer.concat([
     linkHeader(),
     text(IFLA.name, name),
@@ -164,13 +164,13 @@ export function removeLink(name: string): NetlinkRequest {
  * Adds an address, with the subnet route except for IPv4 without `broadcast`. Duplicate address detection is skipped,
  * because a single allocator assigns the addresses.
  */
-export function addAddress(wanted: {
+export function addAddress(options: {
   readonly deviceIndex: number;
   readonly address: IpAddress;
   readonly prefixLength: number;
   readonly broadcast?: IpAddress;
 }): NetlinkRequest {
-  const { deviceIndex, address, prefixLength, broadcast } = wanted;
+  const { deviceIndex, address, prefixLength, broadcast } = options;
   const header = Buffer.alloc(8);
   header.writeUInt8(AF[address.family], 0);
   header.writeUInt8(prefixLength, 1);
@@ -187,19 +187,19 @@ export function addAddress(wanted: {
 }
 
 /** Adds a permanent neighbour entry, which needs no ARP. */
-export function addNeighbour(wanted: {
+export function addNeighbour(options: {
   readonly deviceIndex: number;
   readonly address: IpAddress;
   readonly macAddress: string;
 }): NetlinkRequest {
   const header = Buffer.alloc(12);
-  header.writeUInt8(AF[wanted.address.family], 0);
-  header.writeInt32LE(wanted.deviceIndex, 4);
+  header.writeUInt8(AF[options.address.family], 0);
+  header.writeInt32LE(options.deviceIndex, 4);
   header.writeUInt16LE(NUD_PERMANENT, 8);
   const body = Buffer.concat([
     header,
-    ip(NDA.destination, wanted.address),
-    attribute(NDA.macAddress, macBytes(wanted.macAddress)),
+    ip(NDA.destination, options.address),
+    attribute(NDA.macAddress, macBytes(options.macAddress)),
   ]);
   return {
     type: RTM_NEWNEIGH,
@@ -210,13 +210,13 @@ export function addNeighbour(wanted: {
 }
 
 /** Adds a route to the main table. Without a gateway the destination is on-link. */
-export function addRoute(wanted: {
+export function addRoute(options: {
   readonly deviceIndex: number;
   readonly destination: IpPrefix;
   readonly gateway?: IpAddress;
   readonly source?: IpAddress;
 }): NetlinkRequest {
-  const { deviceIndex, destination, gateway, source } = wanted;
+  const { deviceIndex, destination, gateway, source } = options;
   const { family, first, prefixLength } = destination;
   const header = Buffer.alloc(12);
   const scope = gateway === undefined ? RT_SCOPE.link : RT_SCOPE.universe;
@@ -247,13 +247,13 @@ export function encodeBatch(requests: readonly NetlinkRequest[], firstSequence: 
 }
 
 /** The acknowledgement of one request. `errno` is 0 on success. */
-export interface NetlinkAnswer {
+export interface NetlinkAck {
   readonly sequence: number;
   readonly errno: number;
 }
 
 /** Decodes the acknowledgements in a datagram and skips other messages. */
-export function decodeAnswers(datagram: Buffer): NetlinkAnswer[] {
+export function decodeAcks(datagram: Buffer): NetlinkAck[] {
   return messagesOf(datagram).flatMap(({ type, sequence, body }) =>
     type === NLMSG_ERROR && body.length >= 4 ? [{ sequence, errno: Math.abs(body.readInt32LE(0)) }] : [],
   );

@@ -20,24 +20,24 @@ afterAll(() => {
 const current = (): number => statSync('/proc/thread-self/ns/net').ino;
 
 test('hands a namespace over only to a process in it, and can enter it until it is removed', async () => {
-  const own = namespaces.create('a', current);
-  expect(own).not.toBe(current());
+  const inode = namespaces.create('a', current);
+  expect(inode).not.toBe(current());
 
   namespaces.leaveTo('a', process.pid);
   namespaces.leaveTo('a', spawnSync('true').pid);
   expect(lstatSync(namespaces.pathOf('a')).isSymbolicLink()).toBe(false);
-  expect(namespaces.enter('a', current)).toBe(own);
+  expect(namespaces.enter('a', current)).toBe(inode);
 
   const program = namespaces.enter('a', () => spawn('sleep', ['60']));
   const ended = new Promise((resolve) => program.once('exit', resolve));
   namespaces.leaveTo('a', program.pid ?? 0);
   expect(readFileSync('/proc/self/mounts', 'utf8')).not.toContain(directory);
-  expect(statSync(namespaces.pathOf('a')).ino).toBe(own);
+  expect(statSync(namespaces.pathOf('a')).ino).toBe(inode);
 
   program.kill();
   await ended;
   expect(namespaces.isAlive('a')).toBe(true);
-  expect(namespaces.enter('a', current)).toBe(own);
+  expect(namespaces.enter('a', current)).toBe(inode);
   namespaces.remove('a');
   expect(namespaces.isAlive('a')).toBe(false);
   expect(namespaces.list()).toEqual([]);

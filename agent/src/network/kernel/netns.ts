@@ -26,15 +26,15 @@ import { bindMount, bringUp, detachMount, joinNetwork, unshareNetwork } from './
  */
 export class NetnsDirectory {
   readonly #directory: string;
-  readonly #home: number;
+  readonly #hostFd: number;
   /** Open descriptors of the namespaces that were handed over to a process. */
-  readonly #kept = new Map<string, number>();
+  readonly #heldFds = new Map<string, number>();
 
   /** @param directory created if it is missing. */
   constructor(directory: string) {
     this.#directory = directory;
     mkdirSync(directory, { recursive: true, mode: 0o711 });
-    this.#home = openSync('/proc/thread-self/ns/net', 'r');
+    this.#hostFd = openSync('/proc/thread-self/ns/net', 'r');
   }
 
   pathOf(name: string): string {
@@ -50,7 +50,7 @@ export class NetnsDirectory {
     writeFileSync(path, '', { flag: 'a', mode: 0o444 });
     const existing = existingPath === undefined ? undefined : openSync(existingPath, 'r');
     try {
-      return this.#away(() => {
+      return this.#thenReturnToHost(() => {
         if (existing === undefined) {
           unshareNetwork();
         } else {
@@ -75,28 +75,28 @@ export class NetnsDirectory {
    * each new container, so fewer mounts are faster. The namespace is held open until {@link remove}.
    */
   leaveTo(name: string, pid: number): void {
-    const own = `/proc/${String(pid)}/ns/net`;
-    const fd = this.#kept.has(name) ? undefined : openNamespace(own);
+    const processPath = `/proc/${String(pid)}/ns/net`;
+    const fd = this.#heldFds.has(name) ? undefined : openNamespace(processPath);
     if (fd === undefined) {
       return;
     }
-    const known = statSync(this.pathOf(name), { throwIfNoEntry: false });
-    if (known !== undefined && known.ino !== fstatSync(fd).ino) {
+    const mounted = statSync(this.pathOf(name), { throwIfNoEntry: false });
+    if (mounted !== undefined && mounted.ino !== fstatSync(fd).ino) {
       // The process has exited and its PID was reused.
       closeSync(fd);
       return;
     }
-    this.#kept.set(name, fd);
+    this.#heldFds.set(name, fd);
     this.#removeFile(name);
-    symlinkSync(own, this.pathOf(name));
+    symlinkSync(processPath, this.pathOf(name));
   }
 
   /** Runs `inside` in the namespace `name`. @throws SwarmError `not_found` if it does not exist. */
   enter<T>(name: string, inside: () => T): T {
-    const kept = this.#kept.get(name);
-    if (kept !== undefined) {
-      return this.#away(() => {
-        joinNetwork(kept);
+    const heldFd = this.#heldFds.get(name);
+    if (heldFd !== undefined) {
+      return this.#thenReturnToHost(() => {
+        joinNetwork(heldFd);
         return inside();
       });
     }
@@ -107,7 +107,7 @@ export class NetnsDirectory {
       throw new SwarmError('not_found', `network namespace ${name} not found`, { cause: error });
     }
     try {
-      return this.#away(() => {
+      return this.#thenReturnToHost(() => {
         joinNetwork(fd);
         return inside();
       });
@@ -118,7 +118,7 @@ export class NetnsDirectory {
 
   /** Whether `name` is a live namespace, not a plain file that a reboot or a crash left. */
   isAlive(name: string): boolean {
-    return this.#kept.has(name) || this.#isMounted(name);
+    return this.#heldFds.has(name) || this.#isMounted(name);
   }
 
   #isMounted(name: string): boolean {
@@ -131,11 +131,11 @@ export class NetnsDirectory {
 
   /** Releases a namespace. The kernel destroys it once no process uses it. Idempotent. */
   remove(name: string): void {
-    const kept = this.#kept.get(name);
-    this.#kept.delete(name);
+    const heldFd = this.#heldFds.get(name);
+    this.#heldFds.delete(name);
     this.#removeFile(name);
-    if (kept !== undefined) {
-      closeSync(kept);
+    if (heldFd !== undefined) {
+      closeSync(heldFd);
     }
   }
 
@@ -170,21 +170,21 @@ export class NetnsDirectory {
   }
 
   close(): void {
-    closeSync(this.#home);
+    closeSync(this.#hostFd);
   }
 
-  #away<T>(work: () => T): T {
+  #thenReturnToHost<T>(work: () => T): T {
     try {
       return work();
     } finally {
-      this.#returnHome();
+      this.#returnToHost();
     }
   }
 
   /** Exits on failure, because the process would otherwise keep acting on a container's network. */
-  #returnHome(): void {
+  #returnToHost(): void {
     try {
-      joinNetwork(this.#home);
+      joinNetwork(this.#hostFd);
     } catch (error) {
       process.stderr.write(`failed to return to the host network namespace: ${errorMessage(error)}\n`);
       process.exit(INVARIANT_EXIT_CODE);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { decodeRemovals, decodeTableNotices } from './notices.ts';
+import { decodeRemovals, decodeNftEvents } from './notices.ts';
 
 /** One message: length, type, flags, sequence, port, body. */
 function message(type: number, hex: string): Buffer {
@@ -12,7 +12,7 @@ function message(type: number, hex: string): Buffer {
 }
 
 test('decodes removed addresses, routes and rules into object keys', () => {
-  const news = Buffer.concat([
+  const datagram = Buffer.concat([
     // ifaddrmsg of 172.17.0.1/16; IFA_LOCAL, IFA_LABEL "skb0"
     message(21, '02 10 80 00 07000000  0800 0200 ac110001  0900 0300 736b623000 000000'),
     // rtmsg of 10.0.1.0/24; RTA_TABLE 5300, RTA_DST
@@ -25,7 +25,7 @@ test('decodes removed addresses, routes and rules into object keys', () => {
     message(24, '02 18 00 00 fc 02 00 07 00000000  0800 0100 0a000100'),
     message(25, '0a 40 00 00 fe 02 00 01 00000000'),
   ]);
-  expect(decodeRemovals(news)).toEqual([
+  expect(decodeRemovals(datagram)).toEqual([
     'address skb0 172.17.0.1/16',
     'route 5300 10.0.1.0/24',
     'route 254 0.0.0.0/0',
@@ -34,7 +34,7 @@ test('decodes removed addresses, routes and rules into object keys', () => {
 });
 
 test('decodes changes to nft tables with family and name', () => {
-  const news = Buffer.concat([
+  const datagram = Buffer.concat([
     // nfgenmsg; NFTA_TABLE_NAME "skep"
     message(0xa02, '02 00 0000  0900 0100 736b657000 000000'),
     // Chains "c": one with a hook, one without; and a rule of it.
@@ -45,7 +45,7 @@ test('decodes changes to nft tables with family and name', () => {
     message(0xa0c, '02 00 0000  0700 0100 667700 00'),
     message(0xa0f, '00 00 0000  0800 0100 00000005'),
   ]);
-  expect(decodeTableNotices(news)).toEqual([
+  expect(decodeNftEvents(datagram)).toEqual([
     { table: 'ip skep', what: 'table', isRemoval: true },
     { table: 'inet fw', what: 'chain', isRemoval: false, chain: 'c', isBase: true },
     { table: 'inet fw', what: 'chain', isRemoval: true, chain: 'c', isBase: false },

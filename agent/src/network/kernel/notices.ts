@@ -58,7 +58,7 @@ export function decodeRemovals(datagram: Buffer): string[] {
 }
 
 /** A change to an nftables table, chain or rule. */
-export interface TableNotice {
+export interface NftEvent {
   /** `ip filter` */
   readonly table: string;
   readonly what: 'table' | 'chain' | 'rule';
@@ -69,7 +69,7 @@ export interface TableNotice {
   readonly isBase?: boolean;
 }
 
-export function decodeTableNotices(datagram: Buffer): TableNotice[] {
+export function decodeNftEvents(datagram: Buffer): NftEvent[] {
   return messagesOf(datagram).flatMap(({ type, body }) => {
     const kind = KINDS.get(type - NF_TABLES);
     const family = FAMILIES[body[0] ?? 0];
@@ -77,21 +77,21 @@ export function decodeTableNotices(datagram: Buffer): TableNotice[] {
       return [];
     }
     const parts = attributesOf(body.subarray(4));
-    const notice = { table: `${family} ${textOf(parts.get(NFTA.table)?.value)}`, ...kind };
+    const event = { table: `${family} ${textOf(parts.get(NFTA.table)?.value)}`, ...kind };
     switch (kind.what) {
       case 'table':
-        return [notice];
+        return [event];
       case 'chain':
         return [
-          { ...notice, chain: textOf(parts.get(NFTA.chainName)?.value), isBase: parts.has(NFTA.chainHook) },
+          { ...event, chain: textOf(parts.get(NFTA.chainName)?.value), isBase: parts.has(NFTA.chainHook) },
         ];
       case 'rule':
-        return [{ ...notice, chain: textOf(parts.get(NFTA.chainOfRule)?.value) }];
+        return [{ ...event, chain: textOf(parts.get(NFTA.chainOfRule)?.value) }];
     }
   });
 }
 
-const KINDS: ReadonlyMap<number, Pick<TableNotice, 'what' | 'isRemoval'>> = new Map([
+const KINDS: ReadonlyMap<number, Pick<NftEvent, 'what' | 'isRemoval'>> = new Map([
   [NFT.addTable, { what: 'table', isRemoval: false }],
   [NFT.removeTable, { what: 'table', isRemoval: true }],
   [NFT.addChain, { what: 'chain', isRemoval: false }],

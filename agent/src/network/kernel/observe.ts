@@ -45,13 +45,13 @@ export interface Observation {
 }
 
 /** Reads our objects from the kernel, and the sysctls that are in `desired`. */
-export async function observeKernel(naming: Naming, wanted: KernelState): Promise<Observation> {
+export async function observeKernel(naming: Naming, desired: KernelState): Promise<Observation> {
   const [listings, chains] = await Promise.all([
     observeListings(),
     runChild({ command: 'nft', args: ['-j', 'list', 'chains'] }),
   ]);
   const sysctls = await Promise.all(
-    [...wanted.values()].map(async (object): Promise<KernelObject | undefined> => {
+    [...desired.values()].map(async (object): Promise<KernelObject | undefined> => {
       if (object.kind !== 'sysctl') {
         return undefined;
       }
@@ -71,7 +71,7 @@ export function ipv6Obstacle(): string | undefined {
   if (!existsSync('/proc/net/if_inet6')) {
     return 'the kernel of this host does not support IPv6; create the network without --ipv6';
   }
-  return readSysctlNow('ipv6/conf/all/disable_ipv6') === '1'
+  return readSysctlSync('ipv6/conf/all/disable_ipv6') === '1'
     ? 'IPv6 is disabled on this host (net.ipv6.conf.all.disable_ipv6 is 1); enable it, or create the network without --ipv6'
     : undefined;
 }
@@ -81,13 +81,15 @@ export function observeIpv6(devices: readonly string[]): Ipv6Facts | undefined {
   if (ipv6Obstacle() !== undefined) {
     return undefined;
   }
-  const isListener = (device: string): boolean =>
-    readSysctlNow(`ipv6/conf/${device}/accept_ra`) === '1' &&
-    readSysctlNow(`ipv6/conf/${device}/forwarding`) === '0';
-  return { advertisedDevices: devices.filter((device) => !device.includes('/') && isListener(device)) };
+  const acceptsAdvertisements = (device: string): boolean =>
+    readSysctlSync(`ipv6/conf/${device}/accept_ra`) === '1' &&
+    readSysctlSync(`ipv6/conf/${device}/forwarding`) === '0';
+  return {
+    advertisedDevices: devices.filter((device) => !device.includes('/') && acceptsAdvertisements(device)),
+  };
 }
 
-function readSysctlNow(path: string): string | undefined {
+function readSysctlSync(path: string): string | undefined {
   try {
     return readFileSync(`/proc/sys/net/${path}`, 'utf8').trim();
   } catch {

@@ -243,7 +243,7 @@ function routeObject(naming: Naming, route: z.infer<typeof RouteEntry>): KernelO
       type: route.type === 'unreachable' ? 'unreachable' : 'unicast',
       ...(route.dev === undefined || route.type === 'unreachable' ? {} : { device: route.dev }),
       ...(route.gateway === undefined ? {} : { via: route.gateway }),
-      ...madeAs(route.protocol),
+      ...protocolField(route.protocol),
     },
   ];
 }
@@ -265,12 +265,12 @@ function ruleObject(naming: Naming, rule: z.infer<typeof RuleEntry>): KernelObje
           ? undefined
           : { value: Number(rule.fwmark), mask: Number(rule.fwmask ?? 0xffffffff) },
       action,
-      ...madeAs(rule.protocol),
+      ...protocolField(rule.protocol),
     }),
   ];
 }
 
-function madeAs(protocol: string | undefined): { readonly madeAs?: string } {
+function protocolField(protocol: string | undefined): { readonly madeAs?: string } {
   return protocol === undefined || protocol === 'kernel' ? {} : { madeAs: protocol };
 }
 

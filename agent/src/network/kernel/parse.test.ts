@@ -169,12 +169,12 @@ describe('kernel listings', () => {
   });
 
   test('include the protocol of a route or rule unless it is kernel', () => {
-    const makers = parseListings(DEFAULT_NAMING, LISTINGS).flatMap((object) =>
+    const protocols = parseListings(DEFAULT_NAMING, LISTINGS).flatMap((object) =>
       (object.kind === 'route' || object.kind === 'rule') && object.madeAs !== undefined
         ? [[keyOf(object), object.madeAs]]
         : [],
     );
-    expect(makers).toEqual([
+    expect(protocols).toEqual([
       ['route 5301 0.0.0.0/0', 'boot'],
       ['rule 5300', 'unspec'],
     ]);

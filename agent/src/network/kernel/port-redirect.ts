@@ -38,7 +38,7 @@ const IP = { source: 12, destination: 16 } as const;
 const PORT = { source: 0, destination: 2 } as const;
 const META_PROTOCOL = 16;
 const NAT_DESTINATION = 1;
-const CHECKSUM_OF_INTERNET = 1;
+const INET_CHECKSUM = 1;
 /** Protocol numbers and checksum offsets. */
 const PROTOCOL = {
   udp: { number: 17, checksum: 6 },
@@ -47,7 +47,7 @@ const PROTOCOL = {
 } as const;
 const ICMP_UNREACHABLE = 3;
 /** Offset of the original destination port in an ICMP error: after the ICMP header and the quoted IP header. */
-const REFUSED_PORT = 8 + 20 + PORT.destination;
+const QUOTED_PORT_OFFSET = 8 + 20 + PORT.destination;
 
 interface PortRedirect {
   readonly protocol: 'udp' | 'tcp';
@@ -62,7 +62,7 @@ interface PortRedirect {
  * the original port. `translating` uses DNAT, which enables conntrack for all of the container's packets, but is also
  * allowed in a remapped user namespace.
  */
-export type RedirectWay = 'rewriting' | 'translating';
+export type RedirectMode = 'rewriting' | 'translating';
 
 /**
  * Returns one transaction that replaces the table with these redirects for locally generated packets, or deletes it if
@@ -71,7 +71,7 @@ export type RedirectWay = 'rewriting' | 'translating';
 export function redirectPorts(
   table: string,
   redirects: readonly PortRedirect[],
-  way: RedirectWay = 'rewriting',
+  mode: RedirectMode = 'rewriting',
 ): NetlinkRequest[] {
   const what = `redirect ${redirects.map(({ address, port }) => `${formatIp(address)}:${String(port)}`)[0] ?? 'ports'}`;
   const message = (type: number, attributes: readonly Buffer[]): NetlinkRequest => {
@@ -97,56 +97,56 @@ export function redirectPorts(
     chain('questions'),
     chain('answers'),
     ...redirects.flatMap((redirect) => [
-      rule('questions', questionExpressions(redirect)),
-      rule('answers', answerExpressions(redirect)),
-      ...(redirect.protocol === 'udp' ? [rule('answers', refusalExpressions(redirect))] : []),
+      rule('questions', queryExpressions(redirect)),
+      rule('answers', responseExpressions(redirect)),
+      ...(redirect.protocol === 'udp' ? [rule('answers', icmpErrorExpressions(redirect))] : []),
     ]),
   ];
   const translating = (): NetlinkRequest[] => [
     chain('translations'),
     ...redirects.map((redirect) => rule('translations', translationExpressions(redirect))),
   ];
-  const made = way === 'rewriting' ? rewriting : translating;
+  const content = mode === 'rewriting' ? rewriting : translating;
   return [
     { type: BATCH.begin, flags: 0, body: header(0, NF_TABLES >> 8), what, isSilent: true },
     // Replace any existing table. Creating it first keeps the deletion from failing.
     message(MESSAGE.newTable, [name]),
     message(MESSAGE.removeTable, [name]),
-    ...(redirects.length === 0 ? [] : [message(MESSAGE.newTable, [name]), ...made()]),
+    ...(redirects.length === 0 ? [] : [message(MESSAGE.newTable, [name]), ...content()]),
     { type: BATCH.end, flags: 0, body: header(0, NF_TABLES >> 8), what, isSilent: true },
   ];
 }
 
 /** `ip daddr 127.0.0.11 udp dport 53 udp dport set 65053` */
-function questionExpressions({ protocol, address, port, toPort }: PortRedirect): Buffer[] {
+function queryExpressions({ protocol, address, port, toPort }: PortRedirect): Buffer[] {
   return [
-    ...isOf(protocol, IP.destination, address),
+    ...matchAddress(protocol, IP.destination, address),
     ...changePort(protocol, PORT.destination, { from: port, to: toPort }),
   ];
 }
 
 /** `ip saddr 127.0.0.11 udp sport 65053 udp sport set 53` */
-function answerExpressions({ protocol, address, port, toPort }: PortRedirect): Buffer[] {
+function responseExpressions({ protocol, address, port, toPort }: PortRedirect): Buffer[] {
   return [
-    ...isOf(protocol, IP.source, address),
+    ...matchAddress(protocol, IP.source, address),
     ...changePort(protocol, PORT.source, { from: toPort, to: port }),
   ];
 }
 
 /** Rewrites the port quoted in the ICMP error that a UDP client gets while no server is listening. */
-function refusalExpressions({ address, port, toPort }: PortRedirect): Buffer[] {
+function icmpErrorExpressions({ address, port, toPort }: PortRedirect): Buffer[] {
   return [
-    ...isOf('icmp', IP.source, address),
+    ...matchAddress('icmp', IP.source, address),
     load(PAYLOAD.transport, 0, 1),
     isEqual(Buffer.of(ICMP_UNREACHABLE)),
-    ...changePort('icmp', REFUSED_PORT, { from: toPort, to: port }),
+    ...changePort('icmp', QUOTED_PORT_OFFSET, { from: toPort, to: port }),
   ];
 }
 
 /** `ip daddr 127.0.0.11 udp dport 53 dnat to :65053` */
 function translationExpressions({ protocol, address, port, toPort }: PortRedirect): Buffer[] {
   return [
-    ...isOf(protocol, IP.destination, address),
+    ...matchAddress(protocol, IP.destination, address),
     load(PAYLOAD.transport, PORT.destination, 2),
     isEqual(portBytes(port)),
     setRegister(portBytes(toPort)),
@@ -155,13 +155,13 @@ function translationExpressions({ protocol, address, port, toPort }: PortRedirec
   ];
 }
 
-function isOf(protocol: keyof typeof PROTOCOL, field: number, address: IpAddress): Buffer[] {
-  const wanted = Buffer.alloc(4);
-  wanted.writeUInt32BE(Number(address.value));
+function matchAddress(protocol: keyof typeof PROTOCOL, field: number, address: IpAddress): Buffer[] {
+  const addressBytes = Buffer.alloc(4);
+  addressBytes.writeUInt32BE(Number(address.value));
   return [
     // The address comes first, because it rules out nearly all packets.
     load(PAYLOAD.network, field, 4),
-    isEqual(wanted),
+    isEqual(addressBytes),
     expression('meta', [number(1, REGISTER), number(2, META_PROTOCOL)]),
     isEqual(Buffer.of(PROTOCOL[protocol].number)),
   ];
@@ -178,7 +178,7 @@ function changePort(
     setRegister(portBytes(port.to)),
     expression('payload', [
       ...[number(5, REGISTER), number(2, PAYLOAD.transport), number(3, offset), number(4, 2)],
-      ...[number(6, CHECKSUM_OF_INTERNET), number(7, PROTOCOL[protocol].checksum)],
+      ...[number(6, INET_CHECKSUM), number(7, PROTOCOL[protocol].checksum)],
     ]),
   ];
 }

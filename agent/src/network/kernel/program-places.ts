@@ -10,37 +10,37 @@ import { bpf, bpfInBackground } from './bpf.ts';
 import { closeFd } from './libc.ts';
 
 const COMMAND = { attach: 8, detach: 9, open: 13, describe: 15, list: 16 } as const;
-const END = { arriving: 46, leaving: 47 } as const;
+const ATTACH_TYPE = { arriving: 46, leaving: 47 } as const;
 const REQUEST_BYTES = 64;
 /** The kernel's limit per hook. */
 const PROGRAMS_MAX = 64;
 /** Layout of struct bpf_prog_info, up to the name. */
 const INFO = { bytes: 80, id: 4, name: 64 } as const;
 
-export interface ProgramPlace {
+export interface TcxHook {
   readonly deviceIndex: number;
-  readonly end: keyof typeof END;
+  readonly end: keyof typeof ATTACH_TYPE;
 }
 
 /**
  * Attaches a program to a device's ingress or egress hook, after the existing ones. Detaches a program of the same name
  * that an earlier process left. @throws SwarmError `unavailable` with the kernel's error.
  */
-export async function placeProgram(place: ProgramPlace, program: number): Promise<void> {
+export async function attachTcx(hook: TcxHook, program: number): Promise<void> {
   try {
-    await bpfInBackground(COMMAND.attach, requestFor(place, program));
+    await bpfInBackground(COMMAND.attach, requestFor(hook, program));
   } catch (error) {
     if (isSwarmError(error) && error.details['errno'] === ERRNO.EEXIST) {
       return;
     }
     throw error;
   }
-  const own = describe(program);
-  for (const id of (await programsAt(place)).filter((other) => other !== own.id)) {
+  const attached = describe(program);
+  for (const id of (await programsAt(hook)).filter((other) => other !== attached.id)) {
     const other = openById(id);
     try {
-      if (describe(other).name === own.name) {
-        await bpfInBackground(COMMAND.detach, requestFor(place, other));
+      if (describe(other).name === attached.name) {
+        await bpfInBackground(COMMAND.detach, requestFor(hook, other));
       }
     } finally {
       closeFd(other);
@@ -48,22 +48,22 @@ export async function placeProgram(place: ProgramPlace, program: number): Promis
   }
 }
 
-function requestFor({ deviceIndex, end }: ProgramPlace, program: number): Buffer {
+function requestFor({ deviceIndex, end }: TcxHook, program: number): Buffer {
   const request = Buffer.alloc(REQUEST_BYTES);
-  [deviceIndex, program, END[end]].forEach((value, index) => request.writeUInt32LE(value, index * 4));
+  [deviceIndex, program, ATTACH_TYPE[end]].forEach((value, index) => request.writeUInt32LE(value, index * 4));
   return request;
 }
 
 /** Returns the IDs of the attached programs in execution order. */
-async function programsAt({ deviceIndex, end }: ProgramPlace): Promise<number[]> {
+async function programsAt({ deviceIndex, end }: TcxHook): Promise<number[]> {
   const ids = new Uint32Array(PROGRAMS_MAX);
   const request = Buffer.alloc(REQUEST_BYTES);
   request.writeUInt32LE(deviceIndex, 0);
-  request.writeUInt32LE(END[end], 4);
+  request.writeUInt32LE(ATTACH_TYPE[end], 4);
   request.writeBigUInt64LE(addressOf(Buffer.from(ids.buffer)), 16);
   request.writeUInt32LE(PROGRAMS_MAX, 24);
-  const answer = await bpfInBackground(COMMAND.list, request);
-  return [...ids.subarray(0, answer.readUInt32LE(24))];
+  const response = await bpfInBackground(COMMAND.list, request);
+  return [...ids.subarray(0, response.readUInt32LE(24))];
 }
 
 function openById(id: number): number {

@@ -78,31 +78,33 @@ const sorted = (value: KernelState): KernelObject[] =>
 
 test('applying the operations to the actual state yields the desired state', () => {
   fc.assert(
-    fc.property(state, state, (wanted, found) => {
-      const ops = reconcile(wanted, found);
-      expect(sorted(applyOps(applyOps(found, ops.additions), ops.removals))).toEqual(sorted(wanted));
+    fc.property(state, state, (desired, actual) => {
+      const ops = reconcile(desired, actual);
+      expect(sorted(applyOps(applyOps(actual, ops.additions), ops.removals))).toEqual(sorted(desired));
     }),
   );
 });
 
 test('there are no operations if the states are equal', () => {
   fc.assert(
-    fc.property(state, (wanted) => {
-      expect(reconcile(wanted, wanted)).toEqual({ additions: [], removals: [], lostVeths: [] });
+    fc.property(state, (desired) => {
+      expect(reconcile(desired, desired)).toEqual({ additions: [], removals: [], lostVeths: [] });
     }),
   );
 });
 
 test('devices are added before their dependents and removed after them', () => {
   fc.assert(
-    fc.property(state, state, (wanted, found) => {
-      const ops = reconcile(wanted, found);
-      const made = new Set([...found.values()].flatMap((item) => (item.kind === 'link' ? [item.name] : [])));
+    fc.property(state, state, (desired, actual) => {
+      const ops = reconcile(desired, actual);
+      const devices = new Set(
+        [...actual.values()].flatMap((item) => (item.kind === 'link' ? [item.name] : [])),
+      );
       for (const op of ops.additions) {
         if (op.object.kind === 'link') {
-          made.add(op.object.name);
+          devices.add(op.object.name);
         } else if (op.object.kind !== 'rule') {
-          expect(made.has(deviceName(op.object))).toBe(true);
+          expect(devices.has(deviceName(op.object))).toBe(true);
         }
       }
       const kinds = ops.removals.map((op) => op.object.kind);

@@ -34,38 +34,38 @@ const ORDER: Readonly<Record<KernelObject['kind'], number>> = {
  * Compares the desired with the actual state. A recreated device loses its addresses, neighbours and routes, so they
  * are added again. The dependents of a removed device are not removed individually.
  */
-export function reconcile(wanted: KernelState, found: KernelState): KernelOps {
-  const fates = fatesOfLinks(wanted, found);
-  const { additions, lostVeths } = planAdditions(wanted, found, fates.renewed);
-  for (const link of fates.renewed.values()) {
+export function reconcile(desired: KernelState, actual: KernelState): KernelOps {
+  const links = classifyLinks(desired, actual);
+  const { additions, lostVeths } = planAdditions(desired, actual, links.renewed);
+  for (const link of links.renewed.values()) {
     additions.push({ type: 'remove', object: link });
   }
-  const removals = [...found].flatMap(([key, object]): KernelOp[] => {
-    if (wanted.has(key) || object.kind === 'sysctl' || object.kind === 'shortcut') {
+  const removals = [...actual].flatMap(([key, object]): KernelOp[] => {
+    if (desired.has(key) || object.kind === 'sysctl' || object.kind === 'shortcut') {
       return [];
     }
     const device = deviceOf(object);
-    const goesWithDevice = device !== undefined && (fates.gone.has(device) || fates.renewed.has(device));
-    return object.kind === 'link' || !goesWithDevice ? [{ type: 'remove', object }] : [];
+    const isDeletedWithDevice = device !== undefined && (links.gone.has(device) || links.renewed.has(device));
+    return object.kind === 'link' || !isDeletedWithDevice ? [{ type: 'remove', object }] : [];
   });
   return { additions: sortOps(additions, 1), removals: sortOps(removals, -1), lostVeths: lostVeths.sort() };
 }
 
-interface LinkFates {
+interface LinkChanges {
   /** Devices that are not desired. */
   readonly gone: ReadonlySet<string>;
   /** Devices that cannot be changed in place and must be recreated. */
   readonly renewed: ReadonlyMap<string, KernelObject>;
 }
 
-function fatesOfLinks(wanted: KernelState, found: KernelState): LinkFates {
+function classifyLinks(desired: KernelState, actual: KernelState): LinkChanges {
   const gone = new Set<string>();
   const renewed = new Map<string, KernelObject>();
-  for (const [key, object] of found) {
+  for (const [key, object] of actual) {
     if (object.kind !== 'link') {
       continue;
     }
-    const next = wanted.get(key);
+    const next = desired.get(key);
     if (next === undefined) {
       gone.add(object.name);
     } else if (!canChange(object, next)) {
@@ -76,15 +76,15 @@ function fatesOfLinks(wanted: KernelState, found: KernelState): LinkFates {
 }
 
 function planAdditions(
-  wanted: KernelState,
-  found: KernelState,
+  desired: KernelState,
+  actual: KernelState,
   renewed: ReadonlyMap<string, KernelObject>,
 ): { readonly additions: KernelOp[]; readonly lostVeths: string[] } {
   const additions: KernelOp[] = [];
   const lostVeths: string[] = [];
-  for (const [key, object] of wanted) {
+  for (const [key, object] of desired) {
     const device = deviceOf(object);
-    const existing = device !== undefined && renewed.has(device) ? undefined : found.get(key);
+    const existing = device !== undefined && renewed.has(device) ? undefined : actual.get(key);
     if (existing !== undefined) {
       if (!isSameObject(existing, object)) {
         additions.push({ type: 'change', object });
@@ -99,11 +99,11 @@ function planAdditions(
 }
 
 /** Returns the state that results from applying `ops` to `actual`. */
-export function applyOps(found: KernelState, ops: readonly KernelOp[]): KernelState {
+export function applyOps(actual: KernelState, ops: readonly KernelOp[]): KernelState {
   if (ops.length === 0) {
-    return found;
+    return actual;
   }
-  const state = new Map(found);
+  const state = new Map(actual);
   for (const op of ops) {
     if (op.type !== 'remove') {
       state.set(keyOf(op.object), op.object);

@@ -9,7 +9,7 @@ export function parseMacvlanOptions(
 ): MacvlanSettings {
   const parent = options['parent'] || undefined;
   const modeName = options['macvlan_mode'] || 'bridge';
-  const mode = MACVLAN_MODES.find((known) => known === modeName);
+  const mode = MACVLAN_MODES.find((candidate) => candidate === modeName);
   if (mode === undefined) {
     throw new SwarmError(
       'invalid_argument',

@@ -3,7 +3,7 @@ import type { IpFamily } from '@skep/kernel';
 import type { NftChain, NftSet } from './render-nft.ts';
 
 /** nft keywords by address family. */
-const WORDS = {
+const KEYWORDS = {
   4: { ip: 'ip', type: 'ipv4_addr', icmp: 'icmp' },
   6: { ip: 'ip6', type: 'ipv6_addr', icmp: 'ipv6-icmp' },
 } as const;
@@ -12,7 +12,7 @@ type Sets = Readonly<Record<string, Omit<NftSet, 'elements'>>>;
 
 /** Returns the set and map definitions of a family's table. Overlay networks and the routing mesh have no IPv6. */
 export function baseSets(family: IpFamily, hasNumberedMaps: boolean): Sets {
-  const { type } = WORDS[family];
+  const { type } = KEYWORDS[family];
   return {
     /** Pairs of input and output device groups that belong to the same network. */
     same_network: { kind: 'set', definition: 'type devgroup . devgroup' },
@@ -91,7 +91,7 @@ type Chains = Readonly<Record<string, NftChain>>;
  * few, and each of their rules starts with its most selective match.
  */
 export function baseChains(family: IpFamily, base: BaseParameters): Chains {
-  const { ip, icmp } = WORDS[family];
+  const { ip, icmp } = KEYWORDS[family];
   const { isOurs, isNotOurs } = groupTests(base);
   const cluster = (...rules: readonly string[]): readonly string[] => (family === 4 ? rules : []);
   const vxlan = `"${base.prefix}x*"`;
@@ -125,7 +125,7 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
       rules: [
         // The outer packet inherits the mark and would take the mesh's return path itself.
         ...cluster(`meta mark and ${base.markMask} != 0 oifname ${vxlan} meta mark set 0`),
-        ...cluster(...shortcutRules(base)),
+        ...cluster(...fastPathRules(base)),
         'ct state established,related accept',
         `${isOurs('iifgroup')} jump forward_ours`,
         `${isOurs('oifgroup')} jump forward_ours`,
@@ -175,7 +175,7 @@ function onIngress({ ingressGroup }: BaseParameters, rule: string): readonly str
  * Marks untranslated packets within an overlay network for the fast path. The first packet of a flow is skipped,
  * because it may still be translated. A flow is learned only if all of the host's firewalls accept the packet.
  */
-function shortcutRules({ shortcutPriority, ...base }: BaseParameters): readonly string[] {
+function fastPathRules({ shortcutPriority, ...base }: BaseParameters): readonly string[] {
   return shortcutPriority === undefined
     ? []
     : [
@@ -234,15 +234,15 @@ function clusterChains(base: BaseParameters): Chains {
 }
 
 function sourceNatRules(family: IpFamily, base: BaseParameters): readonly string[] {
-  const { ip } = WORDS[family];
+  const { ip } = KEYWORDS[family];
   const { isOurs, isNotOurs } = groupTests(base);
   const bridge = `meta oifgroup and ${base.bridgeGroupMask} == ${base.bridgeGroup}`;
   const fromSubnets = `ct status dnat ${ip} saddr @subnets ${ip} daddr @subnets`;
   // Masquerade, because a reply to a container on the same bridge would bypass NAT.
   const neighbours = (published: string): string => `${published} ${bridge} masquerade`;
-  const wayOut = `${ip} saddr @masqueraded ${isNotOurs('oifgroup')} masquerade`;
+  const egress = `${ip} saddr @masqueraded ${isNotOurs('oifgroup')} masquerade`;
   if (family === 6) {
-    return [neighbours(fromSubnets), wayOut];
+    return [neighbours(fromSubnets), egress];
   }
   const fromPublished = `${fromSubnets} ct original ip daddr != @vip_addresses`;
   const toNode = base.nodeAddress === undefined ? 'masquerade' : `snat to ${base.nodeAddress}`;
@@ -258,8 +258,8 @@ function sourceNatRules(family: IpFamily, base: BaseParameters): readonly string
     `ip saddr 127.0.0.0/8 ${isOurs('oifgroup')} ${toNode}`,
     // A late reply of a stopping task starts a new flow. If that flow kept its source port, it could match the published
     // port, and the client's next datagrams would go back to this task as replies.
-    `ip saddr . udp sport @udp_not_serving ${wayOut} to :49152-65535 random`,
-    wayOut,
+    `ip saddr . udp sport @udp_not_serving ${egress} to :49152-65535 random`,
+    egress,
   ];
 }
 

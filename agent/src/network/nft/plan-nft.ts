@@ -7,7 +7,7 @@ import {
   BRIDGE_GROUP_MASK,
   GROUP_MASK,
   MARK_MASK,
-  SHORTCUT_PRIORITY,
+  FAST_PATH_PRIORITY,
   bridgeGroup,
   nodeMac,
   nodeMark,
@@ -37,7 +37,7 @@ function tableOf(
     bridgeGroupMask: hex(BRIDGE_GROUP_MASK),
     markMask: hex(MARK_MASK),
     isSourceChecked: host.allRpFilter < 2,
-    shortcutPriority: host.hasShortcuts ? SHORTCUT_PRIORITY.nft : undefined,
+    shortcutPriority: host.hasShortcuts ? FAST_PATH_PRIORITY.nft : undefined,
     nodeAddress: cluster?.self.dataPathAddr,
     isolatedGroups: localNetworks
       .filter(({ isIsolated }) => isIsolated === true)
@@ -150,7 +150,7 @@ function planServices(input: PlanInput, overlays: readonly ActiveOverlay[], sink
       }
       into('vip_addresses').set(address, '');
       const targets = serving.addressesOf(overlay.network.id, service.id);
-      const balance = input.host.hasNumberedMaps ? sharedChain : ownChain;
+      const balance = input.host.hasNumberedMaps ? sharedChain : perVipChain;
       const chain = targets.length > 0 ? balance(address, targets, sink) : NO_TASKS_CHAIN;
       into('service_vips').set(`${hex(overlay.group)} . ${address}`, `goto ${chain}`);
     }
@@ -170,9 +170,9 @@ function sharedChain(address: string, targets: readonly string[], { into, chains
 }
 
 /** The same for an older nft: one chain per virtual address. */
-function ownChain(address: string, targets: readonly string[], { chains }: Sink): string {
+function perVipChain(address: string, targets: readonly string[], { chains }: Sink): string {
   const chain = `vip_${address.replaceAll('.', '_')}`;
-  chains.set(chain, { rules: [`dnat to ${spread(targets)}`] });
+  chains.set(chain, { rules: [`dnat to ${balanceOver(targets)}`] });
   return chain;
 }
 
@@ -241,7 +241,9 @@ function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Si
       if (targets.length > 0) {
         const chain = `mesh_${port.protocol}_${String(published)}`;
         sink.chains.set(chain, {
-          rules: [`meta l4proto ${port.protocol} dnat to ${spread(targets)} : ${String(port.targetPort)}`],
+          rules: [
+            `meta l4proto ${port.protocol} dnat to ${balanceOver(targets)} : ${String(port.targetPort)}`,
+          ],
         });
         sink.into('mesh_ports').set(`${port.protocol} . ${String(published)}`, `goto ${chain}`);
       }
@@ -268,7 +270,7 @@ function meshTargets(
   return local.length > 0 ? local : serving.addressesOf(port.networkId, port.serviceId);
 }
 
-function spread(addresses: readonly string[]): string {
+function balanceOver(addresses: readonly string[]): string {
   const [only] = addresses;
   if (addresses.length === 1 && only !== undefined) {
     return only;

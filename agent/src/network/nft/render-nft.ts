@@ -52,7 +52,7 @@ export function renderNftTable(table: string, model: NftModel): string {
  * first and chains last, because a referenced chain cannot be deleted.
  */
 export function renderNftDelta(table: string, from: NftModel, to: NftModel): string {
-  if (!hasSameFrame(from, to)) {
+  if (!hasSameSchema(from, to)) {
     return renderNftTable(table, to);
   }
   const elements = (name: string, model: NftModel): ReadonlyMap<string, string> =>
@@ -75,7 +75,7 @@ export function renderNftDelta(table: string, from: NftModel, to: NftModel): str
 }
 
 /** Whether the set definitions and hooks are equal. They cannot be changed in place. */
-function hasSameFrame(from: NftModel, to: NftModel): boolean {
+function hasSameSchema(from: NftModel, to: NftModel): boolean {
   const sets = [...to.sets].every(([name, set]) => {
     const old = from.sets.get(name);
     return old?.definition === set.definition && old.kind === set.kind;

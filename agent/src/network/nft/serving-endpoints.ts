@@ -25,8 +25,8 @@ export class ServingEndpoints {
     );
     for (const overlay of overlays) {
       for (const endpoint of overlay.endpoints) {
-        const isHere = endpoint.nodeId === this.#selfId;
-        if (endpoint.isServing && (!isHere || running.has(`${endpoint.networkId} ${endpoint.address}`))) {
+        const isLocal = endpoint.nodeId === this.#selfId;
+        if (endpoint.isServing && (!isLocal || running.has(`${endpoint.networkId} ${endpoint.address}`))) {
           const key = `${overlay.network.id} ${endpoint.serviceId}`;
           const list = this.#byService.get(key);
           if (list === undefined) {

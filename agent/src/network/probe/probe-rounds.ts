@@ -62,9 +62,9 @@ export class ProbeRounds {
   setPeers(peers: readonly Pick<WirePeer, 'nodeId' | 'addr'>[]): void {
     this.#peers = new Map(
       peers.map(({ nodeId, addr }): [string, PeerState] => {
-        const known = this.#peers.get(nodeId);
-        return known?.addr === addr
-          ? [nodeId, known]
+        const existing = this.#peers.get(nodeId);
+        return existing?.addr === addr
+          ? [nodeId, existing]
           : [
               nodeId,
               { addr, since: this.#ticks, arrivals: new Map(), mtu: 0, fullSizeAt: 0, heard: HEARD.nothing },

@@ -96,11 +96,11 @@ export function loadArray(to: Register, fd: number): Instruction {
 
 /** Assembles a program. @throws SwarmError `internal` for an undefined label. */
 export function assemble(lines: readonly Line[]): Buffer {
-  const places = new Map<string, number>();
+  const labels = new Map<string, number>();
   let length = 0;
   for (const line of lines) {
     if (typeof line === 'string') {
-      places.set(line, length);
+      labels.set(line, length);
     } else {
       length += line.upper === undefined ? 1 : 2;
     }
@@ -108,17 +108,20 @@ export function assemble(lines: readonly Line[]): Buffer {
   const parts: Buffer[] = [];
   for (const line of lines) {
     if (typeof line !== 'string') {
-      parts.push(...encode(line, parts.length + 1, places));
+      parts.push(...encode(line, parts.length + 1, labels));
     }
   }
   return Buffer.concat(parts);
 }
 
-function encode(line: Instruction, next: number, places: ReadonlyMap<string, number>): Buffer[] {
+function encode(line: Instruction, next: number, labels: ReadonlyMap<string, number>): Buffer[] {
   const bytes = Buffer.alloc(INSTRUCTION_BYTES);
   bytes.writeUInt8(line.code, 0);
   bytes.writeUInt8(numberOf(line.to) | (numberOf(line.from) << 4), 1);
-  bytes.writeInt16LE(line.target === undefined ? (line.offset ?? 0) : placeOf(line.target, places) - next, 2);
+  bytes.writeInt16LE(
+    line.target === undefined ? (line.offset ?? 0) : resolveLabel(line.target, labels) - next,
+    2,
+  );
   bytes.writeInt32LE((line.value ?? 0) | 0, 4);
   if (line.upper === undefined) {
     return [bytes];
@@ -132,10 +135,10 @@ function numberOf(register: Register | number | undefined): number {
   return typeof register === 'string' ? Number(register.slice(1)) : (register ?? 0);
 }
 
-function placeOf(target: string, places: ReadonlyMap<string, number>): number {
-  const place = places.get(target);
-  if (place === undefined) {
+function resolveLabel(target: string, labels: ReadonlyMap<string, number>): number {
+  const offset = labels.get(target);
+  if (offset === undefined) {
     throw new SwarmError('internal', `an eBPF program jumps to the undefined label ${target}`);
   }
-  return place;
+  return offset;
 }

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 
 import { createMap, loadProgram } from '../kernel/bpf.ts';
 import { closeFd } from '../kernel/libc.ts';
-import { FLOWS_MAP, GENERATION_MAP, abilitiesOf, learnProgram, useProgram } from './shortcut-programs.ts';
+import { FLOWS_MAP, GENERATION_MAP, kernelFeatures, learnProgram, useProgram } from './shortcut-programs.ts';
 
 test.each(['5.10.0', '5.11.0', '6.7.0'])('the verifier accepts the programs for kernel %s', (release) => {
-  const kernel = abilitiesOf(release);
+  const kernel = kernelFeatures(release);
   const maps = { flows: createMap(FLOWS_MAP), generation: createMap(GENERATION_MAP) };
   const programs = [
     useProgram(maps, kernel),

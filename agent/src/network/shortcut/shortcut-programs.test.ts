@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { abilitiesOf } from './shortcut-programs.ts';
+import { kernelFeatures } from './shortcut-programs.ts';
 
 test.each([
   ['5.10.0-32-amd64', false, false, false],
@@ -13,6 +13,6 @@ test.each([
 ])(
   'kernel %s has a coarse clock: %s, counts packets redirected to a peer: %s, has tcx: %s',
   (release, hasCheapClock, hasCountedPeers, hasProgramPlaces) => {
-    expect(abilitiesOf(release)).toEqual({ hasCheapClock, hasCountedPeers, hasProgramPlaces });
+    expect(kernelFeatures(release)).toEqual({ hasCheapClock, hasCountedPeers, hasProgramPlaces });
   },
 );

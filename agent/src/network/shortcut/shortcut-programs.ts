@@ -4,8 +4,8 @@
  * routing, netfilter and conntrack. All other packets take the slow path.
  */
 import type { BpfMap } from '../kernel/bpf.ts';
-import type { Shortcut } from '../kernel/kernel-object.ts';
-import { SHORTCUT_PRIORITY } from '../state/naming.ts';
+import type { FastPathAttachment } from '../kernel/kernel-object.ts';
+import { FAST_PATH_PRIORITY } from '../state/naming.ts';
 import {
   add,
   and,
@@ -27,10 +27,10 @@ import type { Line } from './bpf-code.ts';
 /**
  * Lifetime of a learned flow. Then a packet takes the slow path, so rules, conntrack timeouts and routes still apply.
  */
-const FRESH_NS = 2_000_000_000;
+const FLOW_TTL_NS = 2_000_000_000;
 
 /** Helper numbers from linux/bpf.h. */
-const KERNEL = {
+const HELPER = {
   findInMap: 1,
   putIntoMap: 2,
   deleteFromMap: 3,
@@ -82,13 +82,13 @@ export const GENERATION_MAP: BpfMap = {
 };
 
 /** Descriptors of both maps. */
-export interface ShortcutMaps {
+export interface FastPathMaps {
   readonly flows: number;
   readonly generation: number;
 }
 
 /** The kernel features that the programs depend on. */
-export interface KernelAbilities {
+export interface KernelFeatures {
   /** Whether bpf_ktime_get_coarse_ns is available. */
   readonly hasCheapClock: boolean;
   /** Whether the kernel counts packets sent with bpf_redirect_peer, which `docker stats` must show. */
@@ -98,24 +98,28 @@ export interface KernelAbilities {
 }
 
 /** Derives the features from the release that `uname -r` prints. */
-export function abilitiesOf(kernelRelease: string): KernelAbilities {
+export function kernelFeatures(kernelRelease: string): KernelFeatures {
   const [major = 0, minor = 0] = kernelRelease.split('.').map((part) => Number.parseInt(part, 10));
-  const isFrom = (wantedMajor: number, wantedMinor: number): boolean =>
-    major > wantedMajor || (major === wantedMajor && minor >= wantedMinor);
-  return { hasCheapClock: isFrom(5, 11), hasCountedPeers: isFrom(6, 7), hasProgramPlaces: isFrom(6, 6) };
+  const isAtLeast = (minMajor: number, minMinor: number): boolean =>
+    major > minMajor || (major === minMajor && minor >= minMinor);
+  return {
+    hasCheapClock: isAtLeast(5, 11),
+    hasCountedPeers: isAtLeast(6, 7),
+    hasProgramPlaces: isAtLeast(6, 6),
+  };
 }
 
 /** Assembles the egress program of a device that leads to a container or to other hosts. */
 export function learnProgram(
-  { flows, generation }: ShortcutMaps,
-  kernel: KernelAbilities,
-  leadsTo: Shortcut['leadsTo'],
+  { flows, generation }: FastPathMaps,
+  kernel: KernelFeatures,
+  leadsTo: FastPathAttachment['leadsTo'],
 ): Buffer {
   const isToPeer = leadsTo === 'container' && kernel.hasCountedPeers;
   return assemble([
     set('r6', 'r1'),
     load(4, 'r1', 'r6', PACKET.priority),
-    jumpIf('r1', '!=', SHORTCUT_PRIORITY.number, 'done'),
+    jumpIf('r1', '!=', FAST_PATH_PRIORITY.number, 'done'),
     // Clear the priority, because the host's own qdiscs would interpret it.
     set('r1', 0),
     store(4, 'r6', PACKET.priority, 'r1'),
@@ -134,18 +138,18 @@ export function learnProgram(
     set('r3', 'r10'),
     add('r3', LEARNED_AT),
     set('r4', 0),
-    call(KERNEL.putIntoMap),
-    ...goOn(),
+    call(HELPER.putIntoMap),
+    ...passOn(),
   ]);
 }
 
 /** Assembles the ingress program. */
-export function useProgram({ flows, generation }: ShortcutMaps, kernel: KernelAbilities): Buffer {
+export function useProgram({ flows, generation }: FastPathMaps, kernel: KernelFeatures): Buffer {
   return assemble([
     set('r6', 'r1'),
     ...readFlow(PACKET.device, 'forget'),
     ...withKey(flows),
-    call(KERNEL.findInMap),
+    call(HELPER.findInMap),
     jumpIf('r0', '==', 0, 'done'),
     set('r7', 'r0'),
     loadArray('r1', generation),
@@ -155,14 +159,14 @@ export function useProgram({ flows, generation }: ShortcutMaps, kernel: KernelAb
     readClock(kernel),
     load(8, 'r1', 'r7', LEARNED.timeNs),
     subtract('r0', 'r1'),
-    jumpIf('r0', '>', FRESH_NS, 'done'),
+    jumpIf('r0', '>', FLOW_TTL_NS, 'done'),
     set('r1', 'r6'),
     set('r2', 0),
     set('r3', 'r7'),
     add('r3', LEARNED.addresses),
     set('r4', HARDWARE_ADDRESSES),
     set('r5', 0),
-    call(KERNEL.writePacket),
+    call(HELPER.writePacket),
     jumpIf('r0', '!=', 0, 'done'),
     // Clear both, as the slow path does. With the priority, a container could renew its flows forever.
     set('r1', 0),
@@ -172,15 +176,15 @@ export function useProgram({ flows, generation }: ShortcutMaps, kernel: KernelAb
     set('r2', 0),
     load(4, 'r3', 'r7', LEARNED.isToPeer),
     jumpIf('r3', '!=', 0, 'to peer'),
-    call(KERNEL.redirect),
+    call(HELPER.redirect),
     exit(),
     'to peer',
-    call(KERNEL.redirectToPeer),
+    call(HELPER.redirectToPeer),
     exit(),
     'forget',
     ...withKey(flows),
-    call(KERNEL.deleteFromMap),
-    ...goOn(),
+    call(HELPER.deleteFromMap),
+    ...passOn(),
   ]);
 }
 
@@ -188,7 +192,7 @@ export function useProgram({ flows, generation }: ShortcutMaps, kernel: KernelAb
  * Writes the packet's flow key to the stack. Jumps to `done` for anything but unfragmented TCP or UDP over IPv4 without
  * options or VLAN, and to `onControl` for SYN, FIN and RST.
  */
-function readFlow(deviceField: number, atEnds: string): Line[] {
+function readFlow(deviceField: number, onControl: string): Line[] {
   return [
     load(4, 'r1', 'r6', PACKET.hasVlan),
     jumpIf('r1', '!=', 0, 'done'),
@@ -208,7 +212,7 @@ function readFlow(deviceField: number, atEnds: string): Line[] {
     store(4, 'r10', KEY_AT, 'r2'),
     load(1, 'r1', 'r10', inHead(FRAME.tcpFlags)),
     and('r1', FIN_SYN_RST),
-    jumpIf('r1', '!=', 0, atEnds),
+    jumpIf('r1', '!=', 0, onControl),
     jump('has key'),
     'of UDP',
     or32('r2', UDP_BIT),
@@ -224,12 +228,12 @@ function readPacket(from: number, to: number, bytes: number): Line[] {
     set('r3', 'r10'),
     add('r3', to),
     set('r4', bytes),
-    call(KERNEL.readPacket),
+    call(HELPER.readPacket),
   ];
 }
 
-function readClock({ hasCheapClock }: KernelAbilities): Line {
-  return call(hasCheapClock ? KERNEL.nowByTick : KERNEL.now);
+function readClock({ hasCheapClock }: KernelFeatures): Line {
+  return call(hasCheapClock ? HELPER.nowByTick : HELPER.now);
 }
 
 /** Loads a map and the key on the stack as the first two arguments. */
@@ -238,7 +242,7 @@ function withKey(map: number): Line[] {
 }
 
 /** Passes the packet on to the next program (TC_ACT_UNSPEC). */
-function goOn(): Line[] {
+function passOn(): Line[] {
   return ['done', set('r0', -1), exit()];
 }
 

@@ -4,43 +4,43 @@ import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { createMap, loadProgram, setInArray } from '../kernel/bpf.ts';
-import { addFilterPlace, setFilter } from '../kernel/filter-messages.ts';
-import type { Shortcut } from '../kernel/kernel-object.ts';
-import { KernelSocket } from '../kernel/kernel-socket.ts';
+import { addClsactQdisc, setFilter } from '../kernel/filter-messages.ts';
+import type { FastPathAttachment } from '../kernel/kernel-object.ts';
+import { NetlinkSocket } from '../kernel/kernel-socket.ts';
 import { closeFd, deviceIndexOf } from '../kernel/libc.ts';
-import { placeProgram } from '../kernel/program-places.ts';
+import { attachTcx } from '../kernel/program-places.ts';
 import type { KernelOp } from '../kernel/reconcile.ts';
-import { FLOWS_MAP, GENERATION_MAP, abilitiesOf, learnProgram, useProgram } from './shortcut-programs.ts';
-import type { KernelAbilities } from './shortcut-programs.ts';
+import { FLOWS_MAP, GENERATION_MAP, kernelFeatures, learnProgram, useProgram } from './shortcut-programs.ts';
+import type { KernelFeatures } from './shortcut-programs.ts';
 
 /**
  * Conntrack does not see fast path packets. Without this sysctl it would treat later packets as out of window, miss the
  * end of the connection, and keep the entry for days.
  */
-const LENIENT_TRACKING = '/proc/sys/net/netfilter/nf_conntrack_tcp_be_liberal';
+const TCP_BE_LIBERAL = '/proc/sys/net/netfilter/nf_conntrack_tcp_be_liberal';
 
 /** Limited so that the acknowledgements fit the socket buffer. */
-const DEVICES_AT_ONCE = 20;
+const DEVICES_PER_BATCH = 20;
 
 interface Programs {
   readonly generation: number;
   readonly use: number;
-  readonly learn: Readonly<Record<Shortcut['leadsTo'], number>>;
+  readonly learn: Readonly<Record<FastPathAttachment['leadsTo'], number>>;
   /** All open descriptors, for closing. */
   readonly descriptors: readonly number[];
 }
 
 /** Attaches the eBPF fast path programs to the devices of overlay networks. */
-export class Shortcuts {
+export class FastPath {
   readonly #logger: Logger;
-  readonly #kernel: KernelAbilities;
+  readonly #kernel: KernelFeatures;
   #loaded: { readonly programs: Programs | undefined } | undefined;
   #generation = 0;
 
   /** @param kernelRelease as `uname -r` prints it. */
   constructor(logger: Logger, kernelRelease: string) {
     this.#logger = logger;
-    this.#kernel = abilitiesOf(kernelRelease);
+    this.#kernel = kernelFeatures(kernelRelease);
   }
 
   /** Whether this host supports the fast path. The first call loads the programs. */
@@ -53,21 +53,21 @@ export class Shortcuts {
    * slow path.
    */
   async follow(ops: readonly KernelOp[]): Promise<void> {
-    const wanted = ops.flatMap(({ object }) => (object.kind === 'shortcut' ? [object] : []));
-    const programs = wanted.length === 0 ? undefined : this.#programs();
+    const attachments = ops.flatMap(({ object }) => (object.kind === 'shortcut' ? [object] : []));
+    const programs = attachments.length === 0 ? undefined : this.#programs();
     if (programs === undefined) {
       return;
     }
     try {
-      writeFileSync(LENIENT_TRACKING, '1');
-      const isPlaced = ({ leadsTo }: Shortcut): boolean =>
+      writeFileSync(TCP_BE_LIBERAL, '1');
+      const usesTcx = ({ leadsTo }: FastPathAttachment): boolean =>
         this.#kernel.hasProgramPlaces && leadsTo === 'hosts';
-      for (const shortcut of wanted.filter(isPlaced)) {
-        await placePrograms(programs, shortcut);
+      for (const attachment of attachments.filter(usesTcx)) {
+        await attachWithTcx(programs, attachment);
       }
-      const others = wanted.filter((shortcut) => !isPlaced(shortcut));
-      for (let done = 0; done < others.length && this.arePossible; done += DEVICES_AT_ONCE) {
-        await setFilters(programs, others.slice(done, done + DEVICES_AT_ONCE));
+      const others = attachments.filter((attachment) => !usesTcx(attachment));
+      for (let done = 0; done < others.length && this.arePossible; done += DEVICES_PER_BATCH) {
+        await attachWithFilters(programs, others.slice(done, done + DEVICES_PER_BATCH));
       }
     } catch (err) {
       if (this.arePossible) {
@@ -120,7 +120,7 @@ export class Shortcuts {
     };
     try {
       const maps = { flows: keep(createMap(FLOWS_MAP)), generation: keep(createMap(GENERATION_MAP)) };
-      const learn = (leadsTo: Shortcut['leadsTo']): number =>
+      const learn = (leadsTo: FastPathAttachment['leadsTo']): number =>
         keep(loadProgram('skep_learn', learnProgram(maps, this.#kernel, leadsTo)));
       return {
         generation: maps.generation,
@@ -143,14 +143,14 @@ export class Shortcuts {
  * Attaches with tcx, which is faster per packet but holds the RTNL lock for some milliseconds. That is acceptable for a
  * network's single VXLAN device, but not for each container.
  */
-async function placePrograms(programs: Programs, { device, leadsTo }: Shortcut): Promise<void> {
+async function attachWithTcx(programs: Programs, { device, leadsTo }: FastPathAttachment): Promise<void> {
   const deviceIndex = deviceIndexOf(device);
   if (deviceIndex === undefined) {
     return;
   }
   try {
-    await placeProgram({ deviceIndex, end: 'arriving' }, programs.use);
-    await placeProgram({ deviceIndex, end: 'leaving' }, programs.learn[leadsTo]);
+    await attachTcx({ deviceIndex, end: 'arriving' }, programs.use);
+    await attachTcx({ deviceIndex, end: 'leaving' }, programs.learn[leadsTo]);
   } catch (error) {
     if (deviceIndexOf(device) === deviceIndex) {
       throw error;
@@ -159,17 +159,20 @@ async function placePrograms(programs: Programs, { device, leadsTo }: Shortcut):
 }
 
 /** Attaches as tc filters. Skips devices that were deleted with their containers in the meantime. */
-async function setFilters(programs: Programs, shortcuts: readonly Shortcut[]): Promise<void> {
-  const numbered = shortcuts.flatMap(({ device, leadsTo }) => {
+async function attachWithFilters(
+  programs: Programs,
+  attachments: readonly FastPathAttachment[],
+): Promise<void> {
+  const numbered = attachments.flatMap(({ device, leadsTo }) => {
     const deviceIndex = deviceIndexOf(device);
     return deviceIndex === undefined ? [] : [{ device, deviceIndex, leadsTo }];
   });
   const requests = numbered.flatMap(({ deviceIndex, leadsTo }) => [
-    addFilterPlace(deviceIndex),
+    addClsactQdisc(deviceIndex),
     setFilter({ deviceIndex, end: 'arriving', name: 'skep_use', program: programs.use }),
     setFilter({ deviceIndex, end: 'leaving', name: 'skep_learn', program: programs.learn[leadsTo] }),
   ]);
-  const kernel = new KernelSocket('routes');
+  const kernel = new NetlinkSocket('routes');
   try {
     await kernel.request(requests);
   } catch (error) {

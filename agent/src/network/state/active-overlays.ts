@@ -45,7 +45,7 @@ export function activeOverlays(input: PlanInput, problems: string[]): ActiveOver
         device: vxlanName(input.naming, network.vni),
         group: overlayGroup(input.naming, network.vni),
         subnets,
-        endpoints: inside(endpoints.get(network.id) ?? [], subnets),
+        endpoints: endpointsWithin(endpoints.get(network.id) ?? [], subnets),
         attachments: local,
       });
     }
@@ -82,7 +82,7 @@ function validSubnets(network: WireNetwork, problems: string[]): ActiveOverlay['
 }
 
 /** Returns the endpoints whose address is in one of the subnets. */
-function inside(
+function endpointsWithin(
   endpoints: readonly WireEndpoint[],
   subnets: ActiveOverlay['subnets'],
 ): readonly WireEndpoint[] {

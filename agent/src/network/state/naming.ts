@@ -45,7 +45,7 @@ export const IPV6_FORWARDING = 'ipv6/conf/all/forwarding';
  * The packet priority that marks a flow as eligible for the fast path, in nft syntax and as a number. Its low four bits
  * are those of a normal packet, in case a qdisc sees it.
  */
-export const SHORTCUT_PRIORITY = { nft: '5300:10', number: 0x53000010 } as const;
+export const FAST_PATH_PRIORITY = { nft: '5300:10', number: 0x53000010 } as const;
 
 /** The maximum number of hosts in the routing mesh, limited by the mark. */
 export const NODE_INDEX_MAX = 0xfff;

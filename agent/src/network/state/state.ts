@@ -133,7 +133,8 @@ export interface LocalNetwork extends Partial<AddressPool> {
 /** Returns the address pools of a network, optionally of one family. */
 export function poolsOf(network: LocalNetwork, family?: IpFamily): AddressPool[] {
   const { subnet, gateway, range, auxiliary, ipv6, extraPools = [] } = network;
-  const extra = (wanted: IpFamily): AddressPool[] => extraPools.filter((pool) => familyOf(pool) === wanted);
+  const extra = (poolFamily: IpFamily): AddressPool[] =>
+    extraPools.filter((pool) => familyOf(pool) === poolFamily);
   return [
     ...(family === 6 || subnet === undefined || gateway === undefined
       ? []

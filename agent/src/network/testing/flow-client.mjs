@@ -7,18 +7,18 @@ import { connect } from 'node:net';
 
 const [protocol, address, port, durationMs, ownPort, control] = process.argv.slice(2);
 const INTERVAL_MS = 50;
-const heard = [];
-const hear = (data) => {
+const responders = [];
+const onReply = (data) => {
   const name = data.toString().trim().split('\n').at(-1);
-  if (heard.at(-1) !== name) {
-    heard.push(name);
+  if (responders.at(-1) !== name) {
+    responders.push(name);
     if (control !== undefined) {
       writeFileSync(`${control}/${name}`, '');
     }
   }
 };
 const finish = (end) => {
-  console.log([...heard, end].join(' '));
+  console.log([...responders, end].join(' '));
   process.exit(0);
 };
 const socket =
@@ -27,10 +27,10 @@ const socket =
     : connect({ host: address, port: Number(port), noDelay: true, localPort: Number(ownPort) });
 socket.on('error', ({ code }) => finish(code));
 if (protocol === 'udp') {
-  socket.on('message', hear);
+  socket.on('message', onReply);
   socket.bind(Number(ownPort), () => socket.connect(Number(port), address));
 } else {
-  socket.on('data', hear);
+  socket.on('data', onReply);
 }
 const send = () => (protocol === 'udp' ? socket.send('x'.repeat(24)) : socket.write('x\n'));
 // Counted in messages, so that a busy machine sends as many as an idle one.

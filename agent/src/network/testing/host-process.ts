@@ -36,7 +36,7 @@ export interface HostCall {
   readonly input: unknown;
 }
 
-export interface HostAnswer {
+export interface HostResponse {
   readonly id: number;
   readonly value?: unknown;
   readonly error?: string;
@@ -105,8 +105,8 @@ async function run(call: HostCall): Promise<unknown> {
 process.on('message', (message) => {
   const call = message as HostCall;
   run(call).then(
-    (value) => process.send?.({ id: call.id, value } satisfies HostAnswer),
-    (error: unknown) => process.send?.({ id: call.id, error: errorMessage(error) } satisfies HostAnswer),
+    (value) => process.send?.({ id: call.id, value } satisfies HostResponse),
+    (error: unknown) => process.send?.({ id: call.id, error: errorMessage(error) } satisfies HostResponse),
   );
 });
 process.on('disconnect', () => process.exit(0));

@@ -15,7 +15,7 @@ import { runChild } from '../kernel/child.ts';
 import { NetnsDirectory } from '../kernel/netns.ts';
 import { ClusterFile, StateFile } from '../state/state-file.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
-import type { HostAnswer, HostCall, HostCommand, HostCommands } from './host-process.ts';
+import type { HostResponse, HostCall, HostCommand, HostCommands } from './host-process.ts';
 
 /** Several hosts on one switch, each a network namespace with a network manager in a process of its own. */
 export class TestHosts {
@@ -93,7 +93,7 @@ export class TestHost {
   readonly #netns: NetnsDirectory;
   readonly #root: string;
   readonly #programs: ChildProcess[] = [];
-  readonly #waiting = new Map<number, (answer: HostAnswer) => void>();
+  readonly #waiting = new Map<number, (answer: HostResponse) => void>();
   #process: ChildProcess | undefined;
   #calls = 0;
 
@@ -117,7 +117,7 @@ export class TestHost {
     );
     this.#process = child;
     child.on('message', (message) => {
-      const answer = message as HostAnswer;
+      const answer = message as HostResponse;
       this.#waiting.get(answer.id)?.(answer);
       this.#waiting.delete(answer.id);
     });
@@ -158,7 +158,7 @@ export class TestHost {
     }
     this.#calls += 1;
     const id = this.#calls;
-    const answer = new Promise<HostAnswer>((resolve) => this.#waiting.set(id, resolve));
+    const answer = new Promise<HostResponse>((resolve) => this.#waiting.set(id, resolve));
     child.send({ id, command, input } satisfies HostCall);
     const { value, error } = await answer;
     if (error !== undefined) {
