@@ -15,7 +15,7 @@ const NO_MEMORY = { loadShellEnds: () => [], saveShellEnds: () => undefined };
 
 const LOGS = { kind: 'logs', taskId: 't1', follow: true, tail: -1, stdout: true, stderr: true } as const;
 
-/** A host with one container; as in the real engine, only one that runs can be followed. */
+/** A fake host with one container. As in the real engine, only a running container can be followed. */
 function aHost(status: 'created' | 'running') {
   const state = { status };
   const sent: AgentMessage[] = [];
@@ -84,7 +84,7 @@ test('a volume whose taker has gone before it was opened is not read to its end'
   expect(read).toBeLessThan(1000);
 });
 
-/** A host that holds volumes as plain bytes. */
+/** A fake host that stores volumes as buffers. */
 function aHostWithVolumes(volumes: Map<string, Buffer>) {
   const sent: AgentMessage[] = [];
   const problems: string[] = [];
@@ -153,7 +153,7 @@ test('a volume whose manager is gone is not taken for a whole one', async () => 
 
 const EXEC = { kind: 'exec', taskId: 't1', command: ['sh'], tty: true } as const;
 
-/** A host with one program, which begins when the test lets it. */
+/** A fake host with one exec process, which starts when the test calls `begin`. */
 function aHostWithAProgram() {
   const stdin = new PassThrough();
   const stdout = new PassThrough();

@@ -21,23 +21,22 @@ import { serveStats } from './stats-stream.ts';
 
 const STREAMS_MAX = 1_000;
 
-/** What streams need of the worker. */
 export interface AgentStreamPorts {
   readonly engine: EngineApi;
   readonly log: Logger;
-  /** The container of a task on this node. */
+  /** Returns the ID of a task's container on this node. */
   containerOf(taskId: string): string | undefined;
   send(message: AgentMessage): void;
   isConnected(): boolean;
   readonly timers: Timers;
   readonly memory: ShellMemory;
-  /** How images come that people ask for; absent: from their registry. */
+  /** Image source for pulls that users request. Defaults to the registry. */
   readonly obtainImage?: ObtainImage | undefined;
   readonly volumes?: NodeVolumes | undefined;
   readonly isTaskEnded?: (taskId: string) => boolean;
 }
 
-/** Serves the streams that managers open on this node: about its tasks, and about all else that is on the host. */
+/** Serves the streams that managers open on this node: logs, stats, exec sessions, host queries and volume data. */
 export class AgentStreams {
   readonly #ports: AgentStreamPorts;
   readonly #open = new Map<number, OpenStream>();
@@ -54,7 +53,7 @@ export class AgentStreams {
       timers: ports.timers,
       memory: ports.memory,
       report: (ended) => {
-        // An earlier manager would end the session.
+        // An older manager would close the session on this message.
         const canTell = ports.isConnected() && sessionSupports(this.#managerLevel, 'resumableExec');
         if (canTell) {
           ports.send(ended);
@@ -107,19 +106,19 @@ export class AgentStreams {
     this.#open.delete(streamId);
   }
 
-  /** A session is there again, with a manager that understands so much. */
+  /** Called when a session opens, with the manager's session level. */
   connected(managerLevel: number): void {
     this.#managerLevel = managerLevel;
     this.#shells.connected();
   }
 
-  /** This process ends, and with it what waits for its person. */
+  /** Closes all streams and terminates the resumable exec sessions. */
   stop(): void {
     this.#shells.stop();
     this.closeAll();
   }
 
-  /** The session is gone, and with it all its streams. */
+  /** Aborts all streams, for example after a lost session. */
   closeAll(): void {
     this.#open.forEach((stream) => {
       stream.abort.abort();
@@ -210,13 +209,13 @@ async function pumpJson(stream: OpenStream, value: unknown): Promise<void> {
   await pump(stream, Readable.from([Buffer.from(JSON.stringify(value))]), 'stdout');
 }
 
-/** Stops the source when the manager wants no more of it. */
+/** Destroys the source when the stream is aborted. */
 async function pumpOut(stream: OpenStream, source: Readable): Promise<void> {
   stream.abort.signal.addEventListener('abort', () => source.destroy());
   await pump(stream, source, 'stdout');
 }
 
-/** Names of volumes that have their files here: what is mounted from elsewhere is backed up there. */
+/** Returns the named volumes whose data is on this host. Remote mounts are not backed up here. */
 function ownVolumes(volumes: readonly VolumeDetails[]): string[] {
   return volumes
     .filter(({ isAnonymous, options }) => !isAnonymous && !isMountNeeded(options))

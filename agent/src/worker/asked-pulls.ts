@@ -6,11 +6,11 @@ import type { ImageApi, PullResult, RegistryCredentials, TransferProgress } from
 import type { ObtainImage } from '../images/node-images.ts';
 import { withLogins } from './with-logins.ts';
 
-/** Whoever asked waits for a manager, which waits no longer than 30 seconds for another one. */
+/** Long-poll timeout. It must stay below the 30 s that a manager waits for a forwarded request. */
 const ANSWER_MS = 10_000;
-/** Whoever follows a pull asks again at once. Later its end is no answer: the image may have changed since. */
+/** Clients poll again immediately. An older result is discarded, because the image may have changed since. */
 const END_KEPT_MS = 60_000;
-/** Pulls under way, and ends that nobody has asked for yet. */
+/** Limit for pulls in progress plus results that were not collected. */
 const PULLS_MAX = 100;
 
 type Answer = HostResponse<'pullImage'>;
@@ -22,14 +22,14 @@ interface Pull {
   readonly done: Promise<void>;
 }
 
-/** For an image that is to have a certain name here. */
+/** Tags the pulled image. */
 export interface Naming {
   readonly tag: string;
-  /** Has it here under that name; `fetch` is for what is not here yet. */
+  /** Ensures that the image exists under the tag. Calls `fetch` if it is missing. */
   readonly bring: (fetch: () => Promise<PullResult>) => Promise<void>;
 }
 
-/** Pulls that people ask for. They go on while nobody waits; who asks again for the same image is told how far it is. */
+/** Tracks the pulls that users request. A pull continues in the background, and clients long-poll for its progress. */
 export class AskedPulls {
   readonly #pull: ImageApi['pull'];
   readonly #answerMs: number;
@@ -37,7 +37,7 @@ export class AskedPulls {
   readonly #obtain: ObtainImage;
   readonly #pulls = new Map<string, Pull>();
 
-  /** Without `obtain` every image comes from its registry. */
+  /** Without `obtain`, all images are pulled from their registry. */
   constructor(
     pull: ImageApi['pull'],
     answerMs = ANSWER_MS,
@@ -50,7 +50,7 @@ export class AskedPulls {
     this.#nowMs = nowMs;
   }
 
-  /** Begins a pull, or follows the one there is. @throws SwarmError why it failed, once. */
+  /** Starts a pull or joins the one in progress. @throws SwarmError once, if the pull failed. */
   async follow(image: string, logins: readonly RegistryCredentials[], naming?: Naming): Promise<Answer> {
     this.#forgetOldEnds();
     const key = naming === undefined ? image : `${image} ${naming.tag}`;
@@ -102,7 +102,7 @@ export class AskedPulls {
     const ended = (): void => {
       pull.endedAtMs = this.#nowMs();
     };
-    // Whoever asks next is told of a failure.
+    // The next poll reports a failure.
     pull.done.then(ended, ended);
     this.#pulls.set(key, pull);
     return pull;
@@ -118,7 +118,7 @@ export class AskedPulls {
   }
 }
 
-/** Of the layers that are on their way, and have a size. */
+/** Sums the progress of the layers whose size is known. */
 function bytesOf(layers: Iterable<TransferProgress>): Pick<Answer, 'currentBytes' | 'totalBytes'> {
   const sized = [...layers].filter(({ totalBytes }) => totalBytes !== undefined);
   const sum = (of: (layer: TransferProgress) => number): number =>

@@ -9,7 +9,7 @@ import type {
   WireService,
 } from '@skep/wire';
 
-/** Everything the managers have told this node, by kind and id. */
+/** This node's assignments, by kind and ID. */
 export interface AssignmentState {
   readonly tasks: Map<string, Task>;
   readonly secrets: Map<string, WirePayload>;
@@ -20,7 +20,7 @@ export interface AssignmentState {
   readonly endpoints: Map<string, WireEndpoint>;
 }
 
-/** What a step of assignments made different. */
+/** The changes that one update made. */
 export interface AssignmentDelta {
   /** Tasks that are new or changed. */
   readonly changedTaskIds: ReadonlySet<string>;
@@ -60,7 +60,7 @@ function tableOf(state: AssignmentState, kind: AssignmentChange['kind']): Map<st
   }
 }
 
-/** What a complete step leaves out is gone: the removals it stands for. */
+/** Returns the removals that a complete update implies for everything it omits. */
 function impliedRemovals(state: AssignmentState, changes: readonly AssignmentChange[]): AssignmentChange[] {
   const named = new Set(changes.map(({ kind, id }) => `${kind}:${id}`));
   const kinds = ['task', 'secret', 'config', 'network', 'peer', 'service', 'endpoint'] as const;
@@ -71,7 +71,7 @@ function impliedRemovals(state: AssignmentState, changes: readonly AssignmentCha
   );
 }
 
-/** Applies a step to the state in place and says what it changed. The caller has checked that it follows on. */
+/** Applies an update in place and returns what changed. The caller checks {@link isInSequence} first. */
 export function applyAssignments(state: AssignmentState, step: Assignments): AssignmentDelta {
   const changes =
     step.mode === 'complete' ? [...step.changes, ...impliedRemovals(state, step.changes)] : step.changes;
@@ -102,7 +102,7 @@ export function applyAssignments(state: AssignmentState, step: Assignments): Ass
   return { changedTaskIds, removedTaskIds, hasPayloadChange, hasNetworkChange };
 }
 
-/** Whether a step may be applied on top of what this node holds; if not, it asks for a complete one. */
+/** Whether an update applies to the version that this node holds. If not, the node requests a resync. */
 export function followsOn(step: Assignments, holds: string | undefined): boolean {
   return step.mode === 'complete' || (step.appliesTo !== undefined && step.appliesTo === holds);
 }

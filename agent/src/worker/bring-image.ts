@@ -1,12 +1,12 @@
 import type { ImageApi, PullResult } from '../engine/api/image-api.ts';
 
-/** Digest of the manifest of each image here, by the image's id. */
+/** Returns the manifest digest of each local image, by image ID. */
 export async function manifestsOf(
   images: Pick<ImageApi, 'list' | 'inspect'>,
 ): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
   for (const { id } of await images.list()) {
-    // One that is removed meanwhile has none.
+    // The image may have been removed since it was listed.
     const details = await images.inspect(id).catch(() => undefined);
     if (details !== undefined) {
       found.set(id, details.manifestDigest);
@@ -16,14 +16,14 @@ export async function manifestsOf(
 }
 
 interface Wish {
-  /** With its digest: `app@sha256:...`. */
+  /** A reference with a digest: `app@sha256:...`. */
   readonly image: string;
-  /** What it is called here from then on, such as `app:1`. */
+  /** The local tag, such as `app:1`. */
   readonly tag: string;
   readonly fetch: () => Promise<Pick<PullResult, 'imageId'>>;
 }
 
-/** Has an image here under the name that another node has for it. What is here already is only named. */
+/** Ensures that an image exists locally under `tag`. Fetches it only if it is missing. */
 export async function bringImage(
   images: Pick<ImageApi, 'list' | 'inspect' | 'tag'>,
   { image, tag, fetch }: Wish,

@@ -18,7 +18,7 @@ import { managerTlsOptions, openManagerSocket } from './manager-client.ts';
 
 export type IssuedIdentity = RpcResponse<'join'>;
 
-/** The last certificate of the chain a server sent. */
+/** Returns the last certificate of a server's chain. */
 function rootOf(certificate: DetailedPeerCertificate): DetailedPeerCertificate {
   let current = certificate;
   while (
@@ -31,8 +31,8 @@ function rootOf(certificate: DetailedPeerCertificate): DetailedPeerCertificate {
 }
 
 /**
- * Authenticates the manager at the other end of a joining connection: the root of its chain must have the digest in
- * the token, and must have signed a manager's certificate.
+ * Authenticates a manager during a join. Its root CA must match the digest in the token and must have signed its
+ * manager certificate.
  */
 function checkServer(socket: TLSSocket, expected: string): void {
   const leaf = socket.getPeerCertificate(true);
@@ -77,9 +77,9 @@ function verifyingClient(
 }
 
 /**
- * Joins with a token: asks one of the managers for a certificate.
- * @throws SwarmError `invalid_argument` "invalid join token", `unauthenticated` when the root is another one,
- *   `permission_denied` for a token that is not (any more) valid, `unavailable` when nobody answers.
+ * Requests a node certificate from a manager with a join token.
+ * @throws SwarmError `invalid_argument` for a malformed token, `unauthenticated` for another root CA,
+ * `permission_denied` for an invalid or rotated token, `unavailable` if no manager responds.
  */
 export async function joinWithToken(
   addrs: readonly string[],
@@ -92,8 +92,8 @@ export async function joinWithToken(
 }
 
 /**
- * Renews this node's certificate; the role in it is what the managers have decided. A node whose own has expired also asks
- * a manager whose has: the whole cluster may have been off.
+ * Renews this node's certificate, which carries the role that the managers have assigned. A node with an expired
+ * certificate also accepts a manager with an expired one, because the entire cluster may have been offline.
  */
 export async function renewCertificate(
   addrs: readonly string[],
@@ -114,7 +114,9 @@ function hasMerelyExpired(certificate: string | Buffer, caPem: string): boolean 
   return isOnlyExpired(new X509Certificate(certificate), new X509Certificate(caPem), Date.now());
 }
 
-/** @throws SwarmError `unauthenticated` when there is more against the other end than the date of its certificate. */
+/**
+ * @throws SwarmError `unauthenticated` if the peer's certificate fails verification for any reason other than expiry.
+ */
 function checkReturn(socket: TLSSocket, caPem: string, { checkServerIdentity }: ConnectionOptions): void {
   if (socket.authorized) {
     return;
@@ -128,7 +130,7 @@ function checkReturn(socket: TLSSocket, caPem: string, { checkServerIdentity }: 
   }
 }
 
-/** What counts is what the cluster's authority has signed, not who has sent it. */
+/** Verifies that the cluster CA issued the certificate to this node, regardless of which peer sent it. */
 function checkRenewed({ certificatePem, role }: IssuedIdentity, before: NodeTls): void {
   const certificate = new X509Certificate(certificatePem);
   const { subject } = certificate.toLegacyObject();

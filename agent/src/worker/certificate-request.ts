@@ -2,7 +2,7 @@ import { generateKeyPairSync, sign } from 'node:crypto';
 
 import { toPem } from '@skep/wire';
 
-/** Values of DER, the binary form of certificates, as far as a request has them. */
+/** The DER tags and constants that a certificate signing request (CSR) needs. */
 const SEQUENCE = 0x30;
 const SET = 0x31;
 const INTEGER = 0x02;
@@ -12,7 +12,7 @@ const NO_ATTRIBUTES = Buffer.from('a000', 'hex');
 const COMMON_NAME = Buffer.from('0603550403', 'hex');
 const ECDSA_WITH_SHA256 = Buffer.from('06082a8648ce3d040302', 'hex');
 
-/** One value; none in a request for a P-256 key is longer than 255 bytes. */
+/** Encodes one DER value. In a CSR for a P-256 key, none exceeds 255 bytes. */
 function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts);
   const length = content.length < 128 ? [content.length] : [0x81, content.length];
@@ -20,8 +20,8 @@ function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
 }
 
 /**
- * A new key (P-256) with a request for its certificate (PKCS #10). Written here, because the libraries for it take more
- * memory than the rest of a worker's connection, for something that happens every few weeks.
+ * Generates a P-256 key and a CSR (PKCS #10). The encoding is hand-written because X.509 libraries use more memory than
+ * the rest of the worker's connection, and renewal happens only every few weeks.
  */
 export function newKeyAndRequest(): { readonly keyPem: string; readonly csrPem: string } {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });

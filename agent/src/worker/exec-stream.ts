@@ -8,7 +8,7 @@ import { pump, type OpenStream } from './open-stream.ts';
 
 const SHELLS = ['bash', 'ash', 'sh'] as const;
 
-/** Told as the code of the error, for clients that ask for a command then. */
+/** Error code on which clients prompt for a command. */
 export const NO_SHELL = 'no_shell';
 
 type Execution = Omit<Extract<StreamOpen, { kind: 'containerExec' }>, 'kind' | 'container'>;
@@ -18,7 +18,7 @@ interface Parts {
   readonly log: Logger;
 }
 
-/** Runs a command in a container, with its ends at the manager. */
+/** Runs a command in a container and connects its stdio to a stream. */
 export async function serveExec(
   { execs, log }: Parts,
   stream: OpenStream,
@@ -48,7 +48,7 @@ export async function serveExec(
   stream.post({ exitCode });
 }
 
-/** Starts what a manager wants run; without a command the first shell that the container has. */
+/** Starts an exec process. Without a command, runs the first shell that the container has. */
 export async function startExec(
   execs: ExecApi,
   { containerId, open }: { readonly containerId: string; readonly open: Execution },

@@ -1,4 +1,4 @@
-/** Keys that count until their time is over, and take no memory afterwards. */
+/** A set of keys with a TTL. Expired keys are evicted on each insertion. */
 export class ExpiringKeys {
   readonly #untilMs = new Map<string, number>();
 

@@ -37,7 +37,7 @@ const container = (id: string, labels: Record<string, string>) => ({
 
 const ofTask = { 'com.docker.swarm.task.id': 't1', 'com.docker.swarm.service.name': 'web' };
 
-/** A host with a plain container and that of a task, which share an image and a volume. */
+/** A fake host with a standalone container and a task container, which share an image and a volume. */
 function aHost() {
   const all = [container('plain', {}), container('web.1', ofTask)];
   const volume = { driver: 'local', createdAtMs: 1, labels: {}, isAnonymous: false };
@@ -83,7 +83,7 @@ function aHost() {
       }),
   };
   const answers = new HostAnswers({ containers, images, volumes } as unknown as EngineApi);
-  /** As it reaches a manager. */
+  /** Round-trips the response through the wire schema. */
   const ask = async (question: HostRequest): Promise<unknown> =>
     HOST_RESPONSES[question.ask].parse(JSON.parse(JSON.stringify(await answers.answer(question))));
   return { ask, done };
@@ -114,7 +114,7 @@ test('sizes are counted when somebody asks, and known from then on', async () =>
   await ask({ ask: 'volumes', measure: true });
   const [data, share] = (await ask({ ask: 'volumes', measure: false })) as object[];
   expect(data).toMatchObject({ sizeBytes: 9, measuredAtMs: expect.any(Number) as number });
-  // Its files are elsewhere.
+  // A network volume is not measured.
   expect(share).not.toHaveProperty('sizeBytes');
 });
 
@@ -157,7 +157,7 @@ test('a long pull is followed by asking again, and its failure is told once', as
   expect(await asked.follow('busybox', [{ username: 'a' }])).toMatchObject({ isDone: false });
   pulls[0]?.options.onProgress?.({ id: 'l1', status: 'Downloading', currentBytes: 3, totalBytes: 8 });
   expect(await asked.follow('busybox', [])).toMatchObject({ isDone: false, currentBytes: 3, totalBytes: 8 });
-  // The registry does not take the login: without one is tried next.
+  // The registry rejects the credentials, so an anonymous pull follows.
   pulls[0]?.end(new SwarmError('unauthenticated', 'no'));
   await expect.poll(() => pulls.length).toBe(2);
   expect(pulls[1]?.options).not.toHaveProperty('credentials');

@@ -25,7 +25,7 @@ import { withLogins } from './with-logins.ts';
 
 type Engine = Pick<EngineApi, 'containers' | 'images' | 'volumes'>;
 
-/** Managers wait for an answer a little longer than this. */
+/** Slightly below the manager's timeout for a query. */
 const MEASURE_MS = 15_000;
 
 interface Measured {
@@ -47,13 +47,13 @@ export function requireVolumes(volumes: NodeVolumes | undefined): NodeVolumes {
   return volumes;
 }
 
-/** Answers what managers ask about this host, and does what they ask for, as root at its `docker` would. */
+/** Handles the managers' queries and commands for this host's containers, images and volumes, with root privileges. */
 export class HostAnswers {
   readonly #engine: Engine;
   readonly #worker: WorkerParts;
   readonly #pulls: AskedPulls;
   readonly #sizes = new Map<string, Measured>();
-  /** Under way for all who ask: it reads every folder of every volume. */
+  /** Shared by concurrent queries, because it walks every volume. */
   #measuring: Promise<void> | undefined;
 
   constructor(engine: Engine, obtain?: ObtainImage, worker: WorkerParts = {}) {
@@ -63,7 +63,7 @@ export class HostAnswers {
     this.#pulls = new AskedPulls(pull, undefined, undefined, obtain);
   }
 
-  /** @throws SwarmError as the engine does. */
+  /** @throws SwarmError from the engine. */
   async answer(question: HostRequest): Promise<HostResponse<HostRequest['ask']>> {
     const { containers, images, volumes } = this.#engine;
     switch (question.ask) {
@@ -142,7 +142,10 @@ export class HostAnswers {
     return container.state.status !== 'created' || this.#worker.isTaskEnded?.(taskId) === true;
   }
 
-  /** Its id. @throws SwarmError `failed_precondition` for the container of a task: the managers would make another. */
+  /**
+   * Returns the ID of a standalone container. @throws SwarmError `failed_precondition` for a task container, which the
+   * orchestrator would replace.
+   */
   async #plain(ref: string): Promise<string> {
     const { id, name, labels } = await this.#engine.containers.inspect(ref);
     if (labels[TASK_ID_LABEL] !== undefined) {
@@ -205,7 +208,7 @@ export class HostAnswers {
     const users = new Map((await containers.list({ all: true })).map((each) => [each.id, toHostUser(each)]));
     const found = await volumes.list();
     if (isMeasured) {
-      // What is counted by then is told; it goes on, and whoever asks again gets the rest.
+      // After the timeout, return the sizes so far. Measuring continues for the next query.
       this.#measuring ??= this.#measureAll(found).finally(() => {
         this.#measuring = undefined;
       });
@@ -216,7 +219,7 @@ export class HostAnswers {
 
   async #measureAll(volumes: readonly VolumeDetails[]): Promise<void> {
     for (const { name, options } of volumes) {
-      // What is mounted from elsewhere has its size there.
+      // Remote mounts use no local space.
       if (!isMountNeeded(options)) {
         await this.#measure(name);
       }
@@ -326,7 +329,7 @@ function toHostVolume(
   });
 }
 
-/** Never the option `o`, which may hold a password. */
+/** Omits the `o` option, which may contain a password. */
 function placeOf({ type = '', device = '' }: VolumeOptions): string {
   return `${type} ${device}`.trim();
 }

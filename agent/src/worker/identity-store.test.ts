@@ -17,7 +17,7 @@ const state: MembershipState = {
   listenAddr: '0.0.0.0:2377',
 };
 
-/** The files are root's. */
+/** The store sets root as the owner of its files. */
 describe.skipIf(process.getuid?.() !== 0)('the files of a node', () => {
   let root: string;
   let store: IdentityStore;
@@ -43,7 +43,7 @@ describe.skipIf(process.getuid?.() !== 0)('the files of a node', () => {
     await store.writeTls(old);
     await store.finishTls();
     expect(await store.readTls()).toEqual(old);
-    // The host died after the key.
+    // Simulate a crash after the key was written.
     writeFileSync(join(root, 'node', 'next-tls.json'), JSON.stringify(renewed));
     await store.writeKey(renewed.keyPem);
     await store.finishTls();

@@ -9,20 +9,20 @@ import { WriteRetry, isDiskFull } from '@skep/oci';
 import { ManagerAddress, NODE_FILE, type BootstrapSettings } from '@skep/wire';
 import { z } from 'zod';
 
-/** `state.json`: this node's place in a swarm. */
+/** `state.json`: this node's cluster membership. */
 export const MembershipState = z.strictObject({
   v: z.literal(1),
   nodeId: z.string(),
   clusterId: z.string(),
   role: z.enum(['worker', 'manager']),
-  /** Managers as last heard, to begin a session with. */
+  /** The last known managers, used to open a session. */
   managers: z.array(ManagerAddress),
   advertiseAddr: z.string(),
   dataPathAddr: z.string().optional(),
   dataPathPort: z.int().default(4789),
   listenAddr: z.string(),
   availability: z.enum(['active', 'pause', 'drain']).optional(),
-  /** Set while the manager has to be started with more than what is on its disk. */
+  /** The manager's startup mode, set until it can resume from its state on disk. */
   managerOrigin: z
     .union([
       z.strictObject({ kind: z.literal(['bootstrap', 'force', 'restore']) }),
@@ -32,14 +32,14 @@ export const MembershipState = z.strictObject({
 });
 export type MembershipState = z.infer<typeof MembershipState>;
 
-/** Certificate, key and cluster root, PEM. */
+/** The node certificate, its key and the root CA, in PEM format. */
 export interface NodeTls {
   readonly certificatePem: string;
   readonly keyPem: string;
   readonly caPem: string;
 }
 
-/** The files of a new identity in one, while they are written one by one. */
+/** Journal that holds all files of a new identity while they are replaced one by one. */
 const NEXT_TLS = 'next-tls.json';
 const NextTls = z.strictObject({ certificatePem: z.string(), keyPem: z.string(), caPem: z.string() });
 
@@ -54,16 +54,16 @@ async function readOptional(path: string): Promise<string | undefined> {
   }
 }
 
-/** Validity of a certificate. */
+/** Returns the validity period of a certificate. */
 export function certificateTimes(certificatePem: string): { readonly fromMs: number; readonly toMs: number } {
   const certificate = new X509Certificate(certificatePem);
   return { fromMs: certificate.validFromDate.getTime(), toMs: certificate.validToDate.getTime() };
 }
 
 /**
- * `<data root>/node`: key, certificate, cluster root and state of this node. Files are root's, and readable for the
- * group the manager process runs with. Each is written to a temporary file, synced and renamed. On a full
- * disk, a new state or a renewed certificate is used from memory and written later.
+ * Stores this node's key, certificate, root CA and state in `<data root>/node`. Root owns the files, and the manager's
+ * group can read them. Each file is replaced atomically. On a full disk, a new state or a renewed certificate is used
+ * from memory and written later.
  */
 export class IdentityStore {
   readonly #dir: string;
@@ -79,7 +79,7 @@ export class IdentityStore {
     this.#gid = gid;
   }
 
-  /** Undefined outside a swarm. @throws SwarmError `data_loss` when the file is damaged. */
+  /** Returns undefined outside a swarm. @throws SwarmError `data_loss` if the file is corrupt. */
   async readState(): Promise<MembershipState | undefined> {
     const path = join(this.#dir, NODE_FILE.state);
     const text = this.#deferredState ?? (await readOptional(path));
@@ -115,7 +115,7 @@ export class IdentityStore {
     await this.#write('addresses.json', `${JSON.stringify(record, undefined, 2)}\n`);
   }
 
-  /** @throws SwarmError `failed_precondition` when a part is missing. */
+  /** @throws SwarmError `failed_precondition` if a file is missing. */
   async readTls(): Promise<NodeTls> {
     if (this.#deferredTls !== undefined) {
       return this.#deferredTls;
@@ -138,8 +138,8 @@ export class IdentityStore {
   }
 
   /**
-   * All three or none, also when the host dies in between: `finishTls` goes on from the first file. The key comes before the
-   * certificate: a manager that reads in between finds a key without its certificate and tries again.
+   * Replaces all three files. After a crash, `finishTls` completes the write from the journal. The key is replaced
+   * before the certificate: a manager that reads in between sees a mismatch and retries.
    */
   async writeTls(tls: NodeTls): Promise<void> {
     await this.#changing.run(async () => {
@@ -190,7 +190,7 @@ export class IdentityStore {
     }
   }
 
-  /** Ends what an earlier process began to write. */
+  /** Completes an identity write that a crash interrupted. */
   async finishTls(): Promise<void> {
     const next = await readOptional(join(this.#dir, NEXT_TLS));
     if (next !== undefined) {
@@ -202,7 +202,7 @@ export class IdentityStore {
     await this.#write(NODE_FILE.bootstrap, `${JSON.stringify(settings)}\n`);
   }
 
-  /** Forgets that this node was part of a swarm. */
+  /** Deletes the identity and the membership state. */
   async clear(): Promise<void> {
     await this.#changing.run(() => {
       this.#deferredState = undefined;

@@ -7,7 +7,7 @@ import { ImagePuller } from './image-puller.ts';
 
 const PULLED: PullResult = { digest: '', imageId: '', isNew: true, reference: '' };
 
-/** A puller for an image that `ada` alone may have; each service has the login of its name. */
+/** A puller for an image that only `ada` can pull. Each service uses its name as the username. */
 function aPuller(): { readonly puller: ImagePuller; readonly pulledAs: (string | undefined)[] } {
   const pulledAs: (string | undefined)[] = [];
   const images: Pick<ImageApi, 'has' | 'pull'> = {

@@ -8,32 +8,32 @@ import type { ObtainImage } from '../images/node-images.ts';
 import { ExpiringKeys } from './expiring-keys.ts';
 import { pullLoggedIn, type NeededImage, type AskPullLogin } from './logged-in-pull.ts';
 
-/** An image with a tag that is here already is looked up again at most this often, and not longer than this. */
+/** The minimum interval between registry checks for a local tag, and the timeout of one check. */
 const FRESH_MS = 10_000;
 const REVALIDATE_TIMEOUT_MS = 2_000;
-/** A registry that did not answer is not asked again so soon. */
+/** The delay before the next check after a failed one. */
 const UNREACHABLE_MS = 60_000;
 
 export interface ImagePullerOptions {
   readonly log: Logger;
   readonly nowMs: () => number;
-  /** Those of the process when absent. */
+  /** Defaults to the process timers. */
   readonly timers?: Timers;
-  /** Absent: every pull is anonymous. */
+  /** If absent, all pulls are anonymous. */
   readonly askLogin?: AskPullLogin;
-  /** Absent: every image comes from its registry. */
+  /** If absent, all images are pulled from their registry. */
   readonly obtain?: ObtainImage | undefined;
 }
 
 interface Pulling {
   readonly done: Promise<void>;
-  /** Whose logins it is made with. */
+  /** The service whose credentials the pull uses. */
   readonly serviceName: string;
 }
 
 /**
- * Makes sure that a task's image is on this node. Many tasks with one image pull it once; an image by digest that is
- * here is not asked for again; what a tag means is looked up, and what is here is used when that fails.
+ * Ensures that a task's image is on this node, and deduplicates concurrent pulls. A local image with a digest is used
+ * as is. A local tag is revalidated against the registry, and used anyway if that fails.
  */
 export class ImagePuller {
   readonly #images: Pick<ImageApi, 'has' | 'pull'>;
@@ -54,7 +54,7 @@ export class ImagePuller {
     this.#obtain = options.obtain ?? ((_image, pull) => pull());
   }
 
-  /** @throws SwarmError when the image is not here and cannot be pulled. */
+  /** @throws SwarmError if the image is not local and cannot be pulled. */
   async ensure(image: NeededImage): Promise<void> {
     const { reference } = image;
     const isHere = await this.#images.has(reference);
@@ -74,7 +74,7 @@ export class ImagePuller {
     await done;
   }
 
-  /** Where the registry refused another service, this one may have a login that is good. */
+  /** Joins a pull in progress. If another service's credentials were rejected, retries with this service's. */
   async #share({ done, serviceName }: Pulling, image: NeededImage): Promise<void> {
     try {
       await done;
@@ -119,7 +119,7 @@ export class ImagePuller {
     }
   }
 
-  /** What is slow goes on by itself, and is there for the next task. */
+  /** After the timeout the pull continues in the background, for the next task. */
   #orTimeout<T>(work: Promise<T>): Promise<T> {
     const message = `timed out after ${String(REVALIDATE_TIMEOUT_MS)} ms`;
     return withTimeout(work, REVALIDATE_TIMEOUT_MS, message, this.#timers);

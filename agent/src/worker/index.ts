@@ -1,4 +1,4 @@
-// The worker as a simulation runs it: on an engine, connections, timers and a memory of its own.
+// Entry point for the simulator, which supplies the engine, connections, timers and store.
 export { applyAssignments, emptyAssignmentState, type AssignmentState } from './assignment-state.ts';
 export type { DialManager } from './manager-client.ts';
 export { TASK_ID_LABEL } from './task-container.ts';

@@ -22,14 +22,14 @@ interface ShellParts {
   readonly started: StartedExec;
 }
 
-/** A terminal that goes on while nobody looks on. One stream at a time shows it: the newest. */
+/** A resumable exec session: a terminal that keeps running while detached. Only the most recent stream is attached. */
 export class KeptShell implements ShellFacts {
   readonly id: string;
   readonly placement: ShellPlacement;
   readonly owner: string;
   readonly ownerName: string;
   leftAs: number | undefined;
-  /** Settles when its program has ended. */
+  /** Resolves with the exit code of the process. */
   readonly ended: Promise<number>;
   readonly #parts: ShellParts;
   readonly #output = new ShellOutput(EXEC_BUFFER_BYTES);
@@ -52,7 +52,7 @@ export class KeptShell implements ShellFacts {
     return this.#why;
   }
 
-  /** Ends its program. The first reason given is the one that counts. */
+  /** Terminates the process. Only the first reason is recorded. */
   end(why: Exclude<ExecEnded['why'], 'exit'>): void {
     if (this.#why !== 'exit' || this.#exitCode !== undefined) {
       return;
@@ -65,8 +65,8 @@ export class KeptShell implements ShellFacts {
   }
 
   /**
-   * Shows it from a place on and takes input, until the stream or the program ends, or another stream takes over; that
-   * one ends without an exit code. Answers whether anybody is left without it: it then waits for its person.
+   * Attaches a stream: replays the output from offset `seen`, and forwards input. Returns `left` if the stream is
+   * aborted, `ended` if the process exits, and `taken` if another stream attaches. A replaced stream gets no exit code.
    */
   async show(
     stream: OpenStream,
@@ -113,7 +113,7 @@ export class KeptShell implements ShellFacts {
       while (this.#output.isFull && this.#why === 'exit') {
         await this.#changed();
       }
-      // Of a program that is being ended there is no need to hear all.
+      // Drop the excess output of a process that is being terminated.
       if (!this.#output.isFull) {
         this.#output.add(chunk as Buffer);
         this.#change();
@@ -147,7 +147,9 @@ export class KeptShell implements ShellFacts {
     }
   }
 
-  /** A program that fills the screen draws it anew when the size changes: that makes up for a beginning that is gone. */
+  /**
+   * Resizes the terminal. If the start of the output was evicted, an extra resize makes a full-screen program redraw.
+   */
   #fit({ cols, rows }: Size, isToBeDrawnAnew: boolean): void {
     if (cols === undefined || rows === undefined || this.#exitCode !== undefined) {
       return;

@@ -13,7 +13,7 @@ import { SHELLS_PER_PERSON_MAX, type ShellPlacement } from './shell-rules.ts';
 
 const ADA = { owner: 'u1', ownerName: 'user:ada' };
 
-/** A container with a terminal that the test prints to; time passes when the test says so. */
+/** A fake node with one terminal, whose output and timers the test controls. */
 function aNode(disk: { ends: readonly ExecEnded[] } = { ends: [] }) {
   const stdout = new PassThrough();
   const stdin = new PassThrough();
@@ -245,7 +245,7 @@ test('the ends of shells that a killed process has left are told by the next one
   next.shells.connected();
   next.shells.connected();
   expect(next.reports).toEqual([{ t: 'shellEnded', taskId: 't1', ownerName: 'user:ada', why: 'stopped' }]);
-  // What was told is not told again, nor is what ended before.
+  // Reported ends are removed from the store.
   killed.end(0);
   await first.over;
   await expect.poll(() => disk.ends).toEqual([]);

@@ -10,17 +10,17 @@ import type { OpenStream } from './open-stream.ts';
 import { SHELLS_MAX, mayAttach, roomForShell, type ShellFacts, type ShellPlacement } from './shell-rules.ts';
 import type { WorkerStore } from './worker-store.ts';
 
-/** A shell waits this long for its person. */
+/** How long a detached session waits for its client. */
 const WAIT_MS = 120_000;
 
 interface Asked {
   readonly open: Extract<StreamOpen, { kind: 'exec' | 'containerExec' }>;
   readonly wish: ResumableExecOptions;
-  /** Not called to go on with one: its container may have ended since. */
+  /** Not called for a resume, because the container may be gone. */
   containerId(): string;
 }
 
-/** Outlives this process. */
+/** Persists end reports across swarmd restarts. */
 export type ShellMemory = Pick<WorkerStore, 'loadShellEnds' | 'saveShellEnds'>;
 
 export interface KeptShellPorts {
@@ -28,18 +28,18 @@ export interface KeptShellPorts {
   readonly log: Logger;
   readonly timers: Timers;
   readonly memory: ShellMemory;
-  /** False while no manager can be told, or one that would not understand it. */
+  /** Returns false if no manager is connected, or if it does not support the message. */
   report(ended: ExecEnded): boolean;
 }
 
-/** The terminals of this node that outlive their connection. */
+/** Manages the resumable exec sessions of this node. */
 export class KeptShells {
   readonly #ports: KeptShellPorts;
   readonly #shells = new Map<string, KeptShell>();
-  /** They take room before they are there: many may be asked for at a time. */
+  /** Starting sessions count toward the limits, because requests can be concurrent. */
   readonly #starting = new Set<ShellFacts>();
   readonly #waits = new Map<string, () => void>();
-  /** Those whose end is yet to come, or to be told. */
+  /** Sessions whose end has not been reported yet. */
   readonly #running = new Set<KeptShell>();
   #untold: ExecEnded[];
   #leavings = 0;
@@ -49,12 +49,12 @@ export class KeptShells {
     this.#untold = ports.memory.loadShellEnds();
   }
 
-  /** Opens a terminal, or goes on with one, until the stream is over. */
+  /** Starts or resumes a session, and serves it until the stream ends. */
   async serve(stream: OpenStream, asked: Asked): Promise<void> {
     const { open, wish } = asked;
     const shell = wish.resume === undefined ? await this.#start(asked) : this.#find(asked);
     if (wish.resume === undefined && stream.abort.signal.aborted) {
-      // Nobody has heard of it, so nobody can come back.
+      // The client never received the session ID, so it cannot resume.
       shell.end('left');
     }
     this.#stopWaiting(shell.id);
@@ -63,7 +63,7 @@ export class KeptShells {
     if (outcome === 'taken') {
       return;
     }
-    // A program may have ended just when the connection did: its last words and exit code wait as well.
+    // The process may have exited just as the connection was lost, so its output and exit code are kept too.
     if (shell.why === 'exit' && this.#shells.has(shell.id)) {
       this.#wait(shell, outcome === 'ended');
     } else {
@@ -71,7 +71,7 @@ export class KeptShells {
     }
   }
 
-  /** Managers can be told again. */
+  /** Sends the pending end reports after a reconnect. */
   connected(): void {
     const untold = this.#untold;
     this.#untold = [];
@@ -83,7 +83,10 @@ export class KeptShells {
     }
   }
 
-  /** This process ends, and it alone could bring anybody back to them. It will not be there to tell of their ends. */
+  /**
+   * Terminates all sessions, because they cannot be resumed after a restart. Reports their ends immediately, without
+   * exit codes.
+   */
   stop(): void {
     this.#shells.forEach((shell) => {
       shell.end('stopped');
@@ -134,7 +137,7 @@ export class KeptShells {
     return shell;
   }
 
-  /** One that has ended makes room before any that still runs. */
+  /** Starts the grace period. An exited session is evicted before any running one. */
   #wait(shell: KeptShell, hasEnded: boolean): void {
     this.#leavings += 1;
     shell.leftAs = hasEnded ? 0 : this.#leavings;
@@ -177,7 +180,7 @@ export class KeptShells {
     }
   }
 
-  /** Should this process be killed now, the next one ends what runs, and has this to tell. */
+  /** Persists the reports that the next swarmd must send if this one is killed. */
   #remember(): void {
     const cutOff = [...this.#running].map((shell) =>
       endOf(shell, shell.why === 'exit' ? 'stopped' : shell.why),

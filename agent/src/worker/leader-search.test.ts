@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { searchLeader, type LeaderAnswer } from './leader-search.ts';
 
-/** A manager that is switched off: whoever asks it waits until he gives up. */
+/** An unreachable manager. The request hangs until it is aborted. */
 const silence = (signal: AbortSignal): Promise<LeaderAnswer> =>
   new Promise((_, reject) => {
     signal.addEventListener('abort', () => {

@@ -1,30 +1,29 @@
 import { formatHostPort, parseHostPort } from '@skep/kernel';
 import type { ManagerAddress } from '@skep/wire';
 
-/** What one manager answers when it is asked who leads. */
+/** A manager's response to `findLeader`. */
 export interface LeaderAnswer {
   readonly leaderAddr?: string | undefined;
   readonly managers: readonly ManagerAddress[];
 }
 
 export interface LeaderSearch {
-  /** Addresses to ask. */
   readonly addrs: readonly string[];
-  /** Asks one manager; rejects when it is not reached. */
+  /** Queries one manager. Rejects if it is unreachable. */
   readonly ask: (addr: string, signal: AbortSignal) => Promise<LeaderAnswer>;
-  /** Whether an answer ends the search; others are kept for their list of managers. */
+  /** Whether a response ends the search. Other responses only provide a manager list. */
   readonly isEnough: (answer: LeaderAnswer) => boolean;
-  /** Ends the search, with what was answered so far. */
+  /** Ends the search with the best response so far. */
   readonly signal: AbortSignal;
 }
 
-/** So many hosts are asked at a time. */
+/** Maximum number of peers to query at once. */
 const HOSTS_MAX = 8;
 const MANAGER_PORT = 2377;
 
 /**
- * Where managers may be by now, for a host that was away while all it knew were replaced: some of the other hosts, by the
- * port that its managers had. `random` in [0, 1) says where in the list it begins, so that in the end all are asked.
+ * Returns peer addresses to try if all known managers were replaced while this node was offline. Assumes the same
+ * manager port. `random` in [0, 1) rotates the list, so that retries eventually cover all peers.
  */
 export function otherPlaces(
   managers: readonly ManagerAddress[],
@@ -39,8 +38,8 @@ export function otherPlaces(
 }
 
 /**
- * Asks all managers at once and takes the first answer that is enough: a host that vanished keeps its caller waiting,
- * and must not keep it from the others. Undefined when nobody answered; otherwise the best answer there was.
+ * Queries all managers in parallel, so that an unreachable one does not delay the others. Returns the first conclusive
+ * response, otherwise the first response, otherwise undefined.
  */
 export async function searchLeader({
   addrs,
@@ -62,7 +61,7 @@ export async function searchLeader({
   try {
     return await Promise.any(asked);
   } catch {
-    // All were asked, and none of them knew: what they said of the managers may still be news.
+    // No manager reported a usable leader, but the manager list may still be new.
     return best;
   } finally {
     others.abort();

@@ -8,12 +8,12 @@ const LINES_PER_PART = 500;
 const LINES_HOLD_MS = 20;
 /** The protocol carries only complete lines. An unfinished one, such as a prompt, is sent after this much silence. */
 const PARTIAL_LINE_HOLD_MS = 5000;
-/** How often a container that is about to start is looked at. */
+/** Poll interval for a container that has not started yet. */
 const START_LOOK_MS = 50;
 
 type LogSelection = Omit<Extract<StreamOpen, { kind: 'containerLogs' }>, 'kind' | 'container'>;
 
-/** Sends the output of a container. */
+/** Streams the logs of a container. */
 export async function serveLogs(
   containers: Pick<ContainerApi, 'inspect' | 'logs'>,
   stream: OpenStream,
@@ -46,7 +46,7 @@ export async function serveLogs(
   }
 }
 
-/** Resolves once a container has begun: the output of one that has not is over before it starts. */
+/** Waits until a container has started. Following the logs of a created container would end immediately. */
 async function begun(
   containers: Pick<ContainerApi, 'inspect'>,
   containerId: string,
@@ -59,7 +59,7 @@ async function begun(
   }
 }
 
-/** Lines that go together: until there are many, or some time has passed. */
+/** Batches log lines, and flushes on a size limit or after a short delay. */
 class LineBatch {
   readonly #stream: OpenStream;
   #lines: LogLine[] = [];
@@ -98,7 +98,7 @@ class LineBatch {
   }
 }
 
-/** RFC 3339 with up to nine digits of fraction as nanoseconds since the epoch. */
+/** Converts an RFC 3339 timestamp with up to nine fractional digits to nanoseconds since the epoch. */
 export function nanoseconds(timestamp: string): string {
   const match = /^(.*?)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/.exec(timestamp);
   const seconds = Math.floor(Date.parse(`${match?.[1] ?? ''}${match?.[3] ?? ''}`) / 1000);

@@ -6,7 +6,7 @@ import { pullLoggedIn } from './logged-in-pull.ts';
 
 const IMAGE = { reference: 'registry.example.com/web:1', taskId: 't1', serviceName: 'web' };
 
-/** A registry that lets some accounts in, and managers that know some logins. */
+/** Runs a pull against a fake registry that accepts the given usernames. */
 function aPull(setting: {
   readonly accepts: readonly (string | undefined)[];
   readonly logins?: readonly string[];

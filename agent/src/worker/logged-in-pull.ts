@@ -19,14 +19,14 @@ export interface LoggedInPullPorts {
   readonly askLogin: AskPullLogin;
 }
 
-/** What became of the question for a login. */
+/** The result of a request for credentials. */
 type Asked = { readonly login: PullCredentials | undefined } | { readonly failure: unknown };
 
 /**
- * Pulls with the logins that the managers have for the image, one after the other until the registry takes one. They are
- * kept for this pull alone. Without any is tried last, since an outdated login is no reason to do without a public image;
- * but first for an image that is here, for which that is mostly enough.
- * @throws SwarmError as the pull does; what fails for want of a login says which command mends it.
+ * Pulls with each set of credentials from the managers until the registry accepts one. Credentials are not stored. An
+ * anonymous pull comes last, so that stale credentials do not block a public image. For a local image it comes first,
+ * because it usually succeeds.
+ * @throws SwarmError from the pull. An authentication error includes the command that fixes it.
  */
 export async function pullLoggedIn(
   { pull, askLogin }: LoggedInPullPorts,
@@ -36,7 +36,7 @@ export async function pullLoggedIn(
   const { reference, taskId } = image;
   const refused: string[] = [];
   let refusal: SwarmError | undefined;
-  /** Undefined when the registry refuses. */
+  /** Returns undefined if the registry denies access. */
   const pullAs = async (login?: PullCredentials): Promise<PullResult | undefined> => {
     try {
       return await pull(reference, login === undefined ? {} : { credentials: defined(login.credentials) });
@@ -79,7 +79,7 @@ function isRefusal(error: unknown): error is SwarmError {
   return isSwarmError(error, 'unauthenticated') || isSwarmError(error, 'permission_denied');
 }
 
-/** Registries do not tell a missing image from one that somebody may not see, so the sentence does not either. */
+/** Registries do not distinguish a missing image from a private one, so the message covers both. */
 function explained(
   cause: unknown,
   { reference, serviceName }: NeededImage,

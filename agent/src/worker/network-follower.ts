@@ -8,8 +8,8 @@ import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 
 /**
- * Brings the newest cluster state into the host's network, one application at a time: what comes while one is under
- * way is taken together.
+ * Applies the latest cluster network state to the host, one update at a time. Updates that arrive in the meantime are
+ * coalesced.
  */
 export class NetworkFollower {
   readonly #networks: Pick<NetworkApi, 'setClusterState'>;
@@ -31,7 +31,7 @@ export class NetworkFollower {
     this.#timers = timers;
   }
 
-  /** `state` is asked for when it is applied, so it is the newest then. */
+  /** Schedules an update. `state` is called when the update runs, so it returns the latest state. */
   follow(state: () => ClusterNetworkState): void {
     this.#wanted = state;
     this.#running ??= this.#run().finally(() => {
@@ -39,13 +39,13 @@ export class NetworkFollower {
     });
   }
 
-  /** Resolves when everything that was to be followed until now is applied. */
+  /** Resolves when all scheduled updates have been applied. */
   async ready(): Promise<void> {
     await this.#running;
   }
 
   async #run(): Promise<void> {
-    // The assignments of one turn of the event loop go together.
+    // Coalesce the assignments of one event loop iteration.
     await sleep(0, { timers: this.#timers });
     while (this.#wanted !== undefined) {
       const state = this.#wanted();

@@ -12,7 +12,7 @@ const PLUGINS = [
   { type: 'Volume', name: 'local' },
 ];
 
-/** What this node says of itself to the managers. */
+/** Returns the description that this node reports to the managers. */
 export async function describeNode(
   engine: Pick<EngineApi, 'info'>,
   facts: {

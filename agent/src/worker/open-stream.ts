@@ -2,19 +2,19 @@ import { PassThrough, type Readable } from 'node:stream';
 
 import type { AgentMessage, StreamPart } from '@skep/wire';
 
-/** Must be what the managers' side has: bytes that may be on their way without having been taken. */
+/** The flow control window: the maximum of unacknowledged bytes. It must match the manager's. */
 const WINDOW_BYTES = 1024 * 1024;
 const CREDIT_STEP_BYTES = WINDOW_BYTES / 4;
 export const DATA_PART_BYTES = 64 * 1024;
-/** What a log line or a sample counts for, besides its text. */
+/** Bytes charged for each log line or sample, in addition to its text. */
 export const LINE_OVERHEAD_BYTES = 100;
 
-/** Parts that came before anybody took input. Their bytes are bounded by the window, which the sender keeps to. */
+/** Limit for input parts that arrive before a handler is set. The window bounds their total size. */
 const EARLY_PARTS_MAX = 10_000;
 
 type PartBody = Omit<StreamPart, 't' | 'streamId'>;
 
-/** One open stream: what was sent and not yet taken, and how to end it. */
+/** One multiplexed stream of the session, with credit-based flow control. */
 export class OpenStream {
   readonly id: number;
   readonly abort = new AbortController();
@@ -40,7 +40,7 @@ export class OpenStream {
     return this.#onInput;
   }
 
-  /** Who takes the manager's input, and first what has come until now: a command is typed into while it is being started. */
+  /** Sets the input handler and replays buffered input, which can arrive while a command is starting. */
   set onInput(take: ((part: StreamPart) => void) | undefined) {
     this.#onInput = take;
     if (take !== undefined) {
@@ -69,7 +69,7 @@ export class OpenStream {
     }
   }
 
-  /** Sends, and resolves when the other side is not too far behind. */
+  /** Sends a part, and applies backpressure while the window is full. */
   async write(body: PartBody, bytes: number): Promise<void> {
     this.#inFlightBytes += bytes;
     this.post(body);
@@ -91,7 +91,7 @@ export class OpenStream {
     }
   }
 
-  /** Input was taken: the manager may send as much more. */
+  /** Records consumed input, and returns credit to the manager in steps. */
   consumed(bytes: number): void {
     this.#consumedBytes += bytes;
     if (this.#consumedBytes >= CREDIT_STEP_BYTES) {
@@ -101,7 +101,7 @@ export class OpenStream {
   }
 }
 
-/** What the manager sends, no faster than it is read. It breaks off when the stream does. */
+/** Returns the stream's input as a Readable with backpressure. It fails if the stream is aborted. */
 export function inputOf(stream: OpenStream): Readable {
   const input = new PassThrough();
   stream.onInput = ({ channel, data, end }) => {
@@ -114,7 +114,7 @@ export function inputOf(stream: OpenStream): Readable {
       input.end();
     }
   };
-  // Whoever reads it is told as well; here nobody would be.
+  // Avoid an unhandled error event. The reader still receives the error.
   input.on('error', () => undefined);
   stream.abort.signal.addEventListener('abort', () => {
     input.destroy(new Error('the manager closed the stream'));
@@ -122,7 +122,7 @@ export function inputOf(stream: OpenStream): Readable {
   return input;
 }
 
-/** Sends all of a source, no faster than the manager takes it. A source that nobody takes any more is closed. */
+/** Sends a source with backpressure. Stops and closes the source if the stream is aborted. */
 export async function pump(
   stream: OpenStream,
   source: AsyncIterable<Buffer>,

@@ -59,7 +59,7 @@ describe('Reporter', () => {
     expect(sent).toHaveLength(1);
     reporter.acknowledged(1);
     expect(states(sent[1])).toEqual(['a:complete']);
-    // What was said of a since is not acknowledged by the first batch.
+    // The first acknowledgement does not cover the newer status of task a.
     expect(log.acked).toEqual(['b']);
     reporter.acknowledged(2);
     expect(log.acked).toEqual(['b', 'a']);
@@ -100,7 +100,7 @@ describe('Reporter', () => {
     reporter.report('quick', status('running'));
     vi.advanceTimersByTime(1);
     expect(sent.map(states)).toEqual([['quick:running']]);
-    // It is time for the other one, but a batch is on its way.
+    // The other status is due, but a batch is in flight.
     vi.advanceTimersByTime(300);
     expect(sent).toHaveLength(1);
     reporter.acknowledged(1);

@@ -3,26 +3,26 @@ import type { Timers } from '@skep/kernel';
 import type { TaskStatus } from '@skep/model';
 import type { AgentMessage } from '@skep/wire';
 
-/** States that somebody waits for: they are sent at once. */
+/** States that are sent immediately, because the orchestrator waits for them. */
 const URGENT: ReadonlySet<string> = new Set(['running', 'complete', 'shutdown', 'failed', 'rejected']);
 /**
- * The steps before them are sent only when they take longer than a start usually does: each is an entry of the managers'
- * log, and the next state of the same task would wait until it is on their disks.
+ * Intermediate states are sent only if they last longer than a typical start. Each batch is a Raft entry, and the
+ * task's next state would wait for its commit.
  */
 const HOLD_MS = 250;
 const UPDATES_MAX = 2_000;
 
 type StatusMessage = Extract<AgentMessage, { t: 'status' }>;
 
-/** Where reports are kept until they are acknowledged. */
+/** Persists statuses until they are acknowledged. */
 export interface ReportLog {
   saveStatuses(updates: readonly { readonly taskId: string; readonly status: TaskStatus }[]): void;
   markAcked(taskIds: readonly string[]): void;
 }
 
 /**
- * Tells the managers about tasks: the newest status of each, in batches, one batch on its way at a time, kept on disk
- * until the leader has acknowledged it as committed.
+ * Reports the latest status of each task to the leader, with one batch in flight at a time. Statuses stay on disk until
+ * the leader acknowledges their commit.
  */
 export class Reporter {
   readonly #log: ReportLog;
@@ -33,7 +33,7 @@ export class Reporter {
   #isConnected = false;
   readonly #timers: Timers;
   #cancelHeld: (() => void) | undefined;
-  /** Whether what was held back has waited long enough. */
+  /** Whether the delay for intermediate states has elapsed. */
   #isHeldDue = false;
   #cancelUrgent: (() => void) | undefined;
 
@@ -43,7 +43,7 @@ export class Reporter {
     this.#send = send;
   }
 
-  /** Reports that an earlier swarmd could not get acknowledged. */
+  /** Queues the statuses that an earlier swarmd left unacknowledged. */
   restore(statuses: ReadonlyMap<string, TaskStatus>): void {
     statuses.forEach((status, taskId) => this.#waiting.set(taskId, status));
   }
@@ -64,7 +64,7 @@ export class Reporter {
     }
   }
 
-  /** Nothing more is to be said of a task whose assignment is gone. */
+  /** Drops the pending status of an unassigned task. */
   forget(taskId: string): void {
     this.#waiting.delete(taskId);
   }
@@ -75,7 +75,7 @@ export class Reporter {
     this.#flush();
   }
 
-  /** What was on its way is said again in the next session. */
+  /** Requeues the batch in flight for the next session. */
   disconnected(): void {
     this.#isConnected = false;
     const lost = this.#inFlight;
@@ -113,7 +113,7 @@ export class Reporter {
     }
   }
 
-  /** What goes out now: everything once something was held back for long enough, else what is urgent. */
+  /** Returns the next batch: all pending statuses if the delay has elapsed, otherwise only urgent ones. */
   #due(): StatusMessage['updates'] {
     const due: { taskId: string; status: TaskStatus }[] = [];
     for (const [taskId, status] of this.#waiting) {

@@ -24,7 +24,7 @@ const DESCRIPTION: NodeDescription = {
   engine: { version: '1', labels: {}, plugins: [] },
 };
 
-/** Time that passes only when told to, in steps that let promises settle. */
+/** Fake timers that advance in small steps, so that promises settle in between. */
 class TestTimers implements Timers {
   nowMs = 0;
   #due: { readonly atMs: number; readonly run: () => void }[] = [];
@@ -49,12 +49,12 @@ class TestTimers implements Timers {
   }
 }
 
-/** Managers h1 to h3 as the agent meets them; one that vanished takes connections and says nothing. */
+/** Fake managers. A vanished one accepts connections and never responds. */
 class TestManagers {
   leader: string | undefined = 'h1';
   readonly vanished = new Set<string>();
   readonly sessions: string[] = [];
-  /** Close codes of connections that the agent ended. */
+  /** Close codes of the connections that the agent closed. */
   readonly goodbyes: (number | undefined)[] = [];
 
   readonly dial = (addr: string): RpcSocket => {

@@ -18,22 +18,24 @@ import type { NodeTls } from './identity-store.ts';
 import { otherPlaces, searchLeader, type LeaderAnswer } from './leader-search.ts';
 import { dialManager, type DialManager } from './manager-client.ts';
 
-/** From dialling on. The welcome comes after a Raft entry; a leader that cannot write any more says nothing. */
+/**
+ * Timeout from dialing to the welcome. The welcome requires a Raft commit, so a leader without quorum never sends it.
+ */
 const WELCOME_TIMEOUT_MS = 8_000;
 const RETRY_MIN_MS = 50;
 const RETRY_MAX_MS = 1_000;
-/** Backoff of a host that the leader refuses as a clone. */
+/** Backoff for a host that the leader rejects as a clone. */
 const CLONE_RETRY_MIN_MS = 1_000;
 const CLONE_RETRY_MAX_MS = 15_000;
-/** After so many attempts in vain other hosts are asked as well. */
+/** After this many failed attempts, the search includes other peers. */
 const LOST_AFTER = 8;
-/** While managers answer and have no leader: an election is under way. */
+/** Retry interval during a leader election. */
 const ELECTION_RETRY_MS = 100;
-/** Heartbeats without an answer after which the connection counts as dead. */
+/** The connection counts as dead after this many missed heartbeat acknowledgements. */
 const UNANSWERED_MAX = 3;
-/** After this much of a heartbeat's time without its answer the other managers are asked who leads. */
+/** After this fraction of the heartbeat interval without a response, the client checks for a new leader. */
 const SUSPECT_AFTER = 0.5;
-/** How long the goodbye of an agent that stops may take. */
+/** Timeout for the close handshake on shutdown. */
 const GOODBYE_MS = 500;
 const BUFFERED_BYTES_MAX = 8 * 1024 * 1024;
 
@@ -42,29 +44,28 @@ type Hello = Extract<AgentMessage, { t: 'hello' }>;
 
 export interface SessionPorts {
   readonly log: Logger;
-  /** Identity and addresses as they are at each attempt. */
+  /** Called for each attempt, so that changes take effect. */
   identity(): Promise<NodeTls>;
   managers(): readonly ManagerAddress[];
-  /** Addresses of the other hosts, as they were last heard of. */
+  /** The last known addresses of the peers. */
   hosts(): readonly string[];
   hello(): Promise<Hello>;
-  /** The session stands. */
   opened(welcome: Welcome): void;
-  /** A message of the leader, after the welcome. */
+  /** Called for each message from the leader after the welcome. */
   received(message: ManagerMessage): void;
   closed(): void;
-  /** The leader turned this node away for good. */
+  /** Called when the leader reports that this node was removed. */
   removed(): void;
   managersChanged(managers: readonly ManagerAddress[]): void;
-  /** A number in [0, 1) for the jitter of retries. */
+  /** Returns a number in [0, 1) for retry jitter. */
   random(): number;
-  /** Those of the process when absent. */
+  /** Defaults to the process timers. */
   readonly timers?: Timers;
-  /** Opens a WebSocket when absent. */
+  /** Defaults to a WebSocket. */
   readonly dial?: DialManager;
 }
 
-/** Keeps one session with the leader, finding it again whenever it is lost. */
+/** Maintains the session with the leader: discovery, heartbeats, and reconnection with backoff. */
 export class SessionClient {
   readonly #ports: SessionPorts;
   readonly #timers: Timers;
@@ -74,7 +75,7 @@ export class SessionClient {
   #isOpen = false;
   #leaderHint: string | undefined;
   #isElecting = false;
-  /** Attempts in a row that the leader refused as those of a clone. */
+  /** Consecutive rejections as a clone. */
   #refusals = 0;
   #unanswered = 0;
   #endSuspicion: () => void = () => undefined;
@@ -100,7 +101,7 @@ export class SessionClient {
     }
   }
 
-  /** Managers wait longer for an agent that says that it is back in a moment than for one that falls silent. */
+  /** `isBack` signals a restart, for which the leader waits longer than for a lost node. */
   async stop({ isBack = false }: { readonly isBack?: boolean } = {}): Promise<void> {
     this.#isRunning = false;
     this.#endSearch();
@@ -113,7 +114,7 @@ export class SessionClient {
     await this.#done;
   }
 
-  /** Ends the connection and opens a new one at once, with the identity as it is then. */
+  /** Closes the connection and reconnects immediately with the current identity. */
   reconnect(): void {
     this.#socket?.close();
   }
@@ -123,7 +124,7 @@ export class SessionClient {
     this.#socket?.terminate();
   }
 
-  /** False when there is no session or the connection is far behind. */
+  /** Returns false if there is no session or the send buffer is over its limit. */
   send(message: AgentMessage): boolean {
     const socket = this.#socket;
     if (!this.#isOpen || socket === undefined) {
@@ -149,7 +150,7 @@ export class SessionClient {
     }
   }
 
-  /** A method, since it changes while something is awaited. */
+  /** A method, so that TypeScript does not narrow the flag across an await. */
   #isStopping(): boolean {
     return !this.#isRunning;
   }
@@ -172,7 +173,7 @@ export class SessionClient {
     return found?.leaderAddr;
   }
 
-  /** Asks managers who leads; a leader counts when `isWanted`. */
+  /** Queries managers for the leader until one reports an address that passes `isAcceptable`. */
   async #search(
     addrs: readonly string[],
     isWanted: (leaderAddr: string) => boolean,
@@ -202,7 +203,7 @@ export class SessionClient {
     }
   }
 
-  /** A manager that has just started knows no other yet. Without any address the leader would never be found again. */
+  /** Ignores the empty list of a manager that has just started. Without addresses, the client could never reconnect. */
   #learnManagers(managers: readonly ManagerAddress[]): void {
     if (managers.length > 0) {
       this.#ports.managersChanged(managers);
@@ -222,7 +223,7 @@ export class SessionClient {
     });
   }
 
-  /** Resolves when the connection is over; true when a session stood. */
+  /** Resolves when the connection closes, with true if a session was established. */
   async #attempt(addr: string): Promise<boolean> {
     let tls: NodeTls;
     let hello: Hello;
@@ -283,7 +284,7 @@ export class SessionClient {
     }
   }
 
-  /** Answers the function that ends the heartbeats. */
+  /** Starts the heartbeats and returns a function that stops them. */
   #opened(socket: RpcSocket, addr: string, welcome: Welcome): () => void {
     this.#isOpen = true;
     this.#refusals = 0;
@@ -307,8 +308,8 @@ export class SessionClient {
   }
 
   /**
-   * The leader was silent for a moment. When its host has vanished, nothing ends this connection for a long time; the
-   * other managers know sooner. As long as they name the same leader, the session stays.
+   * Polls the other managers while the leader is unresponsive. They detect a dead host long before this connection
+   * times out. The session stays open as long as they report the same leader.
    */
   async #lookElsewhere(socket: RpcSocket, addr: string): Promise<void> {
     if (this.#isLookingElsewhere) {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { ShellOutput } from './shell-output.ts';
 
-/** All that follows a place, read in small steps. */
+/** Reads from an offset to the end, in small steps. */
 function rest(output: ShellOutput, place: number): string {
   let text = '';
   for (;;) {

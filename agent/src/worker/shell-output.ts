@@ -1,9 +1,9 @@
-/** Single letters are gathered up to this, so that output typed by hand does not become thousands of pieces. */
+/** Small writes are coalesced up to this size, so that echoed keystrokes do not create thousands of chunks. */
 const PIECE_BYTES = 4 * 1024;
 
 /**
- * The last output of a terminal. A place in it is a count of bytes from the terminal's beginning. What its person has
- * not seen is never dropped: while that fills it, nothing more may be added, and the program waits.
+ * Replay buffer for the recent output of a terminal. Offsets count bytes from the start of the session. Unacknowledged
+ * output is never evicted: when it fills the buffer, the caller must stop reading from the process.
  */
 export class ShellOutput {
   readonly #bytesMax: number;
@@ -35,19 +35,22 @@ export class ShellOutput {
     this.#dropSeen();
   }
 
-  /** Somebody has all before this place and wants the rest. Answers where that begins; what is gone is left out. */
+  /**
+   * Moves the client's position to `offset`, or to the oldest retained byte if it is out of range. Returns the new
+   * position.
+   */
   lookFrom(place: number): number {
     this.#seen = place >= this.#start && place <= this.#end ? place : this.#start;
     return this.#seen;
   }
 
-  /** So many more bytes have been seen. */
+  /** Acknowledges bytes that the client has displayed. */
   saw(bytes: number): void {
     this.#seen = Math.min(this.#end, this.#seen + bytes);
     this.#dropSeen();
   }
 
-  /** What follows a place, at most so much of it; nothing at the end. */
+  /** Returns up to `bytesMax` bytes from `offset`, or an empty array at the end. */
   read(place: number, bytesMax: number): Uint8Array<ArrayBuffer> {
     let start = this.#start;
     for (const piece of this.#pieces) {

@@ -1,8 +1,8 @@
-/** Kept terminals of one node, and of one person there. */
+/** Limits for resumable exec sessions on one node, in total and per user. */
 export const SHELLS_MAX = 200;
 export const SHELLS_PER_PERSON_MAX = 20;
 
-/** Where a terminal runs, as it was asked for: in a task, or in any container. */
+/** The target that a session was requested for: a task or a container. */
 export type ShellPlacement =
   | { readonly taskId: string; readonly container?: never }
   | { readonly container: string; readonly taskId?: never };
@@ -11,17 +11,20 @@ export interface ShellFacts {
   readonly id: string;
   readonly placement: ShellPlacement;
   readonly owner: string;
-  /** Grows from one that was left to the next; undefined while somebody looks on. */
+  /** Sequence number of the detach. Undefined while a client is attached. */
   readonly leftAs: number | undefined;
 }
 
-/** What one more terminal takes: nothing, the end of one that waits for its person, or it is refused. */
+/** Whether a new session is admitted, admitted after evicting the session `ends`, or rejected. */
 export type RoomForShell =
   | { readonly type: 'free' }
   | { readonly type: 'after'; readonly ends: string }
   | { readonly type: 'full'; readonly reason: string };
 
-/** A terminal that somebody looks at is never ended for another; of those that wait, the one left first is. */
+/**
+ * Applies the limits to a new session. At a limit, evicts the session that was detached first, but never an attached
+ * one.
+ */
 export function roomForShell(shells: readonly ShellFacts[], owner: string): RoomForShell {
   const own = shells.filter((shell) => shell.owner === owner);
   const isOwnLimit = own.length >= SHELLS_PER_PERSON_MAX;
@@ -41,8 +44,8 @@ export function roomForShell(shells: readonly ShellFacts[], owner: string): Room
 }
 
 /**
- * Whether somebody may go on with a terminal: its own person only, and by the way it was opened. The right to shells in
- * tasks is not the one to shells in other containers.
+ * Only the owner may resume a session, and only through the same target: exec in tasks and exec in containers are
+ * separate permissions.
  */
 export function mayAttach(
   shell: Pick<ShellFacts, 'owner' | 'placement'>,

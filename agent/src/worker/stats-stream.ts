@@ -9,7 +9,7 @@ interface Parts {
   readonly containerOf: (taskId: string) => string | undefined;
 }
 
-/** Sends samples of some tasks until the stream ends. */
+/** Streams resource usage samples of tasks until the stream is aborted. */
 export async function serveStats(
   { containers, containerOf }: Parts,
   stream: OpenStream,

@@ -9,7 +9,7 @@ import type {
   SecurityConfig,
 } from '../engine/api/container-config.ts';
 
-/** What a task's container may use of its node: limits, weights and devices. */
+/** Returns the limits, weights and devices of a task's container. */
 export function toResources(task: Task): ResourceConfig {
   const { limits, reservations } = task.spec.resources ?? {};
   const { ulimits, tuning = {}, hostAccess = {} } = task.spec.container;
@@ -72,7 +72,7 @@ export function toSecurity(container: ContainerSpec): SecurityConfig {
   });
 }
 
-/** The node's own namespaces that a container is in; undefined when it has its own of each kind. */
+/** Returns the host namespaces that a container shares, or undefined if it shares none. */
 export function toNamespaces({ hostAccess = {} }: ContainerSpec): NamespaceConfig | undefined {
   const namespaces = defined<NamespaceConfig>({
     pid: hostAccess.pidMode,

@@ -22,7 +22,7 @@ import { injectedFilesOf, templateContextOf, type NodeFacts, type Payloads } fro
 const NS_PER_MS = 1_000_000;
 const NS_PER_SECOND = 1_000_000_000;
 
-/** Label by which a task's container is found again after a restart. */
+/** Label that identifies a task's container after a restart. */
 export const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 
 function propagationOf(
@@ -135,7 +135,7 @@ function toHealthcheck(container: ContainerSpec): HealthcheckConfig | undefined 
   });
 }
 
-/** Swarm writes hosts as `<address> <name> [name...]`, the engine takes `name:address`. */
+/** Converts Swarm's `<address> <name> [name...]` to the engine's `name:address`. */
 function toExtraHosts(hosts: readonly string[]): string[] {
   return hosts.flatMap((line) => {
     const [address, ...names] = line.trim().split(/\s+/);
@@ -202,8 +202,8 @@ function swarmLabels(task: Task, node: NodeFacts): Record<string, string> {
 }
 
 /**
- * The container a task is to run in, with its templates expanded and its secrets and configs as files.
- * @throws SwarmError `invalid_argument` for what can never start, `unavailable` while a secret has not arrived.
+ * Returns the container configuration of a task, with templates expanded and secrets and configs as files.
+ * @throws SwarmError `invalid_argument` for an invalid spec, `unavailable` until all secrets and configs have arrived.
  */
 export function toContainerConfig(task: Task, node: NodeFacts, payloads: Payloads): ContainerConfig {
   const { container } = task.spec;

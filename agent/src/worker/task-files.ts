@@ -12,7 +12,7 @@ import type { WirePayload } from '@skep/wire';
 
 import type { InjectedFile } from '../engine/api/container-config.ts';
 
-/** Facts about the node a task runs on. */
+/** The node that a task runs on. */
 export interface NodeFacts {
   readonly id: string;
   readonly hostname: string;
@@ -20,13 +20,13 @@ export interface NodeFacts {
   readonly architecture: string;
 }
 
-/** Contents of the secrets and configs this node has been given, by id. */
+/** The secrets and configs assigned to this node, by ID. */
 export interface Payloads {
   readonly secrets: ReadonlyMap<string, WirePayload>;
   readonly configs: ReadonlyMap<string, WirePayload>;
 }
 
-/** What templates of a task can name. */
+/** Returns the fields that a task's templates can use. */
 export function templateContextOf(task: Task, node: NodeFacts): TemplateContext {
   return {
     Service: { ID: task.serviceId, Name: task.serviceName, Labels: task.labels ?? {} },
@@ -60,8 +60,9 @@ function referencesOf({ secrets = [], configs = [] }: Task['spec']['container'])
 }
 
 /**
- * The files a task's secrets and configs become, with their templates filled in.
- * @throws SwarmError `unavailable` (temporary) while a content has not arrived, `invalid_argument` for what is no template.
+ * Returns a task's secrets and configs as files, with their templates expanded.
+ * @throws SwarmError `unavailable` (retryable) until all contents have arrived, `invalid_argument` for an invalid
+ * template.
  */
 export function injectedFilesOf(task: Task, node: NodeFacts, payloads: Payloads): InjectedFile[] {
   const references = referencesOf(task.spec.container);

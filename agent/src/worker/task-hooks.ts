@@ -7,17 +7,17 @@ import type { ExecApi, ExecConfig } from '../engine/api/exec-api.ts';
 import { isPostStartDone } from './legacy-status.ts';
 import { hookReason, type TaskFailure } from './task-reason.ts';
 
-/** A command that has not ended by then never will; what takes longer belongs into a service of its own. */
+/** Timeout for all post_start hooks. Longer work belongs in a separate service. */
 const POST_START_MS_MAX = 3_600_000;
-/** What the program keeps of its time to stop, however long the hooks take; half of it where there is less. */
+/** Part of the grace period that is reserved for the stop signal, capped at half of the period. */
 const SIGNAL_MS = 2_000;
-/** For a command's end to be heard of once its time is over. */
+/** Extra time for a timed-out hook to be killed and its exit observed. */
 const KILL_MS = 250;
 const TITLE_CHARS_MAX = 80;
 const LAST_LINES = 5;
 const LINE_CHARS_MAX = 200;
 
-/** How far the commands after the start have come; a failure ends the task. */
+/** The progress of the post_start hooks. A failure fails the task. */
 export type PostStart = 'due' | 'running' | 'done' | TaskFailure;
 
 export interface HookPorts {
@@ -34,7 +34,7 @@ interface HookCall {
   readonly budgetMs: number;
 }
 
-/** Runs what a service wants to be run in a task's container beside its program. */
+/** Runs the post_start and pre_stop hooks of a task in its container. */
 export class TaskHooks {
   readonly #ports: HookPorts;
   #postStart: PostStart | undefined;
@@ -46,7 +46,7 @@ export class TaskHooks {
     this.#postStart = isPostStartDone(status) ? 'done' : undefined;
   }
 
-  /** What failed before the container was told to stop. */
+  /** The error message of a failed pre_stop hook. */
   get preStopFailure(): string | undefined {
     return this.#preStopFailure;
   }
@@ -55,7 +55,7 @@ export class TaskHooks {
     return this.#postStart ?? (spec.container.hooks?.postStart?.length ? 'due' : 'done');
   }
 
-  /** Begins with the commands after the start and answers when they are over; a container that has ended is no failure of theirs. */
+  /** Runs the post_start hooks. A failure is ignored if the container has exited. */
   async afterStart(task: Task, containerId: string, isRunning: () => Promise<boolean>): Promise<void> {
     this.#postStart = 'running';
     const hooks = task.spec.container.hooks?.postStart ?? [];
@@ -72,7 +72,7 @@ export class TaskHooks {
     }
   }
 
-  /** Runs the commands before the stop signal, once, and answers how much of the time to stop is left. Never rejects. */
+  /** Runs the pre_stop hooks once, and returns the remaining grace period. Never rejects. */
   async beforeStop(task: Task, containerId: string): Promise<number> {
     const { container } = task.spec;
     const graceMs = effectiveStopGraceNs(container) / 1e6;
@@ -92,7 +92,7 @@ export class TaskHooks {
     return Math.max(graceMs - usedMs, graceMs - budgetMs);
   }
 
-  /** One after the other; answers the first failure. */
+  /** Runs hooks in order and returns the first failure. */
   async #runAll({ kind, containerId, hooks, budgetMs }: HookCall): Promise<TaskFailure | undefined> {
     const untilMs = this.#ports.nowMs() + budgetMs;
     for (const hook of hooks) {
@@ -103,7 +103,7 @@ export class TaskHooks {
         const last = lastLines(output);
         const title = hook.command.join(' ').slice(0, TITLE_CHARS_MAX);
         return {
-          // What matters first: lists of tasks cut it off.
+          // The cause comes first, because task lists truncate the message.
           err: [`${kind} ${why}`, `"${title}"`, ...(last.length === 0 ? [] : [last.join('; ')])].join(': '),
           reason: hookReason({ hook: `${kind} "${title}"`, why, exitCode, late, last: last.at(-1) }),
         };
@@ -136,7 +136,7 @@ export class TaskHooks {
       (error: unknown): Problem => ({ why: 'could not be started', output: errorMessage(error) }),
     );
     try {
-      // What a killed command has started may hold its output open for ever.
+      // Children of a killed hook can keep its output open indefinitely.
       return await Promise.race([ended, isOver]);
     } finally {
       cancel();
@@ -145,9 +145,9 @@ export class TaskHooks {
 }
 
 interface Problem {
-  /** The time it was given, where it took longer. */
+  /** The formatted timeout, if the hook exceeded it. */
   readonly late?: string;
-  /** Goes on after the command's name. */
+  /** Completes a sentence that starts with the hook's name. */
   readonly why: string;
   readonly exitCode?: number;
   readonly output?: string;

@@ -55,7 +55,7 @@ function situation(
 const VOLUME = { type: 'volume', source: 'data', target: '/data' } as const;
 const PORT = { protocol: 'tcp', targetPort: 80, publishedPort: 80 } as const;
 
-/** A task that waits until the one before it in its slot has ended. */
+/** A ready task that waits for its predecessor in the slot to stop. */
 function waitingFor(
   container: Partial<Task['spec']['container']>,
   endpointPorts: PortConfig[] = [],

@@ -21,7 +21,7 @@ import {
   type TaskFailure,
 } from './task-reason.ts';
 
-/** The container of a task as the engine shows it. */
+/** The state of a task's container in the engine. */
 export type ObservedContainer =
   | { readonly kind: 'none' }
   | { readonly kind: 'created'; readonly id: string }
@@ -36,26 +36,26 @@ export type ObservedContainer =
       readonly id: string;
       readonly exitCode: number;
       readonly isOomKilled: boolean;
-      /** Why it never ran, else empty. */
+      /** The start error if the container never ran, otherwise empty. */
       readonly error: string;
     };
 
-/** All that decides a task's next step on its node. */
+/** The input of the task state machine. */
 export interface TaskSituation {
   readonly task: Task;
-  /** False once the assignment was removed: the container goes too. */
+  /** False after the task was unassigned. Its container is then removed. */
   readonly isWanted: boolean;
-  /** The last status of this node for the task. */
+  /** The status that this node last reported. */
   readonly status: TaskStatus;
   readonly container: ObservedContainer;
-  /** Whether this node has asked the container to stop. */
+  /** Whether this node has started to stop the container. */
   readonly isStopping: boolean;
-  /** What the health check said when this node gave the container up; absent when it did not. */
+  /** The health state at the time an unhealthy container was stopped. */
   readonly health?: HealthState | undefined;
   readonly postStart: PostStart;
-  /** Whether the engine was asked to make the container ready. */
+  /** Whether `makeReady` has been called for the container. */
   readonly isMadeReady?: boolean;
-  /** What went wrong before the stop signal. */
+  /** The error message of a failed pre_stop hook. */
   readonly preStopFailure?: string | undefined;
   readonly nowMs: number;
 }
@@ -65,17 +65,17 @@ export type TaskStep =
   | { readonly kind: 'report'; readonly status: TaskStatus }
   /** Pull the image and create the container. */
   | { readonly kind: 'prepare' }
-  /** Do what can be done before the container may start. */
+  /** Set up the container ahead of its start. */
   | { readonly kind: 'makeReady' }
   | { readonly kind: 'start' }
-  /** Run what the service wants run after the start. */
+  /** Run the post_start hooks. */
   | { readonly kind: 'postStart' }
   | { readonly kind: 'stop' }
-  /** Delete the container. */
+  /** Remove the container. */
   | { readonly kind: 'remove' }
-  /** Nothing of the task is left on this node. */
+  /** Drop the task from this node's state. */
   | { readonly kind: 'forget' }
-  /** Wait for a change of the assignment or of the container. */
+  /** Wait for the assignment or the container to change. */
   | { readonly kind: 'wait' };
 
 const WAIT: TaskStep = { kind: 'wait' };
@@ -122,7 +122,7 @@ function report(situation: TaskSituation, parts: StatusParts): TaskStep {
   };
 }
 
-/** Why an ended container counts as failed; undefined when it ended well. */
+/** Returns why an exited container counts as failed, or undefined after a clean exit. */
 function exitFailure(
   task: Task,
   container: Extract<ObservedContainer, { kind: 'exited' }>,
@@ -140,7 +140,7 @@ function exitFailure(
   return undefined;
 }
 
-/** The next step of a task whose container is no longer wanted running (shutdown, removal). */
+/** Returns the next step of a task that is being shut down or removed. */
 function stepDown(situation: TaskSituation): TaskStep {
   const { container, isStopping, isWanted, status } = situation;
   if (container.kind === 'running') {
@@ -170,7 +170,10 @@ function stepStarting(situation: TaskSituation): TaskStep {
   }
 }
 
-/** A task runs once the commands after its start have ended well, whatever its health. Undefined when they are over. */
+/**
+ * A task becomes running only after its post_start hooks succeed, regardless of its health. Returns undefined when the
+ * hooks no longer determine the step.
+ */
 function stepPostStart(
   situation: TaskSituation,
   health: 'none' | 'starting' | 'healthy' | 'unhealthy',
@@ -203,7 +206,7 @@ function runningStep(
     return report(situation, { state: 'running', message: 'started' });
   }
   const { state, message, container } = situation.status;
-  // Reported once, so that clients can tell that the task waits for its health check.
+  // Reported once, so that clients can show that the task is waiting for its health check.
   if (state === 'starting' && container?.health !== 'starting') {
     return report(situation, { state, message });
   }
@@ -218,7 +221,7 @@ function ended(
     return report(situation, { state: 'failed', message: 'starting', ...situation.postStart });
   }
   if (situation.isStopping) {
-    // Stopped by this node although it was wanted running: only an unhealthy container is.
+    // The node stops a task with desired state running only if it is unhealthy.
     return report(situation, {
       state: 'failed',
       message: 'unhealthy container',
@@ -241,7 +244,7 @@ function lost(situation: TaskSituation): TaskStep {
   });
 }
 
-/** Whether a task uses what the one before it in its slot may hold until it has ended: ports of the host, or files. */
+/** Whether a task uses host ports or files, which its predecessor in the slot may hold until it stops. */
 function needsPredecessorsThings({ endpointPorts = [], spec }: Task): boolean {
   const { mounts = [], secrets = [], configs = [] } = spec.container;
   return (
@@ -251,8 +254,8 @@ function needsPredecessorsThings({ endpointPorts = [], spec }: Task): boolean {
 }
 
 /**
- * What a node must do next for a task: one step at a time, so that each is reported and can be interrupted. The order
- * of states is Swarm's; a state never goes back.
+ * The task state machine. Returns one step at a time, so that each can be reported and interrupted. States follow
+ * Swarm's order and never regress.
  */
 export function nextStep(situation: TaskSituation): TaskStep {
   const { task, status, container, isWanted } = situation;
@@ -298,7 +301,7 @@ function stepRunning(situation: TaskSituation): TaskStep {
   }
 }
 
-/** The status after a step that failed for good: REJECTED before the container was to start, FAILED from then on. */
+/** Returns the status after a permanent failure: `rejected` during preparation, `failed` during the start. */
 export function failedStatus(
   situation: TaskSituation,
   step: 'prepare' | 'start',

@@ -3,16 +3,16 @@ import type { Task, TaskReason } from '@skep/model';
 
 import type { HealthState } from '../engine/api/container-api.ts';
 
-/** Longest parameter that travels with a status: enough for a path or the last line of a probe. */
+/** Maximum length of a reason parameter. Enough for a path or the last line of a probe. */
 const PARAM_CHARS_MAX = 200;
 
-/** Why a task has failed: a sentence for people who see it raw, and its reason. */
+/** A task failure: an error message and a structured reason. */
 export interface TaskFailure {
   readonly err: string;
   readonly reason: TaskReason;
 }
 
-/** A reason with the parameters that are known; what is unknown stays out, so that nobody prints a gap. */
+/** Builds a reason, and omits empty parameters so that clients do not render blanks. */
 function reason(code: string, params: Readonly<Record<string, string | undefined>> = {}): TaskReason {
   const known = Object.entries(params).flatMap(([name, value]) =>
     value === undefined || value === '' ? [] : [[name, value.slice(0, PARAM_CHARS_MAX)] as const],
@@ -20,7 +20,7 @@ function reason(code: string, params: Readonly<Record<string, string | undefined
   return known.length === 0 ? { code } : { code, params: Object.fromEntries(known) };
 }
 
-/** The registry an image comes from, by Docker's rule: a first part with a dot, a colon, or `localhost`. */
+/** Returns the registry of an image by Docker's rule: a first component with a dot or a colon, or `localhost`. */
 function registryOf(image: string): string {
   const [first = '', ...rest] = image.split('/');
   return rest.length > 0 && (/[.:]/.test(first) || first === 'localhost') ? first : 'docker.io';
@@ -33,7 +33,7 @@ export function withImage(error: unknown, image: string): unknown {
     : error;
 }
 
-/** Why the engine refused a step. Errors name their own reason where they are born; the others are told by their code. */
+/** Returns the reason for an engine error: the one in its details, or else one derived from its code. */
 export function refusalReason(error: SwarmError, step: 'prepare' | 'start', task: Task): TaskReason {
   const { reason: code, params, image: pulled } = error.details;
   if (typeof code === 'string') {
@@ -60,7 +60,7 @@ export function refusalReason(error: SwarmError, step: 'prepare' | 'start', task
   return reason('start.runtime', { why: error.message });
 }
 
-/** Why a container that could not run its program ended, by the exit code the engine gave it. */
+/** Returns the reason for a container that failed to start, based on the exit code from the engine. */
 export function neverRanReason(exitCode: number, error: string): TaskReason {
   switch (exitCode) {
     case 127:
@@ -72,18 +72,18 @@ export function neverRanReason(exitCode: number, error: string): TaskReason {
   }
 }
 
-/** The limit is named where there is one: without it, the node itself ran out of memory. */
+/** Includes the memory limit if there is one. Otherwise the node itself ran out of memory. */
 export function outOfMemoryReason(task: Task): TaskReason {
   const limit = task.spec.resources?.limits?.memoryBytes;
   return reason('run.oom', { limit: limit === undefined ? undefined : formatBytes(limit) });
 }
 
-/** Which command beside the program failed, and the last thing it said. */
+/** Returns the reason for a failed hook, with its last line of output. */
 export function hookReason(failed: {
   readonly hook: string;
   readonly why: string;
   readonly exitCode: number | undefined;
-  /** The time it was given, where it took longer. */
+  /** The formatted timeout, if the hook exceeded it. */
   readonly late?: string | undefined;
   readonly last: string | undefined;
 }): TaskReason {
@@ -92,7 +92,7 @@ export function hookReason(failed: {
   return reason('run.hook', { hook, why, exit, late, last });
 }
 
-/** How often the check failed in a row, and the last thing it said. */
+/** Returns the reason for an unhealthy container, with the failing streak and the last line of probe output. */
 export function unhealthyReason(health: HealthState | undefined): TaskReason {
   const said = health?.log
     .at(-1)

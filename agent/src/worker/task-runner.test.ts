@@ -22,14 +22,14 @@ import { VolumeWriters } from './volume-writers.ts';
 
 const log = pino({ level: 'silent' });
 
-/** An engine with one container, whose life the test decides. */
+/** A fake engine with one container, whose lifecycle the test controls. */
 class FakeHost {
   readonly calls: string[] = [];
   readonly reports: string[] = [];
   readonly statuses: TaskStatus[] = [];
   hasImage = true;
   pullError: SwarmError | undefined;
-  /** What commands in the container answer, by their first word; one that has none never ends. */
+  /** Exec results by command name. Other commands never exit. */
   answers: Readonly<Record<string, { readonly exitCode: number; readonly output: string }>> = {};
   isForgotten = false;
   graceSeconds: number | undefined;

@@ -29,24 +29,24 @@ import {
 import { withImage } from './task-reason.ts';
 import type { VolumeWriters } from './volume-writers.ts';
 
-/** How long a task waits for a secret or config that was not sent yet before it looks again. */
+/** Retry interval while a secret or config has not arrived. */
 const PAYLOAD_RETRY_MS = 500;
-/** Between an endpoint's leaving the maps of this host and its container's signal to end. */
+/** Delay between removing a task's endpoints from load balancing and sending the stop signal. */
 const WITHDRAW_MS = 300;
-/** Between two attempts to remove a container that could not be removed. */
+/** Retry interval after a failure to stop or remove a container. */
 const REMOVE_RETRY_MS = 2_000;
 
-/** What all task runners of a node share. */
+/** Dependencies that all task runners of a node share. */
 export interface RunnerPorts {
   readonly containers: ContainerApi;
   readonly execs: Pick<ExecApi, 'run'>;
   readonly puller: ImagePuller;
-  /** Bounds how many containers are made or started at one time. */
+  /** Limits concurrent container creations and starts. */
   readonly starts: Limiter;
   readonly writers: Pick<VolumeWriters, 'busyVolume' | 'changed'>;
   readonly node: () => NodeFacts;
   readonly payloads: () => Payloads;
-  /** Resolves when the kernel follows the network state that came with the last assignments. */
+  /** Resolves when the network state of the latest assignments has been applied. */
   networkReady(): Promise<void>;
   report(taskId: string, status: TaskStatus): void;
   forgotten(taskId: string): void;
@@ -55,12 +55,12 @@ export interface RunnerPorts {
   readonly log: Logger;
 }
 
-/** The container as an engine listing shows it. */
+/** Converts an engine listing to the input of the state machine. */
 export function observe(summary: ContainerSummary): ObservedContainer {
   const { id, state } = summary;
   switch (state.status) {
     case 'created':
-      // One whose start failed is not started again, also when nothing else is known of the attempt.
+      // A failed start is not retried, even if the error is the only record of it.
       return state.error === '' ? { kind: 'created', id } : exited(summary);
     case 'running':
     case 'paused':
@@ -79,8 +79,8 @@ function exited({ id, state }: { id: string; state: Omit<ExitStatus, 'finishedAt
 }
 
 /**
- * The ports of the host that a task's container has. Several may lead to one port of the container: those that were asked
- * for by number are themselves, the others get what is left.
+ * Returns the host ports of a task. If several map to one container port, fixed ports keep their number and dynamic
+ * ones get the remaining bindings.
  */
 export function hostPortsOf(
   task: Pick<Task, 'endpointPorts'>,
@@ -109,7 +109,7 @@ export function hostPortsOf(
 const placeOf = (target: number, protocol: string, address: string | undefined): string =>
   `${String(target)}/${protocol} ${specificAddress(address) ?? '*'} `;
 
-/** Takes one task of this node from step to step, as {@link nextStep} decides. */
+/** Drives one task by executing the steps that {@link nextStep} returns. */
 export class TaskRunner {
   readonly id: string;
   readonly #ports: RunnerPorts;
@@ -169,20 +169,18 @@ export class TaskRunner {
     );
   }
 
-  /** The assignment is new or changed. */
   assign(task: Task): void {
     this.#task = task;
     this.#isWanted = true;
     this.poke();
   }
 
-  /** The assignment is gone: stop and delete. */
+  /** Stops and removes the task's container. */
   unassign(): void {
     this.#isWanted = false;
     this.poke();
   }
 
-  /** The health of the container changed. */
   healthChanged(health: 'none' | 'starting' | 'healthy' | 'unhealthy'): void {
     if (this.#container.kind === 'running' && this.#container.health !== health) {
       this.#container = { ...this.#container, health };
@@ -190,7 +188,7 @@ export class TaskRunner {
     }
   }
 
-  /** Looks again what is to be done. */
+  /** Triggers a reconcile pass, or queues one if a pass is running. */
   poke(): void {
     if (this.#isRunning) {
       this.#isPoked = true;
@@ -208,7 +206,7 @@ export class TaskRunner {
     }
   }
 
-  /** Lets go of the task; its container stays as it is. */
+  /** Stops the runner and leaves the container as it is. */
   close(): void {
     this.#isClosed = true;
     this.#cancelRetry();
@@ -243,7 +241,7 @@ export class TaskRunner {
     }
   }
 
-  /** False when the runner must wait for something before it looks again. */
+  /** Returns false if the runner must wait for an event. */
   async #perform(step: TaskStep): Promise<boolean> {
     switch (step.kind) {
       case 'report':
@@ -320,7 +318,7 @@ export class TaskRunner {
     this.#container = { kind: 'created', id };
   }
 
-  /** While the task before it ends. What fails here fails again when it is to start, and is told then. */
+  /** Sets up the container while its predecessor stops. Errors are reported when they recur during the start. */
   async #makeReady(): Promise<void> {
     this.#isMadeReady = true;
     const id = this.containerId ?? '';
@@ -372,7 +370,7 @@ export class TaskRunner {
       }
     });
     if (this.#isObsolete()) {
-      // It may or may not run: look.
+      // The start may have been skipped.
       this.#container = observe(await this.#ports.containers.inspect(container.id));
     } else {
       await this.#noteStarted(container.id);
@@ -382,7 +380,7 @@ export class TaskRunner {
     }
   }
 
-  /** Beside the steps of the task: who runs for long must not keep it from being stopped. */
+  /** Runs in the background, so that a slow hook cannot block a shutdown. */
   #postStart(): void {
     const id = this.containerId ?? '';
     const isRunning = async (): Promise<boolean> => {
@@ -403,12 +401,12 @@ export class TaskRunner {
     }
   }
 
-  /** Whether the task was called off while something was under way. */
+  /** Whether the task has been unassigned or shut down. */
   #isObsolete(): boolean {
     return !this.#isWanted || ['shutdown', 'remove'].includes(this.#task.desiredState);
   }
 
-  /** Follows a running container to its end. */
+  /** Watches a running container until it exits. */
   #watch(id: string): void {
     this.#ports.containers
       .wait(id, 'not-running')
@@ -425,7 +423,7 @@ export class TaskRunner {
       });
   }
 
-  /** Asks the container to end; its end is noticed by {@link #watch}. */
+  /** Starts a graceful stop. {@link #watch} observes the exit. */
   #stop(): void {
     const id = this.containerId;
     if (id === undefined) {
@@ -433,7 +431,7 @@ export class TaskRunner {
     }
     this.#isStopping = true;
     const isUnhealthy = this.#container.kind === 'running' && this.#container.health === 'unhealthy';
-    // First the endpoints are out of everybody's maps, then the signal is sent.
+    // Withdraw the endpoints on all nodes before sending the signal.
     this.#noteHealth(isUnhealthy ? id : undefined)
       .then(() => this.#ports.networkReady())
       .then(() => this.#withdrawn())
@@ -450,7 +448,7 @@ export class TaskRunner {
       });
   }
 
-  /** Keeps what the health check said last: nobody can ask a container that has ended. */
+  /** Saves the health state, which is unavailable after the container exits. */
   async #noteHealth(id: string | undefined): Promise<void> {
     if (id !== undefined) {
       const details = await this.#ports.containers.inspect(id).catch(() => undefined);
@@ -458,7 +456,7 @@ export class TaskRunner {
     }
   }
 
-  /** This host's maps are done; the other hosts, told at the same time, get a moment for theirs. */
+  /** Gives other nodes time to remove the endpoints. They received the update at the same time as this one. */
   #withdrawn(): Promise<void> {
     if (this.#task.networks.length === 0) {
       return Promise.resolve();

@@ -11,11 +11,11 @@ import {
   type UsageReport,
 } from '@skep/wire';
 
-/** The first report comes within this: a new leader is not told by all nodes at once. */
+/** Jitter for the first report, so that a new leader does not receive all of them at once. */
 const FIRST_WITHIN_MS = 1_000;
-/** Rates need two reports; the second does not wait for a whole pace. */
+/** Rates need two reports, so the second one does not wait for a full interval. */
 const SECOND_AFTER_MS = 2_000;
-/** So many containers are read at a stretch; then others have their turn. */
+/** Number of containers to read before yielding to the event loop. */
 const CHUNK_SIZE = 10;
 const TASKS_MAX = 10_000;
 
@@ -25,27 +25,27 @@ export interface UsagePorts {
     hostUsage(): Promise<HostMetrics>;
   };
   readonly log: Logger;
-  /** The tasks of this node with their containers, as far as they have one. */
+  /** Returns this node's tasks and their containers, if they have one. */
   containers(): readonly { readonly taskId: string; readonly containerId: string | undefined }[];
   send(report: UsageReport): void;
-  /** A number in [0, 1). */
+  /** Returns a number in [0, 1). */
   random(): number;
   readonly timers: Timers;
 }
 
-/** Measures this node and its tasks at the pace that the leader wants, while there is one that wants it. */
+/** Reports the resource usage of this node and its tasks at the interval that the leader requests. */
 export class UsageReporter {
   readonly #ports: UsagePorts;
   #everyMs: number | undefined;
   #cancel: () => void = () => undefined;
-  /** Grows with each start and stop: what was begun before is not sent. */
+  /** Incremented on each start and stop, to discard measurements in progress. */
   #turn = 0;
 
   constructor(ports: UsagePorts) {
     this.#ports = ports;
   }
 
-  /** Begins, or goes on at another pace. */
+  /** Starts reporting, or changes the interval. */
   start(everyMs: number): void {
     if (everyMs === this.#everyMs) {
       return;

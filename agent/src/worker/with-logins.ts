@@ -2,7 +2,7 @@ import { isSwarmError } from '@skep/kernel';
 
 import type { RegistryCredentials } from '../engine/api/image-api.ts';
 
-/** Asks a registry with each login until it takes one, then without any. */
+/** Calls `request` with each set of credentials until the registry accepts one, then anonymously. */
 export async function withLogins<T>(
   logins: readonly RegistryCredentials[],
   ask: (login: { readonly credentials?: RegistryCredentials }) => Promise<T>,

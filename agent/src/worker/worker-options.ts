@@ -15,16 +15,16 @@ import type { NodeConditions } from './node-conditions.ts';
 import type { Welcome } from './session-client.ts';
 import type { WorkerStore } from './worker-store.ts';
 
-/** What the worker takes from the process it runs in. */
+/** The worker's clock, randomness and transport. The simulator replaces them. */
 export interface WorkerRuntime {
   nowMs(): number;
-  /** A number in [0, 1). */
+  /** Returns a number in [0, 1). */
   random(): number;
   readonly timers: Timers;
   readonly dial: DialManager;
 }
 
-/** What a worker remembers from one start to the next. */
+/** The state that a worker persists across restarts. */
 export type WorkerMemory = Pick<
   WorkerStore,
   | 'load'
@@ -38,28 +38,28 @@ export type WorkerMemory = Pick<
   | 'clear'
 >;
 
-/** What the worker needs of this node's images as part of the cluster. */
+/** The worker's interface to peer-to-peer image distribution. */
 type WorkerImages = Pick<NodeImages, 'start' | 'stop' | 'connected' | 'disconnected' | 'obtain'>;
 
 export interface WorkerOptions {
   readonly engine: EngineApi;
   readonly networks: Pick<NetworkApi, 'watchPortConflicts' | 'setClusterState' | 'clearClusterState'>;
   readonly store: WorkerMemory;
-  /** The process's own when absent. */
+  /** Defaults to the real process. */
   readonly runtime?: WorkerRuntime;
   readonly log: Logger;
   readonly parallelStarts: number;
   readonly describe: () => Promise<NodeDescription>;
-  /** This node's place in the swarm, as it is now. */
+  /** Returns the current cluster membership. */
   readonly state: () => MembershipState;
   readonly identity: () => Promise<NodeTls>;
   readonly welcomed: (welcome: Welcome) => void;
   readonly managersChanged: (managers: readonly ManagerAddress[]) => void;
   readonly roleWanted: (role: NodeRole) => void;
   readonly removed: () => void;
-  /** The leader has something to say about an upgrade of the cluster. */
+  /** Called when the leader has an upgrade order for this node. */
   readonly upgradeCalled?: () => void;
-  /** Absent, as in a simulation: images come from their registries, and no other node gets them from here. */
+  /** Absent in a simulation: images are pulled from registries and not served to peers. */
   readonly images?: WorkerImages;
   /** Problems of this host, which the worker reports to the leader. */
   readonly conditions?: NodeConditions;

@@ -14,12 +14,12 @@ CREATE TABLE IF NOT EXISTS status (taskId TEXT PRIMARY KEY, value BLOB NOT NULL,
 CREATE TABLE IF NOT EXISTS shellEnd (value BLOB NOT NULL);
 `;
 
-/** Kinds that are kept on disk: all but secrets and configs, whose content stays in memory. */
+/** Secrets and configs are excluded, so that their content stays in memory. */
 const KEPT_KINDS: ReadonlySet<string> = new Set(['task', 'network', 'peer', 'service', 'endpoint']);
 
 /**
- * What this node was told and what it has reported, on disk, so that a new swarmd goes on at once where the old one
- * stopped, also without a manager. Secrets and configs are not written. On a full disk, writes are deferred.
+ * Persists this node's assignments and task statuses, so that a restarted swarmd resumes immediately, even without a
+ * manager. Secrets and configs are not written. On a full disk, writes are deferred.
  */
 export class WorkerStore {
   readonly #database: StateDatabase;
@@ -29,7 +29,7 @@ export class WorkerStore {
     this.#database = new StateDatabase(path, { schema: SCHEMA, log });
   }
 
-  /** The assignments as they were last written; what no longer fits the model is left out. */
+  /** Returns the stored assignments, without rows that fail validation. */
   load(): AssignmentState {
     const state = emptyAssignmentState();
     const tables: Record<string, Map<string, unknown>> = {
@@ -49,7 +49,7 @@ export class WorkerStore {
     return state;
   }
 
-  /** Last status of each task. */
+  /** Returns the last status of each task. */
   loadStatuses(): Map<string, { readonly status: TaskStatus; readonly isAcked: boolean }> {
     const statuses = new Map<string, { status: TaskStatus; isAcked: boolean }>();
     for (const row of this.#database.read('SELECT taskId, value, isAcked FROM status')) {
@@ -62,15 +62,15 @@ export class WorkerStore {
     return statuses;
   }
 
-  /** Writes a step of assignments in one transaction. */
+  /** Writes an assignment update in one transaction. */
   save(changes: readonly AssignmentChange[], options: { readonly isComplete: boolean }): void {
     const writes = changes.filter(({ kind }) => KEPT_KINDS.has(kind)).map(assignmentWrite);
     this.#database.write(options.isComplete ? [deleteAll('assignment'), ...writes] : writes);
   }
 
   /**
-   * When a task has ended this outlives a loss of power as well, with all that was written before: it would be started
-   * again otherwise, beside the one that has taken its place.
+   * A terminal state is synced to disk, with all earlier writes. Otherwise the task could restart after a power
+   * failure, next to its replacement.
    */
   saveStatuses(updates: readonly { readonly taskId: string; readonly status: TaskStatus }[]): void {
     const writes = updates.map(({ taskId, status }) => ({
@@ -91,7 +91,7 @@ export class WorkerStore {
     this.#database.write([{ key: `status/${taskId}`, sql, values: [taskId] }]);
   }
 
-  /** What managers have yet to hear of terminals, as {@link saveShellEnds} wrote it last. */
+  /** Returns the pending end reports of exec sessions. */
   loadShellEnds(): ExecEnded[] {
     return this.#database.read('SELECT value FROM shellEnd').flatMap((row) => {
       const ended = ExecEnded.safeParse(decodeCbor((row as { value: Uint8Array }).value));
@@ -108,7 +108,7 @@ export class WorkerStore {
     this.#database.write([deleteAll('shellEnd'), ...writes]);
   }
 
-  /** Forgets everything: the node left the swarm. */
+  /** Deletes all state when the node leaves the cluster. */
   clear(): void {
     this.#database.write(['assignment', 'status', 'shellEnd'].map(deleteAll));
   }

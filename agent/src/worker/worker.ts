@@ -29,7 +29,7 @@ import { VolumeWriters } from './volume-writers.ts';
 import type { WorkerOptions, WorkerRuntime } from './worker-options.ts';
 
 const NOT_THERE = { kind: 'none' } as const;
-/** Containers of tasks that are removed at one time when the node leaves. */
+/** Concurrency for removing task containers when the node leaves. */
 const REMOVALS_AT_ONCE = 8;
 
 const processRuntime: WorkerRuntime = {
@@ -39,7 +39,7 @@ const processRuntime: WorkerRuntime = {
   dial: dialManager,
 };
 
-/** This node's part of the swarm: runs the tasks it is assigned and tells the managers about them. */
+/** Runs the tasks that are assigned to this node, and reports their status to the leader. */
 export class Worker {
   readonly #options: WorkerOptions;
   readonly #log: Logger;
@@ -54,7 +54,7 @@ export class Worker {
   readonly #runnerPorts: RunnerPorts;
   #assignments: AssignmentState = emptyAssignmentState();
   #holds: string | undefined;
-  /** Containers of tasks that nobody has spoken of since the start. */
+  /** Task containers found at startup that have no assignment yet. */
   #strays = new Map<string, ContainerSummary>();
   #description: NodeDescription | undefined;
   #unsubscribe: () => void = () => undefined;
@@ -108,7 +108,7 @@ export class Worker {
     return this.#session.isOpen;
   }
 
-  /** Takes over what an earlier swarmd left, and looks for the leader. */
+  /** Restores the stored tasks, adopts their containers, and connects to the leader. */
   async start(): Promise<void> {
     this.#description = await this.#options.describe();
     this.#assignments = this.#options.store.load();
@@ -155,13 +155,13 @@ export class Worker {
     this.#session.start();
   }
 
-  /** Lets go of everything; containers go on. */
+  /** Stops the worker. Containers keep running. */
   async stop(options: { readonly isBack?: boolean } = {}): Promise<void> {
     this.#unsubscribe();
     this.#runners.forEach((runner) => {
       runner.close();
     });
-    // While managers can still hear of the shells that end with this.
+    // Before the session closes, so that the ends of exec sessions can be reported.
     this.#streams.stop();
     await this.#session.stop(options);
     await this.#options.images?.stop();
@@ -172,7 +172,7 @@ export class Worker {
     this.#runners.clear();
   }
 
-  /** Opens a new session, with the certificate as it is now. */
+  /** Opens a new session with the current certificate. */
   reconnect(): void {
     this.#session.reconnect();
   }
@@ -189,10 +189,7 @@ export class Worker {
     this.#options.conditions?.set(kind, params);
   }
 
-  /**
-   * Says goodbye to the managers, then ends all tasks and forgets them. Without an answer within `timeoutMs` it goes
-   * on by itself.
-   */
+  /** Notifies the leader, waits up to `timeoutMs` for its response, then removes all tasks. */
   async leave(timeoutMs: number): Promise<void> {
     if (this.#session.isOpen) {
       await new Promise<void>((resolve) => {
@@ -207,7 +204,7 @@ export class Worker {
     await this.erase();
   }
 
-  /** Ends all tasks of this node and forgets the cluster's state. */
+  /** Removes all task containers and the cluster state of this node. */
   async erase(): Promise<void> {
     await this.stop();
     const containers = [...(await this.#taskContainers()).values()];
@@ -272,7 +269,7 @@ export class Worker {
     };
   }
 
-  /** A simulated cluster has no logins: its worker comes with a runtime of its own. */
+  /** A simulation, which supplies a runtime, has no registry credentials. */
   #pullLogins(): Pick<ImagePullerOptions, 'askLogin'> {
     const { runtime, identity, state } = this.#options;
     const client = managerClient(state, identity);
@@ -380,7 +377,7 @@ export class Worker {
     }
   }
 
-  /** The assignments on this disk are those of the host that has the session. */
+  /** Drops all tasks: the assignments on this disk were copied from the host that has the session. */
   #yieldToOriginal({ addr, cloneAddr }: { readonly addr: string; readonly cloneAddr: string }): void {
     this.#log.error(
       { nodeId: this.#options.state().nodeId, addr, cloneAddr },
@@ -445,7 +442,7 @@ export class Worker {
     made.poke();
   }
 
-  /** Containers of tasks that the managers no longer know. */
+  /** Removes the containers of tasks that are no longer assigned. */
   #removeStrays(): void {
     const strays = [...this.#strays.values()];
     this.#strays.clear();
@@ -484,7 +481,7 @@ export class Worker {
   }
 }
 
-/** A container that is there already has been prepared, and perhaps started, whatever the managers have heard. */
+/** Advances the status to match an existing container, because the managers' status may be stale. */
 function adoptedStatus(status: TaskStatus, container: ContainerSummary | undefined): TaskStatus {
   if (container === undefined) {
     return status;

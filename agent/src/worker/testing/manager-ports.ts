@@ -14,7 +14,7 @@ import { managerClient } from '../manager-client.ts';
 /** Returns a responder that fails every request with `error`. */
 export const refusing = (error: Error) => (): object => ({ t: 'refused', error: toWireError(error) });
 
-/** Manager ports on this machine's loopback, on which only nodes of the cluster are heard. */
+/** Fake manager endpoints on loopback that require a node certificate. */
 export class ManagerPorts {
   readonly tls: NodeTls;
   readonly #folder = mkdtempSync(join(tmpdir(), 'skep-ports-'));
@@ -31,7 +31,7 @@ export class ManagerPorts {
     this.tls = { certificatePem: read('node.pem'), keyPem: read('node.key'), caPem: read('ca.pem') };
   }
 
-  /** A manager that answers each frame that comes on `path`, and knows no other. Answers its address. */
+  /** Starts a manager that serves only `path`, and returns its address. */
   open(path: string, answer: (frame: Buffer) => object): Promise<string> {
     const { certificatePem: cert, keyPem: key, caPem: ca } = this.tls;
     const server = createServer({
@@ -69,7 +69,7 @@ export class ManagerPorts {
     );
   }
 
-  /** One that hangs up on everybody. */
+  /** Starts a server that closes every connection. */
   openBroken(): Promise<string> {
     return this.#listen(createTcpServer((socket) => socket.destroy()));
   }
