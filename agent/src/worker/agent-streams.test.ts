@@ -43,7 +43,7 @@ function aHost(status: 'created' | 'running') {
   return { state, streams, isOver, lines };
 }
 
-test('the followed output of a task that is about to start is there when it has', async () => {
+test('waits for a created container to start when following its logs', async () => {
   const { state, streams, isOver, lines } = aHost('created');
   streams.open(1, LOGS);
   await new Promise((resolve) => setTimeout(resolve, 120));
@@ -53,14 +53,14 @@ test('the followed output of a task that is about to start is there when it has'
   expect(lines()).toMatchObject([{ text: 'hello' }]);
 });
 
-test('who does not follow gets the output so far', async () => {
+test('returns the existing logs immediately when not following', async () => {
   const { streams, isOver, lines } = aHost('created');
   streams.open(1, { ...LOGS, follow: false });
   await expect.poll(isOver).toBe(true);
   expect(lines()).toEqual([]);
 });
 
-test('a volume whose taker has gone before it was opened is not read to its end', async () => {
+test('stops reading a volume if the stream was closed before it opened', async () => {
   let read = 0;
   const source = Readable.from(
     (function* chunks() {
@@ -123,7 +123,7 @@ function aHostWithVolumes(volumes: Map<string, Buffer>) {
   return { streams, parts, received, problems };
 }
 
-test('volumes with files of their own are named, given and taken', async () => {
+test('lists, saves and loads named local volumes', async () => {
   const volumes = new Map([['data', Buffer.from('a tar')]]);
   const listing = aHostWithVolumes(volumes);
   listing.streams.open(1, { kind: 'listVolumes' });
@@ -141,7 +141,7 @@ test('volumes with files of their own are named, given and taken', async () => {
   expect(volumes.get('again')?.toString()).toBe('b');
 });
 
-test('a volume whose manager is gone is not taken for a whole one', async () => {
+test('does not store a partial volume after a lost session', async () => {
   const volumes = new Map<string, Buffer>();
   const { streams, problems } = aHostWithVolumes(volumes);
   streams.open(1, { kind: 'loadVolume', name: 'half' });
@@ -203,7 +203,7 @@ function aHostWithAProgram() {
   return { streams, state, type, begin, reports };
 }
 
-test('what is typed while a command is being started reaches it first', async () => {
+test('buffers input that arrives while a command is starting', async () => {
   const { streams, state, type, begin } = aHostWithAProgram();
   streams.open(1, { ...EXEC, command: [...EXEC.command] });
   type('one ');
@@ -214,7 +214,7 @@ test('what is typed while a command is being started reaches it first', async ()
   await expect.poll(() => state.typed).toBe('one two');
 });
 
-test('a terminal ends with its client, also with one that went away while it was being started', async () => {
+test('hangs up a terminal when its client disconnects, also during startup', async () => {
   const late = aHostWithAProgram();
   late.streams.open(1, { ...EXEC, command: [...EXEC.command] });
   late.streams.close(1);
@@ -229,7 +229,7 @@ test('a terminal ends with its client, also with one that went away while it was
   await expect.poll(() => plain.state.hungUp).toBe(1);
 });
 
-test('the end of a shell waits for a manager that understands it: an earlier one would end the session', async () => {
+test('defers the end of an exec session until the manager supports the message', async () => {
   const { streams, state, begin, reports } = aHostWithAProgram();
   streams.connected(0);
   const shell = { owner: 'u1', ownerName: 'user:ada' };

@@ -21,7 +21,7 @@ const step = (mode: Assignments['mode'], changes: AssignmentChange[], appliesTo?
   });
 
 describe('applyAssignments', () => {
-  test('a complete step replaces everything', () => {
+  test('replaces the state with a complete update', () => {
     const state = emptyAssignmentState();
     applyAssignments(state, step('complete', [peer('a'), peer('b')]));
     const delta = applyAssignments(state, step('complete', [peer('b')]));
@@ -29,7 +29,7 @@ describe('applyAssignments', () => {
     expect(delta.hasNetworkChange).toBe(true);
   });
 
-  test('an incremental step adds and removes, and says what it touched', () => {
+  test('applies an incremental update and returns what changed', () => {
     const state = emptyAssignmentState();
     applyAssignments(state, step('complete', [peer('a')]));
     const delta = applyAssignments(
@@ -46,7 +46,7 @@ describe('applyAssignments', () => {
   });
 });
 
-test('followsOn: an increment fits only on top of the step it names', () => {
+test('accepts an incremental update only on top of the version that it names', () => {
   expect(followsOn(step('complete', []), undefined)).toBe(true);
   expect(followsOn(step('incremental', [], 's.0'), 's.0')).toBe(true);
   expect(followsOn(step('incremental', [], 's.0'), 's.9')).toBe(false);

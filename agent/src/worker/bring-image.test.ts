@@ -13,14 +13,14 @@ function aStore(tags: string[]) {
   return { images, fetch, tag };
 }
 
-test('an image of another node is fetched by its digest and gets the name that it has there', async () => {
+test('fetches a missing image by digest and tags it', async () => {
   const { images, fetch, tag } = aStore(['app:1']);
   await bringImage(images, { image: 'app@sha256:m2', tag: 'app:1', fetch });
   expect(fetch).toHaveBeenCalledOnce();
   expect(tag.mock.calls).toEqual([['new', 'app:1']]);
 });
 
-test('what is here already is not fetched, and named only where the name is missing', async () => {
+test('does not fetch a local image, and tags it only if the tag is missing', async () => {
   const { images, fetch, tag } = aStore(['app:1']);
   await bringImage(images, { image: 'app@sha256:m1', tag: 'app:1', fetch });
   expect(tag).not.toHaveBeenCalled();

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 
 import { newKeyAndRequest } from './certificate-request.ts';
 
-test('a request is what an authority expects, signed by the key that comes with it', async () => {
+test('creates a valid PKCS #10 request that is signed by a new P-256 key', async () => {
   const { keyPem, csrPem } = newKeyAndRequest();
   const request = new Pkcs10CertificateRequest(csrPem);
   expect(await request.verify()).toBe(true);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { ExpiringKeys } from './expiring-keys.ts';
 
-test('a key counts for its time', () => {
+test('holds a key until its TTL expires', () => {
   const keys = new ExpiringKeys();
   keys.keep('app:1', { nowMs: 100, forMs: 10 });
   expect([keys.has('app:1', 109), keys.has('app:1', 110), keys.has('app:2', 100)]).toEqual([
@@ -12,7 +12,7 @@ test('a key counts for its time', () => {
   ]);
 });
 
-test('a thousand images, one after the other, are not remembered', () => {
+test('evicts expired keys', () => {
   const keys = new ExpiringKeys();
   for (let index = 0; index < 1000; index += 1) {
     keys.keep(`app:${String(index)}`, { nowMs: index, forMs: 3 });

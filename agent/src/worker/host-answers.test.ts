@@ -89,7 +89,7 @@ function aHost() {
   return { ask, done };
 }
 
-test('what is on a host is told in the form that managers expect, and no password of a mount with it', async () => {
+test('lists containers, images, volumes and files in the wire format, without mount passwords', async () => {
   const { ask } = aHost();
   expect(await ask({ ask: 'containers' })).toMatchObject([
     { id: 'plain', health: 'none', memoryBytes: 5, mounts: [{ source: 'data', target: '/data' }] },
@@ -109,7 +109,7 @@ test('what is on a host is told in the form that managers expect, and no passwor
   });
 });
 
-test('sizes are counted when somebody asks, and known from then on', async () => {
+test('measures volume sizes on request and caches them', async () => {
   const { ask } = aHost();
   await ask({ ask: 'volumes', measure: true });
   const [data, share] = (await ask({ ask: 'volumes', measure: false })) as object[];
@@ -118,7 +118,7 @@ test('sizes are counted when somebody asks, and known from then on', async () =>
   expect(share).not.toHaveProperty('sizeBytes');
 });
 
-test('the last health checks of a container are told, and none where there is no check', async () => {
+test('returns the recent health check results, or none without a health check', async () => {
   const probe = { startedAtMs: 1, finishedAtMs: 2, exitCode: 1, output: 'connection refused' };
   const health = { status: 'unhealthy', failingStreak: 1, log: [probe] };
   const inspect = (ref: string) =>
@@ -128,7 +128,7 @@ test('the last health checks of a container are told, and none where there is no
   expect(await answers.answer({ ask: 'probes', container: 'plain' })).toEqual([]);
 });
 
-test('the container of a task is left to its service', async () => {
+test('stops a standalone container, but rejects changes to a task container', async () => {
   const { ask, done } = aHost();
   await ask({ ask: 'stopContainer', container: 'plain', timeoutSeconds: 3 });
   expect(done.stop.mock.calls).toEqual([['plain', { timeoutSeconds: 3 }]]);
@@ -138,7 +138,7 @@ test('the container of a task is left to its service', async () => {
   expect(done.remove).not.toHaveBeenCalled();
 });
 
-test('a long pull is followed by asking again, and its failure is told once', async () => {
+test('reports the progress of a long pull on each poll, and its failure once', async () => {
   const pulls: { readonly options: PullOptions; readonly end: (error?: Error) => void }[] = [];
   const asked = new AskedPulls(
     (_image, options = {}) =>
@@ -168,7 +168,7 @@ test('a long pull is followed by asking again, and its failure is told once', as
   expect(await again).toMatchObject({ isDone: true });
 });
 
-test('the end of a pull that nobody followed is no answer to who asks later', async () => {
+test('discards an expired pull result', async () => {
   let nowMs = 0;
   const ends: (() => void)[] = [];
   const asked = new AskedPulls(
@@ -189,7 +189,7 @@ test('the end of a pull that nobody followed is no answer to who asks later', as
   expect(ends).toHaveLength(2);
 });
 
-test('an image that people ask for comes by the way that the cluster knows', async () => {
+test("pulls a requested image through the cluster's image source", async () => {
   const pulled = { digest: '', imageId: '', isNew: true, reference: '' };
   const asked = new AskedPulls(
     () => Promise.reject(new SwarmError('not_found', 'in no registry')),

@@ -31,13 +31,13 @@ describe.skipIf(process.getuid?.() !== 0)('the files of a node', () => {
     rmSync(root, { recursive: true });
   });
 
-  test('changes at the same time all succeed, and the last one stays', async () => {
+  test('serializes concurrent writes, and keeps the last one', async () => {
     const nodeIds = Array.from({ length: 20 }, (_, i) => `n${String(i)}`);
     await Promise.all(nodeIds.map((nodeId) => store.writeState({ ...state, nodeId })));
     expect((await store.readState())?.nodeId).toBe('n19');
   });
 
-  test('an identity that was written half is written whole at the next start', async () => {
+  test('completes an interrupted identity write at the next start', async () => {
     const old = { certificatePem: 'old', keyPem: 'old key', caPem: 'root' };
     const renewed = { certificatePem: 'new', keyPem: 'new key', caPem: 'root' };
     await store.writeTls(old);
@@ -51,7 +51,7 @@ describe.skipIf(process.getuid?.() !== 0)('the files of a node', () => {
     expect(existsSync(join(root, 'node', 'next-tls.json'))).toBe(false);
   });
 
-  test('changes do not bring back a node that has left', async () => {
+  test('does not let a pending write recreate a cleared state', async () => {
     const written = store.writeState(state);
     await store.clear();
     await written;

@@ -30,13 +30,13 @@ function aPuller(): { readonly puller: ImagePuller; readonly pulledAs: (string |
 
 const wantedBy = (name: string) => ({ reference: 'r.example.com/web:1', taskId: name, serviceName: name });
 
-test('services with one image pull it once', async () => {
+test('deduplicates concurrent pulls of the same image', async () => {
   const { puller, pulledAs } = aPuller();
   await Promise.all([puller.ensure(wantedBy('ada')), puller.ensure(wantedBy('bob'))]);
   expect(pulledAs).toEqual(['ada']);
 });
 
-test('a login that is refused stops only the service it belongs to', async () => {
+test('fails only the service whose credentials are rejected', async () => {
   const { puller, pulledAs } = aPuller();
   const names = ['bob', 'ada', 'bob'];
   const ends = await Promise.allSettled(names.map((name) => puller.ensure(wantedBy(name))));
@@ -44,7 +44,7 @@ test('a login that is refused stops only the service it belongs to', async () =>
   expect(pulledAs).toEqual(['bob', undefined, 'ada']);
 });
 
-test('the leader says where an image comes from; one that is here by its digest waits for nobody', async () => {
+test("uses the cluster's image source, except for a local image with a digest", async () => {
   const asked: string[] = [];
   const images: Pick<ImageApi, 'has' | 'pull'> = {
     has: (reference) => Promise.resolve(reference.startsWith('here')),

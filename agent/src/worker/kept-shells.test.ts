@@ -104,7 +104,7 @@ function aNode(disk: { ends: readonly ExecEnded[] } = { ends: [] }) {
   return { stdout, stdin, reports, state, shells, open, end, passWait, timers };
 }
 
-test('who lost the connection goes on where they were, and what was printed meanwhile is there', async () => {
+test("resumes at the client's offset, including output from while it was detached", async () => {
   const node = aNode();
   const first = node.open(ADA);
   node.stdout.write('one ');
@@ -123,7 +123,7 @@ test('who lost the connection goes on where they were, and what was printed mean
   expect(node.reports).toEqual([]);
 });
 
-test('a second window takes a shell over: the first ends without an exit code and types no more', async () => {
+test('detaches the previous stream without an exit code when another one attaches', async () => {
   const node = aNode();
   const first = node.open(ADA);
   await expect.poll(first.place).toBeDefined();
@@ -135,7 +135,7 @@ test('a second window takes a shell over: the first ends without an exit code an
   expect((node.stdin.read() as Buffer | null)?.toString()).toBe('kept');
 });
 
-test('nobody else comes back to a shell, nor by another task', async () => {
+test('rejects a resume by another user or through another task', async () => {
   const node = aNode();
   const first = node.open(ADA);
   await expect.poll(first.place).toBeDefined();
@@ -148,7 +148,7 @@ test('nobody else comes back to a shell, nor by another task', async () => {
   });
 });
 
-test('a shell to which nobody comes back is ended, and the managers are told when they can be', async () => {
+test('terminates an abandoned session, and reports that once a manager is connected', async () => {
   const node = aNode();
   const first = node.open(ADA);
   await expect.poll(first.place).toBeDefined();
@@ -169,7 +169,7 @@ test('a shell to which nobody comes back is ended, and the managers are told whe
     .toEqual([{ t: 'shellEnded', taskId: 't1', ownerName: 'user:ada', why: 'left', exitCode: 129 }]);
 });
 
-test('a task that ended while nobody looked on still says its last words and its code', async () => {
+test('delivers the final output and exit code of a process that exited while detached', async () => {
   const node = aNode();
   const first = node.open(ADA);
   await expect.poll(first.place).toBeDefined();
@@ -184,7 +184,7 @@ test('a task that ended while nobody looked on still says its last words and its
   expect(node.reports).toMatchObject([{ why: 'exit', exitCode: 3 }]);
 });
 
-test('who closes a shell ends its program', async () => {
+test('terminates the process when the client closes the session', async () => {
   const node = aNode();
   const first = node.open(ADA);
   await expect.poll(first.place).toBeDefined();
@@ -197,7 +197,7 @@ test('who closes a shell ends its program', async () => {
   });
 });
 
-test('a shell in a container that is of no task waits as well, and its end names the container', async () => {
+test('resumes a session in a standalone container, and names the container in the report', async () => {
   const node = aNode();
   const first = node.open(ADA, { container: 'db' });
   await expect.poll(first.place).toBeDefined();
@@ -214,14 +214,14 @@ test('a shell in a container that is of no task waits as well, and its end names
   ]);
 });
 
-test('shells that are being started take room as well', async () => {
+test('counts starting sessions toward the limit', async () => {
   const node = aNode();
   const asked = Array.from({ length: SHELLS_PER_PERSON_MAX + 1 }, () => node.open(ADA));
   await expect(asked.at(-1)?.over).rejects.toMatchObject({ code: 'resource_exhausted' });
   expect(node.state.started).toBeLessThanOrEqual(SHELLS_PER_PERSON_MAX);
 });
 
-test('shells that end with this process are told of while somebody can be told, and once', async () => {
+test('reports sessions once on shutdown, while still connected', async () => {
   const node = aNode();
   const first = node.open(ADA);
   await expect.poll(first.place).toBeDefined();
@@ -232,7 +232,7 @@ test('shells that end with this process are told of while somebody can be told, 
   expect(node.reports).toEqual(told);
 });
 
-test('the ends of shells that a killed process has left are told by the next one, once', async () => {
+test('reports the sessions of a killed swarmd once after the restart', async () => {
   const disk: { ends: readonly ExecEnded[] } = { ends: [] };
   const killed = aNode(disk);
   const first = killed.open(ADA);
@@ -251,7 +251,7 @@ test('the ends of shells that a killed process has left are told by the next one
   await expect.poll(() => disk.ends).toEqual([]);
 });
 
-test('what no manager could be told before the end is left for the next process', async () => {
+test('persists unsent reports for the next swarmd', async () => {
   const disk: { ends: readonly ExecEnded[] } = { ends: [] };
   const node = aNode(disk);
   const first = node.open(ADA);

@@ -13,7 +13,7 @@ const silence = (signal: AbortSignal): Promise<LeaderAnswer> =>
 const managers = [{ nodeId: 'n1', addr: 'h1:2377' }];
 
 describe('searchLeader', () => {
-  test('a manager that is switched off does not keep the caller from the others', async () => {
+  test('does not wait for an unreachable manager', async () => {
     const given: AbortSignal[] = [];
     const answer = await searchLeader({
       addrs: ['h1', 'h2', 'h3'],
@@ -28,7 +28,7 @@ describe('searchLeader', () => {
     expect(given.map(({ aborted }) => aborted)).toEqual([true, true, true]);
   });
 
-  test('who still names the old leader does not end the search', async () => {
+  test('continues after a response that names the old leader', async () => {
     const answer = await searchLeader({
       addrs: ['h2', 'h3'],
       ask: async (addr) => {
@@ -41,7 +41,7 @@ describe('searchLeader', () => {
     expect(answer?.leaderAddr).toBe('h3:2377');
   });
 
-  test('without a leader the news about the managers is kept; without any answer there is nothing', async () => {
+  test('returns the manager list without a leader, and undefined without any response', async () => {
     const ask = (addr: string): Promise<LeaderAnswer> =>
       addr === 'h2' ? Promise.resolve({ managers }) : Promise.reject(new Error('refused'));
     const search = { ask, isEnough: () => false, signal: new AbortController().signal };
@@ -50,7 +50,7 @@ describe('searchLeader', () => {
     expect(await searchLeader({ ...search, addrs: [] })).toBeUndefined();
   });
 
-  test('the caller may give up', async () => {
+  test('stops when aborted', async () => {
     const stop = new AbortController();
     const search = searchLeader({
       addrs: ['h1'],

@@ -38,13 +38,13 @@ function aPull(setting: {
   return { result, pulledAs, asked: () => asked };
 }
 
-test('the logins are tried in turn until the registry takes one', async () => {
+test('tries each set of credentials until the registry accepts one', async () => {
   const { result, pulledAs } = aPull({ accepts: ['b'], logins: ['a', 'b', 'c'] });
   await result;
   expect(pulledAs).toEqual(['a', 'b']);
 });
 
-test('an image that is here is looked up without a login, unless the registry wants one', async () => {
+test('checks a local image anonymously first', async () => {
   const open = aPull({ accepts: [undefined], logins: ['a'], isHere: true });
   await open.result;
   expect([open.pulledAs, open.asked()]).toEqual([[undefined], 0]);
@@ -53,13 +53,13 @@ test('an image that is here is looked up without a login, unless the registry wa
   expect(closed.pulledAs).toEqual([undefined, 'a']);
 });
 
-test('an outdated login does not keep anybody from a public image', async () => {
+test('falls back to an anonymous pull after rejected credentials', async () => {
   const { result, pulledAs } = aPull({ accepts: [undefined], logins: ['a'] });
   await result;
   expect(pulledAs).toEqual(['a', undefined]);
 });
 
-test('public images go on when no manager can be asked', async () => {
+test('pulls a public image when no manager is reachable', async () => {
   const { result, pulledAs } = aPull({ accepts: [undefined], failure: new Error('no manager') });
   await result;
   expect(pulledAs).toEqual([undefined]);
@@ -78,19 +78,16 @@ test.each([
     'image.auth',
     /rejected the credentials .* --with-registry-auth web$/,
   ],
-] as const)(
-  'a login that is %s is told with the command that mends it',
-  async (_, setting, reason, message) => {
-    const failure = await aPull(setting).result.catch((error: unknown) => error);
-    expect(failure).toMatchObject({
-      code: 'unauthenticated',
-      details: { reason, params: { registry: 'registry.example.com', ref: IMAGE.reference } },
-    });
-    expect(String(failure)).toMatch(message);
-  },
-);
+] as const)('suggests a command when credentials are %s', async (_, setting, reason, message) => {
+  const failure = await aPull(setting).result.catch((error: unknown) => error);
+  expect(failure).toMatchObject({
+    code: 'unauthenticated',
+    details: { reason, params: { registry: 'registry.example.com', ref: IMAGE.reference } },
+  });
+  expect(String(failure)).toMatch(message);
+});
 
-test('what keeps the managers from giving one is told', async () => {
+test('reports why the managers could not provide credentials', async () => {
   const failure = new SwarmError('failed_precondition', 'docker-credential-x gave no login: not installed');
   await expect(aPull({ accepts: [], failure }).result).rejects.toThrow(/docker-credential-x gave no login/);
 });

@@ -39,7 +39,7 @@ test('reports a rejection even if a later manager is unreachable', async () => {
 const UpgradeRequest = RPC_TABLE.reportUpgrade.request.or(RPC_TABLE.readPackage.request);
 const NO_PACKAGES: { report: UpgradeReport } = { report: { holds: [] } };
 
-test('a connection follows a redirect, and then stays with the leader', async () => {
+test('follows a redirect, and then keeps the connection to the leader', async () => {
   const leader = await ports.open('/upgrade', (frame) => {
     const message = decodeFrame(UpgradeRequest, frame);
     return message.t === 'report'

@@ -45,8 +45,8 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-describe('Reporter', () => {
-  test('sends the newest state of each task, one batch at a time', () => {
+describe('StatusReporter', () => {
+  test('sends the latest state of each task, one batch at a time', () => {
     reporter.connected();
     reporter.report('a', status('accepted'));
     reporter.report('a', status('preparing'));
@@ -65,7 +65,7 @@ describe('Reporter', () => {
     expect(log.acked).toEqual(['b', 'a']);
   });
 
-  test('says again in the next session what was not acknowledged, unless there is something newer', () => {
+  test('resends unacknowledged statuses in the next session, unless they are superseded', () => {
     reporter.connected();
     reporter.report('a', status('running'));
     reporter.report('b', status('running'));
@@ -79,7 +79,7 @@ describe('Reporter', () => {
     expect(states(sent[1]).sort()).toEqual(['a:failed', 'b:running']);
   });
 
-  test('an acknowledgement of an earlier session means nothing', () => {
+  test('ignores an acknowledgement from an earlier session', () => {
     reporter.connected();
     reporter.report('a', status('running'));
     vi.runAllTimers();
@@ -89,7 +89,7 @@ describe('Reporter', () => {
     expect(log.acked).toEqual([]);
   });
 
-  test('steps on the way to a state that somebody waits for are left out, unless they take long', () => {
+  test('skips intermediate states unless they last long', () => {
     reporter.connected();
     reporter.report('quick', status('preparing'));
     reporter.report('slow', status('preparing'));
@@ -107,7 +107,7 @@ describe('Reporter', () => {
     expect(states(sent[1])).toEqual(['slow:preparing']);
   });
 
-  test('all that waits is told when a session begins', () => {
+  test('sends all pending statuses when a session opens', () => {
     reporter.report('a', status('preparing'));
     reporter.connected();
     expect(sent.map(states)).toEqual([['a:preparing']]);

@@ -145,7 +145,7 @@ describe('SessionClient', () => {
   test.each([
     [true, 1012],
     [false, undefined],
-  ])('says when it stops whether it is back in a moment: %j', async (isBack, code) => {
+  ])('signals a restart in the close code: %j', async (isBack, code) => {
     const timers = new TestTimers();
     const managers = new TestManagers();
     const client = newClient(managers, timers);
@@ -156,7 +156,7 @@ describe('SessionClient', () => {
     expect(managers.goodbyes).toEqual([code]);
   });
 
-  test('does not forget the managers when one that has just started knows none', async () => {
+  test('keeps its manager list when a manager reports an empty one', async () => {
     const timers = new TestTimers();
     const managers = new TestManagers();
     managers.leader = 'h2';
@@ -169,7 +169,7 @@ describe('SessionClient', () => {
     await client.stop();
   });
 
-  test('leaves a leader whose host vanished for the next one, long before its heartbeats run out', async () => {
+  test('fails over to the new leader before the heartbeat timeout', async () => {
     const timers = new TestTimers();
     const managers = new TestManagers();
     const client = newClient(managers, timers);
@@ -185,7 +185,7 @@ describe('SessionClient', () => {
     await client.stop();
   });
 
-  test('stays with a leader that is slow and still leads', async () => {
+  test('keeps the session with a slow leader', async () => {
     const timers = new TestTimers();
     const managers = new TestManagers();
     const client = newClient(managers, timers);
@@ -200,7 +200,7 @@ describe('SessionClient', () => {
     await client.stop();
   });
 
-  test('finds the managers among the other hosts when all that it knew are gone', async () => {
+  test('finds the managers among its peers when all known ones are gone', async () => {
     const timers = new TestTimers();
     const managers = new TestManagers();
     ['h1', 'h2', 'h3', 'h4:2377'].forEach((addr) => managers.vanished.add(addr));
@@ -212,7 +212,7 @@ describe('SessionClient', () => {
     await client.stop();
   });
 
-  test('finds the leader although a manager it knows is gone', async () => {
+  test('finds the leader while a known manager is unreachable', async () => {
     const timers = new TestTimers();
     const managers = new TestManagers();
     managers.vanished.add('h1');

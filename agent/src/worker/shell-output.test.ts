@@ -14,7 +14,7 @@ function rest(output: ShellOutput, place: number): string {
   }
 }
 
-test('who comes back gets what they have not seen, and a new window all that is kept', () => {
+test('replays the output from any retained offset', () => {
   const output = new ShellOutput(100);
   output.add(Buffer.from('hello '));
   output.add(Buffer.from('world'));
@@ -25,7 +25,7 @@ test('who comes back gets what they have not seen, and a new window all that is 
   expect(rest(output, 0)).toBe('hello world');
 });
 
-test('a place that never was, or is not kept any more, means the beginning of what is', () => {
+test('falls back to the oldest retained offset for an invalid or evicted one', () => {
   const output = new ShellOutput(5_000);
   for (let count = 0; count < 4; count += 1) {
     output.add(Buffer.alloc(4_000, String(count)));
@@ -37,7 +37,7 @@ test('a place that never was, or is not kept any more, means the beginning of wh
   expect(output.lookFrom(99_999)).toBe(from);
 });
 
-test('what was not seen is kept, and there is no room for more until it was', () => {
+test('retains unacknowledged output, and stays full until it is acknowledged', () => {
   const output = new ShellOutput(8_000);
   output.add(Buffer.alloc(5_000));
   expect(output.isFull).toBe(false);
@@ -50,7 +50,7 @@ test('what was not seen is kept, and there is no room for more until it was', ()
   expect(output.lookFrom(10_000)).toBe(10_000);
 });
 
-test('a window that reads from the beginning is not overtaken', () => {
+test('does not evict output that a client is replaying', () => {
   const output = new ShellOutput(8_000);
   output.add(Buffer.alloc(5_000, 'a'));
   output.saw(5_000);

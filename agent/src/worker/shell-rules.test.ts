@@ -17,7 +17,7 @@ const shell = (id: string, owner: string, leftAs?: number): ShellFacts => ({
 const many = (count: number, owner: (index: number) => string): ShellFacts[] =>
   Array.from({ length: count }, (_each, index) => shell(String(index), owner(index)));
 
-test('a person has a number of shells; one that waits for them makes room, one in use does not', () => {
+test('evicts the oldest detached session at the per-user limit, but never an attached one', () => {
   const own = many(SHELLS_PER_PERSON_MAX - 1, () => 'ada');
   expect(roomForShell(own, 'ada')).toEqual({ type: 'free' });
   const waiting = [
@@ -32,7 +32,7 @@ test('a person has a number of shells; one that waits for them makes room, one i
   expect(roomForShell(inUse, 'bob')).toEqual({ type: 'free' });
 });
 
-test('a node has a number of shells, whosever they are', () => {
+test('limits the sessions of a node across users', () => {
   const all = many(SHELLS_MAX, (index) => `p${String(index)}`);
   expect(roomForShell(all, 'ada')).toMatchObject({ type: 'full' });
   expect(roomForShell([...all.slice(1), shell('left', 'bob', 1)], 'ada')).toEqual({
@@ -41,7 +41,7 @@ test('a node has a number of shells, whosever they are', () => {
   });
 });
 
-test('only its own person comes back to a shell, and only by the way it was opened', () => {
+test('lets only the owner resume a session, and only through the same target', () => {
   const own = shell('s', 'ada', 1);
   expect(mayAttach(own, { owner: 'ada', placement: { taskId: 't1' } })).toBe(true);
   expect(mayAttach(own, { owner: 'bob', placement: { taskId: 't1' } })).toBe(false);

@@ -71,7 +71,7 @@ describe('toContainerConfig', () => {
     expect(network?.attachments?.map(({ driverOptions }) => driverOptions)).toEqual([undefined, driverOpts]);
   });
 
-  test('expands templates in env, host name and mounts', () => {
+  test('expands templates in env, hostname and mounts', () => {
     const config = toContainerConfig(
       task(
         {
@@ -102,24 +102,24 @@ describe('toContainerConfig', () => {
       { submounts: 'readonly', propagation: 'rslave' },
       { submounts: 'readonly', propagation: 'rslave' },
     ],
-  ] as const)('a directory of the host is bound with %j', (bind, expected) => {
+  ] as const)('passes the bind mount options %j', (bind, expected) => {
     const mount = { type: 'bind', source: '/a', target: '/b', readOnly: true } as const;
     const config = toContainerConfig(task({ mounts: [{ ...mount, bind }] }), node, nothing);
     expect(config.mounts).toEqual([{ ...mount, ...expected }]);
   });
 
-  test('an AppArmor profile and unconfined system paths reach the engine', () => {
+  test('passes an AppArmor profile and unconfined system paths', () => {
     const hostAccess = { appArmorProfile: 'web', systemPaths: 'unconfined' } as const;
     const config = toContainerConfig(task({ hostAccess }), node, nothing);
     expect(config.security?.options).toEqual(['apparmor=web', 'systempaths=unconfined']);
   });
 
-  test('a service can do without AppArmor', () => {
+  test('disables AppArmor', () => {
     const config = toContainerConfig(task({ privileges: { appArmor: { mode: 'disabled' } } }), node, nothing);
     expect(config.security?.options).toEqual(['apparmor=unconfined']);
   });
 
-  test('access to the host, weights and finer limits reach the engine', () => {
+  test('passes host access, weights and tuning limits', () => {
     const config = toContainerConfig(
       task({
         domainname: 'example.org',
@@ -155,17 +155,17 @@ describe('toContainerConfig', () => {
     });
   });
 
-  test('a container without such wishes has namespaces of its own', () => {
+  test('shares no host namespaces by default', () => {
     expect(toContainerConfig(task({}), node, nothing)).not.toHaveProperty('namespaces');
   });
 
-  test('refuses a placeholder that Docker does not know', () => {
+  test('rejects an unknown template field', () => {
     expect(() => toContainerConfig(task({ env: ['A={{.Node.Password}}'] }), node, nothing)).toThrow(
       'env: unknown field .Password; available fields: .ID, .Hostname, .Platform',
     );
   });
 
-  test('secrets and configs become files, and are waited for', () => {
+  test('injects secrets and configs as files, and fails while one is missing', () => {
     const spec = task({
       secrets: [
         { secretId: 'x1', secretName: 'key', file: { name: 'key', uid: '1000', gid: '0', mode: 0o400 } },
@@ -182,7 +182,7 @@ describe('toContainerConfig', () => {
     ]);
   });
 
-  test('networks, host ports, limits and health check', () => {
+  test('converts networks, host ports, limits and the health check', () => {
     const config = toContainerConfig(
       task(
         {

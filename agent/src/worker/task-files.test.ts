@@ -50,7 +50,7 @@ test.each([
   ['{{index .Service.Labels "a.b"}}[{{index .Service.Labels "none"}}]', 'c[]'],
   ['{{range $i, $x := .Service.Labels}}{{$i}}={{$x}}{{end}} {{join "-" "a" "b"}}', 'a.b=c a-b'],
   ['{{if eq .Task.Slot "3"}}third{{else}}other{{end}} é', 'third é'],
-])('a task gets %j filled in', (template, filled) => {
+])('expands the template %j', (template, filled) => {
   expect(appIni(template)).toBe(filled);
 });
 
@@ -58,6 +58,6 @@ test.each([
   ['\n{{secret "none"}}', 'config shop_app: the service has no secret with the target "none"'],
   ['\n{{.Task.Nmae}}', 'config shop_app, line 2: unknown field .Nmae; available fields: .ID, .Name, .Slot'],
   [new Uint8Array([0x7b, 0xff]), 'config shop_app is not valid UTF-8'],
-])('what cannot be filled in is refused with its reason', (template, reason) => {
+])('rejects an invalid template with the reason', (template, reason) => {
   expect(() => appIni(template)).toThrow(reason);
 });

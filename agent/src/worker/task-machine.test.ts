@@ -124,14 +124,14 @@ describe('nextStep', () => {
     expect(step.kind === 'report' ? `report ${step.status.state}` : step.kind).toBe(expected);
   });
 
-  test('the wait for the health check is reported once', () => {
+  test('reports the wait for the health check once', () => {
     const given = situation('starting', 'running', { ...running, health: 'starting' });
     const step = nextStep(given);
     expect(step).toMatchObject({ status: { container: { health: 'starting' } } });
     expect(step.kind === 'report' && nextStep({ ...given, status: step.status }).kind).toBe('wait');
   });
 
-  test('an exit says why, in Swarm words and with a code', () => {
+  test("reports an exit with Swarm's message and a reason code", () => {
     const failed = nextStep(situation('running', 'running', exited(3)));
     expect(failed).toMatchObject({
       kind: 'report',
@@ -146,13 +146,13 @@ describe('nextStep', () => {
     expect(oom).toMatchObject({ status: { reason: { code: 'run.oom' }, container: { oomKilled: true } } });
   });
 
-  test('a stopped unhealthy container fails for its health', () => {
+  test('fails a task whose unhealthy container was stopped', () => {
     const step = nextStep(situation('running', 'running', exited(143), { isStopping: true }));
     expect(step).toMatchObject({ status: { state: 'failed', reason: { code: 'run.health' } } });
   });
 });
 
-test('failedStatus rejects before the start and fails from then on', () => {
+test('failedStatus rejects a task during preparation, and fails it during the start', () => {
   const error = new SwarmError('not_found', 'No such image: nope:latest');
   expect(failedStatus(situation('preparing', 'running', none), 'prepare', error)).toMatchObject({
     state: 'rejected',

@@ -11,21 +11,21 @@ function taskOf(image: string, memoryBytes?: number): Task {
   return { spec: { container: { image }, ...limits } } as Task;
 }
 
-describe('what the engine refused', () => {
+describe('engineErrorReason', () => {
   test.each([
     ['not_found', 'web:1', 'image.notfound', 'docker.io'],
     ['not_found', 'team/web:1', 'image.notfound', 'docker.io'],
     ['unauthenticated', 'registry.example.net/web', 'image.auth', 'registry.example.net'],
     ['unavailable', 'localhost:5000/web', 'image.network', 'localhost:5000'],
     ['resource_exhausted', 'localhost/web', 'image.ratelimit', 'localhost'],
-  ] as const)('%s of %s', (code, image, reason, registry) => {
+  ] as const)('maps %s for %s', (code, image, reason, registry) => {
     expect(refusalReason(new SwarmError(code, 'no'), 'prepare', taskOf(image))).toEqual({
       code: reason,
       params: { ref: image, registry },
     });
   });
 
-  test('a program the image lacks is named', () => {
+  test('names a command that the image does not have', () => {
     const engine = new SwarmError('failed_precondition', 'crun: executable file `nosuch` not found in $PATH');
     const error = translateRuntimeError(engine, 'nosuch') as SwarmError;
     expect(refusalReason(error, 'start', taskOf('web'))).toEqual({
@@ -34,7 +34,7 @@ describe('what the engine refused', () => {
     });
   });
 
-  test('a reason that comes with the error wins over its code', () => {
+  test('prefers a reason in the error details over the error code', () => {
     const details = { reason: 'start.mount', params: { src: '/srv/data' } };
     const error = new SwarmError('not_found', 'bind source path does not exist: /srv/data', { details });
     expect(refusalReason(error, 'prepare', taskOf('web'))).toEqual({
@@ -43,19 +43,19 @@ describe('what the engine refused', () => {
     });
   });
 
-  test('what nobody classified keeps its words, shortened', () => {
+  test('keeps the truncated message of an unclassified error', () => {
     const reason = refusalReason(new SwarmError('internal', 'x'.repeat(900)), 'start', taskOf('web'));
     expect(reason.code).toBe('start.runtime');
     expect(reason.params?.['why']).toHaveLength(200);
   });
 });
 
-test('a container that ran out of memory names its limit, where it had one', () => {
+test('includes the memory limit in an OOM reason, if there is one', () => {
   expect(outOfMemoryReason(taskOf('web', 64 * 1024 ** 2)).params?.['limit']).toMatch(/^64/);
   expect(outOfMemoryReason(taskOf('web'))).toEqual({ code: 'run.oom' });
 });
 
-test('an unhealthy container quotes the last line of its last probe', () => {
+test('includes the last line of the last probe in an unhealthy reason', () => {
   const probe = (output: string) => ({ startedAtMs: 0, finishedAtMs: 1, exitCode: 1, output });
   const log = [probe('older'), probe('trying\nconnection refused\n\n')];
   expect(unhealthyReason({ status: 'unhealthy', failingStreak: 3, log })).toEqual({
@@ -65,7 +65,7 @@ test('an unhealthy container quotes the last line of its last probe', () => {
   expect(unhealthyReason(undefined)).toEqual({ code: 'run.health' });
 });
 
-test('exit codes of the engine say what could not be run', () => {
+test('maps start failure exit codes to reasons', () => {
   expect([127, 126, 128].map((code) => neverRanReason(code, 'why').code)).toEqual([
     'start.command',
     'start.permission',

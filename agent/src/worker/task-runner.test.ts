@@ -157,7 +157,7 @@ function run(
 }
 
 describe('TaskRunner', () => {
-  test('takes a task from its assignment to its end, state by state', async () => {
+  test('reports each state from assignment to exit', async () => {
     const host = new FakeHost();
     run(host, newTask('running'));
     await until(() => host.reports.includes('running'));
@@ -171,7 +171,7 @@ describe('TaskRunner', () => {
     });
   });
 
-  test('a task that should only be ready waits with its container made', async () => {
+  test('creates the container but does not start it while the desired state is ready', async () => {
     const host = new FakeHost();
     const runner = run(host, newTask('ready'));
     await until(() => host.reports.includes('ready'));
@@ -180,7 +180,7 @@ describe('TaskRunner', () => {
     await until(() => host.reports.includes('running'));
   });
 
-  test('shutdown stops the container, removal of the assignment deletes it', async () => {
+  test('stops the container on shutdown, and removes it when unassigned', async () => {
     const host = new FakeHost();
     const runner = run(host, newTask('running'));
     await until(() => host.reports.includes('running'));
@@ -192,7 +192,7 @@ describe('TaskRunner', () => {
     expect(host.calls.slice(-2)).toEqual(['stop', 'remove']);
   });
 
-  test('between the end of its traffic and its signal to end other hosts get time to look away', async () => {
+  test('waits for endpoint withdrawal to propagate before the stop signal', async () => {
     const host = new FakeHost();
     const waits: { readonly delayMs: number; readonly run: () => void }[] = [];
     const timers: Timers = {
@@ -218,7 +218,7 @@ describe('TaskRunner', () => {
     expect(host.calls).toContain('stop');
   });
 
-  test('an image that cannot be pulled rejects the task', async () => {
+  test('rejects the task if its image cannot be pulled', async () => {
     const host = new FakeHost();
     host.hasImage = false;
     host.pullError = new SwarmError('not_found', 'No such image: nope:latest');
@@ -231,7 +231,7 @@ describe('TaskRunner', () => {
     expect(host.calls).toEqual(['pull']);
   });
 
-  test('a mounted image that cannot be pulled is named in the reason', async () => {
+  test('names a mounted image that cannot be pulled in the reason', async () => {
     const host = new FakeHost();
     const { ports } = host;
     vi.spyOn(ports.puller, 'ensure')
@@ -244,7 +244,7 @@ describe('TaskRunner', () => {
     expect(host.statuses.at(-1)?.reason).toMatchObject({ code: 'image.notfound', params: { ref: 'site:1' } });
   });
 
-  test('a tag that is here is used when its registry does not answer', async () => {
+  test('uses a local tag if the registry is unreachable', async () => {
     const host = new FakeHost();
     host.pullError = new SwarmError('unavailable', 'no route to registry');
     run(host, newTask('running', 'busybox:latest'));
@@ -252,7 +252,7 @@ describe('TaskRunner', () => {
     expect(host.calls).toEqual(['pull', 'create web.1.t1', 'start']);
   });
 
-  test('takes over a running container, and one that ended while nobody looked', async () => {
+  test('adopts a running container, and one that exited while swarmd was down', async () => {
     const running: TaskStatus = { state: 'running', atMs: 0, message: 'started' };
     const adopted = new FakeHost();
     run(adopted, newTask('running'), { kind: 'running', id: 'c1', pid: 1, health: 'none' }, running);
@@ -273,14 +273,14 @@ describe('TaskRunner', () => {
   });
 });
 
-describe('commands beside the program', () => {
+describe('lifecycle hooks', () => {
   const migrate = { command: ['migrate', '--all'] };
   const withHooks = (hooks: ContainerHooks, desiredState: TaskState = 'running'): Task => ({
     ...newTask(desiredState),
     spec: { container: { image: 'busybox@sha256:1', stopGracePeriodNs: 4e9, hooks } },
   });
 
-  test('a task runs once those after its start have ended well', async () => {
+  test('reports running after the post_start hooks succeed', async () => {
     const host = new FakeHost();
     host.answers = { migrate: { exitCode: 0, output: '' }, warm: { exitCode: 0, output: '' } };
     run(host, withHooks({ postStart: [migrate, { command: ['warm'] }] }));
@@ -288,7 +288,7 @@ describe('commands beside the program', () => {
     expect(host.calls).toEqual(['create web.1.t1', 'start', 'exec migrate', 'exec warm']);
   });
 
-  test('one that fails ends the task, and is named with its last lines', async () => {
+  test('fails the task with the name and output of a failed post_start hook', async () => {
     const host = new FakeHost();
     host.answers = { migrate: { exitCode: 3, output: 'connecting\nno such table\n\n' } };
     run(host, withHooks({ postStart: [migrate, { command: ['warm'] }] }));
@@ -304,7 +304,7 @@ describe('commands beside the program', () => {
     expect(host.reports).not.toContain('running');
   });
 
-  test('one that goes on does not keep the task from being shut down', async () => {
+  test('shuts down a task while a post_start hook is running', async () => {
     const host = new FakeHost();
     const runner = run(host, withHooks({ postStart: [migrate] }));
     await until(() => host.calls.includes('exec migrate'));
@@ -312,7 +312,7 @@ describe('commands beside the program', () => {
     await until(() => host.reports.includes('shutdown'));
   });
 
-  test('a program that ends meanwhile ends as always', async () => {
+  test('reports the exit of a container during a post_start hook as usual', async () => {
     const host = new FakeHost();
     run(host, withHooks({ postStart: [migrate] }));
     await until(() => host.calls.includes('exec migrate'));
@@ -321,7 +321,7 @@ describe('commands beside the program', () => {
     expect(host.statuses.at(-1)?.err).toBe('task: non-zero exit (7)');
   });
 
-  test('after a restart of the agent they are run again unless they had ended', async () => {
+  test('reruns post_start hooks after a swarmd restart, unless they had completed', async () => {
     const container = { kind: 'running', id: 'c1', pid: 1, health: 'starting' } as const;
     const task = withHooks({ postStart: [migrate] });
     const before = new FakeHost();
@@ -335,7 +335,7 @@ describe('commands beside the program', () => {
     expect(after.calls).toEqual([]);
   });
 
-  test('those before the stop signal take of its time, and a failure is told', async () => {
+  test('runs pre_stop hooks within the grace period, and reports a failure', async () => {
     const host = new FakeHost();
     host.answers = { flush: { exitCode: 1, output: 'disk full' } };
     const hooks = { preStop: [{ command: ['flush'] }, { command: ['never'] }] };
@@ -348,7 +348,7 @@ describe('commands beside the program', () => {
     expect(host.statuses.at(-1)?.err).toBe('pre_stop exited with code 1: "flush": disk full');
   });
 
-  test('one that never ends does not keep the program from its signal', async () => {
+  test('sends the stop signal after a pre_stop hook times out', async () => {
     const host = new FakeHost();
     const waits: number[] = [];
     const timers: Timers = {
@@ -371,7 +371,7 @@ describe('commands beside the program', () => {
   });
 });
 
-test('two ports of the host that lead to one of the container are told apart', () => {
+test('distinguishes host ports that map to the same container port', () => {
   const port = { protocol: 'tcp', targetPort: 80, publishMode: 'host' } as const;
   const bound = (hostPort: number, hostAddress = '0.0.0.0'): Parameters<typeof hostPortsOf>[1][number] => ({
     containerPort: 80,
@@ -397,12 +397,12 @@ test.each([
     'no such program',
     { kind: 'exited', id: 'c1', exitCode: 127, isOomKilled: false, error: 'no such program' },
   ],
-])('a container that was made and never ran, error "%s", counts as %o', (error, expected) => {
+])('observes a created container with error "%s" as %o', (error, expected) => {
   const state = { status: 'created', exitCode: 127, isOomKilled: false, error };
   expect(observe({ id: 'c1', state } as ContainerSummary)).toEqual(expected);
 });
 
-test('a task starts only after the removed task with the same volume has exited', async () => {
+test('starts a task only after a removed task with the same volume has exited', async () => {
   const mounts = [{ type: 'volume' as const, source: 'db', target: '/data' }];
   const task = { ...newTask('running'), spec: { container: { image: 'busybox@sha256:1', mounts } } };
   const [oldHost, newHost] = [new FakeHost(), new FakeHost()];

@@ -35,7 +35,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test('says nothing before it is asked, and then goes on at the pace that is wanted', async () => {
+test('sends nothing until started, then reports at the requested interval', async () => {
   await vi.advanceTimersByTimeAsync(60_000);
   expect(sent).toHaveLength(0);
   reporter.start(10_000);
@@ -54,7 +54,7 @@ test('says nothing before it is asked, and then goes on at the pace that is want
   expect(sent).toHaveLength(7);
 });
 
-test('tells of the containers that run, however many they are', async () => {
+test('reports all running containers', async () => {
   for (let index = 0; index < 25; index += 1) {
     running.set(String(index), { pids: index });
   }
@@ -66,7 +66,7 @@ test('tells of the containers that run, however many they are', async () => {
   expect(unpackMetrics(TASK_METRICS, tasks, { index: 24, count: 25 })).toEqual({ pids: 24 });
 });
 
-test('a failure is not the end, and what was begun in one session is not sent in the next', async () => {
+test('continues after a failure, and drops a measurement from an earlier session', async () => {
   const host = vi.fn(() => Promise.reject(new Error('no /proc')));
   hostUsage = host;
   reporter.start(10_000);

@@ -26,12 +26,12 @@ test.each([
   ['concurrent writes', task(volume), task(volume, { [CONCURRENT_WRITES_LABEL]: 'true' }), undefined],
   ['the volume of the same slot', task(perSlot), task(perSlot), 'db1'],
   ['the volume of another slot', task(perSlot), task(perSlot, {}, 2), undefined],
-])('a task that starts while another one stops: %s', (_name, stopping, starting, busy) => {
+])('checks a starting task against a stopping one: %s', (_name, stopping, starting, busy) => {
   const writers = new VolumeWriters({ containers: { wait: vi.fn() }, node, stoppingTasks: () => [stopping] });
   expect(writers.busyVolume(starting, vi.fn())).toBe(busy);
 });
 
-test('a task waits for a stray container until it exits', async () => {
+test('delays a task until a stray container exits', async () => {
   let exit = (_status: ExitStatus): void => undefined;
   const wait = (): Promise<ExitStatus> => new Promise((resolve) => (exit = resolve));
   const writers = new VolumeWriters({ containers: { wait }, node, stoppingTasks: () => [] });

@@ -17,7 +17,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('what is to be told of shells outlives the process, and goes with the swarm', () => {
+test('persists exec session end reports until the store is cleared', () => {
   const path = join(folder, 'node', 'worker.db');
   const ends: ExecEnded[] = [
     { t: 'shellEnded', taskId: 't1', ownerName: 'user:ada', why: 'stopped' },
