@@ -2,10 +2,10 @@ import { SwarmError } from '@skep/kernel';
 import { RPC_TABLE, decodeFrame, type RpcRequest } from '@skep/wire';
 import { afterAll, expect, test } from 'vitest';
 
-import { ManagerPorts, refusing } from '../worker/testing/manager-ports.ts';
+import { FakeManagers, refusing } from '../worker/testing/manager-ports.ts';
 import { ImageLocator } from './image-locator.ts';
 
-const ports = new ManagerPorts();
+const ports = new FakeManagers();
 afterAll(() => {
   ports.close();
 });

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { errorMessage } from '@skep/kernel';
 
 import { renewCertificate, type IssuedIdentity } from '../worker/certificate-client.ts';
-import { newKeyAndRequest } from '../worker/certificate-request.ts';
+import { generateKeyAndCsr } from '../worker/certificate-request.ts';
 import { certificateTimes, type IdentityStore } from '../worker/identity-store.ts';
 
 const CHECK_MS = 60_000;
@@ -52,7 +52,7 @@ export class CertificateRenewer {
   async renew(): Promise<IssuedIdentity> {
     const { identity, hostname, managers, log } = this.#options;
     const tls = await identity.readTls();
-    const { keyPem, csrPem } = newKeyAndRequest();
+    const { keyPem, csrPem } = generateKeyAndCsr();
     const issued = await renewCertificate(managers(), tls, { csrPem, hostname });
     await identity.writeTls({ certificatePem: issued.certificatePem, caPem: issued.caPem, keyPem });
     log.info({ role: issued.role, expiresAtMs: issued.expiresAtMs }, 'renewed the node certificate');

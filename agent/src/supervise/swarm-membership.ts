@@ -6,7 +6,7 @@ import type { NodeRole } from '@skep/model';
 import type { Logger } from 'pino';
 
 import { joinWithToken } from '../worker/certificate-client.ts';
-import { newKeyAndRequest } from '../worker/certificate-request.ts';
+import { generateKeyAndCsr } from '../worker/certificate-request.ts';
 import type { IdentityStore, MembershipState } from '../worker/identity-store.ts';
 import type { Worker } from '../worker/worker.ts';
 import { AddressChange, withAnnounced, withOwnManager } from './address-change.ts';
@@ -155,7 +155,7 @@ export class SwarmMembership implements NodeControl {
     const { identity, hostname } = this.#options;
     const hostNetworks = this.#options.hostNetworks();
     await this.#deleteClusterState();
-    await identity.writeKey(newKeyAndRequest().keyPem);
+    await identity.writeKey(generateKeyAndCsr().keyPem);
     await identity.writeBootstrap(bootstrapSettings(options, { hostname, dataPathAddr, hostNetworks }));
     await identity.writeState(state);
     try {
@@ -204,7 +204,7 @@ export class SwarmMembership implements NodeControl {
       const addresses = this.#addresses(options);
       const { hostname, identity } = this.#options;
       await this.#deleteClusterState();
-      const { keyPem, csrPem } = newKeyAndRequest();
+      const { keyPem, csrPem } = generateKeyAndCsr();
       const issued = await joinWithToken(addrs, {
         token: options.joinToken,
         csrPem,

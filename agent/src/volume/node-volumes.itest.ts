@@ -20,7 +20,7 @@ import { EngineFixture } from '../engine/testing/engine-fixture.ts';
 import { ImageDoor } from '../images/image-door.ts';
 import { ClusterCertificates } from '../images/testing/cluster-certificates.ts';
 import { BreakingLine } from '../images/testing/image-host.ts';
-import { HostAnswers } from '../worker/host-answers.ts';
+import { HostQueryHandler } from '../worker/host-answers.ts';
 import type { NodeTls } from '../worker/identity-store.ts';
 import { TASK_ID_LABEL } from '../worker/task-container.ts';
 import { loadImage, saveImage } from './image-archives.ts';
@@ -225,7 +225,7 @@ test('only tasks may run on a volume that is moved, and none during the final pa
   await offer('busy', false);
   await expect(offer('busy', true)).rejects.toThrow('running container app.1');
 
-  const host = new HostAnswers(source.fixture.engine, undefined, { volumes: source.volumes });
+  const host = new HostQueryHandler(source.fixture.engine, undefined, { volumes: source.volumes });
   const remove = { ask: 'removeVolume', volume: 'busy', withEndedTasks: true } as const;
   await expect(host.answer(remove)).rejects.toThrow('volume is in use');
   await source.fixture.engine.containers.kill(task);

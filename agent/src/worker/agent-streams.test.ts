@@ -11,7 +11,7 @@ import type { LogRecord } from '../engine/api/container-api.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import { AgentStreams } from './agent-streams.ts';
 
-const NO_MEMORY = { loadShellEnds: () => [], saveShellEnds: () => undefined };
+const NO_STORE = { loadShellEnds: () => [], saveShellEnds: () => undefined };
 
 const LOGS = { kind: 'logs', taskId: 't1', follow: true, tail: -1, stdout: true, stderr: true } as const;
 
@@ -36,27 +36,27 @@ function aHost(status: 'created' | 'running') {
     send: (message) => sent.push(message),
     isConnected: () => true,
     timers: processTimers,
-    memory: NO_MEMORY,
+    memory: NO_STORE,
   });
-  const isOver = () => sent.some((message) => message.t === 'stream' && message.end === true);
+  const hasEnded = () => sent.some((message) => message.t === 'stream' && message.end === true);
   const lines = () => sent.flatMap((message) => (message.t === 'stream' ? (message.lines ?? []) : []));
-  return { state, streams, isOver, lines };
+  return { state, streams, isOver: hasEnded, lines };
 }
 
 test('waits for a created container to start when following its logs', async () => {
-  const { state, streams, isOver, lines } = aHost('created');
+  const { state, streams, isOver: hasEnded, lines } = aHost('created');
   streams.open(1, LOGS);
   await new Promise((resolve) => setTimeout(resolve, 120));
-  expect(isOver()).toBe(false);
+  expect(hasEnded()).toBe(false);
   state.status = 'running';
-  await expect.poll(isOver).toBe(true);
+  await expect.poll(hasEnded).toBe(true);
   expect(lines()).toMatchObject([{ text: 'hello' }]);
 });
 
 test('returns the existing logs immediately when not following', async () => {
-  const { streams, isOver, lines } = aHost('created');
+  const { streams, isOver: hasEnded, lines } = aHost('created');
   streams.open(1, { ...LOGS, follow: false });
-  await expect.poll(isOver).toBe(true);
+  await expect.poll(hasEnded).toBe(true);
   expect(lines()).toEqual([]);
 });
 
@@ -76,7 +76,7 @@ test('stops reading a volume if the stream was closed before it opened', async (
     send: () => undefined,
     isConnected: () => true,
     timers: processTimers,
-    memory: NO_MEMORY,
+    memory: NO_STORE,
   });
   streams.open(1, { kind: 'saveVolume', name: 'data' });
   streams.close(1);
@@ -116,7 +116,7 @@ function aHostWithVolumes(volumes: Map<string, Buffer>) {
     send: (message) => sent.push(message),
     isConnected: () => true,
     timers: processTimers,
-    memory: NO_MEMORY,
+    memory: NO_STORE,
   });
   const parts = () => sent.flatMap((message) => (message.t === 'stream' ? [message] : []));
   const received = () => Buffer.concat(parts().flatMap(({ data }) => data ?? []));
@@ -194,7 +194,7 @@ function aHostWithAProgram() {
     send: (message) => sent.push(message),
     isConnected: () => true,
     timers: processTimers,
-    memory: NO_MEMORY,
+    memory: NO_STORE,
   });
   const type = (text: string): void => {
     streams.receive({ t: 'stream', streamId: 1, channel: 'stdin', data: Buffer.from(text) });

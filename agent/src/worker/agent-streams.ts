@@ -13,8 +13,8 @@ import { isMountNeeded } from '../volume/mount-options.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import type { VolumeDetails } from '../volume/volume-api.ts';
 import { NO_SHELL, serveExec } from './exec-stream.ts';
-import { HostAnswers, requireVolumes } from './host-answers.ts';
-import { KeptShells, type ShellMemory } from './kept-shells.ts';
+import { HostQueryHandler, requireVolumes } from './host-answers.ts';
+import { ExecSessions, type ExecSessionStore } from './kept-shells.ts';
 import { serveLogs } from './log-stream.ts';
 import { OpenStream, inputOf, pump } from './open-stream.ts';
 import { serveStats } from './stats-stream.ts';
@@ -29,7 +29,7 @@ export interface AgentStreamPorts {
   send(message: AgentMessage): void;
   isConnected(): boolean;
   readonly timers: Timers;
-  readonly memory: ShellMemory;
+  readonly memory: ExecSessionStore;
   /** Image source for pulls that users request. Defaults to the registry. */
   readonly obtainImage?: ObtainImage | undefined;
   readonly volumes?: NodeVolumes | undefined;
@@ -40,25 +40,25 @@ export interface AgentStreamPorts {
 export class AgentStreams {
   readonly #ports: AgentStreamPorts;
   readonly #open = new Map<number, OpenStream>();
-  readonly #host: HostAnswers;
-  readonly #shells: KeptShells;
+  readonly #host: HostQueryHandler;
+  readonly #execSessions: ExecSessions;
   #managerLevel = 0;
 
   constructor(ports: AgentStreamPorts) {
     this.#ports = ports;
-    this.#host = new HostAnswers(ports.engine, ports.obtainImage, ports);
-    this.#shells = new KeptShells({
+    this.#host = new HostQueryHandler(ports.engine, ports.obtainImage, ports);
+    this.#execSessions = new ExecSessions({
       execs: ports.engine.execs,
       log: ports.log,
       timers: ports.timers,
       memory: ports.memory,
       report: (ended) => {
         // An older manager would close the session on this message.
-        const canTell = ports.isConnected() && sessionSupports(this.#managerLevel, 'resumableExec');
-        if (canTell) {
+        const canSend = ports.isConnected() && sessionSupports(this.#managerLevel, 'resumableExec');
+        if (canSend) {
           ports.send(ended);
         }
-        return canTell;
+        return canSend;
       },
     });
   }
@@ -84,7 +84,7 @@ export class AgentStreams {
       .catch((error: unknown) => {
         const { code, message, details } = toErrorRecord(error);
         this.#ports.log.debug({ kind: open.kind, err: message }, 'stream ended with an error');
-        const reason = [NO_SHELL, 'hook_failed'].find((known) => known === details?.['reason']);
+        const reason = [NO_SHELL, 'hook_failed'].find((candidate) => candidate === details?.['reason']);
         stream.post({ error: { code: reason ?? code, message } });
       })
       .finally(() => {
@@ -109,12 +109,12 @@ export class AgentStreams {
   /** Called when a session opens, with the manager's session level. */
   connected(managerLevel: number): void {
     this.#managerLevel = managerLevel;
-    this.#shells.connected();
+    this.#execSessions.connected();
   }
 
   /** Closes all streams and terminates the resumable exec sessions. */
   stop(): void {
-    this.#shells.stop();
+    this.#execSessions.stop();
     this.closeAll();
   }
 
@@ -157,7 +157,7 @@ export class AgentStreams {
         if (open.shell === undefined) {
           await serveExec({ execs: engine.execs, log }, stream, { containerId: containerId(), open });
         } else {
-          await this.#shells.serve(stream, { containerId, open, wish: open.shell });
+          await this.#execSessions.serve(stream, { containerId, open, wish: open.shell });
         }
         return;
       }
@@ -165,7 +165,7 @@ export class AgentStreams {
         await pumpJson(stream, await this.#host.answer(open.question));
         return;
       case 'listVolumes':
-        await pumpJson(stream, ownVolumes(await engine.volumes.list()));
+        await pumpJson(stream, localVolumeNames(await engine.volumes.list()));
         return;
       case 'saveVolume':
         await pumpOut(stream, await engine.volumes.pack(open.name));
@@ -216,7 +216,7 @@ async function pumpOut(stream: OpenStream, source: Readable): Promise<void> {
 }
 
 /** Returns the named volumes whose data is on this host. Remote mounts are not backed up here. */
-function ownVolumes(volumes: readonly VolumeDetails[]): string[] {
+function localVolumeNames(volumes: readonly VolumeDetails[]): string[] {
   return volumes
     .filter(({ isAnonymous, options }) => !isAnonymous && !isMountNeeded(options))
     .map(({ name }) => name)

@@ -4,16 +4,16 @@ import type { HostResponse } from '@skep/wire';
 
 import type { ImageApi, PullResult, RegistryCredentials, TransferProgress } from '../engine/api/image-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
-import { withLogins } from './with-logins.ts';
+import { tryCredentials } from './with-logins.ts';
 
 /** Long-poll timeout. It must stay below the 30 s that a manager waits for a forwarded request. */
-const ANSWER_MS = 10_000;
+const POLL_TIMEOUT_MS = 10_000;
 /** Clients poll again immediately. An older result is discarded, because the image may have changed since. */
-const END_KEPT_MS = 60_000;
+const RESULT_TTL_MS = 60_000;
 /** Limit for pulls in progress plus results that were not collected. */
 const PULLS_MAX = 100;
 
-type Answer = HostResponse<'pullImage'>;
+type PullStatus = HostResponse<'pullImage'>;
 
 interface Pull {
   readonly layers: Map<string, TransferProgress>;
@@ -23,16 +23,16 @@ interface Pull {
 }
 
 /** Tags the pulled image. */
-export interface Naming {
+export interface Tagging {
   readonly tag: string;
   /** Ensures that the image exists under the tag. Calls `fetch` if it is missing. */
   readonly bring: (fetch: () => Promise<PullResult>) => Promise<void>;
 }
 
 /** Tracks the pulls that users request. A pull continues in the background, and clients long-poll for its progress. */
-export class AskedPulls {
+export class PullTracker {
   readonly #pull: ImageApi['pull'];
-  readonly #answerMs: number;
+  readonly #pollTimeoutMs: number;
   readonly #nowMs: () => number;
   readonly #obtain: ObtainImage;
   readonly #pulls = new Map<string, Pull>();
@@ -40,22 +40,26 @@ export class AskedPulls {
   /** Without `obtain`, all images are pulled from their registry. */
   constructor(
     pull: ImageApi['pull'],
-    answerMs = ANSWER_MS,
+    pollTimeoutMs = POLL_TIMEOUT_MS,
     nowMs = Date.now,
     obtain: ObtainImage = (_image, fromRegistry) => fromRegistry(),
   ) {
     this.#pull = pull;
     this.#obtain = obtain;
-    this.#answerMs = answerMs;
+    this.#pollTimeoutMs = pollTimeoutMs;
     this.#nowMs = nowMs;
   }
 
   /** Starts a pull or joins the one in progress. @throws SwarmError once, if the pull failed. */
-  async follow(image: string, logins: readonly RegistryCredentials[], naming?: Naming): Promise<Answer> {
-    this.#forgetOldEnds();
-    const key = naming === undefined ? image : `${image} ${naming.tag}`;
-    const pull = this.#pulls.get(key) ?? this.#begin(key, { image, logins, naming });
-    const hasEnded = await resolvesWithin(Promise.allSettled([pull.done]), this.#answerMs);
+  async follow(
+    image: string,
+    logins: readonly RegistryCredentials[],
+    tagging?: Tagging,
+  ): Promise<PullStatus> {
+    this.#evictExpired();
+    const key = tagging === undefined ? image : `${image} ${tagging.tag}`;
+    const pull = this.#pulls.get(key) ?? this.#start(key, { image, logins, naming: tagging });
+    const hasEnded = await resolvesWithin(Promise.allSettled([pull.done]), this.#pollTimeoutMs);
     if (!hasEnded) {
       return { isDone: false, status: pull.status, ...bytesOf(pull.layers.values()) };
     }
@@ -64,16 +68,16 @@ export class AskedPulls {
     return { isDone: true, status: pull.status };
   }
 
-  #begin(
+  #start(
     key: string,
     {
       image,
       logins,
-      naming,
+      naming: tagging,
     }: {
       readonly image: string;
       readonly logins: readonly RegistryCredentials[];
-      readonly naming: Naming | undefined;
+      readonly naming: Tagging | undefined;
     },
   ): Pull {
     if (this.#pulls.size >= PULLS_MAX) {
@@ -91,13 +95,13 @@ export class AskedPulls {
       }
     };
     const fromRegistry = (): Promise<PullResult> =>
-      withLogins(logins, (login) => this.#pull(image, { ...login, onProgress, isRegistryOnly: true }));
+      tryCredentials(logins, (login) => this.#pull(image, { ...login, onProgress, isRegistryOnly: true }));
     const fetch = (): Promise<PullResult> => this.#obtain(image, fromRegistry, { onProgress });
     const pull: Pull = {
       layers,
       status: 'Pulling',
       endedAtMs: undefined,
-      done: naming?.bring(fetch) ?? fetch().then(() => undefined),
+      done: tagging?.bring(fetch) ?? fetch().then(() => undefined),
     };
     const ended = (): void => {
       pull.endedAtMs = this.#nowMs();
@@ -108,8 +112,8 @@ export class AskedPulls {
     return pull;
   }
 
-  #forgetOldEnds(): void {
-    const oldMs = this.#nowMs() - END_KEPT_MS;
+  #evictExpired(): void {
+    const oldMs = this.#nowMs() - RESULT_TTL_MS;
     for (const [key, { endedAtMs }] of this.#pulls) {
       if (endedAtMs !== undefined && endedAtMs < oldMs) {
         this.#pulls.delete(key);
@@ -119,7 +123,7 @@ export class AskedPulls {
 }
 
 /** Sums the progress of the layers whose size is known. */
-function bytesOf(layers: Iterable<TransferProgress>): Pick<Answer, 'currentBytes' | 'totalBytes'> {
+function bytesOf(layers: Iterable<TransferProgress>): Pick<PullStatus, 'currentBytes' | 'totalBytes'> {
   const sized = [...layers].filter(({ totalBytes }) => totalBytes !== undefined);
   const sum = (of: (layer: TransferProgress) => number): number =>
     sized.reduce((total, layer) => total + of(layer), 0);

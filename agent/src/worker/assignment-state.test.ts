@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 
 import type { AssignmentChange, Assignments } from '@skep/wire';
 
-import { applyAssignments, emptyAssignmentState, followsOn } from './assignment-state.ts';
+import { applyAssignments, emptyAssignmentState, isInSequence } from './assignment-state.ts';
 
 const peer = (id: string): AssignmentChange => ({
   op: 'put',
@@ -11,7 +11,7 @@ const peer = (id: string): AssignmentChange => ({
   id,
   value: { nodeId: id, hostname: id, addr: '10.0.0.1', isReady: true },
 });
-const step = (mode: Assignments['mode'], changes: AssignmentChange[], appliesTo?: string): Assignments =>
+const update = (mode: Assignments['mode'], changes: AssignmentChange[], appliesTo?: string): Assignments =>
   defined({
     t: 'assignments',
     mode,
@@ -23,18 +23,18 @@ const step = (mode: Assignments['mode'], changes: AssignmentChange[], appliesTo?
 describe('applyAssignments', () => {
   test('replaces the state with a complete update', () => {
     const state = emptyAssignmentState();
-    applyAssignments(state, step('complete', [peer('a'), peer('b')]));
-    const delta = applyAssignments(state, step('complete', [peer('b')]));
+    applyAssignments(state, update('complete', [peer('a'), peer('b')]));
+    const delta = applyAssignments(state, update('complete', [peer('b')]));
     expect([...state.peers.keys()]).toEqual(['b']);
     expect(delta.hasNetworkChange).toBe(true);
   });
 
   test('applies an incremental update and returns what changed', () => {
     const state = emptyAssignmentState();
-    applyAssignments(state, step('complete', [peer('a')]));
+    applyAssignments(state, update('complete', [peer('a')]));
     const delta = applyAssignments(
       state,
-      step('incremental', [
+      update('incremental', [
         { op: 'remove', kind: 'peer', id: 'a' },
         { op: 'remove', kind: 'task', id: 'unknown' },
         { op: 'put', kind: 'secret', id: 'x', value: { id: 'x', name: 'x', data: new Uint8Array([1]) } },
@@ -47,8 +47,8 @@ describe('applyAssignments', () => {
 });
 
 test('accepts an incremental update only on top of the version that it names', () => {
-  expect(followsOn(step('complete', []), undefined)).toBe(true);
-  expect(followsOn(step('incremental', [], 's.0'), 's.0')).toBe(true);
-  expect(followsOn(step('incremental', [], 's.0'), 's.9')).toBe(false);
-  expect(followsOn(step('incremental', []), undefined)).toBe(false);
+  expect(isInSequence(update('complete', []), undefined)).toBe(true);
+  expect(isInSequence(update('incremental', [], 's.0'), 's.0')).toBe(true);
+  expect(isInSequence(update('incremental', [], 's.0'), 's.9')).toBe(false);
+  expect(isInSequence(update('incremental', []), undefined)).toBe(false);
 });

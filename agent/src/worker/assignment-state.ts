@@ -62,19 +62,21 @@ function tableOf(state: AssignmentState, kind: AssignmentChange['kind']): Map<st
 
 /** Returns the removals that a complete update implies for everything it omits. */
 function impliedRemovals(state: AssignmentState, changes: readonly AssignmentChange[]): AssignmentChange[] {
-  const named = new Set(changes.map(({ kind, id }) => `${kind}:${id}`));
+  const listed = new Set(changes.map(({ kind, id }) => `${kind}:${id}`));
   const kinds = ['task', 'secret', 'config', 'network', 'peer', 'service', 'endpoint'] as const;
   return kinds.flatMap((kind) =>
     [...tableOf(state, kind).keys()]
-      .filter((id) => !named.has(`${kind}:${id}`))
+      .filter((id) => !listed.has(`${kind}:${id}`))
       .map((id): AssignmentChange => ({ op: 'remove', kind, id })),
   );
 }
 
 /** Applies an update in place and returns what changed. The caller checks {@link isInSequence} first. */
-export function applyAssignments(state: AssignmentState, step: Assignments): AssignmentDelta {
+export function applyAssignments(state: AssignmentState, update: Assignments): AssignmentDelta {
   const changes =
-    step.mode === 'complete' ? [...step.changes, ...impliedRemovals(state, step.changes)] : step.changes;
+    update.mode === 'complete'
+      ? [...update.changes, ...impliedRemovals(state, update.changes)]
+      : update.changes;
   const changedTaskIds = new Set<string>();
   const removedTaskIds = new Set<string>();
   let hasPayloadChange = false;
@@ -103,6 +105,6 @@ export function applyAssignments(state: AssignmentState, step: Assignments): Ass
 }
 
 /** Whether an update applies to the version that this node holds. If not, the node requests a resync. */
-export function followsOn(step: Assignments, holds: string | undefined): boolean {
-  return step.mode === 'complete' || (step.appliesTo !== undefined && step.appliesTo === holds);
+export function isInSequence(update: Assignments, holds: string | undefined): boolean {
+  return update.mode === 'complete' || (update.appliesTo !== undefined && update.appliesTo === holds);
 }

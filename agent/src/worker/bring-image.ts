@@ -1,7 +1,7 @@
 import type { ImageApi, PullResult } from '../engine/api/image-api.ts';
 
 /** Returns the manifest digest of each local image, by image ID. */
-export async function manifestsOf(
+export async function listManifestDigests(
   images: Pick<ImageApi, 'list' | 'inspect'>,
 ): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
@@ -15,7 +15,7 @@ export async function manifestsOf(
   return found;
 }
 
-interface Wish {
+interface TaggedImageRequest {
   /** A reference with a digest: `app@sha256:...`. */
   readonly image: string;
   /** The local tag, such as `app:1`. */
@@ -24,15 +24,15 @@ interface Wish {
 }
 
 /** Ensures that an image exists locally under `tag`. Fetches it only if it is missing. */
-export async function bringImage(
+export async function ensureTaggedImage(
   images: Pick<ImageApi, 'list' | 'inspect' | 'tag'>,
-  { image, tag, fetch }: Wish,
+  { image, tag, fetch }: TaggedImageRequest,
 ): Promise<void> {
   const [, digest] = image.split('@');
-  const here = [...(await manifestsOf(images))].find(([, manifest]) => manifest === digest);
-  const id = here?.[0] ?? (await fetch()).imageId;
-  const named = (await images.list()).find(({ tags }) => tags.includes(tag));
-  if (named?.id !== id) {
+  const local = [...(await listManifestDigests(images))].find(([, manifest]) => manifest === digest);
+  const id = local?.[0] ?? (await fetch()).imageId;
+  const tagged = (await images.list()).find(({ tags }) => tags.includes(tag));
+  if (tagged?.id !== id) {
     await images.tag(id, tag);
   }
 }

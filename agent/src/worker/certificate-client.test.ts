@@ -4,9 +4,9 @@ import { newJoinToken } from '@skep/wire';
 import { afterAll, expect, test } from 'vitest';
 
 import { joinWithToken } from './certificate-client.ts';
-import { ManagerPorts } from './testing/manager-ports.ts';
+import { FakeManagers } from './testing/manager-ports.ts';
 
-const ports = new ManagerPorts();
+const ports = new FakeManagers();
 afterAll(() => {
   ports.close();
 });

@@ -100,10 +100,10 @@ export async function renewCertificate(
   tls: NodeTls,
   request: Pick<RpcRequest<'renewCertificate'>, 'csrPem' | 'hostname'>,
 ): Promise<IssuedIdentity> {
-  const isReturning = hasMerelyExpired(tls.certificatePem, tls.caPem);
+  const isExpired = hasMerelyExpired(tls.certificatePem, tls.caPem);
   const connect = managerTlsOptions(tls);
-  const client = verifyingClient(addrs, { ...connect, rejectUnauthorized: !isReturning }, (socket) =>
-    checkReturn(socket, tls.caPem, connect),
+  const client = verifyingClient(addrs, { ...connect, rejectUnauthorized: !isExpired }, (socket) =>
+    verifyAllowingExpiry(socket, tls.caPem, connect),
   );
   const issued = await client.call('renewCertificate', request);
   checkRenewed(issued, tls);
@@ -117,7 +117,11 @@ function hasMerelyExpired(certificate: string | Buffer, caPem: string): boolean 
 /**
  * @throws SwarmError `unauthenticated` if the peer's certificate fails verification for any reason other than expiry.
  */
-function checkReturn(socket: TLSSocket, caPem: string, { checkServerIdentity }: ConnectionOptions): void {
+function verifyAllowingExpiry(
+  socket: TLSSocket,
+  caPem: string,
+  { checkServerIdentity }: ConnectionOptions,
+): void {
   if (socket.authorized) {
     return;
   }

@@ -23,7 +23,7 @@ function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
  * Generates a P-256 key and a CSR (PKCS #10). The encoding is hand-written because X.509 libraries use more memory than
  * the rest of the worker's connection, and renewal happens only every few weeks.
  */
-export function newKeyAndRequest(): { readonly keyPem: string; readonly csrPem: string } {
+export function generateKeyAndCsr(): { readonly keyPem: string; readonly csrPem: string } {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const name = der(SEQUENCE, COMMON_NAME, der(UTF8_STRING, Buffer.from('swarm-node')));
   const request = der(

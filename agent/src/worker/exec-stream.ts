@@ -11,22 +11,22 @@ const SHELLS = ['bash', 'ash', 'sh'] as const;
 /** Error code on which clients prompt for a command. */
 export const NO_SHELL = 'no_shell';
 
-type Execution = Omit<Extract<StreamOpen, { kind: 'containerExec' }>, 'kind' | 'container'>;
+type ExecRequest = Omit<Extract<StreamOpen, { kind: 'containerExec' }>, 'kind' | 'container'>;
 
-interface Parts {
+interface ExecPorts {
   readonly execs: ExecApi;
   readonly log: Logger;
 }
 
 /** Runs a command in a container and connects its stdio to a stream. */
 export async function serveExec(
-  { execs, log }: Parts,
+  { execs, log }: ExecPorts,
   stream: OpenStream,
-  { containerId, open }: { readonly containerId: string; readonly open: Execution },
+  { containerId, open }: { readonly containerId: string; readonly open: ExecRequest },
 ): Promise<void> {
   const { execId, started } = await startExec(execs, { containerId, open });
-  feed({ execs, log }, stream, { started, execId });
-  const leave = (): void => {
+  forwardInput({ execs, log }, stream, { started, execId });
+  const detach = (): void => {
     started.detach();
     // A terminal has no end of input. Other commands survive a lost session, for example during a leader election.
     if (open.tty || stream.isCancelled) {
@@ -36,9 +36,9 @@ export async function serveExec(
     }
   };
   if (stream.abort.signal.aborted) {
-    leave();
+    detach();
   } else {
-    stream.abort.signal.addEventListener('abort', leave);
+    stream.abort.signal.addEventListener('abort', detach);
   }
   await Promise.all([
     pump(stream, started.stdout, 'stdout'),
@@ -51,7 +51,7 @@ export async function serveExec(
 /** Starts an exec process. Without a command, runs the first shell that the container has. */
 export async function startExec(
   execs: ExecApi,
-  { containerId, open }: { readonly containerId: string; readonly open: Execution },
+  { containerId, open }: { readonly containerId: string; readonly open: ExecRequest },
 ): Promise<{ readonly execId: string; readonly started: StartedExec }> {
   const cmd = open.command.length > 0 ? open.command : [await findShell(execs, containerId)];
   const execId = await execs.create(
@@ -72,8 +72,8 @@ export async function startExec(
   return { execId, started: await execs.start(execId, { ...size, endsWithEngine: true }) };
 }
 
-function feed(
-  { execs, log }: Parts,
+function forwardInput(
+  { execs, log }: ExecPorts,
   stream: OpenStream,
   { started, execId }: { readonly started: StartedExec; readonly execId: string },
 ): void {

@@ -5,8 +5,8 @@ import { HOST_RESPONSES, type HostRequest } from '@skep/wire';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { PullOptions } from '../engine/api/image-api.ts';
-import { AskedPulls } from './asked-pulls.ts';
-import { HostAnswers } from './host-answers.ts';
+import { PullTracker } from './asked-pulls.ts';
+import { HostQueryHandler } from './host-answers.ts';
 
 const state = {
   status: 'running',
@@ -35,11 +35,11 @@ const container = (id: string, labels: Record<string, string>) => ({
   ],
 });
 
-const ofTask = { 'com.docker.swarm.task.id': 't1', 'com.docker.swarm.service.name': 'web' };
+const taskLabels = { 'com.docker.swarm.task.id': 't1', 'com.docker.swarm.service.name': 'web' };
 
 /** A fake host with a standalone container and a task container, which share an image and a volume. */
 function aHost() {
-  const all = [container('plain', {}), container('web.1', ofTask)];
+  const all = [container('plain', {}), container('web.1', taskLabels)];
   const volume = { driver: 'local', createdAtMs: 1, labels: {}, isAnonymous: false };
   const done = {
     stop: vi.fn(() => Promise.resolve(true)),
@@ -82,26 +82,26 @@ function aHost() {
         isCut: false,
       }),
   };
-  const answers = new HostAnswers({ containers, images, volumes } as unknown as EngineApi);
+  const handler = new HostQueryHandler({ containers, images, volumes } as unknown as EngineApi);
   /** Round-trips the response through the wire schema. */
-  const ask = async (question: HostRequest): Promise<unknown> =>
-    HOST_RESPONSES[question.ask].parse(JSON.parse(JSON.stringify(await answers.answer(question))));
-  return { ask, done };
+  const query = async (request: HostRequest): Promise<unknown> =>
+    HOST_RESPONSES[request.ask].parse(JSON.parse(JSON.stringify(await handler.answer(request))));
+  return { ask: query, done };
 }
 
 test('lists containers, images, volumes and files in the wire format, without mount passwords', async () => {
-  const { ask } = aHost();
-  expect(await ask({ ask: 'containers' })).toMatchObject([
+  const { ask: query } = aHost();
+  expect(await query({ ask: 'containers' })).toMatchObject([
     { id: 'plain', health: 'none', memoryBytes: 5, mounts: [{ source: 'data', target: '/data' }] },
     { id: 'web.1', taskId: 't1', ports: [{ hostIp: '0.0.0.0', publishedPort: 8080, targetPort: 80 }] },
   ]);
-  expect(await ask({ ask: 'images' })).toMatchObject([
+  expect(await query({ ask: 'images' })).toMatchObject([
     { id: 'i1', manifest: 'sha256:m', usedBy: [{ containerId: 'plain', isRunning: true }, { taskId: 't1' }] },
   ]);
-  const volumes = await ask({ ask: 'volumes', measure: false });
+  const volumes = await query({ ask: 'volumes', measure: false });
   expect(volumes).toMatchObject([{ usedBy: { length: 2 } }, { mountedFrom: 'cifs //nas/share', usedBy: [] }]);
   expect(JSON.stringify(volumes)).not.toMatch(/secret|sizeBytes/);
-  expect(await ask({ ask: 'files', volume: 'data', path: '/' })).toMatchObject({
+  expect(await query({ ask: 'files', volume: 'data', path: '/' })).toMatchObject({
     files: [
       { name: 'd', type: 'folder', mode: 0o755 },
       { name: 'l', type: 'link', linkTarget: 'd' },
@@ -110,9 +110,9 @@ test('lists containers, images, volumes and files in the wire format, without mo
 });
 
 test('measures volume sizes on request and caches them', async () => {
-  const { ask } = aHost();
-  await ask({ ask: 'volumes', measure: true });
-  const [data, share] = (await ask({ ask: 'volumes', measure: false })) as object[];
+  const { ask: query } = aHost();
+  await query({ ask: 'volumes', measure: true });
+  const [data, share] = (await query({ ask: 'volumes', measure: false })) as object[];
   expect(data).toMatchObject({ sizeBytes: 9, measuredAtMs: expect.any(Number) as number });
   // A network volume is not measured.
   expect(share).not.toHaveProperty('sizeBytes');
@@ -122,25 +122,28 @@ test('returns the recent health check results, or none without a health check', 
   const probe = { startedAtMs: 1, finishedAtMs: 2, exitCode: 1, output: 'connection refused' };
   const health = { status: 'unhealthy', failingStreak: 1, log: [probe] };
   const inspect = (ref: string) =>
-    Promise.resolve({ ...container(ref, ofTask), state: ref === 'checked' ? { ...state, health } : state });
-  const answers = new HostAnswers({ containers: { inspect } } as unknown as EngineApi);
-  expect(await answers.answer({ ask: 'probes', container: 'checked' })).toEqual([probe]);
-  expect(await answers.answer({ ask: 'probes', container: 'plain' })).toEqual([]);
+    Promise.resolve({
+      ...container(ref, taskLabels),
+      state: ref === 'checked' ? { ...state, health } : state,
+    });
+  const handler = new HostQueryHandler({ containers: { inspect } } as unknown as EngineApi);
+  expect(await handler.answer({ ask: 'probes', container: 'checked' })).toEqual([probe]);
+  expect(await handler.answer({ ask: 'probes', container: 'plain' })).toEqual([]);
 });
 
 test('stops a standalone container, but rejects changes to a task container', async () => {
-  const { ask, done } = aHost();
-  await ask({ ask: 'stopContainer', container: 'plain', timeoutSeconds: 3 });
+  const { ask: query, done } = aHost();
+  await query({ ask: 'stopContainer', container: 'plain', timeoutSeconds: 3 });
   expect(done.stop.mock.calls).toEqual([['plain', { timeoutSeconds: 3 }]]);
   await expect(
-    ask({ ask: 'removeContainer', container: 'web.1', force: true, withVolumes: false }),
+    query({ ask: 'removeContainer', container: 'web.1', force: true, withVolumes: false }),
   ).rejects.toThrow('web.1 belongs to service web: scale, restart or remove the service instead');
   expect(done.remove).not.toHaveBeenCalled();
 });
 
 test('reports the progress of a long pull on each poll, and its failure once', async () => {
   const pulls: { readonly options: PullOptions; readonly end: (error?: Error) => void }[] = [];
-  const asked = new AskedPulls(
+  const tracker = new PullTracker(
     (_image, options = {}) =>
       new Promise((resolve, reject) => {
         const end = (error?: Error): void => {
@@ -154,16 +157,20 @@ test('reports the progress of a long pull on each poll, and its failure once', a
       }),
     5,
   );
-  expect(await asked.follow('busybox', [{ username: 'a' }])).toMatchObject({ isDone: false });
+  expect(await tracker.follow('busybox', [{ username: 'a' }])).toMatchObject({ isDone: false });
   pulls[0]?.options.onProgress?.({ id: 'l1', status: 'Downloading', currentBytes: 3, totalBytes: 8 });
-  expect(await asked.follow('busybox', [])).toMatchObject({ isDone: false, currentBytes: 3, totalBytes: 8 });
+  expect(await tracker.follow('busybox', [])).toMatchObject({
+    isDone: false,
+    currentBytes: 3,
+    totalBytes: 8,
+  });
   // The registry rejects the credentials, so an anonymous pull follows.
   pulls[0]?.end(new SwarmError('unauthenticated', 'no'));
   await expect.poll(() => pulls.length).toBe(2);
   expect(pulls[1]?.options).not.toHaveProperty('credentials');
   pulls[1]?.end(new SwarmError('not_found', 'there is none'));
-  await expect(asked.follow('busybox', [])).rejects.toThrow('there is none');
-  const again = asked.follow('busybox', []);
+  await expect(tracker.follow('busybox', [])).rejects.toThrow('there is none');
+  const again = tracker.follow('busybox', []);
   pulls[2]?.end();
   expect(await again).toMatchObject({ isDone: true });
 });
@@ -171,7 +178,7 @@ test('reports the progress of a long pull on each poll, and its failure once', a
 test('discards an expired pull result', async () => {
   let nowMs = 0;
   const ends: (() => void)[] = [];
-  const asked = new AskedPulls(
+  const tracker = new PullTracker(
     () =>
       new Promise((resolve) => {
         ends.push(() => {
@@ -181,17 +188,17 @@ test('discards an expired pull result', async () => {
     5,
     () => nowMs,
   );
-  expect(await asked.follow('busybox', [])).toMatchObject({ isDone: false });
+  expect(await tracker.follow('busybox', [])).toMatchObject({ isDone: false });
   ends[0]?.();
   await new Promise(setImmediate);
   nowMs = 120_000;
-  expect(await asked.follow('busybox', [])).toMatchObject({ isDone: false });
+  expect(await tracker.follow('busybox', [])).toMatchObject({ isDone: false });
   expect(ends).toHaveLength(2);
 });
 
 test("pulls a requested image through the cluster's image source", async () => {
   const pulled = { digest: '', imageId: '', isNew: true, reference: '' };
-  const asked = new AskedPulls(
+  const tracker = new PullTracker(
     () => Promise.reject(new SwarmError('not_found', 'in no registry')),
     50,
     Date.now,
@@ -201,6 +208,6 @@ test("pulls a requested image through the cluster's image source", async () => {
       return image === 'built' ? pulled : fromRegistry();
     },
   );
-  expect(await asked.follow('built', [])).toEqual({ isDone: true, status: 'Pulling from other nodes' });
-  await expect(asked.follow('unknown', [])).rejects.toThrow('in no registry');
+  expect(await tracker.follow('built', [])).toEqual({ isDone: true, status: 'Pulling from other nodes' });
+  await expect(tracker.follow('unknown', [])).rejects.toThrow('in no registry');
 });

@@ -18,10 +18,10 @@ import type { ObtainImage } from '../images/node-images.ts';
 import { isMountNeeded, type VolumeOptions } from '../volume/mount-options.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import type { VolumeDetails } from '../volume/volume-api.ts';
-import { AskedPulls, type Naming } from './asked-pulls.ts';
-import { bringImage, manifestsOf } from './bring-image.ts';
+import { PullTracker, type Tagging } from './asked-pulls.ts';
+import { ensureTaggedImage, listManifestDigests } from './bring-image.ts';
 import { TASK_ID_LABEL } from './task-container.ts';
-import { withLogins } from './with-logins.ts';
+import { tryCredentials } from './with-logins.ts';
 
 type Engine = Pick<EngineApi, 'containers' | 'images' | 'volumes'>;
 
@@ -33,7 +33,7 @@ interface Measured {
   readonly measuredAtMs: number;
 }
 
-interface WorkerParts {
+interface HostQueryOptions {
   readonly volumes?: NodeVolumes | undefined;
   /** Whether a task will not start or run again. */
   readonly isTaskEnded?: (taskId: string) => boolean;
@@ -48,70 +48,70 @@ export function requireVolumes(volumes: NodeVolumes | undefined): NodeVolumes {
 }
 
 /** Handles the managers' queries and commands for this host's containers, images and volumes, with root privileges. */
-export class HostAnswers {
+export class HostQueryHandler {
   readonly #engine: Engine;
-  readonly #worker: WorkerParts;
-  readonly #pulls: AskedPulls;
+  readonly #worker: HostQueryOptions;
+  readonly #pulls: PullTracker;
   readonly #sizes = new Map<string, Measured>();
   /** Shared by concurrent queries, because it walks every volume. */
   #measuring: Promise<void> | undefined;
 
-  constructor(engine: Engine, obtain?: ObtainImage, worker: WorkerParts = {}) {
+  constructor(engine: Engine, obtain?: ObtainImage, worker: HostQueryOptions = {}) {
     this.#worker = worker;
     this.#engine = engine;
     const pull: ImageApi['pull'] = (image, options) => this.#engine.images.pull(image, options);
-    this.#pulls = new AskedPulls(pull, undefined, undefined, obtain);
+    this.#pulls = new PullTracker(pull, undefined, undefined, obtain);
   }
 
   /** @throws SwarmError from the engine. */
-  async answer(question: HostRequest): Promise<HostResponse<HostRequest['ask']>> {
+  async answer(query: HostRequest): Promise<HostResponse<HostRequest['ask']>> {
     const { containers, images, volumes } = this.#engine;
-    switch (question.ask) {
+    switch (query.ask) {
       case 'containers':
         return (await containers.list({ all: true })).map((each) => toHostContainer(each, containers));
       case 'images':
         return this.#images();
       case 'volumes':
-        return this.#volumes(question.measure);
+        return this.#volumes(query.measure);
       case 'files': {
-        const { entries, isCut } = await volumes.files(question.volume, question.path, FILES_MAX);
+        const { entries, isCut } = await volumes.files(query.volume, query.path, FILES_MAX);
         return { files: entries.map(toVolumeFile), isCut };
       }
       case 'probes':
-        return this.#probes(question.container);
+        return this.#probes(query.container);
       case 'startContainer':
-        await containers.start(await this.#plain(question.container));
+        await containers.start(await this.#standaloneId(query.container));
         return null;
       case 'stopContainer':
-        await containers.stop(await this.#plain(question.container), timeoutOf(question));
+        await containers.stop(await this.#standaloneId(query.container), timeoutOf(query));
         return null;
       case 'restartContainer':
-        await containers.restart(await this.#plain(question.container), timeoutOf(question));
+        await containers.restart(await this.#standaloneId(query.container), timeoutOf(query));
         return null;
       case 'removeContainer': {
-        const { force, withVolumes: removeVolumes } = question;
-        await containers.remove(await this.#plain(question.container), { force, removeVolumes });
+        const { force, withVolumes: removeVolumes } = query;
+        await containers.remove(await this.#standaloneId(query.container), { force, removeVolumes });
         return null;
       }
       case 'pullImage':
-        return this.#pull(question);
+        return this.#pull(query);
       case 'resolveImage': {
-        const { digest } = await withLogins(question.logins.map(defined), (login) =>
-          images.resolveDigest(question.image, login),
+        const { digest } = await tryCredentials(query.logins.map(defined), (login) =>
+          images.resolveDigest(query.image, login),
         );
         return { digest };
       }
       case 'imageVolumes':
-        return this.#imageVolumes(question);
+        return this.#imageVolumes(query);
       case 'removeImage': {
-        const { untagged, deleted } = await images.remove(question.image, { force: question.force });
+        const { untagged, deleted } = await images.remove(query.image, { force: query.force });
         return { untagged: [...untagged], deleted: [...deleted] };
       }
       case 'removeVolume':
-        await this.#removeVolume(question.volume, question.withEndedTasks === true);
+        await this.#removeVolume(query.volume, query.withEndedTasks === true);
         return null;
       default:
-        return requireVolumes(this.#worker.volumes).handle(question);
+        return requireVolumes(this.#worker.volumes).handle(query);
     }
   }
 
@@ -146,7 +146,7 @@ export class HostAnswers {
    * Returns the ID of a standalone container. @throws SwarmError `failed_precondition` for a task container, which the
    * orchestrator would replace.
    */
-  async #plain(ref: string): Promise<string> {
+  async #standaloneId(ref: string): Promise<string> {
     const { id, name, labels } = await this.#engine.containers.inspect(ref);
     if (labels[TASK_ID_LABEL] !== undefined) {
       const service = labels['com.docker.swarm.service.name'] ?? '';
@@ -165,8 +165,10 @@ export class HostAnswers {
     tag,
   }: Extract<HostRequest, { readonly ask: 'pullImage' }>): Promise<HostResponse<'pullImage'>> {
     const { images } = this.#engine;
-    const naming: Naming | undefined =
-      tag === undefined ? undefined : { tag, bring: (fetch) => bringImage(images, { image, tag, fetch }) };
+    const naming: Tagging | undefined =
+      tag === undefined
+        ? undefined
+        : { tag, bring: (fetch) => ensureTaggedImage(images, { image, tag, fetch }) };
     return this.#pulls.follow(image, logins.map(defined), naming);
   }
 
@@ -184,7 +186,7 @@ export class HostAnswers {
     const paths =
       isLocalOnly === true || (await images.has(image))
         ? (await images.inspect(image)).config.volumes
-        : await withLogins(logins.map(defined), (login) => images.registryVolumes(image, login));
+        : await tryCredentials(logins.map(defined), (login) => images.registryVolumes(image, login));
     return { paths: [...paths] };
   }
 
@@ -194,7 +196,7 @@ export class HostAnswers {
       imageId: each.imageId,
       user: toHostUser(each),
     }));
-    const manifests = await manifestsOf(images);
+    const manifests = await listManifestDigests(images);
     return (await images.list()).map((image) =>
       toHostImage(image, {
         manifest: manifests.get(image.id),
@@ -247,7 +249,7 @@ function toHostContainer(
   containers: Pick<ContainerApi, 'usage'>,
 ): HostContainer {
   const { id, name, image, imageId, command, createdAtMs, state, labels } = container;
-  const figures = state.status === 'running' ? containers.usage(id) : undefined;
+  const usage = state.status === 'running' ? containers.usage(id) : undefined;
   const networks = container.attachments?.map(({ network }) => network) ?? [];
   return defined({
     id,
@@ -279,8 +281,8 @@ function toHostContainer(
       isReadOnly,
     })),
     taskId: labels[TASK_ID_LABEL],
-    memoryBytes: figures?.memoryBytes,
-    cpuSecondsTotal: figures?.cpuSecondsTotal,
+    memoryBytes: usage?.memoryBytes,
+    cpuSecondsTotal: usage?.cpuSecondsTotal,
   });
 }
 
@@ -323,14 +325,14 @@ function toHostVolume(
     labels: { ...labels },
     isAnonymous,
     dataId: volume.dataId,
-    mountedFrom: isMountNeeded(options) ? placeOf(options) : undefined,
+    mountedFrom: isMountNeeded(options) ? describeMountSource(options) : undefined,
     ...measured,
     usedBy: volume.usedBy.flatMap((id) => users.get(id) ?? []),
   });
 }
 
 /** Omits the `o` option, which may contain a password. */
-function placeOf({ type = '', device = '' }: VolumeOptions): string {
+function describeMountSource({ type = '', device = '' }: VolumeOptions): string {
   return `${type} ${device}`.trim();
 }
 

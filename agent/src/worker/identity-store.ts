@@ -69,7 +69,7 @@ export class IdentityStore {
   readonly #dir: string;
   readonly #gid: number;
   /** Serializes writes, so that the newest one wins. */
-  readonly #changing = new Mutex();
+  readonly #writeLock = new Mutex();
   #deferredState: string | undefined;
   #deferredTls: NodeTls | undefined;
   readonly #retry = new WriteRetry();
@@ -95,7 +95,7 @@ export class IdentityStore {
 
   async writeState(state: MembershipState): Promise<void> {
     const text = `${JSON.stringify(state, undefined, 2)}\n`;
-    await this.#changing.run(async () => {
+    await this.#writeLock.run(async () => {
       const isWritten = await this.#tryUpdate(NODE_FILE.state, () => this.#replace(NODE_FILE.state, text));
       this.#deferredState = isWritten ? undefined : text;
     });
@@ -142,7 +142,7 @@ export class IdentityStore {
    * before the certificate: a manager that reads in between sees a mismatch and retries.
    */
   async writeTls(tls: NodeTls): Promise<void> {
-    await this.#changing.run(async () => {
+    await this.#writeLock.run(async () => {
       const isWritten = await this.#tryUpdate(NODE_FILE.certificate, () => this.#replaceTls(tls));
       this.#deferredTls = isWritten ? undefined : tls;
     });
@@ -174,7 +174,7 @@ export class IdentityStore {
       if (!isDiskFull(error) || !existsSync(join(this.#dir, name))) {
         throw error;
       }
-      this.#retry.schedule(() => this.#changing.run(() => this.#writeDeferred()));
+      this.#retry.schedule(() => this.#writeLock.run(() => this.#writeDeferred()));
       return false;
     }
   }
@@ -204,7 +204,7 @@ export class IdentityStore {
 
   /** Deletes the identity and the membership state. */
   async clear(): Promise<void> {
-    await this.#changing.run(() => {
+    await this.#writeLock.run(() => {
       this.#deferredState = undefined;
       this.#deferredTls = undefined;
       return rm(this.#dir, { recursive: true, force: true });
@@ -212,7 +212,7 @@ export class IdentityStore {
   }
 
   async #write(name: string, content: string): Promise<void> {
-    await this.#changing.run(() => this.#replace(name, content));
+    await this.#writeLock.run(() => this.#replace(name, content));
   }
 
   async #replace(name: string, content: string): Promise<void> {

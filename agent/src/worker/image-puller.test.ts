@@ -28,24 +28,24 @@ function aPuller(): { readonly puller: ImagePuller; readonly pulledAs: (string |
   return { puller, pulledAs };
 }
 
-const wantedBy = (name: string) => ({ reference: 'r.example.com/web:1', taskId: name, serviceName: name });
+const imageFor = (name: string) => ({ reference: 'r.example.com/web:1', taskId: name, serviceName: name });
 
 test('deduplicates concurrent pulls of the same image', async () => {
   const { puller, pulledAs } = aPuller();
-  await Promise.all([puller.ensure(wantedBy('ada')), puller.ensure(wantedBy('bob'))]);
+  await Promise.all([puller.ensure(imageFor('ada')), puller.ensure(imageFor('bob'))]);
   expect(pulledAs).toEqual(['ada']);
 });
 
 test('fails only the service whose credentials are rejected', async () => {
   const { puller, pulledAs } = aPuller();
   const names = ['bob', 'ada', 'bob'];
-  const ends = await Promise.allSettled(names.map((name) => puller.ensure(wantedBy(name))));
-  expect(ends.map(({ status }) => status)).toEqual(['rejected', 'fulfilled', 'rejected']);
+  const results = await Promise.allSettled(names.map((name) => puller.ensure(imageFor(name))));
+  expect(results.map(({ status }) => status)).toEqual(['rejected', 'fulfilled', 'rejected']);
   expect(pulledAs).toEqual(['bob', undefined, 'ada']);
 });
 
 test("uses the cluster's image source, except for a local image with a digest", async () => {
-  const asked: string[] = [];
+  const obtained: string[] = [];
   const images: Pick<ImageApi, 'has' | 'pull'> = {
     has: (reference) => Promise.resolve(reference.startsWith('here')),
     pull: () => Promise.reject(new SwarmError('not_found', 'in no registry')),
@@ -54,12 +54,12 @@ test("uses the cluster's image source, except for a local image with a digest", 
     log: pino({ level: 'silent' }),
     nowMs: () => 0,
     obtain: (image) => {
-      asked.push(image);
+      obtained.push(image);
       return Promise.resolve(PULLED);
     },
   });
   for (const reference of ['here@sha256:1', 'built@sha256:2', 'here:latest']) {
     await puller.ensure({ reference, taskId: 't', serviceName: 's' });
   }
-  expect(asked).toEqual(['built@sha256:2', 'here:latest']);
+  expect(obtained).toEqual(['built@sha256:2', 'here:latest']);
 });

@@ -6,7 +6,7 @@ import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kerne
 import type { ImageApi } from '../engine/api/image-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
 import { ExpiringKeys } from './expiring-keys.ts';
-import { pullLoggedIn, type NeededImage, type AskPullLogin } from './logged-in-pull.ts';
+import { pullAuthenticated, type NeededImage, type GetPullCredentials } from './logged-in-pull.ts';
 
 /** The minimum interval between registry checks for a local tag, and the timeout of one check. */
 const FRESH_MS = 10_000;
@@ -20,12 +20,12 @@ export interface ImagePullerOptions {
   /** Defaults to the process timers. */
   readonly timers?: Timers;
   /** If absent, all pulls are anonymous. */
-  readonly askLogin?: AskPullLogin;
+  readonly askLogin?: GetPullCredentials;
   /** If absent, all images are pulled from their registry. */
   readonly obtain?: ObtainImage | undefined;
 }
 
-interface Pulling {
+interface ActivePull {
   readonly done: Promise<void>;
   /** The service whose credentials the pull uses. */
   readonly serviceName: string;
@@ -40,42 +40,42 @@ export class ImagePuller {
   readonly #log: Logger;
   readonly #nowMs: () => number;
   readonly #timers: Timers;
-  readonly #askLogin: AskPullLogin;
+  readonly #getCredentials: GetPullCredentials;
   readonly #obtain: ObtainImage;
-  readonly #pulling = new Map<string, Pulling>();
-  readonly #trusted = new ExpiringKeys();
+  readonly #pulling = new Map<string, ActivePull>();
+  readonly #fresh = new ExpiringKeys();
 
   constructor(images: Pick<ImageApi, 'has' | 'pull'>, options: ImagePullerOptions) {
     this.#images = images;
     this.#log = options.log;
     this.#nowMs = options.nowMs;
     this.#timers = options.timers ?? processTimers;
-    this.#askLogin = options.askLogin ?? (() => Promise.resolve(undefined));
+    this.#getCredentials = options.askLogin ?? (() => Promise.resolve(undefined));
     this.#obtain = options.obtain ?? ((_image, pull) => pull());
   }
 
   /** @throws SwarmError if the image is not local and cannot be pulled. */
   async ensure(image: NeededImage): Promise<void> {
     const { reference } = image;
-    const isHere = await this.#images.has(reference);
-    if (isHere && reference.includes('@sha256:')) {
+    const isLocal = await this.#images.has(reference);
+    if (isLocal && reference.includes('@sha256:')) {
       return;
     }
-    if (isHere && this.#trusted.has(reference, this.#nowMs())) {
+    if (isLocal && this.#fresh.has(reference, this.#nowMs())) {
       return;
     }
-    const underWay = this.#pulling.get(reference);
-    if (underWay !== undefined) {
-      await this.#share(underWay, image);
+    const active = this.#pulling.get(reference);
+    if (active !== undefined) {
+      await this.#join(active, image);
       return;
     }
-    const done = this.#pull(image, isHere).finally(() => this.#pulling.delete(reference));
+    const done = this.#pull(image, isLocal).finally(() => this.#pulling.delete(reference));
     this.#pulling.set(reference, { done, serviceName: image.serviceName });
     await done;
   }
 
   /** Joins a pull in progress. If another service's credentials were rejected, retries with this service's. */
-  async #share({ done, serviceName }: Pulling, image: NeededImage): Promise<void> {
+  async #join({ done, serviceName }: ActivePull, image: NeededImage): Promise<void> {
     try {
       await done;
     } catch (error) {
@@ -86,32 +86,32 @@ export class ImagePuller {
     }
   }
 
-  async #pull(image: NeededImage, isHere: boolean): Promise<void> {
+  async #pull(image: NeededImage, isLocal: boolean): Promise<void> {
     const { reference } = image;
     const startMs = this.#nowMs();
     const pull = this.#obtain(reference, () =>
-      pullLoggedIn(
+      pullAuthenticated(
         {
           pull: (name, options) => this.#images.pull(name, { ...options, isRegistryOnly: true }),
-          askLogin: this.#askLogin,
+          askLogin: this.#getCredentials,
         },
         image,
-        isHere,
+        isLocal,
       ),
     );
     try {
-      const pulled = await (isHere ? this.#orTimeout(pull) : pull);
+      const pulled = await (isLocal ? this.#orTimeout(pull) : pull);
       if (pulled.isNew) {
         this.#log.info({ image: reference, durMs: this.#nowMs() - startMs }, 'pulled image');
       }
-      this.#trusted.keep(reference, { nowMs: this.#nowMs(), forMs: FRESH_MS });
+      this.#fresh.keep(reference, { nowMs: this.#nowMs(), forMs: FRESH_MS });
     } catch (error) {
-      if (!isHere) {
+      if (!isLocal) {
         throw error instanceof SwarmError
           ? error
           : new SwarmError('internal', errorMessage(error), { cause: error });
       }
-      this.#trusted.keep(reference, { nowMs: this.#nowMs(), forMs: UNREACHABLE_MS });
+      this.#fresh.keep(reference, { nowMs: this.#nowMs(), forMs: UNREACHABLE_MS });
       this.#log.info(
         { image: reference, err: errorMessage(error) },
         'failed to check the registry for a newer image; using the local image',

@@ -2,5 +2,5 @@
 export { applyAssignments, emptyAssignmentState, type AssignmentState } from './assignment-state.ts';
 export type { DialManager } from './manager-client.ts';
 export { TASK_ID_LABEL } from './task-container.ts';
-export type { WorkerMemory, WorkerOptions, WorkerRuntime } from './worker-options.ts';
+export type { WorkerStorage, WorkerOptions, WorkerRuntime } from './worker-options.ts';
 export { Worker } from './worker.ts';

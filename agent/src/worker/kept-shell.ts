@@ -5,62 +5,62 @@ import { EXEC_BUFFER_BYTES, type ExecEnded, type ResumableExecOptions, type Stre
 
 import type { ExecApi, StartedExec } from '../engine/api/exec-api.ts';
 import { DATA_PART_BYTES, type OpenStream } from './open-stream.ts';
-import { ShellOutput } from './shell-output.ts';
-import type { ShellFacts, ShellPlacement } from './shell-rules.ts';
+import { ReplayBuffer } from './shell-output.ts';
+import type { ExecSessionInfo, ExecTarget } from './shell-rules.ts';
 
-export interface Size {
+export interface TerminalSize {
   readonly cols?: number;
   readonly rows?: number;
 }
 
-interface ShellParts {
+interface ExecSessionOptions {
   readonly execs: ExecApi;
   readonly log: Logger;
-  readonly placement: ShellPlacement;
+  readonly placement: ExecTarget;
   readonly wish: ResumableExecOptions;
   readonly execId: string;
   readonly started: StartedExec;
 }
 
 /** A resumable exec session: a terminal that keeps running while detached. Only the most recent stream is attached. */
-export class KeptShell implements ShellFacts {
+export class ExecSession implements ExecSessionInfo {
   readonly id: string;
-  readonly placement: ShellPlacement;
+  readonly placement: ExecTarget;
   readonly owner: string;
   readonly ownerName: string;
   leftAs: number | undefined;
   /** Resolves with the exit code of the process. */
   readonly ended: Promise<number>;
-  readonly #parts: ShellParts;
-  readonly #output = new ShellOutput(EXEC_BUFFER_BYTES);
-  #typedBytes = 0;
-  #viewer: OpenStream | undefined;
+  readonly #options: ExecSessionOptions;
+  readonly #output = new ReplayBuffer(EXEC_BUFFER_BYTES);
+  #inputBytes = 0;
+  #attached: OpenStream | undefined;
   #exitCode: number | undefined;
-  #why: ExecEnded['why'] = 'exit';
-  #wakes: (() => void)[] = [];
+  #endReason: ExecEnded['why'] = 'exit';
+  #waiters: (() => void)[] = [];
 
-  constructor(parts: ShellParts) {
-    this.#parts = parts;
-    this.id = parts.execId;
-    this.placement = parts.placement;
-    this.owner = parts.wish.owner;
-    this.ownerName = parts.wish.ownerName;
+  constructor(options: ExecSessionOptions) {
+    this.#options = options;
+    this.id = options.execId;
+    this.placement = options.placement;
+    this.owner = options.wish.owner;
+    this.ownerName = options.wish.ownerName;
     this.ended = this.#run();
   }
 
   get why(): ExecEnded['why'] {
-    return this.#why;
+    return this.#endReason;
   }
 
   /** Terminates the process. Only the first reason is recorded. */
   end(why: Exclude<ExecEnded['why'], 'exit'>): void {
-    if (this.#why !== 'exit' || this.#exitCode !== undefined) {
+    if (this.#endReason !== 'exit' || this.#exitCode !== undefined) {
       return;
     }
-    this.#why = why;
-    this.#change();
-    this.#parts.execs.hangUp(this.id).catch((error: unknown) => {
-      this.#parts.log.warn({ execId: this.id, err: errorMessage(error) }, 'failed to stop an exec session');
+    this.#endReason = why;
+    this.#notify();
+    this.#options.execs.hangUp(this.id).catch((error: unknown) => {
+      this.#options.log.warn({ execId: this.id, err: errorMessage(error) }, 'failed to stop an exec session');
     });
   }
 
@@ -70,36 +70,36 @@ export class KeptShell implements ShellFacts {
    */
   async show(
     stream: OpenStream,
-    asked: Size & { readonly seen: number },
+    request: TerminalSize & { readonly seen: number },
   ): Promise<'left' | 'taken' | 'ended'> {
-    this.#viewer = stream;
+    this.#attached = stream;
     this.leftAs = undefined;
-    this.#change();
-    let place = this.#output.lookFrom(asked.seen);
+    this.#notify();
+    let offset = this.#output.lookFrom(request.seen);
     stream.post({
-      shell: { id: this.id, from: place, to: this.#output.end, typed: this.#typedBytes },
+      shell: { id: this.id, from: offset, to: this.#output.end, typed: this.#inputBytes },
     });
     stream.onInput = (part) => {
-      this.#take(stream, part);
+      this.#handleInput(stream, part);
     };
     stream.abort.signal.addEventListener('abort', () => {
-      this.#change();
+      this.#notify();
     });
-    this.#fit(asked, asked.seen === 0 && place > 0);
+    this.#resize(request, request.seen === 0 && offset > 0);
     for (;;) {
-      if (this.#viewer !== stream) {
+      if (this.#attached !== stream) {
         return 'taken';
       }
       if (stream.abort.signal.aborted) {
-        this.#viewer = undefined;
+        this.#attached = undefined;
         return 'left';
       }
-      const data = this.#output.read(place, DATA_PART_BYTES);
+      const data = this.#output.read(offset, DATA_PART_BYTES);
       if (data.byteLength > 0) {
-        place += data.byteLength;
+        offset += data.byteLength;
         await stream.write({ channel: 'stdout', data }, data.byteLength);
       } else if (this.#exitCode === undefined) {
-        await this.#changed();
+        await this.#waitForChange();
       } else {
         stream.post({ exitCode: this.#exitCode });
         return 'ended';
@@ -108,39 +108,39 @@ export class KeptShell implements ShellFacts {
   }
 
   async #run(): Promise<number> {
-    const { started } = this.#parts;
+    const { started } = this.#options;
     for await (const chunk of started.stdout) {
-      while (this.#output.isFull && this.#why === 'exit') {
-        await this.#changed();
+      while (this.#output.isFull && this.#endReason === 'exit') {
+        await this.#waitForChange();
       }
       // Drop the excess output of a process that is being terminated.
       if (!this.#output.isFull) {
         this.#output.add(chunk as Buffer);
-        this.#change();
+        this.#notify();
       }
     }
     this.#exitCode = await started.exitCode;
-    this.#change();
+    this.#notify();
     return this.#exitCode;
   }
 
-  #take(stream: OpenStream, part: StreamPart): void {
-    if (this.#viewer !== stream) {
+  #handleInput(stream: OpenStream, part: StreamPart): void {
+    if (this.#attached !== stream) {
       return;
     }
     const { data, resize, shown } = part;
     if (data !== undefined && part.channel === 'stdin') {
-      this.#typedBytes += data.byteLength;
-      this.#parts.started.stdin?.write(data, () => {
+      this.#inputBytes += data.byteLength;
+      this.#options.started.stdin?.write(data, () => {
         stream.consumed(data.byteLength);
       });
     }
     if (shown !== undefined) {
       this.#output.saw(shown);
-      this.#change();
+      this.#notify();
     }
     if (resize !== undefined) {
-      this.#fit(resize, false);
+      this.#resize(resize, false);
     }
     if (part.hangUp === true) {
       this.end('closed');
@@ -150,12 +150,12 @@ export class KeptShell implements ShellFacts {
   /**
    * Resizes the terminal. If the start of the output was evicted, an extra resize makes a full-screen program redraw.
    */
-  #fit({ cols, rows }: Size, isToBeDrawnAnew: boolean): void {
+  #resize({ cols, rows }: TerminalSize, needsRedraw: boolean): void {
     if (cols === undefined || rows === undefined || this.#exitCode !== undefined) {
       return;
     }
-    const { execs, log } = this.#parts;
-    const first = isToBeDrawnAnew ? execs.resize(this.id, rows + 1, cols) : Promise.resolve();
+    const { execs, log } = this.#options;
+    const first = needsRedraw ? execs.resize(this.id, rows + 1, cols) : Promise.resolve();
     first
       .then(() => execs.resize(this.id, rows, cols))
       .catch((error: unknown) => {
@@ -163,16 +163,16 @@ export class KeptShell implements ShellFacts {
       });
   }
 
-  #changed(): Promise<void> {
+  #waitForChange(): Promise<void> {
     return new Promise((resolve) => {
-      this.#wakes.push(resolve);
+      this.#waiters.push(resolve);
     });
   }
 
-  #change(): void {
-    const wakes = this.#wakes;
-    this.#wakes = [];
-    wakes.forEach((wake) => {
+  #notify(): void {
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    waiters.forEach((wake) => {
       wake();
     });
   }

@@ -7,9 +7,9 @@ import { SwarmError } from '@skep/kernel';
 import type { AgentMessage, ExecEnded, ResumableExecOptions } from '@skep/wire';
 
 import type { ExecApi } from '../engine/api/exec-api.ts';
-import { KeptShells } from './kept-shells.ts';
+import { ExecSessions } from './kept-shells.ts';
 import { OpenStream } from './open-stream.ts';
-import { SHELLS_PER_PERSON_MAX, type ShellPlacement } from './shell-rules.ts';
+import { EXEC_SESSIONS_PER_USER_MAX, type ExecTarget } from './shell-rules.ts';
 
 const ADA = { owner: 'u1', ownerName: 'user:ada' };
 
@@ -40,7 +40,7 @@ function aNode(disk: { ends: readonly ExecEnded[] } = { ends: [] }) {
       return Promise.resolve();
     },
   };
-  const shells = new KeptShells({
+  const shells = new ExecSessions({
     execs: execs as unknown as ExecApi,
     log: pino({ level: 'silent' }),
     timers: {
@@ -63,7 +63,7 @@ function aNode(disk: { ends: readonly ExecEnded[] } = { ends: [] }) {
     },
   });
   let nextId = 1;
-  const open = (wish: ResumableExecOptions, place: ShellPlacement = { taskId: 't1' }) => {
+  const open = (request: ResumableExecOptions, place: ExecTarget = { taskId: 't1' }) => {
     const sent: AgentMessage[] = [];
     const stream = new OpenStream(nextId, (message) => sent.push(message));
     nextId += 1;
@@ -80,7 +80,7 @@ function aNode(disk: { ends: readonly ExecEnded[] } = { ends: [] }) {
         place.taskId === undefined
           ? { kind: 'containerExec', container: place.container, ...program }
           : { kind: 'exec', taskId: place.taskId, ...program },
-      wish,
+      wish: request,
     });
     return {
       over,
@@ -95,13 +95,13 @@ function aNode(disk: { ends: readonly ExecEnded[] } = { ends: [] }) {
       },
     };
   };
-  const passWait = () => {
+  const expireGracePeriod = () => {
     for (const [run] of [...timers].filter(([, delayMs]) => delayMs === 120_000)) {
       timers.delete(run);
       run();
     }
   };
-  return { stdout, stdin, reports, state, shells, open, end, passWait, timers };
+  return { stdout, stdin, reports, state, shells, open, end, passWait: expireGracePeriod, timers };
 }
 
 test("resumes at the client's offset, including output from while it was detached", async () => {
@@ -216,9 +216,9 @@ test('resumes a session in a standalone container, and names the container in th
 
 test('counts starting sessions toward the limit', async () => {
   const node = aNode();
-  const asked = Array.from({ length: SHELLS_PER_PERSON_MAX + 1 }, () => node.open(ADA));
-  await expect(asked.at(-1)?.over).rejects.toMatchObject({ code: 'resource_exhausted' });
-  expect(node.state.started).toBeLessThanOrEqual(SHELLS_PER_PERSON_MAX);
+  const clients = Array.from({ length: EXEC_SESSIONS_PER_USER_MAX + 1 }, () => node.open(ADA));
+  await expect(clients.at(-1)?.over).rejects.toMatchObject({ code: 'resource_exhausted' });
+  expect(node.state.started).toBeLessThanOrEqual(EXEC_SESSIONS_PER_USER_MAX);
 });
 
 test('reports sessions once on shutdown, while still connected', async () => {
@@ -226,10 +226,10 @@ test('reports sessions once on shutdown, while still connected', async () => {
   const first = node.open(ADA);
   await expect.poll(first.place).toBeDefined();
   node.shells.stop();
-  const told = [{ t: 'shellEnded', taskId: 't1', ownerName: 'user:ada', why: 'stopped' }];
-  expect(node.reports).toEqual(told);
+  const expected = [{ t: 'shellEnded', taskId: 't1', ownerName: 'user:ada', why: 'stopped' }];
+  expect(node.reports).toEqual(expected);
   await first.over;
-  expect(node.reports).toEqual(told);
+  expect(node.reports).toEqual(expected);
 });
 
 test('reports the sessions of a killed swarmd once after the restart', async () => {

@@ -5,15 +5,21 @@ import type { ExecEnded, ResumableExecOptions, StreamOpen } from '@skep/wire';
 
 import type { ExecApi } from '../engine/api/exec-api.ts';
 import { startExec } from './exec-stream.ts';
-import { KeptShell } from './kept-shell.ts';
+import { ExecSession } from './kept-shell.ts';
 import type { OpenStream } from './open-stream.ts';
-import { SHELLS_MAX, mayAttach, roomForShell, type ShellFacts, type ShellPlacement } from './shell-rules.ts';
+import {
+  EXEC_SESSIONS_MAX,
+  mayAttach,
+  admitSession,
+  type ExecSessionInfo,
+  type ExecTarget,
+} from './shell-rules.ts';
 import type { WorkerStore } from './worker-store.ts';
 
 /** How long a detached session waits for its client. */
-const WAIT_MS = 120_000;
+const GRACE_PERIOD_MS = 120_000;
 
-interface Asked {
+interface SessionRequest {
   readonly open: Extract<StreamOpen, { kind: 'exec' | 'containerExec' }>;
   readonly wish: ResumableExecOptions;
   /** Not called for a resume, because the container may be gone. */
@@ -21,65 +27,65 @@ interface Asked {
 }
 
 /** Persists end reports across swarmd restarts. */
-export type ShellMemory = Pick<WorkerStore, 'loadShellEnds' | 'saveShellEnds'>;
+export type ExecSessionStore = Pick<WorkerStore, 'loadShellEnds' | 'saveShellEnds'>;
 
-export interface KeptShellPorts {
+export interface ExecSessionPorts {
   readonly execs: ExecApi;
   readonly log: Logger;
   readonly timers: Timers;
-  readonly memory: ShellMemory;
+  readonly memory: ExecSessionStore;
   /** Returns false if no manager is connected, or if it does not support the message. */
   report(ended: ExecEnded): boolean;
 }
 
 /** Manages the resumable exec sessions of this node. */
-export class KeptShells {
-  readonly #ports: KeptShellPorts;
-  readonly #shells = new Map<string, KeptShell>();
+export class ExecSessions {
+  readonly #ports: ExecSessionPorts;
+  readonly #sessions = new Map<string, ExecSession>();
   /** Starting sessions count toward the limits, because requests can be concurrent. */
-  readonly #starting = new Set<ShellFacts>();
-  readonly #waits = new Map<string, () => void>();
+  readonly #starting = new Set<ExecSessionInfo>();
+  readonly #graceTimers = new Map<string, () => void>();
   /** Sessions whose end has not been reported yet. */
-  readonly #running = new Set<KeptShell>();
-  #untold: ExecEnded[];
-  #leavings = 0;
+  readonly #running = new Set<ExecSession>();
+  #unreported: ExecEnded[];
+  #detachCount = 0;
 
-  constructor(ports: KeptShellPorts) {
+  constructor(ports: ExecSessionPorts) {
     this.#ports = ports;
-    this.#untold = ports.memory.loadShellEnds();
+    this.#unreported = ports.memory.loadShellEnds();
   }
 
   /** Starts or resumes a session, and serves it until the stream ends. */
-  async serve(stream: OpenStream, asked: Asked): Promise<void> {
-    const { open, wish } = asked;
-    const shell = wish.resume === undefined ? await this.#start(asked) : this.#find(asked);
+  async serve(stream: OpenStream, request: SessionRequest): Promise<void> {
+    const { open, wish } = request;
+    const session = wish.resume === undefined ? await this.#start(request) : this.#find(request);
     if (wish.resume === undefined && stream.abort.signal.aborted) {
       // The client never received the session ID, so it cannot resume.
-      shell.end('left');
+      session.end('left');
     }
-    this.#stopWaiting(shell.id);
+    this.#cancelGracePeriod(session.id);
     const { cols, rows } = open;
-    const outcome = await shell.show(stream, defined({ seen: wish.resume?.seen ?? 0, cols, rows }));
+    const outcome = await session.show(stream, defined({ seen: wish.resume?.seen ?? 0, cols, rows }));
     if (outcome === 'taken') {
       return;
     }
     // The process may have exited just as the connection was lost, so its output and exit code are kept too.
-    if (shell.why === 'exit' && this.#shells.has(shell.id)) {
-      this.#wait(shell, outcome === 'ended');
+    if (session.why === 'exit' && this.#sessions.has(session.id)) {
+      this.#startGracePeriod(session, outcome === 'ended');
     } else {
-      this.#forget(shell);
+      this.#remove(session);
     }
   }
 
   /** Sends the pending end reports after a reconnect. */
   connected(): void {
-    const untold = this.#untold;
-    this.#untold = [];
-    untold.forEach((ended) => {
+    const unreported = this.#unreported;
+    this.#unreported = [];
+    unreported.forEach((ended) => {
       this.#report(ended);
     });
-    if (untold.length > 0) {
-      this.#remember();
+    if (unreported.length > 0) {
+      this.#persist();
     }
   }
 
@@ -88,115 +94,115 @@ export class KeptShells {
    * exit codes.
    */
   stop(): void {
-    this.#shells.forEach((shell) => {
-      shell.end('stopped');
-      this.#forget(shell);
+    this.#sessions.forEach((session) => {
+      session.end('stopped');
+      this.#remove(session);
     });
-    this.#running.forEach((shell) => {
-      this.#tellEnd(shell);
+    this.#running.forEach((session) => {
+      this.#reportEnd(session);
     });
   }
 
-  #find({ open, wish: { owner, resume } }: Asked): KeptShell {
-    const shell = this.#shells.get(resume?.id ?? '');
-    if (shell === undefined || !mayAttach(shell, { owner, placement: placementOf(open) })) {
+  #find({ open, wish: { owner, resume } }: SessionRequest): ExecSession {
+    const session = this.#sessions.get(resume?.id ?? '');
+    if (session === undefined || !mayAttach(session, { owner, placement: placementOf(open) })) {
       throw new SwarmError('not_found', 'this exec session has ended');
     }
-    return shell;
+    return session;
   }
 
-  async #start(asked: Asked): Promise<KeptShell> {
-    const { wish } = asked;
-    const containerId = asked.containerId();
-    const room = roomForShell([...this.#shells.values(), ...this.#starting], wish.owner);
-    if (room.type === 'full') {
-      throw new SwarmError('resource_exhausted', room.reason);
+  async #start(request: SessionRequest): Promise<ExecSession> {
+    const { wish } = request;
+    const containerId = request.containerId();
+    const admission = admitSession([...this.#sessions.values(), ...this.#starting], wish.owner);
+    if (admission.type === 'full') {
+      throw new SwarmError('resource_exhausted', admission.reason);
     }
-    if (room.type === 'after') {
-      this.#giveUp(room.ends);
+    if (admission.type === 'after') {
+      this.#evict(admission.ends);
     }
-    const coming = { id: '', placement: placementOf(asked.open), owner: wish.owner, leftAs: undefined };
-    this.#starting.add(coming);
+    const pending = { id: '', placement: placementOf(request.open), owner: wish.owner, leftAs: undefined };
+    this.#starting.add(pending);
     try {
-      return await this.#launch(containerId, asked);
+      return await this.#launch(containerId, request);
     } finally {
-      this.#starting.delete(coming);
+      this.#starting.delete(pending);
     }
   }
 
-  async #launch(containerId: string, { open, wish }: Asked): Promise<KeptShell> {
+  async #launch(containerId: string, { open, wish }: SessionRequest): Promise<ExecSession> {
     const { execs, log } = this.#ports;
     const { execId, started } = await startExec(execs, { containerId, open });
-    const shell = new KeptShell({ execs, log, placement: placementOf(open), wish, execId, started });
-    this.#shells.set(shell.id, shell);
-    this.#running.add(shell);
-    void shell.ended.then((exitCode) => {
-      this.#tellEnd(shell, exitCode);
+    const session = new ExecSession({ execs, log, placement: placementOf(open), wish, execId, started });
+    this.#sessions.set(session.id, session);
+    this.#running.add(session);
+    void session.ended.then((exitCode) => {
+      this.#reportEnd(session, exitCode);
     });
-    this.#remember();
-    return shell;
+    this.#persist();
+    return session;
   }
 
   /** Starts the grace period. An exited session is evicted before any running one. */
-  #wait(shell: KeptShell, hasEnded: boolean): void {
-    this.#leavings += 1;
-    shell.leftAs = hasEnded ? 0 : this.#leavings;
-    this.#waits.set(
-      shell.id,
-      this.#ports.timers.after(WAIT_MS, () => {
-        this.#giveUp(shell.id);
+  #startGracePeriod(session: ExecSession, hasEnded: boolean): void {
+    this.#detachCount += 1;
+    session.leftAs = hasEnded ? 0 : this.#detachCount;
+    this.#graceTimers.set(
+      session.id,
+      this.#ports.timers.after(GRACE_PERIOD_MS, () => {
+        this.#evict(session.id);
       }),
     );
   }
 
-  #stopWaiting(id: string): void {
-    this.#waits.get(id)?.();
-    this.#waits.delete(id);
+  #cancelGracePeriod(id: string): void {
+    this.#graceTimers.get(id)?.();
+    this.#graceTimers.delete(id);
   }
 
-  #giveUp(id: string): void {
-    const shell = this.#shells.get(id);
-    if (shell !== undefined) {
-      shell.end('left');
-      this.#forget(shell);
+  #evict(id: string): void {
+    const session = this.#sessions.get(id);
+    if (session !== undefined) {
+      session.end('left');
+      this.#remove(session);
     }
   }
 
-  #forget({ id }: KeptShell): void {
-    this.#stopWaiting(id);
-    this.#shells.delete(id);
+  #remove({ id }: ExecSession): void {
+    this.#cancelGracePeriod(id);
+    this.#sessions.delete(id);
   }
 
-  #tellEnd(shell: KeptShell, exitCode?: number): void {
-    if (this.#running.delete(shell)) {
-      this.#report(endOf(shell, shell.why, exitCode));
-      this.#remember();
+  #reportEnd(session: ExecSession, exitCode?: number): void {
+    if (this.#running.delete(session)) {
+      this.#report(endOf(session, session.why, exitCode));
+      this.#persist();
     }
   }
 
   #report(ended: ExecEnded): void {
-    if (!this.#ports.report(ended) && this.#untold.length < SHELLS_MAX) {
-      this.#untold.push(ended);
+    if (!this.#ports.report(ended) && this.#unreported.length < EXEC_SESSIONS_MAX) {
+      this.#unreported.push(ended);
     }
   }
 
   /** Persists the reports that the next swarmd must send if this one is killed. */
-  #remember(): void {
-    const cutOff = [...this.#running].map((shell) =>
-      endOf(shell, shell.why === 'exit' ? 'stopped' : shell.why),
+  #persist(): void {
+    const interrupted = [...this.#running].map((session) =>
+      endOf(session, session.why === 'exit' ? 'stopped' : session.why),
     );
     try {
-      this.#ports.memory.saveShellEnds([...this.#untold, ...cutOff]);
+      this.#ports.memory.saveShellEnds([...this.#unreported, ...interrupted]);
     } catch (error) {
       this.#ports.log.warn({ err: errorMessage(error) }, 'failed to record ended exec sessions');
     }
   }
 }
 
-function endOf({ placement, ownerName }: KeptShell, why: ExecEnded['why'], exitCode?: number): ExecEnded {
+function endOf({ placement, ownerName }: ExecSession, why: ExecEnded['why'], exitCode?: number): ExecEnded {
   return defined({ t: 'shellEnded', ...placement, ownerName, why, exitCode });
 }
 
-function placementOf(open: Asked['open']): ShellPlacement {
+function placementOf(open: SessionRequest['open']): ExecTarget {
   return open.kind === 'exec' ? { taskId: open.taskId } : { container: open.container };
 }

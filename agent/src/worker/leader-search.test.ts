@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 
-import { searchLeader, type LeaderAnswer } from './leader-search.ts';
+import { searchLeader, type LeaderResponse } from './leader-search.ts';
 
 /** An unreachable manager. The request hangs until it is aborted. */
-const silence = (signal: AbortSignal): Promise<LeaderAnswer> =>
+const hang = (signal: AbortSignal): Promise<LeaderResponse> =>
   new Promise((_, reject) => {
     signal.addEventListener('abort', () => {
       reject(new Error('given up'));
@@ -14,22 +14,22 @@ const managers = [{ nodeId: 'n1', addr: 'h1:2377' }];
 
 describe('searchLeader', () => {
   test('does not wait for an unreachable manager', async () => {
-    const given: AbortSignal[] = [];
-    const answer = await searchLeader({
+    const signals: AbortSignal[] = [];
+    const response = await searchLeader({
       addrs: ['h1', 'h2', 'h3'],
       ask: (addr, signal) => {
-        given.push(signal);
-        return addr === 'h3' ? Promise.resolve({ leaderAddr: 'h2:2377', managers }) : silence(signal);
+        signals.push(signal);
+        return addr === 'h3' ? Promise.resolve({ leaderAddr: 'h2:2377', managers }) : hang(signal);
       },
       isEnough: ({ leaderAddr }) => leaderAddr !== undefined,
       signal: new AbortController().signal,
     });
-    expect(answer).toEqual({ leaderAddr: 'h2:2377', managers });
-    expect(given.map(({ aborted }) => aborted)).toEqual([true, true, true]);
+    expect(response).toEqual({ leaderAddr: 'h2:2377', managers });
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true, true, true]);
   });
 
   test('continues after a response that names the old leader', async () => {
-    const answer = await searchLeader({
+    const response = await searchLeader({
       addrs: ['h2', 'h3'],
       ask: async (addr) => {
         await Promise.resolve();
@@ -38,11 +38,11 @@ describe('searchLeader', () => {
       isEnough: ({ leaderAddr }) => leaderAddr !== undefined && leaderAddr !== 'h1:2377',
       signal: new AbortController().signal,
     });
-    expect(answer?.leaderAddr).toBe('h3:2377');
+    expect(response?.leaderAddr).toBe('h3:2377');
   });
 
   test('returns the manager list without a leader, and undefined without any response', async () => {
-    const ask = (addr: string): Promise<LeaderAnswer> =>
+    const ask = (addr: string): Promise<LeaderResponse> =>
       addr === 'h2' ? Promise.resolve({ managers }) : Promise.reject(new Error('refused'));
     const search = { ask, isEnough: () => false, signal: new AbortController().signal };
     expect(await searchLeader({ ...search, addrs: ['h1', 'h2'] })).toEqual({ managers });
@@ -54,7 +54,7 @@ describe('searchLeader', () => {
     const stop = new AbortController();
     const search = searchLeader({
       addrs: ['h1'],
-      ask: (_addr, signal) => silence(signal),
+      ask: (_addr, signal) => hang(signal),
       isEnough: () => true,
       signal: stop.signal,
     });

@@ -2,7 +2,7 @@ import { formatHostPort, parseHostPort } from '@skep/kernel';
 import type { ManagerAddress } from '@skep/wire';
 
 /** A manager's response to `findLeader`. */
-export interface LeaderAnswer {
+export interface LeaderResponse {
   readonly leaderAddr?: string | undefined;
   readonly managers: readonly ManagerAddress[];
 }
@@ -10,9 +10,9 @@ export interface LeaderAnswer {
 export interface LeaderSearch {
   readonly addrs: readonly string[];
   /** Queries one manager. Rejects if it is unreachable. */
-  readonly ask: (addr: string, signal: AbortSignal) => Promise<LeaderAnswer>;
+  readonly ask: (addr: string, signal: AbortSignal) => Promise<LeaderResponse>;
   /** Whether a response ends the search. Other responses only provide a manager list. */
-  readonly isEnough: (answer: LeaderAnswer) => boolean;
+  readonly isEnough: (response: LeaderResponse) => boolean;
   /** Ends the search with the best response so far. */
   readonly signal: AbortSignal;
 }
@@ -25,16 +25,16 @@ const MANAGER_PORT = 2377;
  * Returns peer addresses to try if all known managers were replaced while this node was offline. Assumes the same
  * manager port. `random` in [0, 1) rotates the list, so that retries eventually cover all peers.
  */
-export function otherPlaces(
+export function fallbackAddresses(
   managers: readonly ManagerAddress[],
   hosts: readonly string[],
   random: number,
 ): string[] {
-  const [known] = managers.map(({ addr }) => parseHostPort(addr));
-  const port = known?.ok === true ? (known.value.port ?? MANAGER_PORT) : MANAGER_PORT;
+  const [parsed] = managers.map(({ addr }) => parseHostPort(addr));
+  const port = parsed?.ok === true ? (parsed.value.port ?? MANAGER_PORT) : MANAGER_PORT;
   const first = Math.floor(random * hosts.length);
-  const turned = [...hosts.slice(first), ...hosts.slice(0, first)];
-  return turned.slice(0, HOSTS_MAX).map((host) => formatHostPort(host, port));
+  const rotated = [...hosts.slice(first), ...hosts.slice(0, first)];
+  return rotated.slice(0, HOSTS_MAX).map((host) => formatHostPort(host, port));
 }
 
 /**
@@ -46,20 +46,20 @@ export async function searchLeader({
   ask,
   isEnough,
   signal,
-}: LeaderSearch): Promise<LeaderAnswer | undefined> {
+}: LeaderSearch): Promise<LeaderResponse | undefined> {
   const others = new AbortController();
-  const each = AbortSignal.any([signal, others.signal]);
-  let best: LeaderAnswer | undefined;
-  const asked = addrs.map(async (addr) => {
-    const answer = await ask(addr, each);
-    if (isEnough(answer)) {
-      return answer;
+  const combined = AbortSignal.any([signal, others.signal]);
+  let best: LeaderResponse | undefined;
+  const requests = addrs.map(async (addr) => {
+    const response = await ask(addr, combined);
+    if (isEnough(response)) {
+      return response;
     }
-    best ??= answer;
+    best ??= response;
     throw new Error(`${addr} reported no other leader`);
   });
   try {
-    return await Promise.any(asked);
+    return await Promise.any(requests);
   } catch {
     // No manager reported a usable leader, but the manager list may still be new.
     return best;

@@ -9,7 +9,7 @@ const LINES_HOLD_MS = 20;
 /** The protocol carries only complete lines. An unfinished one, such as a prompt, is sent after this much silence. */
 const PARTIAL_LINE_HOLD_MS = 5000;
 /** Poll interval for a container that has not started yet. */
-const START_LOOK_MS = 50;
+const START_POLL_MS = 50;
 
 type LogSelection = Omit<Extract<StreamOpen, { kind: 'containerLogs' }>, 'kind' | 'container'>;
 
@@ -21,7 +21,7 @@ export async function serveLogs(
 ): Promise<void> {
   const { signal } = stream.abort;
   if (open.follow) {
-    await begun(containers, containerId, signal);
+    await waitForStart(containers, containerId, signal);
   }
   const records = containers.logs(containerId, {
     follow: open.follow,
@@ -47,7 +47,7 @@ export async function serveLogs(
 }
 
 /** Waits until a container has started. Following the logs of a created container would end immediately. */
-async function begun(
+async function waitForStart(
   containers: Pick<ContainerApi, 'inspect'>,
   containerId: string,
   signal: AbortSignal,
@@ -55,7 +55,7 @@ async function begun(
   const isWaiting = async (): Promise<boolean> =>
     (await containers.inspect(containerId)).state.status === 'created';
   while (!signal.aborted && (await isWaiting())) {
-    await sleep(START_LOOK_MS, { signal });
+    await sleep(START_POLL_MS, { signal });
   }
 }
 
@@ -73,7 +73,7 @@ class LineBatch {
   async add(record: LogRecord): Promise<void> {
     const text = record.data.toString('utf8').replace(/\n$/, '');
     if (text !== '' || record.isContinuation !== true) {
-      this.#lines.push({ tsNs: nanoseconds(record.timestamp), stream: record.stream, text });
+      this.#lines.push({ tsNs: toEpochNanoseconds(record.timestamp), stream: record.stream, text });
       this.#bytes += text.length + LINE_OVERHEAD_BYTES;
     }
     if (this.#lines.length >= LINES_PER_PART || this.#bytes >= DATA_PART_BYTES) {
@@ -99,7 +99,7 @@ class LineBatch {
 }
 
 /** Converts an RFC 3339 timestamp with up to nine fractional digits to nanoseconds since the epoch. */
-export function nanoseconds(timestamp: string): string {
+export function toEpochNanoseconds(timestamp: string): string {
   const match = /^(.*?)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/.exec(timestamp);
   const seconds = Math.floor(Date.parse(`${match?.[1] ?? ''}${match?.[3] ?? ''}`) / 1000);
   if (Number.isNaN(seconds)) {

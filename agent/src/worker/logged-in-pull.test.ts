@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import { expect, test } from 'vitest';
 
 import type { PullOptions } from '../engine/api/image-api.ts';
-import { pullLoggedIn } from './logged-in-pull.ts';
+import { pullAuthenticated } from './logged-in-pull.ts';
 
 const IMAGE = { reference: 'registry.example.com/web:1', taskId: 't1', serviceName: 'web' };
 
@@ -15,7 +15,7 @@ function aPull(setting: {
 }) {
   const pulledAs: (string | undefined)[] = [];
   let asked = 0;
-  const result = pullLoggedIn(
+  const result = pullAuthenticated(
     {
       pull: (_reference: string, options: PullOptions = {}) => {
         const { username } = options.credentials ?? {};
@@ -78,8 +78,8 @@ test.each([
     'image.auth',
     /rejected the credentials .* --with-registry-auth web$/,
   ],
-] as const)('suggests a command when credentials are %s', async (_, setting, reason, message) => {
-  const failure = await aPull(setting).result.catch((error: unknown) => error);
+] as const)('suggests a command when credentials are %s', async (_, options, reason, message) => {
+  const failure = await aPull(options).result.catch((error: unknown) => error);
   expect(failure).toMatchObject({
     code: 'unauthenticated',
     details: { reason, params: { registry: 'registry.example.com', ref: IMAGE.reference } },

@@ -5,7 +5,9 @@ import type { PullCredentials, RpcRequest } from '@skep/wire';
 import type { ImageApi, PullResult } from '../engine/api/image-api.ts';
 
 /** Returns the next credentials for a pull, or undefined if none are left. */
-export type AskPullLogin = (request: RpcRequest<'pullCredentials'>) => Promise<PullCredentials | undefined>;
+export type GetPullCredentials = (
+  request: RpcRequest<'pullCredentials'>,
+) => Promise<PullCredentials | undefined>;
 
 /** An image that a task of this node needs. */
 export interface NeededImage {
@@ -14,13 +16,13 @@ export interface NeededImage {
   readonly serviceName: string;
 }
 
-export interface LoggedInPullPorts {
+export interface AuthenticatedPullPorts {
   pull: ImageApi['pull'];
-  readonly askLogin: AskPullLogin;
+  readonly askLogin: GetPullCredentials;
 }
 
 /** The result of a request for credentials. */
-type Asked = { readonly login: PullCredentials | undefined } | { readonly failure: unknown };
+type CredentialsResult = { readonly login: PullCredentials | undefined } | { readonly failure: unknown };
 
 /**
  * Pulls with each set of credentials from the managers until the registry accepts one. Credentials are not stored. An
@@ -28,66 +30,66 @@ type Asked = { readonly login: PullCredentials | undefined } | { readonly failur
  * because it usually succeeds.
  * @throws SwarmError from the pull. An authentication error includes the command that fixes it.
  */
-export async function pullLoggedIn(
-  { pull, askLogin }: LoggedInPullPorts,
+export async function pullAuthenticated(
+  { pull, askLogin }: AuthenticatedPullPorts,
   image: NeededImage,
-  isHere: boolean,
+  isLocal: boolean,
 ): Promise<PullResult> {
   const { reference, taskId } = image;
   const refused: string[] = [];
-  let refusal: SwarmError | undefined;
+  let denial: SwarmError | undefined;
   /** Returns undefined if the registry denies access. */
   const pullAs = async (login?: PullCredentials): Promise<PullResult | undefined> => {
     try {
       return await pull(reference, login === undefined ? {} : { credentials: defined(login.credentials) });
     } catch (error) {
-      if (!isRefusal(error)) {
+      if (!isAuthError(error)) {
         throw error;
       }
-      refusal = error;
+      denial = error;
       return undefined;
     }
   };
-  const ask = async (): Promise<Asked> => {
+  const nextCredentials = async (): Promise<CredentialsResult> => {
     try {
       return { login: await askLogin({ taskId, image: reference, refused }) };
     } catch (failure) {
       return { failure };
     }
   };
-  let pulled = isHere ? await pullAs() : undefined;
+  let pulled = isLocal ? await pullAs() : undefined;
   if (pulled !== undefined) {
     return pulled;
   }
-  let asked = await ask();
-  while ('login' in asked && asked.login !== undefined) {
-    pulled = await pullAs(asked.login);
+  let result = await nextCredentials();
+  while ('login' in result && result.login !== undefined) {
+    pulled = await pullAs(result.login);
     if (pulled !== undefined) {
       return pulled;
     }
-    refused.push(asked.login.id);
-    asked = await ask();
+    refused.push(result.login.id);
+    result = await nextCredentials();
   }
-  pulled = isHere ? undefined : await pullAs();
+  pulled = isLocal ? undefined : await pullAs();
   if (pulled !== undefined) {
     return pulled;
   }
-  throw explained(refusal, image, { hasRefused: refused.length > 0, asked });
+  throw toAuthError(denial, image, { hasRefused: refused.length > 0, asked: result });
 }
 
-function isRefusal(error: unknown): error is SwarmError {
+function isAuthError(error: unknown): error is SwarmError {
   return isSwarmError(error, 'unauthenticated') || isSwarmError(error, 'permission_denied');
 }
 
 /** Registries do not distinguish a missing image from a private one, so the message covers both. */
-function explained(
+function toAuthError(
   cause: unknown,
   { reference, serviceName }: NeededImage,
-  { hasRefused, asked }: { readonly hasRefused: boolean; readonly asked: Asked },
+  { hasRefused, asked: result }: { readonly hasRefused: boolean; readonly asked: CredentialsResult },
 ): SwarmError {
   const { registry } = imageRepositoryOf(reference);
-  if ('failure' in asked) {
-    const message = `${registry} requires credentials for ${reference}, and none are available: ${errorMessage(asked.failure)}`;
+  if ('failure' in result) {
+    const message = `${registry} requires credentials for ${reference}, and none are available: ${errorMessage(result.failure)}`;
     return new SwarmError('unauthenticated', message, { cause });
   }
   const command = `swarm registry login --username NAME ${registry}`;

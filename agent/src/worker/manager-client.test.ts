@@ -3,15 +3,15 @@ import type { UpgradeReport } from '@skep/model';
 import { RPC_TABLE, decodeFrame, type RpcRequest } from '@skep/wire';
 import { afterAll, expect, test } from 'vitest';
 
-import { ManagerPorts, refusing } from './testing/manager-ports.ts';
+import { FakeManagers, refusing } from './testing/manager-ports.ts';
 
-const ports = new ManagerPorts();
+const ports = new FakeManagers();
 afterAll(() => {
   ports.close();
 });
 
 const request = { taskId: 't1', image: 'registry.example/web', refused: [] };
-const ask = async (...managers: string[]): Promise<object | undefined> =>
+const getCredentials = async (...managers: string[]): Promise<object | undefined> =>
   (await ports.client(...managers).call('pullCredentials', request)).login;
 const aManager = (respond: (request: RpcRequest<'pullCredentials'>) => object): Promise<string> =>
   ports.open('/registry/login', (frame) => respond(decodeFrame(RPC_TABLE.pullCredentials.request, frame)));
@@ -23,17 +23,17 @@ test('gets credentials from the leader after a redirect', async () => {
   }));
   const details = { leaderAddr: leader };
   const follower = await aManager(refusing(new SwarmError('not_leader', 'not the leader', { details })));
-  expect(await ask(await ports.openBroken(), follower)).toMatchObject({ id: request.image });
+  expect(await getCredentials(await ports.openBroken(), follower)).toMatchObject({ id: request.image });
 });
 
 test('returns no credentials from a 0.1.0 manager', async () => {
-  expect(await ask(await ports.open('/session', () => ({})))).toBeUndefined();
+  expect(await getCredentials(await ports.open('/session', () => ({})))).toBeUndefined();
 });
 
 test('reports a rejection even if a later manager is unreachable', async () => {
   const refusal = await aManager(refusing(new SwarmError('permission_denied', 'no task of yours')));
-  await expect(ask(refusal, await ports.openBroken())).rejects.toThrow('no task of yours');
-  await expect(ask()).rejects.toThrow('no manager address is known');
+  await expect(getCredentials(refusal, await ports.openBroken())).rejects.toThrow('no task of yours');
+  await expect(getCredentials()).rejects.toThrow('no manager address is known');
 });
 
 const UpgradeRequest = RPC_TABLE.reportUpgrade.request.or(RPC_TABLE.readPackage.request);

@@ -16,7 +16,7 @@ export class NetworkFollower {
   readonly #probe: Pick<DataPathProbe, 'follow'> | undefined;
   readonly #log: Logger;
   readonly #timers: Timers;
-  #wanted: (() => ClusterNetworkState) | undefined;
+  #pending: (() => ClusterNetworkState) | undefined;
   #running: Promise<void> | undefined;
 
   constructor(
@@ -33,7 +33,7 @@ export class NetworkFollower {
 
   /** Schedules an update. `state` is called when the update runs, so it returns the latest state. */
   follow(state: () => ClusterNetworkState): void {
-    this.#wanted = state;
+    this.#pending = state;
     this.#running ??= this.#run().finally(() => {
       this.#running = undefined;
     });
@@ -47,9 +47,9 @@ export class NetworkFollower {
   async #run(): Promise<void> {
     // Coalesce the assignments of one event loop iteration.
     await sleep(0, { timers: this.#timers });
-    while (this.#wanted !== undefined) {
-      const state = this.#wanted();
-      this.#wanted = undefined;
+    while (this.#pending !== undefined) {
+      const state = this.#pending();
+      this.#pending = undefined;
       try {
         this.#probe?.follow(state);
         await this.#networks.setClusterState(state);

@@ -15,7 +15,7 @@ const PLUGINS = [
 /** Returns the description that this node reports to the managers. */
 export async function describeNode(
   engine: Pick<EngineApi, 'info'>,
-  facts: {
+  host: {
     readonly hostname: string;
     readonly version: string;
     readonly labels: Readonly<Record<string, string>>;
@@ -25,15 +25,15 @@ export async function describeNode(
 ): Promise<NodeDescription> {
   const info = await engine.info();
   return {
-    hostname: facts.hostname,
+    hostname: host.hostname,
     platform: { os: 'linux', architecture: machine() },
     resources: { nanoCpus: info.cpus * NANO, memoryBytes: info.memoryBytes },
     engine: {
-      version: facts.version,
+      version: host.version,
       labels: {
-        ...facts.labels,
+        ...host.labels,
         [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL),
-        ...(facts.networks.length === 0 ? {} : { [HOST_NETWORKS_LABEL]: facts.networks.join(',') }),
+        ...(host.networks.length === 0 ? {} : { [HOST_NETWORKS_LABEL]: host.networks.join(',') }),
       },
       plugins: PLUGINS,
     },

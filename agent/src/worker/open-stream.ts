@@ -10,7 +10,7 @@ export const DATA_PART_BYTES = 64 * 1024;
 export const LINE_OVERHEAD_BYTES = 100;
 
 /** Limit for input parts that arrive before a handler is set. The window bounds their total size. */
-const EARLY_PARTS_MAX = 10_000;
+const BUFFERED_PARTS_MAX = 10_000;
 
 type PartBody = Omit<StreamPart, 't' | 'streamId'>;
 
@@ -26,7 +26,7 @@ export class OpenStream {
   /** Writers that wait for credit: stdout and stderr share one window. */
   readonly #waiting: (() => void)[] = [];
   #onInput: ((part: StreamPart) => void) | undefined;
-  readonly #early: StreamPart[] = [];
+  readonly #buffered: StreamPart[] = [];
 
   constructor(id: number, send: (message: AgentMessage) => void) {
     this.id = id;
@@ -41,10 +41,10 @@ export class OpenStream {
   }
 
   /** Sets the input handler and replays buffered input, which can arrive while a command is starting. */
-  set onInput(take: ((part: StreamPart) => void) | undefined) {
-    this.#onInput = take;
-    if (take !== undefined) {
-      this.#early.splice(0).forEach(take);
+  set onInput(handler: ((part: StreamPart) => void) | undefined) {
+    this.#onInput = handler;
+    if (handler !== undefined) {
+      this.#buffered.splice(0).forEach(handler);
     }
   }
 
@@ -53,8 +53,8 @@ export class OpenStream {
       this.#credited(part.credit);
     } else if (this.#onInput !== undefined) {
       this.#onInput(part);
-    } else if (this.#early.length < EARLY_PARTS_MAX) {
-      this.#early.push(part);
+    } else if (this.#buffered.length < BUFFERED_PARTS_MAX) {
+      this.#buffered.push(part);
     } else if (!this.abort.signal.aborted) {
       const message =
         'too much input arrived before the command started: send it in larger chunks, or wait until the command is running';

@@ -4,7 +4,7 @@ import { globalTimers } from '@skep/kernel/testing';
 import type { TaskState, TaskStatus } from '@skep/model';
 import type { AgentMessage } from '@skep/wire';
 
-import { Reporter } from './reporter.ts';
+import { StatusReporter } from './reporter.ts';
 
 type StatusMessage = Extract<AgentMessage, { t: 'status' }>;
 
@@ -23,7 +23,7 @@ class MemoryLog {
 
 let log: MemoryLog;
 let sent: StatusMessage[];
-let reporter: Reporter;
+let reporter: StatusReporter;
 const states = (message: StatusMessage | undefined): string[] =>
   message?.updates.map(({ taskId, status: { state } }) => `${taskId}:${state}`) ?? [];
 
@@ -31,7 +31,7 @@ beforeEach(() => {
   vi.useFakeTimers();
   log = new MemoryLog();
   sent = [];
-  reporter = new Reporter(
+  reporter = new StatusReporter(
     log,
     (message) => {
       sent.push(message);

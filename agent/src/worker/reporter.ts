@@ -15,7 +15,7 @@ const UPDATES_MAX = 2_000;
 type StatusMessage = Extract<AgentMessage, { t: 'status' }>;
 
 /** Persists statuses until they are acknowledged. */
-export interface ReportLog {
+export interface StatusStore {
   saveStatuses(updates: readonly { readonly taskId: string; readonly status: TaskStatus }[]): void;
   markAcked(taskIds: readonly string[]): void;
 }
@@ -24,10 +24,10 @@ export interface ReportLog {
  * Reports the latest status of each task to the leader, with one batch in flight at a time. Statuses stay on disk until
  * the leader acknowledges their commit.
  */
-export class Reporter {
-  readonly #log: ReportLog;
+export class StatusReporter {
+  readonly #store: StatusStore;
   readonly #send: (message: StatusMessage) => boolean;
-  readonly #waiting = new Map<string, TaskStatus>();
+  readonly #pending = new Map<string, TaskStatus>();
   #inFlight: { readonly batch: number; readonly updates: StatusMessage['updates'] } | undefined;
   #batch = 0;
   #isConnected = false;
@@ -37,19 +37,19 @@ export class Reporter {
   #isHeldDue = false;
   #cancelUrgent: (() => void) | undefined;
 
-  constructor(log: ReportLog, send: (message: StatusMessage) => boolean, timers: Timers = processTimers) {
-    this.#log = log;
+  constructor(store: StatusStore, send: (message: StatusMessage) => boolean, timers: Timers = processTimers) {
+    this.#store = store;
     this.#timers = timers;
     this.#send = send;
   }
 
   /** Queues the statuses that an earlier swarmd left unacknowledged. */
   restore(statuses: ReadonlyMap<string, TaskStatus>): void {
-    statuses.forEach((status, taskId) => this.#waiting.set(taskId, status));
+    statuses.forEach((status, taskId) => this.#pending.set(taskId, status));
   }
 
   report(taskId: string, status: TaskStatus): void {
-    this.#waiting.set(taskId, status);
+    this.#pending.set(taskId, status);
     if (URGENT.has(status.state)) {
       this.#cancelUrgent ??= this.#timers.after(0, () => {
         this.#cancelUrgent = undefined;
@@ -66,7 +66,7 @@ export class Reporter {
 
   /** Drops the pending status of an unassigned task. */
   forget(taskId: string): void {
-    this.#waiting.delete(taskId);
+    this.#pending.delete(taskId);
   }
 
   connected(): void {
@@ -81,8 +81,8 @@ export class Reporter {
     const lost = this.#inFlight;
     this.#inFlight = undefined;
     for (const { taskId, status } of lost?.updates ?? []) {
-      if (!this.#waiting.has(taskId)) {
-        this.#waiting.set(taskId, status);
+      if (!this.#pending.has(taskId)) {
+        this.#pending.set(taskId, status);
       }
     }
   }
@@ -93,9 +93,9 @@ export class Reporter {
     }
     const taskIds = this.#inFlight.updates
       .map(({ taskId }) => taskId)
-      .filter((taskId) => !this.#waiting.has(taskId));
+      .filter((taskId) => !this.#pending.has(taskId));
     this.#inFlight = undefined;
-    this.#log.markAcked(taskIds);
+    this.#store.markAcked(taskIds);
     this.#flush();
   }
 
@@ -104,19 +104,19 @@ export class Reporter {
     this.#cancelUrgent?.();
     this.#cancelHeld = undefined;
     this.#cancelUrgent = undefined;
-    this.#persist([...this.#waiting].map(([taskId, status]) => ({ taskId, status })));
+    this.#persist([...this.#pending].map(([taskId, status]) => ({ taskId, status })));
   }
 
   #persist(updates: readonly { readonly taskId: string; readonly status: TaskStatus }[]): void {
     if (updates.length > 0) {
-      this.#log.saveStatuses(updates);
+      this.#store.saveStatuses(updates);
     }
   }
 
   /** Returns the next batch: all pending statuses if the delay has elapsed, otherwise only urgent ones. */
   #due(): StatusMessage['updates'] {
     const due: { taskId: string; status: TaskStatus }[] = [];
-    for (const [taskId, status] of this.#waiting) {
+    for (const [taskId, status] of this.#pending) {
       if (due.length === UPDATES_MAX) {
         return due;
       }
@@ -130,7 +130,7 @@ export class Reporter {
 
   #flush(): void {
     if (!this.#isConnected) {
-      this.#persist([...this.#waiting].map(([taskId, status]) => ({ taskId, status })));
+      this.#persist([...this.#pending].map(([taskId, status]) => ({ taskId, status })));
       return;
     }
     if (this.#inFlight !== undefined) {
@@ -140,7 +140,7 @@ export class Reporter {
     if (updates.length === 0) {
       return;
     }
-    updates.forEach(({ taskId }) => this.#waiting.delete(taskId));
+    updates.forEach(({ taskId }) => this.#pending.delete(taskId));
     this.#persist(updates);
     this.#batch += 1;
     this.#inFlight = { batch: this.#batch, updates };

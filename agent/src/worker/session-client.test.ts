@@ -77,9 +77,9 @@ class TestManagers {
         close();
       },
       send: (frame) => {
-        const answer = this.#answer(addr, decodeFrame(AgentMessage, frame));
-        if (answer !== undefined && !isClosed) {
-          setImmediate(() => events.emit('message', Buffer.from(encodeFrame(answer))));
+        const response = this.#respond(addr, decodeFrame(AgentMessage, frame));
+        if (response !== undefined && !isClosed) {
+          setImmediate(() => events.emit('message', Buffer.from(encodeFrame(response))));
         }
       },
       on: (event: string, listener: (...args: never[]) => void) =>
@@ -87,7 +87,7 @@ class TestManagers {
     };
   };
 
-  #answer(addr: string, message: AgentMessage): ManagerMessage | undefined {
+  #respond(addr: string, message: AgentMessage): ManagerMessage | undefined {
     if (this.vanished.has(addr)) {
       return undefined;
     }
@@ -160,12 +160,12 @@ describe('SessionClient', () => {
     const timers = new TestTimers();
     const managers = new TestManagers();
     managers.leader = 'h2';
-    const learnt: unknown[] = [];
-    const client = newClient(managers, timers, (list) => learnt.push(list));
+    const updates: unknown[] = [];
+    const client = newClient(managers, timers, (list) => updates.push(list));
     client.start();
     await timers.pass(3_000);
     expect(managers.sessions).toEqual(['h2']);
-    expect(learnt).toEqual([]);
+    expect(updates).toEqual([]);
     await client.stop();
   });
 

@@ -15,7 +15,7 @@ import {
 } from '@skep/wire';
 
 import type { NodeTls } from './identity-store.ts';
-import { otherPlaces, searchLeader, type LeaderAnswer } from './leader-search.ts';
+import { fallbackAddresses, searchLeader, type LeaderResponse } from './leader-search.ts';
 import { dialManager, type DialManager } from './manager-client.ts';
 
 /**
@@ -28,15 +28,15 @@ const RETRY_MAX_MS = 1_000;
 const CLONE_RETRY_MIN_MS = 1_000;
 const CLONE_RETRY_MAX_MS = 15_000;
 /** After this many failed attempts, the search includes other peers. */
-const LOST_AFTER = 8;
+const FALLBACK_AFTER_ATTEMPTS = 8;
 /** Retry interval during a leader election. */
 const ELECTION_RETRY_MS = 100;
 /** The connection counts as dead after this many missed heartbeat acknowledgements. */
-const UNANSWERED_MAX = 3;
+const MISSED_HEARTBEATS_MAX = 3;
 /** After this fraction of the heartbeat interval without a response, the client checks for a new leader. */
 const SUSPECT_AFTER = 0.5;
 /** Timeout for the close handshake on shutdown. */
-const GOODBYE_MS = 500;
+const CLOSE_TIMEOUT_MS = 500;
 const BUFFERED_BYTES_MAX = 8 * 1024 * 1024;
 
 export type Welcome = Extract<ManagerMessage, { t: 'welcome' }>;
@@ -76,11 +76,11 @@ export class SessionClient {
   #leaderHint: string | undefined;
   #isElecting = false;
   /** Consecutive rejections as a clone. */
-  #refusals = 0;
-  #unanswered = 0;
-  #endSuspicion: () => void = () => undefined;
-  #endSearch: () => void = () => undefined;
-  #isLookingElsewhere = false;
+  #cloneRejections = 0;
+  #missedHeartbeats = 0;
+  #cancelFailoverCheck: () => void = () => undefined;
+  #abortSearch: () => void = () => undefined;
+  #isCheckingFailover = false;
   #wake: (() => void) | undefined;
   #done: Promise<void> = Promise.resolve();
 
@@ -104,10 +104,10 @@ export class SessionClient {
   /** `isBack` signals a restart, for which the leader waits longer than for a lost node. */
   async stop({ isBack = false }: { readonly isBack?: boolean } = {}): Promise<void> {
     this.#isRunning = false;
-    this.#endSearch();
+    this.#abortSearch();
     if (isBack && this.#isOpen) {
       this.#socket?.close(CLOSE_RESTART);
-      await resolvesWithin(this.#done, GOODBYE_MS, this.#timers);
+      await resolvesWithin(this.#done, CLOSE_TIMEOUT_MS, this.#timers);
     }
     this.#socket?.terminate();
     this.#wake?.();
@@ -138,10 +138,10 @@ export class SessionClient {
     let failures = 0;
     while (this.#isRunning) {
       const addr = await this.#nextAddr(failures);
-      const refusals = this.#refusals;
+      const rejections = this.#cloneRejections;
       const wasOpen = addr !== undefined && (await this.#attempt(addr));
-      if (this.#refusals > refusals) {
-        await this.#pause(backoffMs(refusals, { baseMs: CLONE_RETRY_MIN_MS, maxMs: CLONE_RETRY_MAX_MS }));
+      if (this.#cloneRejections > rejections) {
+        await this.#pause(backoffMs(rejections, { baseMs: CLONE_RETRY_MIN_MS, maxMs: CLONE_RETRY_MAX_MS }));
       }
       failures = wasOpen || this.#leaderHint !== undefined ? 0 : failures + 1;
       const limitMs = backoffMs(failures, { baseMs: RETRY_MIN_MS, maxMs: RETRY_MAX_MS });
@@ -162,9 +162,12 @@ export class SessionClient {
     if (hint !== undefined) {
       return hint;
     }
-    const known = this.#ports.managers();
-    const others = failures < LOST_AFTER ? [] : otherPlaces(known, this.#ports.hosts(), this.#ports.random());
-    const addrs = [...new Set([...known.map(({ addr }) => addr), ...others])];
+    const managers = this.#ports.managers();
+    const others =
+      failures < FALLBACK_AFTER_ATTEMPTS
+        ? []
+        : fallbackAddresses(managers, this.#ports.hosts(), this.#ports.random());
+    const addrs = [...new Set([...managers.map(({ addr }) => addr), ...others])];
     if (addrs.length <= 1) {
       return addrs[0];
     }
@@ -176,11 +179,11 @@ export class SessionClient {
   /** Queries managers for the leader until one reports an address that passes `isAcceptable`. */
   async #search(
     addrs: readonly string[],
-    isWanted: (leaderAddr: string) => boolean,
-  ): Promise<LeaderAnswer | undefined> {
-    const over = new AbortController();
-    this.#endSearch = () => {
-      over.abort();
+    isAcceptable: (leaderAddr: string) => boolean,
+  ): Promise<LeaderResponse | undefined> {
+    const controller = new AbortController();
+    this.#abortSearch = () => {
+      controller.abort();
     };
     try {
       const tls = await this.#ports.identity();
@@ -192,8 +195,8 @@ export class SessionClient {
             managers: () => [addr],
             dialer: () => (_addr, endpoint) => this.#dial(addr, tls, endpoint),
           }).call('findLeader', {}, signal),
-        isEnough: ({ leaderAddr }) => leaderAddr !== undefined && isWanted(leaderAddr),
-        signal: over.signal,
+        isEnough: ({ leaderAddr }) => leaderAddr !== undefined && isAcceptable(leaderAddr),
+        signal: controller.signal,
       });
       this.#learnManagers(found?.managers ?? []);
       return found;
@@ -263,7 +266,7 @@ export class SessionClient {
       socket.on('close', () => {
         stopWaiting();
         stopHeartbeat();
-        this.#endSuspicion();
+        this.#cancelFailoverCheck();
         if (this.#isOpen && wasOpen) {
           this.#isOpen = false;
           this.#ports.log.info({ addr }, 'manager session closed');
@@ -287,22 +290,22 @@ export class SessionClient {
   /** Starts the heartbeats and returns a function that stops them. */
   #opened(socket: RpcSocket, addr: string, welcome: Welcome): () => void {
     this.#isOpen = true;
-    this.#refusals = 0;
-    this.#unanswered = 0;
+    this.#cloneRejections = 0;
+    this.#missedHeartbeats = 0;
     this.#ports.log.info({ addr, sessionId: welcome.sessionId }, 'manager session opened');
     this.#learnManagers(welcome.managers);
     this.#ports.opened(welcome);
     return every(this.#timers, welcome.heartbeatMs, () => {
-      this.#unanswered += 1;
-      if (this.#unanswered > UNANSWERED_MAX) {
+      this.#missedHeartbeats += 1;
+      if (this.#missedHeartbeats > MISSED_HEARTBEATS_MAX) {
         this.#ports.log.warn({ addr }, 'manager is not responding to heartbeats');
         socket.terminate();
         return;
       }
       this.send({ t: 'heartbeat' });
-      this.#endSuspicion();
-      this.#endSuspicion = this.#timers.after(welcome.heartbeatMs * SUSPECT_AFTER, () => {
-        void this.#lookElsewhere(socket, addr);
+      this.#cancelFailoverCheck();
+      this.#cancelFailoverCheck = this.#timers.after(welcome.heartbeatMs * SUSPECT_AFTER, () => {
+        void this.#checkFailover(socket, addr);
       });
     });
   }
@@ -311,12 +314,12 @@ export class SessionClient {
    * Polls the other managers while the leader is unresponsive. They detect a dead host long before this connection
    * times out. The session stays open as long as they report the same leader.
    */
-  async #lookElsewhere(socket: RpcSocket, addr: string): Promise<void> {
-    if (this.#isLookingElsewhere) {
+  async #checkFailover(socket: RpcSocket, addr: string): Promise<void> {
+    if (this.#isCheckingFailover) {
       return;
     }
-    this.#isLookingElsewhere = true;
-    const isSuspect = (): boolean => this.#socket === socket && this.#isOpen && this.#unanswered > 0;
+    this.#isCheckingFailover = true;
+    const isSuspect = (): boolean => this.#socket === socket && this.#isOpen && this.#missedHeartbeats > 0;
     while (isSuspect()) {
       const others = this.#ports
         .managers()
@@ -335,12 +338,12 @@ export class SessionClient {
       }
       await this.#pause(ELECTION_RETRY_MS * 2);
     }
-    this.#isLookingElsewhere = false;
+    this.#isCheckingFailover = false;
   }
 
   #receive(message: ManagerMessage): void {
-    this.#unanswered = 0;
-    this.#endSuspicion();
+    this.#missedHeartbeats = 0;
+    this.#cancelFailoverCheck();
     switch (message.t) {
       case 'heartbeatAck':
       case 'leader':
@@ -354,7 +357,7 @@ export class SessionClient {
         this.#learnManagers(message.managers);
         return;
       case 'cloned':
-        this.#refusals += 1;
+        this.#cloneRejections += 1;
         this.#ports.received(message);
         this.#socket?.close();
         return;

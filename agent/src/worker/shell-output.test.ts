@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 
-import { ShellOutput } from './shell-output.ts';
+import { ReplayBuffer } from './shell-output.ts';
 
 /** Reads from an offset to the end, in small steps. */
-function rest(output: ShellOutput, place: number): string {
+function rest(output: ReplayBuffer, offset: number): string {
   let text = '';
   for (;;) {
-    const part = output.read(place + text.length, 3);
+    const part = output.read(offset + text.length, 3);
     if (part.byteLength === 0) {
       return text;
     }
@@ -15,7 +15,7 @@ function rest(output: ShellOutput, place: number): string {
 }
 
 test('replays the output from any retained offset', () => {
-  const output = new ShellOutput(100);
+  const output = new ReplayBuffer(100);
   output.add(Buffer.from('hello '));
   output.add(Buffer.from('world'));
   output.saw(6);
@@ -26,7 +26,7 @@ test('replays the output from any retained offset', () => {
 });
 
 test('falls back to the oldest retained offset for an invalid or evicted one', () => {
-  const output = new ShellOutput(5_000);
+  const output = new ReplayBuffer(5_000);
   for (let count = 0; count < 4; count += 1) {
     output.add(Buffer.alloc(4_000, String(count)));
     output.saw(4_000);
@@ -38,7 +38,7 @@ test('falls back to the oldest retained offset for an invalid or evicted one', (
 });
 
 test('retains unacknowledged output, and stays full until it is acknowledged', () => {
-  const output = new ShellOutput(8_000);
+  const output = new ReplayBuffer(8_000);
   output.add(Buffer.alloc(5_000));
   expect(output.isFull).toBe(false);
   output.add(Buffer.alloc(5_000));
@@ -51,7 +51,7 @@ test('retains unacknowledged output, and stays full until it is acknowledged', (
 });
 
 test('does not evict output that a client is replaying', () => {
-  const output = new ShellOutput(8_000);
+  const output = new ReplayBuffer(8_000);
   output.add(Buffer.alloc(5_000, 'a'));
   output.saw(5_000);
   output.lookFrom(0);

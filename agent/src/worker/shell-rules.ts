@@ -1,22 +1,22 @@
 /** Limits for resumable exec sessions on one node, in total and per user. */
-export const SHELLS_MAX = 200;
-export const SHELLS_PER_PERSON_MAX = 20;
+export const EXEC_SESSIONS_MAX = 200;
+export const EXEC_SESSIONS_PER_USER_MAX = 20;
 
 /** The target that a session was requested for: a task or a container. */
-export type ShellPlacement =
+export type ExecTarget =
   | { readonly taskId: string; readonly container?: never }
   | { readonly container: string; readonly taskId?: never };
 
-export interface ShellFacts {
+export interface ExecSessionInfo {
   readonly id: string;
-  readonly placement: ShellPlacement;
+  readonly placement: ExecTarget;
   readonly owner: string;
   /** Sequence number of the detach. Undefined while a client is attached. */
   readonly leftAs: number | undefined;
 }
 
 /** Whether a new session is admitted, admitted after evicting the session `ends`, or rejected. */
-export type RoomForShell =
+export type Admission =
   | { readonly type: 'free' }
   | { readonly type: 'after'; readonly ends: string }
   | { readonly type: 'full'; readonly reason: string };
@@ -25,21 +25,21 @@ export type RoomForShell =
  * Applies the limits to a new session. At a limit, evicts the session that was detached first, but never an attached
  * one.
  */
-export function roomForShell(shells: readonly ShellFacts[], owner: string): RoomForShell {
-  const own = shells.filter((shell) => shell.owner === owner);
-  const isOwnLimit = own.length >= SHELLS_PER_PERSON_MAX;
-  if (!isOwnLimit && shells.length < SHELLS_MAX) {
+export function admitSession(sessions: readonly ExecSessionInfo[], owner: string): Admission {
+  const owned = sessions.filter((session) => session.owner === owner);
+  const isAtUserLimit = owned.length >= EXEC_SESSIONS_PER_USER_MAX;
+  if (!isAtUserLimit && sessions.length < EXEC_SESSIONS_MAX) {
     return { type: 'free' };
   }
-  const [oldest] = (isOwnLimit ? own : shells)
+  const [oldest] = (isAtUserLimit ? owned : sessions)
     .filter(({ leftAs }) => leftAs !== undefined)
     .sort((a, b) => (a.leftAs ?? 0) - (b.leftAs ?? 0));
   if (oldest !== undefined) {
     return { type: 'after', ends: oldest.id };
   }
-  const reason = isOwnLimit
-    ? `you have ${String(own.length)} shells open on this node; close some first`
-    : `${String(shells.length)} shells are open on this node; try again later`;
+  const reason = isAtUserLimit
+    ? `you have ${String(owned.length)} shells open on this node; close some first`
+    : `${String(sessions.length)} shells are open on this node; try again later`;
   return { type: 'full', reason };
 }
 
@@ -48,12 +48,12 @@ export function roomForShell(shells: readonly ShellFacts[], owner: string): Room
  * separate permissions.
  */
 export function mayAttach(
-  shell: Pick<ShellFacts, 'owner' | 'placement'>,
-  { owner, placement }: Pick<ShellFacts, 'owner' | 'placement'>,
+  session: Pick<ExecSessionInfo, 'owner' | 'placement'>,
+  { owner, placement }: Pick<ExecSessionInfo, 'owner' | 'placement'>,
 ): boolean {
   return (
-    shell.owner === owner &&
-    shell.placement.taskId === placement.taskId &&
-    shell.placement.container === placement.container
+    session.owner === owner &&
+    session.placement.taskId === placement.taskId &&
+    session.placement.container === placement.container
   );
 }

@@ -4,14 +4,14 @@ import type { StreamOpen, StreamPart } from '@skep/wire';
 import type { ContainerApi, ContainerStats } from '../engine/api/container-api.ts';
 import { LINE_OVERHEAD_BYTES, type OpenStream } from './open-stream.ts';
 
-interface Parts {
+interface StatsPorts {
   readonly containers: Pick<ContainerApi, 'stats'>;
   readonly containerOf: (taskId: string) => string | undefined;
 }
 
 /** Streams resource usage samples of tasks until the stream is aborted. */
 export async function serveStats(
-  { containers, containerOf }: Parts,
+  { containers, containerOf }: StatsPorts,
   stream: OpenStream,
   open: Extract<StreamOpen, { kind: 'stats' }>,
 ): Promise<void> {
@@ -44,11 +44,11 @@ function toTaskStats(
   before: ContainerStats | undefined,
 ): NonNullable<StreamPart['stats']>[number] {
   const hostNano = sample.hostCpuNano - (before?.hostCpuNano ?? sample.hostCpuNano);
-  const ownNano = sample.cpuUsageNano - (before?.cpuUsageNano ?? sample.cpuUsageNano);
+  const containerNano = sample.cpuUsageNano - (before?.cpuUsageNano ?? sample.cpuUsageNano);
   const interfaces = Object.values(sample.interfaces);
   return {
     taskId,
-    cpuPercent: hostNano <= 0 ? 0 : Math.round((ownNano / hostNano) * sample.onlineCpus * 10_000) / 100,
+    cpuPercent: hostNano <= 0 ? 0 : Math.round((containerNano / hostNano) * sample.onlineCpus * 10_000) / 100,
     memoryBytes: Math.max(0, sample.memoryUsageBytes - sample.memoryInactiveFileBytes),
     memoryLimitBytes: sample.memoryLimitBytes,
     rxBytes: interfaces.reduce((sum, { receivedBytes }) => sum + receivedBytes, 0),

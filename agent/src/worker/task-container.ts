@@ -17,7 +17,7 @@ import type {
 } from '../engine/api/container-config.ts';
 import type { DnsSettings, NetworkAttachment, PortPublication } from '../engine/api/network-provider.ts';
 import { toNamespaces, toResources, toSecurity } from './task-access.ts';
-import { injectedFilesOf, templateContextOf, type NodeFacts, type Payloads } from './task-files.ts';
+import { injectedFilesOf, templateContextOf, type TaskNode, type Payloads } from './task-files.ts';
 
 const NS_PER_MS = 1_000_000;
 const NS_PER_SECOND = 1_000_000_000;
@@ -190,7 +190,7 @@ function toEnvironment(task: Task, context: TemplateContext): string[] | undefin
   return resources.length === 0 ? env : [...(env ?? []), ...resources];
 }
 
-function swarmLabels(task: Task, node: NodeFacts): Record<string, string> {
+function swarmLabels(task: Task, node: TaskNode): Record<string, string> {
   return {
     'com.docker.swarm.node.id': node.id,
     'com.docker.swarm.service.id': task.serviceId,
@@ -205,7 +205,7 @@ function swarmLabels(task: Task, node: NodeFacts): Record<string, string> {
  * Returns the container configuration of a task, with templates expanded and secrets and configs as files.
  * @throws SwarmError `invalid_argument` for an invalid spec, `unavailable` until all secrets and configs have arrived.
  */
-export function toContainerConfig(task: Task, node: NodeFacts, payloads: Payloads): ContainerConfig {
+export function toContainerConfig(task: Task, node: TaskNode, payloads: Payloads): ContainerConfig {
   const { container } = task.spec;
   const context = templateContextOf(task, node);
   const { logDriver } = task.spec;

@@ -50,8 +50,8 @@ test.each([
   ['{{index .Service.Labels "a.b"}}[{{index .Service.Labels "none"}}]', 'c[]'],
   ['{{range $i, $x := .Service.Labels}}{{$i}}={{$x}}{{end}} {{join "-" "a" "b"}}', 'a.b=c a-b'],
   ['{{if eq .Task.Slot "3"}}third{{else}}other{{end}} é', 'third é'],
-])('expands the template %j', (template, filled) => {
-  expect(appIni(template)).toBe(filled);
+])('expands the template %j', (template, expected) => {
+  expect(appIni(template)).toBe(expected);
 });
 
 test.each([

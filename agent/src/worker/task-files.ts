@@ -13,7 +13,7 @@ import type { WirePayload } from '@skep/wire';
 import type { InjectedFile } from '../engine/api/container-config.ts';
 
 /** The node that a task runs on. */
-export interface NodeFacts {
+export interface TaskNode {
   readonly id: string;
   readonly hostname: string;
   readonly os: string;
@@ -27,7 +27,7 @@ export interface Payloads {
 }
 
 /** Returns the fields that a task's templates can use. */
-export function templateContextOf(task: Task, node: NodeFacts): TemplateContext {
+export function templateContextOf(task: Task, node: TaskNode): TemplateContext {
   return {
     Service: { ID: task.serviceId, Name: task.serviceName, Labels: task.labels ?? {} },
     Node: {
@@ -64,12 +64,12 @@ function referencesOf({ secrets = [], configs = [] }: Task['spec']['container'])
  * @throws SwarmError `unavailable` (retryable) until all contents have arrived, `invalid_argument` for an invalid
  * template.
  */
-export function injectedFilesOf(task: Task, node: NodeFacts, payloads: Payloads): InjectedFile[] {
+export function injectedFilesOf(task: Task, node: TaskNode, payloads: Payloads): InjectedFile[] {
   const references = referencesOf(task.spec.container);
   const files = references.map((reference) => ({ ...reference, payload: payloadOf(payloads, reference) }));
   const context = templateContextOf(task, node);
-  const contentAt = (wanted: Reference['kind'], target: string): Uint8Array | undefined =>
-    files.find(({ kind, file }) => kind === wanted && file.name === target)?.payload.data;
+  const contentAt = (requested: Reference['kind'], target: string): Uint8Array | undefined =>
+    files.find(({ kind, file }) => kind === requested && file.name === target)?.payload.data;
   const lookups = {
     env: (name: string) => environmentOf(task, name, context),
     secret: (target: string) => contentAt('secret', target),

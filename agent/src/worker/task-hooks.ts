@@ -38,7 +38,7 @@ interface HookCall {
 export class TaskHooks {
   readonly #ports: HookPorts;
   #postStart: PostStart | undefined;
-  #isPreStopOver = false;
+  #hasRunPreStop = false;
   #preStopFailure: string | undefined;
 
   constructor(ports: HookPorts, status: TaskStatus) {
@@ -77,10 +77,10 @@ export class TaskHooks {
     const { container } = task.spec;
     const graceMs = effectiveStopGraceNs(container) / 1e6;
     const hooks = container.hooks?.preStop ?? [];
-    if (hooks.length === 0 || this.#isPreStopOver) {
+    if (hooks.length === 0 || this.#hasRunPreStop) {
       return graceMs;
     }
-    this.#isPreStopOver = true;
+    this.#hasRunPreStop = true;
     const startedAtMs = this.#ports.nowMs();
     const budgetMs = graceMs - Math.min(SIGNAL_MS, graceMs / 2);
     const failure = await this.#runAll({ kind: 'pre_stop', containerId, hooks, budgetMs });
@@ -94,10 +94,10 @@ export class TaskHooks {
 
   /** Runs hooks in order and returns the first failure. */
   async #runAll({ kind, containerId, hooks, budgetMs }: HookCall): Promise<TaskFailure | undefined> {
-    const untilMs = this.#ports.nowMs() + budgetMs;
+    const deadlineMs = this.#ports.nowMs() + budgetMs;
     for (const hook of hooks) {
-      const leftMs = Math.max(0, untilMs - this.#ports.nowMs());
-      const problem = await this.#run(containerId, hook, leftMs);
+      const remainingMs = Math.max(0, deadlineMs - this.#ports.nowMs());
+      const problem = await this.#run(containerId, hook, remainingMs);
       if (problem !== undefined) {
         const { why, exitCode, late, output = '' } = problem;
         const last = lastLines(output);
@@ -112,39 +112,45 @@ export class TaskHooks {
     return undefined;
   }
 
-  async #run(containerId: string, hook: ContainerHook, leftMs: number): Promise<Problem | undefined> {
-    const left = `${String(Math.round(leftMs / 1000))} s`;
-    const late: Problem = { why: `timed out after ${left}`, late: left };
+  async #run(
+    containerId: string,
+    hook: ContainerHook,
+    remainingMs: number,
+  ): Promise<HookFailure | undefined> {
+    const timeout = `${String(Math.round(remainingMs / 1000))} s`;
+    const late: HookFailure = { why: `timed out after ${timeout}`, late: timeout };
     const { command, user, privileged, workingDir, env } = hook;
     const config = defined<ExecConfig>({ cmd: command, user, privileged, workingDir, env });
     let cancel: () => void = () => undefined;
-    const isOver = new Promise<Problem>((resolve) => {
-      cancel = this.#ports.timers.after(leftMs + KILL_MS, () => {
+    const deadline = new Promise<HookFailure>((resolve) => {
+      cancel = this.#ports.timers.after(remainingMs + KILL_MS, () => {
         resolve(late);
       });
     });
-    const ended = this.#ports.execs.run(containerId, config, { timeoutMs: leftMs, keepsLast: true }).then(
-      ({ exitCode, output, isTimedOut }): Problem | undefined => {
-        const text = output.toString('utf8');
-        if (isTimedOut) {
-          return { ...late, output: text };
-        }
-        return exitCode === 0
-          ? undefined
-          : { why: `exited with code ${String(exitCode)}`, exitCode, output: text };
-      },
-      (error: unknown): Problem => ({ why: 'could not be started', output: errorMessage(error) }),
-    );
+    const ended = this.#ports.execs
+      .run(containerId, config, { timeoutMs: remainingMs, keepsLast: true })
+      .then(
+        ({ exitCode, output, isTimedOut }): HookFailure | undefined => {
+          const text = output.toString('utf8');
+          if (isTimedOut) {
+            return { ...late, output: text };
+          }
+          return exitCode === 0
+            ? undefined
+            : { why: `exited with code ${String(exitCode)}`, exitCode, output: text };
+        },
+        (error: unknown): HookFailure => ({ why: 'could not be started', output: errorMessage(error) }),
+      );
     try {
       // Children of a killed hook can keep its output open indefinitely.
-      return await Promise.race([ended, isOver]);
+      return await Promise.race([ended, deadline]);
     } finally {
       cancel();
     }
   }
 }
 
-interface Problem {
+interface HookFailure {
   /** The formatted timeout, if the hook exceeded it. */
   readonly late?: string;
   /** Completes a sentence that starts with the hook's name. */

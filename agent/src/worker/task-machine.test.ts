@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { SwarmError } from '@skep/kernel';
 import type { PortConfig, Task, TaskState, TaskStatus } from '@skep/model';
 
-import { failedStatus, nextStep, type ObservedContainer, type TaskSituation } from './task-machine.ts';
+import { failedStatus, nextStep, type ObservedContainer, type TaskSnapshot } from './task-machine.ts';
 
 const NOW = 1_000;
 const none: ObservedContainer = { kind: 'none' };
@@ -22,8 +22,8 @@ function situation(
   state: TaskState,
   desiredState: TaskState,
   container: ObservedContainer,
-  extra: Partial<TaskSituation> = {},
-): TaskSituation {
+  extra: Partial<TaskSnapshot> = {},
+): TaskSnapshot {
   const status: TaskStatus = { state, atMs: 1, message: '' };
   const task: Task = {
     id: 't1',
@@ -59,14 +59,14 @@ const PORT = { protocol: 'tcp', targetPort: 80, publishedPort: 80 } as const;
 function waitingFor(
   container: Partial<Task['spec']['container']>,
   endpointPorts: PortConfig[] = [],
-): TaskSituation {
+): TaskSnapshot {
   const { task, ...rest } = situation('ready', 'ready', created);
   const spec = { ...task.spec, container: { ...task.spec.container, ...container } };
   return { ...rest, task: { ...task, spec, endpointPorts } };
 }
 
 describe('nextStep', () => {
-  test.each<[string, TaskSituation, string]>([
+  test.each<[string, TaskSnapshot, string]>([
     ['an assigned task is accepted', situation('assigned', 'running', none), 'report accepted'],
     ['an accepted task is prepared', situation('accepted', 'running', none), 'report preparing'],
     ['preparing makes the container', situation('preparing', 'running', none), 'prepare'],
@@ -119,16 +119,16 @@ describe('nextStep', () => {
     ],
     ['then nothing is left', situation('shutdown', 'shutdown', none, { isWanted: false }), 'forget'],
     ['desired remove shuts down too', situation('running', 'remove', exited(0)), 'report shutdown'],
-  ])('%s', (_name, given, expected) => {
-    const step = nextStep(given);
+  ])('%s', (_name, input, expected) => {
+    const step = nextStep(input);
     expect(step.kind === 'report' ? `report ${step.status.state}` : step.kind).toBe(expected);
   });
 
   test('reports the wait for the health check once', () => {
-    const given = situation('starting', 'running', { ...running, health: 'starting' });
-    const step = nextStep(given);
+    const input = situation('starting', 'running', { ...running, health: 'starting' });
+    const step = nextStep(input);
     expect(step).toMatchObject({ status: { container: { health: 'starting' } } });
-    expect(step.kind === 'report' && nextStep({ ...given, status: step.status }).kind).toBe('wait');
+    expect(step.kind === 'report' && nextStep({ ...input, status: step.status }).kind).toBe('wait');
   });
 
   test("reports an exit with Swarm's message and a reason code", () => {

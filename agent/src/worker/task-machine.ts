@@ -14,9 +14,9 @@ import type { HealthState } from '../engine/api/container-api.ts';
 import { POST_START_DONE, isPostStartDone } from './legacy-status.ts';
 import type { PostStart } from './task-hooks.ts';
 import {
-  neverRanReason,
+  startFailureReason,
   outOfMemoryReason,
-  refusalReason,
+  engineErrorReason,
   unhealthyReason,
   type TaskFailure,
 } from './task-reason.ts';
@@ -41,7 +41,7 @@ export type ObservedContainer =
     };
 
 /** The input of the task state machine. */
-export interface TaskSituation {
+export interface TaskSnapshot {
   readonly task: Task;
   /** False after the task was unassigned. Its container is then removed. */
   readonly isWanted: boolean;
@@ -108,14 +108,14 @@ interface StatusParts {
   readonly reason?: TaskReason;
 }
 
-function report(situation: TaskSituation, parts: StatusParts): TaskStep {
-  const container = containerStatusOf(situation.container) ?? situation.status.container;
-  const { hostPorts } = situation.status;
+function report(snapshot: TaskSnapshot, parts: StatusParts): TaskStep {
+  const container = containerStatusOf(snapshot.container) ?? snapshot.status.container;
+  const { hostPorts } = snapshot.status;
   return {
     kind: 'report',
     status: {
       ...parts,
-      atMs: situation.nowMs,
+      atMs: snapshot.nowMs,
       ...(container === undefined ? {} : { container }),
       ...(hostPorts === undefined ? {} : { hostPorts }),
     },
@@ -132,7 +132,7 @@ function exitFailure(
     return { err: `task: non-zero exit (${code}): out of memory`, reason: outOfMemoryReason(task) };
   }
   if (container.error !== '') {
-    return { err: container.error, reason: neverRanReason(container.exitCode, container.error) };
+    return { err: container.error, reason: startFailureReason(container.exitCode, container.error) };
   }
   if (container.exitCode !== 0) {
     return { err: `task: non-zero exit (${code})`, reason: { code: 'run.exit', params: { code } } };
@@ -141,14 +141,14 @@ function exitFailure(
 }
 
 /** Returns the next step of a task that is being shut down or removed. */
-function stepDown(situation: TaskSituation): TaskStep {
-  const { container, isStopping, isWanted, status } = situation;
+function stepDown(snapshot: TaskSnapshot): TaskStep {
+  const { container, isStopping, isWanted, status } = snapshot;
   if (container.kind === 'running') {
     return isStopping ? WAIT : { kind: 'stop' };
   }
   if (!isTerminalState(status.state) && isWanted) {
-    const { preStopFailure: err } = situation;
-    return report(situation, defined({ state: 'shutdown' as const, message: 'shutdown', err }));
+    const { preStopFailure: err } = snapshot;
+    return report(snapshot, defined({ state: 'shutdown' as const, message: 'shutdown', err }));
   }
   if (isWanted) {
     return WAIT;
@@ -156,17 +156,17 @@ function stepDown(situation: TaskSituation): TaskStep {
   return container.kind === 'none' ? { kind: 'forget' } : { kind: 'remove' };
 }
 
-function stepStarting(situation: TaskSituation): TaskStep {
-  const { container } = situation;
+function stepStarting(snapshot: TaskSnapshot): TaskStep {
+  const { container } = snapshot;
   switch (container.kind) {
     case 'created':
       return { kind: 'start' };
     case 'running':
-      return stepPostStart(situation, container.health) ?? runningStep(situation, container.health);
+      return stepPostStart(snapshot, container.health) ?? runningStep(snapshot, container.health);
     case 'exited':
-      return ended(situation, container);
+      return stepExited(snapshot, container);
     case 'none':
-      return lost(situation);
+      return stepLost(snapshot);
   }
 }
 
@@ -175,18 +175,18 @@ function stepStarting(situation: TaskSituation): TaskStep {
  * hooks no longer determine the step.
  */
 function stepPostStart(
-  situation: TaskSituation,
+  snapshot: TaskSnapshot,
   health: 'none' | 'starting' | 'healthy' | 'unhealthy',
 ): TaskStep | undefined {
-  const { postStart, isStopping, status } = situation;
+  const { postStart, isStopping, status } = snapshot;
   switch (postStart) {
     case 'due':
       return { kind: 'postStart' };
     case 'running':
       return health === 'unhealthy' ? undefined : WAIT;
     case 'done':
-      return health === 'starting' && !isPostStartDone(status) && hasPostStart(situation.task)
-        ? report(situation, { state: 'starting', message: POST_START_DONE })
+      return health === 'starting' && !isPostStartDone(status) && hasPostStart(snapshot.task)
+        ? report(snapshot, { state: 'starting', message: POST_START_DONE })
         : undefined;
     default:
       return isStopping ? WAIT : { kind: 'stop' };
@@ -196,47 +196,47 @@ function stepPostStart(
 const hasPostStart = ({ spec }: Task): boolean => (spec.container.hooks?.postStart ?? []).length > 0;
 
 function runningStep(
-  situation: TaskSituation,
+  snapshot: TaskSnapshot,
   health: 'none' | 'starting' | 'healthy' | 'unhealthy',
 ): TaskStep {
   if (health === 'unhealthy') {
-    return situation.isStopping ? WAIT : { kind: 'stop' };
+    return snapshot.isStopping ? WAIT : { kind: 'stop' };
   }
-  if (situation.status.state === 'starting' && health !== 'starting') {
-    return report(situation, { state: 'running', message: 'started' });
+  if (snapshot.status.state === 'starting' && health !== 'starting') {
+    return report(snapshot, { state: 'running', message: 'started' });
   }
-  const { state, message, container } = situation.status;
+  const { state, message, container } = snapshot.status;
   // Reported once, so that clients can show that the task is waiting for its health check.
   if (state === 'starting' && container?.health !== 'starting') {
-    return report(situation, { state, message });
+    return report(snapshot, { state, message });
   }
   return WAIT;
 }
 
-function ended(
-  situation: TaskSituation,
+function stepExited(
+  snapshot: TaskSnapshot,
   container: Extract<ObservedContainer, { kind: 'exited' }>,
 ): TaskStep {
-  if (typeof situation.postStart === 'object') {
-    return report(situation, { state: 'failed', message: 'starting', ...situation.postStart });
+  if (typeof snapshot.postStart === 'object') {
+    return report(snapshot, { state: 'failed', message: 'starting', ...snapshot.postStart });
   }
-  if (situation.isStopping) {
+  if (snapshot.isStopping) {
     // The node stops a task with desired state running only if it is unhealthy.
-    return report(situation, {
+    return report(snapshot, {
       state: 'failed',
       message: 'unhealthy container',
       err: 'task: unhealthy container',
-      reason: unhealthyReason(situation.health),
+      reason: unhealthyReason(snapshot.health),
     });
   }
-  const failure = exitFailure(situation.task, container);
+  const failure = exitFailure(snapshot.task, container);
   return failure === undefined
-    ? report(situation, { state: 'complete', message: 'finished' })
-    : report(situation, { state: 'failed', message: 'started', ...failure });
+    ? report(snapshot, { state: 'complete', message: 'finished' })
+    : report(snapshot, { state: 'failed', message: 'started', ...failure });
 }
 
-function lost(situation: TaskSituation): TaskStep {
-  return report(situation, {
+function stepLost(snapshot: TaskSnapshot): TaskStep {
+  return report(snapshot, {
     state: 'failed',
     message: 'started',
     err: 'task: the container no longer exists',
@@ -245,7 +245,7 @@ function lost(situation: TaskSituation): TaskStep {
 }
 
 /** Whether a task uses host ports or files, which its predecessor in the slot may hold until it stops. */
-function needsPredecessorsThings({ endpointPorts = [], spec }: Task): boolean {
+function mayConflictWithPredecessor({ endpointPorts = [], spec }: Task): boolean {
   const { mounts = [], secrets = [], configs = [] } = spec.container;
   return (
     endpointPorts.some(({ publishMode }) => publishMode === 'host') ||
@@ -257,10 +257,10 @@ function needsPredecessorsThings({ endpointPorts = [], spec }: Task): boolean {
  * The task state machine. Returns one step at a time, so that each can be reported and interrupted. States follow
  * Swarm's order and never regress.
  */
-export function nextStep(situation: TaskSituation): TaskStep {
-  const { task, status, container, isWanted } = situation;
+export function nextStep(snapshot: TaskSnapshot): TaskStep {
+  const { task, status, container, isWanted } = snapshot;
   if (!isWanted || compareTaskStates(task.desiredState, 'running') > 0) {
-    return stepDown(situation);
+    return stepDown(snapshot);
   }
   if (isTerminalState(status.state)) {
     return WAIT;
@@ -269,52 +269,54 @@ export function nextStep(situation: TaskSituation): TaskStep {
     case 'new':
     case 'pending':
     case 'assigned':
-      return report(situation, { state: 'accepted', message: 'accepted' });
+      return report(snapshot, { state: 'accepted', message: 'accepted' });
     case 'accepted':
-      return report(situation, { state: 'preparing', message: 'preparing' });
+      return report(snapshot, { state: 'preparing', message: 'preparing' });
     case 'preparing':
       return container.kind === 'none'
         ? { kind: 'prepare' }
-        : report(situation, { state: 'ready', message: 'prepared' });
+        : report(snapshot, { state: 'ready', message: 'prepared' });
     case 'ready':
       if (compareTaskStates(task.desiredState, 'running') < 0) {
-        return situation.isMadeReady === true || needsPredecessorsThings(task) ? WAIT : { kind: 'makeReady' };
+        return snapshot.isMadeReady === true || mayConflictWithPredecessor(task)
+          ? WAIT
+          : { kind: 'makeReady' };
       }
-      return report(situation, { state: 'starting', message: 'starting' });
+      return report(snapshot, { state: 'starting', message: 'starting' });
     case 'starting':
-      return stepStarting(situation);
+      return stepStarting(snapshot);
     default:
-      return stepRunning(situation);
+      return stepRunning(snapshot);
   }
 }
 
-function stepRunning(situation: TaskSituation): TaskStep {
-  const { container } = situation;
+function stepRunning(snapshot: TaskSnapshot): TaskStep {
+  const { container } = snapshot;
   switch (container.kind) {
     case 'running':
-      return runningStep(situation, container.health);
+      return runningStep(snapshot, container.health);
     case 'exited':
-      return ended(situation, container);
+      return stepExited(snapshot, container);
     case 'created':
     case 'none':
-      return lost(situation);
+      return stepLost(snapshot);
   }
 }
 
 /** Returns the status after a permanent failure: `rejected` during preparation, `failed` during the start. */
 export function failedStatus(
-  situation: TaskSituation,
+  snapshot: TaskSnapshot,
   step: 'prepare' | 'start',
   error: SwarmError,
 ): TaskStatus {
   const state: TaskState = step === 'prepare' ? 'rejected' : 'failed';
-  const container = containerStatusOf(situation.container) ?? situation.status.container;
+  const container = containerStatusOf(snapshot.container) ?? snapshot.status.container;
   return defined({
     state,
-    atMs: situation.nowMs,
+    atMs: snapshot.nowMs,
     message: step === 'prepare' ? 'preparing' : 'starting',
     err: error.message,
-    reason: refusalReason(error, step, situation.task),
+    reason: engineErrorReason(error, step, snapshot.task),
     container,
   });
 }

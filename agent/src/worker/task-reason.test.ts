@@ -4,7 +4,7 @@ import { SwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
 import { translateRuntimeError } from '../engine/container/process/runtime-errors.ts';
-import { neverRanReason, outOfMemoryReason, refusalReason, unhealthyReason } from './task-reason.ts';
+import { startFailureReason, outOfMemoryReason, engineErrorReason, unhealthyReason } from './task-reason.ts';
 
 function taskOf(image: string, memoryBytes?: number): Task {
   const limits = memoryBytes === undefined ? {} : { resources: { limits: { memoryBytes } } };
@@ -19,7 +19,7 @@ describe('engineErrorReason', () => {
     ['unavailable', 'localhost:5000/web', 'image.network', 'localhost:5000'],
     ['resource_exhausted', 'localhost/web', 'image.ratelimit', 'localhost'],
   ] as const)('maps %s for %s', (code, image, reason, registry) => {
-    expect(refusalReason(new SwarmError(code, 'no'), 'prepare', taskOf(image))).toEqual({
+    expect(engineErrorReason(new SwarmError(code, 'no'), 'prepare', taskOf(image))).toEqual({
       code: reason,
       params: { ref: image, registry },
     });
@@ -28,7 +28,7 @@ describe('engineErrorReason', () => {
   test('names a command that the image does not have', () => {
     const engine = new SwarmError('failed_precondition', 'crun: executable file `nosuch` not found in $PATH');
     const error = translateRuntimeError(engine, 'nosuch') as SwarmError;
-    expect(refusalReason(error, 'start', taskOf('web'))).toEqual({
+    expect(engineErrorReason(error, 'start', taskOf('web'))).toEqual({
       code: 'start.command',
       params: { cmd: 'nosuch' },
     });
@@ -37,14 +37,14 @@ describe('engineErrorReason', () => {
   test('prefers a reason in the error details over the error code', () => {
     const details = { reason: 'start.mount', params: { src: '/srv/data' } };
     const error = new SwarmError('not_found', 'bind source path does not exist: /srv/data', { details });
-    expect(refusalReason(error, 'prepare', taskOf('web'))).toEqual({
+    expect(engineErrorReason(error, 'prepare', taskOf('web'))).toEqual({
       code: 'start.mount',
       params: { src: '/srv/data' },
     });
   });
 
   test('keeps the truncated message of an unclassified error', () => {
-    const reason = refusalReason(new SwarmError('internal', 'x'.repeat(900)), 'start', taskOf('web'));
+    const reason = engineErrorReason(new SwarmError('internal', 'x'.repeat(900)), 'start', taskOf('web'));
     expect(reason.code).toBe('start.runtime');
     expect(reason.params?.['why']).toHaveLength(200);
   });
@@ -66,7 +66,7 @@ test('includes the last line of the last probe in an unhealthy reason', () => {
 });
 
 test('maps start failure exit codes to reasons', () => {
-  expect([127, 126, 128].map((code) => neverRanReason(code, 'why').code)).toEqual([
+  expect([127, 126, 128].map((code) => startFailureReason(code, 'why').code)).toEqual([
     'start.command',
     'start.permission',
     'start.runtime',

@@ -14,10 +14,10 @@ export interface TaskFailure {
 
 /** Builds a reason, and omits empty parameters so that clients do not render blanks. */
 function reason(code: string, params: Readonly<Record<string, string | undefined>> = {}): TaskReason {
-  const known = Object.entries(params).flatMap(([name, value]) =>
+  const present = Object.entries(params).flatMap(([name, value]) =>
     value === undefined || value === '' ? [] : [[name, value.slice(0, PARAM_CHARS_MAX)] as const],
   );
-  return known.length === 0 ? { code } : { code, params: Object.fromEntries(known) };
+  return present.length === 0 ? { code } : { code, params: Object.fromEntries(present) };
 }
 
 /** Returns the registry of an image by Docker's rule: a first component with a dot or a colon, or `localhost`. */
@@ -34,7 +34,7 @@ export function withImage(error: unknown, image: string): unknown {
 }
 
 /** Returns the reason for an engine error: the one in its details, or else one derived from its code. */
-export function refusalReason(error: SwarmError, step: 'prepare' | 'start', task: Task): TaskReason {
+export function engineErrorReason(error: SwarmError, step: 'prepare' | 'start', task: Task): TaskReason {
   const { reason: code, params, image: pulled } = error.details;
   if (typeof code === 'string') {
     return reason(code, params as Readonly<Record<string, string>> | undefined);
@@ -61,7 +61,7 @@ export function refusalReason(error: SwarmError, step: 'prepare' | 'start', task
 }
 
 /** Returns the reason for a container that failed to start, based on the exit code from the engine. */
-export function neverRanReason(exitCode: number, error: string): TaskReason {
+export function startFailureReason(exitCode: number, error: string): TaskReason {
   switch (exitCode) {
     case 127:
       return reason('start.command');
@@ -94,13 +94,13 @@ export function hookReason(failed: {
 
 /** Returns the reason for an unhealthy container, with the failing streak and the last line of probe output. */
 export function unhealthyReason(health: HealthState | undefined): TaskReason {
-  const said = health?.log
+  const lastLine = health?.log
     .at(-1)
     ?.output.split('\n')
     .map((line) => line.trim())
     .findLast((line) => line !== '');
   return reason('run.health', {
     n: health === undefined ? undefined : String(health.failingStreak),
-    last: said,
+    last: lastLine,
   });
 }

@@ -97,11 +97,11 @@ class FakeHost {
     };
     const run_: ExecApi['run'] = (_ref, { cmd: [word = ''] }) => {
       this.calls.push(`exec ${word}`);
-      const answer = this.answers[word];
-      return answer === undefined
+      const result = this.answers[word];
+      return result === undefined
         ? new Promise(() => undefined)
         : Promise.resolve({
-            ...{ exitCode: answer.exitCode, output: Buffer.from(answer.output), isTimedOut: false },
+            ...{ exitCode: result.exitCode, output: Buffer.from(result.output), isTimedOut: false },
           });
     };
     return {
@@ -352,9 +352,9 @@ describe('lifecycle hooks', () => {
     const host = new FakeHost();
     const waits: number[] = [];
     const timers: Timers = {
-      after: (delayMs, tell) => {
+      after: (delayMs, callback) => {
         waits.push(delayMs);
-        tell();
+        callback();
         return () => undefined;
       },
     };
@@ -379,11 +379,11 @@ test('distinguishes host ports that map to the same container port', () => {
     hostAddress,
     hostPort,
   });
-  const asked = {
+  const requested = {
     endpointPorts: [{ ...port, publishedPort: 8081 }, port, { ...port, publishedPort: 8080 }, port],
   };
   const ports = [bound(8080), bound(8081), bound(32_768), bound(32_768, '::'), bound(32_769)];
-  expect(hostPortsOf(asked, ports).map(({ publishedPort }) => publishedPort)).toEqual([
+  expect(hostPortsOf(requested, ports).map(({ publishedPort }) => publishedPort)).toEqual([
     8081, 32_768, 8080, 32_769,
   ]);
   const onAddresses = { endpointPorts: ['10.0.0.5', '127.0.0.1'].map((hostIp) => ({ ...port, hostIp })) };

@@ -17,13 +17,13 @@ import type { ExecApi } from '../engine/api/exec-api.ts';
 import type { PublishedPort } from '../engine/api/network-provider.ts';
 import type { ImagePuller } from './image-puller.ts';
 import { toContainerConfig } from './task-container.ts';
-import { injectedFilesOf, type NodeFacts, type Payloads } from './task-files.ts';
+import { injectedFilesOf, type TaskNode, type Payloads } from './task-files.ts';
 import { TaskHooks } from './task-hooks.ts';
 import {
   failedStatus,
   nextStep,
   type ObservedContainer,
-  type TaskSituation,
+  type TaskSnapshot,
   type TaskStep,
 } from './task-machine.ts';
 import { withImage } from './task-reason.ts';
@@ -44,7 +44,7 @@ export interface RunnerPorts {
   /** Limits concurrent container creations and starts. */
   readonly starts: Limiter;
   readonly writers: Pick<VolumeWriters, 'busyVolume' | 'changed'>;
-  readonly node: () => NodeFacts;
+  readonly node: () => TaskNode;
   readonly payloads: () => Payloads;
   /** Resolves when the network state of the latest assignments has been applied. */
   networkReady(): Promise<void>;
@@ -86,27 +86,28 @@ export function hostPortsOf(
   task: Pick<Task, 'endpointPorts'>,
   ports: readonly PublishedPort[],
 ): PortConfig[] {
-  const wanted = (task.endpointPorts ?? []).filter(({ publishMode }) => publishMode === 'host');
-  const named = new Set(wanted.map((port) => `${String(port.publishedPort)}/${port.protocol}`));
-  const chosen = new Set(
+  const requested = (task.endpointPorts ?? []).filter(({ publishMode }) => publishMode === 'host');
+  const fixed = new Set(requested.map((port) => `${String(port.publishedPort)}/${port.protocol}`));
+  const dynamic = new Set(
     ports
-      .filter(({ hostPort, protocol }) => !named.has(`${String(hostPort)}/${protocol}`))
+      .filter(({ hostPort, protocol }) => !fixed.has(`${String(hostPort)}/${protocol}`))
       .map(
-        (port) => `${placeOf(port.containerPort, port.protocol, port.hostAddress)}${String(port.hostPort)}`,
+        (port) =>
+          `${bindingKey(port.containerPort, port.protocol, port.hostAddress)}${String(port.hostPort)}`,
       ),
   );
-  return wanted.map((port) => {
-    const target = placeOf(port.targetPort, port.protocol, port.hostIp);
-    const found = port.publishedPort ? undefined : [...chosen].find((one) => one.startsWith(target));
+  return requested.map((port) => {
+    const target = bindingKey(port.targetPort, port.protocol, port.hostIp);
+    const found = port.publishedPort ? undefined : [...dynamic].find((one) => one.startsWith(target));
     if (found === undefined) {
       return port;
     }
-    chosen.delete(found);
+    dynamic.delete(found);
     return { ...port, publishedPort: Number(found.slice(target.length)) };
   });
 }
 
-const placeOf = (target: number, protocol: string, address: string | undefined): string =>
+const bindingKey = (target: number, protocol: string, address: string | undefined): string =>
   `${String(target)}/${protocol} ${specificAddress(address) ?? '*'} `;
 
 /** Drives one task by executing the steps that {@link nextStep} returns. */
@@ -117,14 +118,14 @@ export class TaskRunner {
   #task: Task;
   #status: TaskStatus;
   #container: ObservedContainer;
-  #isWanted = true;
+  #isAssigned = true;
   #isStopping = false;
   #isStarting = false;
   #isMadeReady = false;
   #health: HealthState | undefined;
   readonly #hooks: TaskHooks;
   #isRunning = false;
-  #isPoked = false;
+  #isDirty = false;
   #isClosed = false;
   #cancelRetry: () => void = () => undefined;
 
@@ -171,13 +172,13 @@ export class TaskRunner {
 
   assign(task: Task): void {
     this.#task = task;
-    this.#isWanted = true;
+    this.#isAssigned = true;
     this.poke();
   }
 
   /** Stops and removes the task's container. */
   unassign(): void {
-    this.#isWanted = false;
+    this.#isAssigned = false;
     this.poke();
   }
 
@@ -191,15 +192,15 @@ export class TaskRunner {
   /** Triggers a reconcile pass, or queues one if a pass is running. */
   poke(): void {
     if (this.#isRunning) {
-      this.#isPoked = true;
+      this.#isDirty = true;
       return;
     }
     if (!this.#isClosed) {
       this.#isRunning = true;
       void this.#run().finally(() => {
         this.#isRunning = false;
-        if (this.#isPoked) {
-          this.#isPoked = false;
+        if (this.#isDirty) {
+          this.#isDirty = false;
           this.poke();
         }
       });
@@ -212,10 +213,10 @@ export class TaskRunner {
     this.#cancelRetry();
   }
 
-  #situation(): TaskSituation {
+  #snapshot(): TaskSnapshot {
     return {
       task: this.#task,
-      isWanted: this.#isWanted,
+      isWanted: this.#isAssigned,
       status: this.#status,
       container: this.#container,
       isStopping: this.#isStopping,
@@ -229,13 +230,13 @@ export class TaskRunner {
 
   async #run(): Promise<void> {
     while (!this.#isClosed) {
-      this.#isPoked = false;
-      const step = nextStep(this.#situation());
+      this.#isDirty = false;
+      const step = nextStep(this.#snapshot());
       if (step.kind === 'wait') {
         return;
       }
-      const goesOn = await this.#perform(step);
-      if (!goesOn) {
+      const canContinue = await this.#perform(step);
+      if (!canContinue) {
         return;
       }
     }
@@ -285,16 +286,16 @@ export class TaskRunner {
       return true;
     } catch (error) {
       if (step === 'prepare' && isSwarmError(error, 'unavailable') && error.details['isPayload'] === true) {
-        this.#pokeLater(PAYLOAD_RETRY_MS);
+        this.#retryAfter(PAYLOAD_RETRY_MS);
         return false;
       }
-      const refusal =
+      const failure =
         error instanceof SwarmError
           ? error
           : new SwarmError('internal', errorMessage(error), { cause: error });
       if (!isTerminalState(this.#status.state)) {
-        this.#log.info({ step, err: refusal.message }, 'failed to start a task');
-        this.#report(failedStatus(this.#situation(), step, refusal));
+        this.#log.info({ step, err: failure.message }, 'failed to start a task');
+        this.#report(failedStatus(this.#snapshot(), step, failure));
       }
       return true;
     }
@@ -323,12 +324,12 @@ export class TaskRunner {
     this.#isMadeReady = true;
     const id = this.containerId ?? '';
     await this.#ports.networkReady();
-    const made = this.#ports.starts(async () => {
+    const setup = this.#ports.starts(async () => {
       if (!this.#isObsolete() && this.#task.desiredState === 'ready') {
         await this.#ports.containers.makeReady(id);
       }
     });
-    await made.catch((error: unknown) => {
+    await setup.catch((error: unknown) => {
       this.#log.debug({ err: errorMessage(error) }, 'failed to prepare a container');
     });
   }
@@ -351,14 +352,14 @@ export class TaskRunner {
       return false;
     }
     this.#isStarting = true;
-    const goesOn = await this.#try('start', () => this.#start());
+    const canContinue = await this.#try('start', () => this.#start());
     this.#isStarting = false;
     writers.changed();
-    return goesOn;
+    return canContinue;
   }
 
   async #start(): Promise<void> {
-    const { container } = this.#situation();
+    const { container } = this.#snapshot();
     if (container.kind !== 'created') {
       return;
     }
@@ -373,7 +374,7 @@ export class TaskRunner {
       // The start may have been skipped.
       this.#container = observe(await this.#ports.containers.inspect(container.id));
     } else {
-      await this.#noteStarted(container.id);
+      await this.#recordStart(container.id);
     }
     if (this.#container.kind === 'running') {
       this.#watch(container.id);
@@ -392,7 +393,7 @@ export class TaskRunner {
     });
   }
 
-  async #noteStarted(id: string): Promise<void> {
+  async #recordStart(id: string): Promise<void> {
     const details = await this.#ports.containers.inspect(id);
     this.#container = observe(details);
     const hostPorts = hostPortsOf(this.#task, details.ports);
@@ -403,7 +404,7 @@ export class TaskRunner {
 
   /** Whether the task has been unassigned or shut down. */
   #isObsolete(): boolean {
-    return !this.#isWanted || ['shutdown', 'remove'].includes(this.#task.desiredState);
+    return !this.#isAssigned || ['shutdown', 'remove'].includes(this.#task.desiredState);
   }
 
   /** Watches a running container until it exits. */
@@ -432,24 +433,24 @@ export class TaskRunner {
     this.#isStopping = true;
     const isUnhealthy = this.#container.kind === 'running' && this.#container.health === 'unhealthy';
     // Withdraw the endpoints on all nodes before sending the signal.
-    this.#noteHealth(isUnhealthy ? id : undefined)
+    this.#recordHealth(isUnhealthy ? id : undefined)
       .then(() => this.#ports.networkReady())
-      .then(() => this.#withdrawn())
+      .then(() => this.#waitForWithdrawal())
       .then(() => this.#hooks.beforeStop(this.#task, id))
-      .then((leftMs) => {
+      .then((remainingMs) => {
         const { stopSignal: signal } = this.#task.spec.container;
-        const options = { timeoutSeconds: Math.ceil(leftMs / 1000), ...(signal ? { signal } : {}) };
+        const options = { timeoutSeconds: Math.ceil(remainingMs / 1000), ...(signal ? { signal } : {}) };
         return this.#ports.containers.stop(id, options);
       })
       .catch((error: unknown) => {
         this.#log.warn({ err: errorMessage(error) }, 'failed to stop a container');
         this.#isStopping = false;
-        this.#pokeLater(REMOVE_RETRY_MS);
+        this.#retryAfter(REMOVE_RETRY_MS);
       });
   }
 
   /** Saves the health state, which is unavailable after the container exits. */
-  async #noteHealth(id: string | undefined): Promise<void> {
+  async #recordHealth(id: string | undefined): Promise<void> {
     if (id !== undefined) {
       const details = await this.#ports.containers.inspect(id).catch(() => undefined);
       this.#health = details?.state.health;
@@ -457,7 +458,7 @@ export class TaskRunner {
   }
 
   /** Gives other nodes time to remove the endpoints. They received the update at the same time as this one. */
-  #withdrawn(): Promise<void> {
+  #waitForWithdrawal(): Promise<void> {
     if (this.#task.networks.length === 0) {
       return Promise.resolve();
     }
@@ -479,12 +480,12 @@ export class TaskRunner {
         return true;
       }
       this.#log.warn({ err: errorMessage(error) }, 'failed to remove a container');
-      this.#pokeLater(REMOVE_RETRY_MS);
+      this.#retryAfter(REMOVE_RETRY_MS);
       return false;
     }
   }
 
-  #pokeLater(delayMs: number): void {
+  #retryAfter(delayMs: number): void {
     this.#cancelRetry();
     this.#cancelRetry = this.#ports.timers.after(delayMs, () => {
       this.poke();

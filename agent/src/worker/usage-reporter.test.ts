@@ -72,15 +72,15 @@ test('continues after a failure, and drops a measurement from an earlier session
   reporter.start(10_000);
   await vi.advanceTimersByTimeAsync(600);
   expect(host).toHaveBeenCalledOnce();
-  let answer: (figures: Record<string, number>) => void = () => undefined;
+  let resolveUsage: (figures: Record<string, number>) => void = () => undefined;
   hostUsage = () =>
     new Promise((resolve) => {
-      answer = resolve;
+      resolveUsage = resolve;
     });
   await vi.advanceTimersByTimeAsync(2_000);
   reporter.stop();
   reporter.start(10_000);
-  answer({ cpus: 1 });
+  resolveUsage({ cpus: 1 });
   await vi.advanceTimersByTimeAsync(0);
   expect(sent).toHaveLength(0);
 });

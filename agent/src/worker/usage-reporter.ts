@@ -12,7 +12,7 @@ import {
 } from '@skep/wire';
 
 /** Jitter for the first report, so that a new leader does not receive all of them at once. */
-const FIRST_WITHIN_MS = 1_000;
+const FIRST_JITTER_MS = 1_000;
 /** Rates need two reports, so the second one does not wait for a full interval. */
 const SECOND_AFTER_MS = 2_000;
 /** Number of containers to read before yielding to the event loop. */
@@ -36,40 +36,40 @@ export interface UsagePorts {
 /** Reports the resource usage of this node and its tasks at the interval that the leader requests. */
 export class UsageReporter {
   readonly #ports: UsagePorts;
-  #everyMs: number | undefined;
+  #intervalMs: number | undefined;
   #cancel: () => void = () => undefined;
   /** Incremented on each start and stop, to discard measurements in progress. */
-  #turn = 0;
+  #generation = 0;
 
   constructor(ports: UsagePorts) {
     this.#ports = ports;
   }
 
   /** Starts reporting, or changes the interval. */
-  start(everyMs: number): void {
-    if (everyMs === this.#everyMs) {
+  start(intervalMs: number): void {
+    if (intervalMs === this.#intervalMs) {
       return;
     }
-    const isFirst = this.#everyMs === undefined;
+    const isFirst = this.#intervalMs === undefined;
     this.stop();
-    this.#everyMs = everyMs;
+    this.#intervalMs = intervalMs;
     if (isFirst) {
-      this.#after(this.#ports.random() * FIRST_WITHIN_MS, SECOND_AFTER_MS);
+      this.#after(this.#ports.random() * FIRST_JITTER_MS, SECOND_AFTER_MS);
     } else {
-      this.#after(everyMs);
+      this.#after(intervalMs);
     }
   }
 
   stop(): void {
-    this.#everyMs = undefined;
-    this.#turn += 1;
+    this.#intervalMs = undefined;
+    this.#generation += 1;
     this.#cancel();
   }
 
   #after(delayMs: number, nextMs?: number): void {
-    const turn = this.#turn;
+    const generation = this.#generation;
     this.#cancel = this.#ports.timers.after(delayMs, () => {
-      this.#measure(turn)
+      this.#measure(generation)
         .catch((error: unknown) => {
           this.#ports.log.warn(
             { err: errorMessage(error) },
@@ -77,14 +77,14 @@ export class UsageReporter {
           );
         })
         .finally(() => {
-          if (turn === this.#turn && this.#everyMs !== undefined) {
-            this.#after(Math.min(nextMs ?? this.#everyMs, this.#everyMs));
+          if (generation === this.#generation && this.#intervalMs !== undefined) {
+            this.#after(Math.min(nextMs ?? this.#intervalMs, this.#intervalMs));
           }
         });
     });
   }
 
-  async #measure(turn: number): Promise<void> {
+  async #measure(generation: number): Promise<void> {
     const { engine } = this.#ports;
     const host = await engine.hostUsage();
     const taskIds: string[] = [];
@@ -99,7 +99,7 @@ export class UsageReporter {
         figures.push(read);
       }
     }
-    if (turn === this.#turn) {
+    if (generation === this.#generation) {
       this.#ports.send({
         t: 'usage',
         host: packMetrics(HOST_METRICS, [host]),

@@ -9,11 +9,11 @@ import {
 } from '@skep/model';
 
 import type { ContainerApi, MountPoint } from '../engine/api/container-api.ts';
-import type { NodeFacts } from './task-files.ts';
+import type { TaskNode } from './task-files.ts';
 
 export interface VolumeWriterPorts {
   readonly containers: Pick<ContainerApi, 'wait'>;
-  readonly node: () => Pick<NodeFacts, 'id' | 'hostname'>;
+  readonly node: () => Pick<TaskNode, 'id' | 'hostname'>;
   /** The tasks that are being stopped or removed and whose container may still run. */
   readonly stoppingTasks: () => readonly Task[];
 }

@@ -25,7 +25,7 @@ export interface WorkerRuntime {
 }
 
 /** The state that a worker persists across restarts. */
-export type WorkerMemory = Pick<
+export type WorkerStorage = Pick<
   WorkerStore,
   | 'load'
   | 'loadStatuses'
@@ -44,7 +44,7 @@ type WorkerImages = Pick<NodeImages, 'start' | 'stop' | 'connected' | 'disconnec
 export interface WorkerOptions {
   readonly engine: EngineApi;
   readonly networks: Pick<NetworkApi, 'watchPortConflicts' | 'setClusterState' | 'clearClusterState'>;
-  readonly store: WorkerMemory;
+  readonly store: WorkerStorage;
   /** Defaults to the real process. */
   readonly runtime?: WorkerRuntime;
   readonly log: Logger;

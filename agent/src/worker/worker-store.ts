@@ -15,7 +15,7 @@ CREATE TABLE IF NOT EXISTS shellEnd (value BLOB NOT NULL);
 `;
 
 /** Secrets and configs are excluded, so that their content stays in memory. */
-const KEPT_KINDS: ReadonlySet<string> = new Set(['task', 'network', 'peer', 'service', 'endpoint']);
+const PERSISTED_KINDS: ReadonlySet<string> = new Set(['task', 'network', 'peer', 'service', 'endpoint']);
 
 /**
  * Persists this node's assignments and task statuses, so that a restarted swarmd resumes immediately, even without a
@@ -64,7 +64,7 @@ export class WorkerStore {
 
   /** Writes an assignment update in one transaction. */
   save(changes: readonly AssignmentChange[], options: { readonly isComplete: boolean }): void {
-    const writes = changes.filter(({ kind }) => KEPT_KINDS.has(kind)).map(assignmentWrite);
+    const writes = changes.filter(({ kind }) => PERSISTED_KINDS.has(kind)).map(assignmentWrite);
     this.#database.write(options.isComplete ? [deleteAll('assignment'), ...writes] : writes);
   }
 

@@ -12,25 +12,25 @@ import { AgentStreams } from './agent-streams.ts';
 import {
   applyAssignments,
   emptyAssignmentState,
-  followsOn,
+  isInSequence,
   type AssignmentState,
 } from './assignment-state.ts';
 import { ImagePuller, type ImagePullerOptions } from './image-puller.ts';
 import { dialManager, managerClient } from './manager-client.ts';
 import { NetworkFollower } from './network-follower.ts';
 import { portConflictParams } from './port-conflicts.ts';
-import { Reporter } from './reporter.ts';
+import { StatusReporter } from './reporter.ts';
 import { SessionClient } from './session-client.ts';
 import { TASK_ID_LABEL } from './task-container.ts';
-import type { NodeFacts } from './task-files.ts';
+import type { TaskNode } from './task-files.ts';
 import { TaskRunner, observe, type RunnerPorts } from './task-runner.ts';
 import { UsageReporter } from './usage-reporter.ts';
 import { VolumeWriters } from './volume-writers.ts';
 import type { WorkerOptions, WorkerRuntime } from './worker-options.ts';
 
-const NOT_THERE = { kind: 'none' } as const;
+const NO_CONTAINER = { kind: 'none' } as const;
 /** Concurrency for removing task containers when the node leaves. */
-const REMOVALS_AT_ONCE = 8;
+const REMOVAL_CONCURRENCY = 8;
 
 const processRuntime: WorkerRuntime = {
   nowMs: () => Date.now(),
@@ -45,7 +45,7 @@ export class Worker {
   readonly #log: Logger;
   readonly #runtime: WorkerRuntime;
   readonly #session: SessionClient;
-  readonly #reporter: Reporter;
+  readonly #reporter: StatusReporter;
   readonly #streams: AgentStreams;
   readonly #usage: UsageReporter;
   readonly #network: NetworkFollower;
@@ -53,19 +53,19 @@ export class Worker {
   readonly #writers: VolumeWriters;
   readonly #runnerPorts: RunnerPorts;
   #assignments: AssignmentState = emptyAssignmentState();
-  #holds: string | undefined;
+  #assignmentVersion: string | undefined;
   /** Task containers found at startup that have no assignment yet. */
   #strays = new Map<string, ContainerSummary>();
   #description: NodeDescription | undefined;
   #unsubscribe: () => void = () => undefined;
-  #left: (() => void) | undefined;
+  #onLeft: (() => void) | undefined;
 
   constructor(options: WorkerOptions) {
     this.#options = options;
     this.#log = options.log;
     this.#runtime = options.runtime ?? processRuntime;
     const { timers } = this.#runtime;
-    this.#reporter = new Reporter(options.store, (message) => this.#session.send(message), timers);
+    this.#reporter = new StatusReporter(options.store, (message) => this.#session.send(message), timers);
     this.#network = new NetworkFollower(options.networks, options.log, timers, options.dataPath);
     options.networks.watchPortConflicts?.((held) => {
       options.conditions?.set('portConflict', portConflictParams(held));
@@ -86,7 +86,7 @@ export class Worker {
     });
     this.#writers = new VolumeWriters({
       containers: options.engine.containers,
-      node: () => this.#nodeFacts(),
+      node: () => this.#taskNode(),
       stoppingTasks: () =>
         [...this.#runners.values()].filter((each) => each.isStopping).map(({ task }) => task),
     });
@@ -127,7 +127,7 @@ export class Worker {
         new TaskRunner(this.#runnerPorts, {
           task,
           status: stored?.status ?? task.status,
-          container: container === undefined ? NOT_THERE : observe(container),
+          container: container === undefined ? NO_CONTAINER : observe(container),
         }),
       );
     }
@@ -194,7 +194,7 @@ export class Worker {
     if (this.#session.isOpen) {
       await new Promise<void>((resolve) => {
         const cancel = this.#runtime.timers.after(timeoutMs, resolve);
-        this.#left = () => {
+        this.#onLeft = () => {
           cancel();
           resolve();
         };
@@ -208,11 +208,11 @@ export class Worker {
   async erase(): Promise<void> {
     await this.stop();
     const containers = [...(await this.#taskContainers()).values()];
-    const removals = limitConcurrency(REMOVALS_AT_ONCE);
+    const removals = limitConcurrency(REMOVAL_CONCURRENCY);
     await Promise.all(containers.map(({ id }) => removals(() => this.#removeContainer(id))));
     this.#options.store.clear();
     this.#assignments = emptyAssignmentState();
-    this.#holds = undefined;
+    this.#assignmentVersion = undefined;
     await this.#options.networks.clearClusterState();
     await this.#options.volumes?.discardAll();
   }
@@ -248,11 +248,11 @@ export class Worker {
       execs: engine.execs,
       puller: new ImagePuller(engine.images, {
         ...{ log, nowMs, timers, obtain: images?.obtain },
-        ...this.#pullLogins(),
+        ...this.#credentialsSource(),
       }),
       starts: limitConcurrency(parallelStarts),
       writers: this.#writers,
-      node: () => this.#nodeFacts(),
+      node: () => this.#taskNode(),
       payloads: () => this.#assignments,
       networkReady: () => this.#network.ready(),
       report: (taskId, status) => {
@@ -270,7 +270,7 @@ export class Worker {
   }
 
   /** A simulation, which supplies a runtime, has no registry credentials. */
-  #pullLogins(): Pick<ImagePullerOptions, 'askLogin'> {
+  #credentialsSource(): Pick<ImagePullerOptions, 'askLogin'> {
     const { runtime, identity, state } = this.#options;
     const client = managerClient(state, identity);
     return runtime === undefined
@@ -278,7 +278,7 @@ export class Worker {
       : {};
   }
 
-  #nodeFacts(): NodeFacts {
+  #taskNode(): TaskNode {
     const { platform, hostname } = this.#description ?? { platform: {}, hostname: '' };
     return {
       id: this.#options.state().nodeId,
@@ -304,7 +304,7 @@ export class Worker {
           advertiseAddr,
           dataPathAddr,
           availability,
-          holds: this.#holds,
+          holds: this.#assignmentVersion,
         });
       },
       opened: (welcome) => {
@@ -331,8 +331,8 @@ export class Worker {
         this.#streams.closeAll();
       },
       removed: () => {
-        if (this.#left !== undefined) {
-          this.#left();
+        if (this.#onLeft !== undefined) {
+          this.#onLeft();
         } else {
           this.#options.removed();
         }
@@ -387,19 +387,19 @@ export class Worker {
     this.#assign({ t: 'assignments', mode: 'complete', resultsIn: '', changes: [] });
   }
 
-  #assign(step: Assignments): void {
-    if (!followsOn(step, this.#holds)) {
+  #assign(update: Assignments): void {
+    if (!isInSequence(update, this.#assignmentVersion)) {
       this.#log.warn(
-        { appliesTo: step.appliesTo, holds: this.#holds },
+        { appliesTo: update.appliesTo, holds: this.#assignmentVersion },
         'assignments are out of sequence; requesting a resync',
       );
       this.#session.send({ t: 'resync' });
       return;
     }
-    const delta = applyAssignments(this.#assignments, step);
-    this.#holds = step.resultsIn;
-    this.#options.store.save(step.changes, { isComplete: step.mode === 'complete' });
-    if (delta.hasNetworkChange || step.mode === 'complete') {
+    const delta = applyAssignments(this.#assignments, update);
+    this.#assignmentVersion = update.resultsIn;
+    this.#options.store.save(update.changes, { isComplete: update.mode === 'complete' });
+    if (delta.hasNetworkChange || update.mode === 'complete') {
       this.#network.follow(() => this.#networkState());
     }
     for (const taskId of delta.changedTaskIds) {
@@ -413,7 +413,7 @@ export class Worker {
         runner.poke();
       });
     }
-    if (step.mode === 'complete') {
+    if (update.mode === 'complete') {
       this.#removeStrays();
     }
   }
@@ -430,16 +430,16 @@ export class Worker {
     }
     const stray = this.#strays.get(taskId);
     this.#strays.delete(taskId);
-    const made = new TaskRunner(this.#runnerPorts, {
+    const created = new TaskRunner(this.#runnerPorts, {
       task,
       status: adoptedStatus(task.status, stray),
-      container: stray === undefined ? NOT_THERE : observe(stray),
+      container: stray === undefined ? NO_CONTAINER : observe(stray),
     });
-    this.#runners.set(taskId, made);
+    this.#runners.set(taskId, created);
     if (stray !== undefined) {
       this.#writers.removeStray(stray.id);
     }
-    made.poke();
+    created.poke();
   }
 
   /** Removes the containers of tasks that are no longer assigned. */

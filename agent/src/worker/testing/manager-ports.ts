@@ -15,10 +15,10 @@ import { managerClient } from '../manager-client.ts';
 export const refusing = (error: Error) => (): object => ({ t: 'refused', error: toWireError(error) });
 
 /** Fake manager endpoints on loopback that require a node certificate. */
-export class ManagerPorts {
+export class FakeManagers {
   readonly tls: NodeTls;
   readonly #folder = mkdtempSync(join(tmpdir(), 'skep-ports-'));
-  readonly #closings: (() => void)[] = [];
+  readonly #cleanups: (() => void)[] = [];
 
   constructor() {
     const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
@@ -32,7 +32,7 @@ export class ManagerPorts {
   }
 
   /** Starts a manager that serves only `path`, and returns its address. */
-  open(path: string, answer: (frame: Buffer) => object): Promise<string> {
+  open(path: string, respond: (frame: Buffer) => object): Promise<string> {
     const { certificatePem: cert, keyPem: key, caPem: ca } = this.tls;
     const server = createServer({
       cert,
@@ -49,11 +49,11 @@ export class ManagerPorts {
       }
       sockets.handleUpgrade(request, stream, head, (socket) => {
         socket.on('message', (frame: Buffer) => {
-          socket.send(encodeFrame(answer(frame)));
+          socket.send(encodeFrame(respond(frame)));
         });
       });
     });
-    this.#closings.push(() => {
+    this.#cleanups.push(() => {
       sockets.clients.forEach((socket) => {
         socket.terminate();
       });
@@ -75,7 +75,7 @@ export class ManagerPorts {
   }
 
   close(): void {
-    this.#closings.forEach((close) => {
+    this.#cleanups.forEach((close) => {
       close();
     });
     rmSync(this.#folder, { recursive: true });
@@ -85,7 +85,7 @@ export class ManagerPorts {
     await new Promise<void>((resolve) => {
       server.listen(0, '127.0.0.1', resolve);
     });
-    this.#closings.push(() => server.close());
+    this.#cleanups.push(() => server.close());
     return `127.0.0.1:${String((server.address() as AddressInfo).port)}`;
   }
 

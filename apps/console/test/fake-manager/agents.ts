@@ -6,7 +6,7 @@ import {
   failedStatus,
   nextStep,
   type ObservedContainer,
-  type TaskSituation,
+  type TaskSnapshot,
 } from '../../../../agent/src/worker/task-machine.ts';
 import type { World } from './world.ts';
 
@@ -94,7 +94,7 @@ export class Agents {
   #step(task: Task): readonly Report[] {
     const kept = this.#kept.get(task.id) ?? { container: { kind: 'none' }, isStopping: false };
     this.#kept.set(task.id, kept);
-    const situation: TaskSituation = {
+    const situation: TaskSnapshot = {
       task,
       isWanted: true,
       status: task.status,

@@ -2,7 +2,7 @@ import {
   applyAssignments,
   emptyAssignmentState,
   type AssignmentState,
-  type WorkerMemory,
+  type WorkerStorage,
 } from '@skep/agent/worker';
 import { isTerminalState, type TaskStatus } from '@skep/model';
 import type { AssignmentChange } from '@skep/wire';
@@ -33,7 +33,7 @@ function copyOf({ assignments, statuses }: Content): Content {
  * What a worker has on its disk. A crash of the process loses nothing of it; when the power goes, the last writes may
  * be gone, as with a database that syncs at checkpoints, and when a task has ended.
  */
-export class SimMemory implements WorkerMemory {
+export class SimMemory implements WorkerStorage {
   /** Mistake: what was reported of tasks is not read again. */
   readonly #forgetsStatuses: boolean;
   #content: Content = { assignments: emptyAssignmentState(), statuses: new Map() };
