@@ -40,12 +40,12 @@ import { probeSocket } from './supervise/socket-probe.ts';
 import { SwarmMembership } from './supervise/swarm-membership.ts';
 import { isOrdered } from './upgrade/manager-order.ts';
 import { HostUpgrade } from './upgrade/host-upgrade.ts';
-import { managerClient } from './worker/manager-client.ts';
-import { IdentityStore } from './worker/identity-store.ts';
-import { describeNode } from './worker/node-description.ts';
-import { NodeConditions } from './worker/node-conditions.ts';
+import { managerClient } from './worker/rpc/manager-client.ts';
+import { IdentityStore } from './worker/state/identity-store.ts';
+import { describeNode } from './worker/report/node-description.ts';
+import { NodeConditions } from './worker/report/node-conditions.ts';
 import { Worker } from './worker/worker.ts';
-import { WorkerStore } from './worker/worker-store.ts';
+import { WorkerStore } from './worker/state/worker-store.ts';
 
 const DEFAULT_MANAGER_USER = 'skep';
 const SOCKET_MODE = 0o660;

@@ -14,8 +14,8 @@ import type {
   ResolvedImage,
   SharedImages,
 } from '../engine/api/shared-images.ts';
-import type { MembershipState, NodeTls } from '../worker/identity-store.ts';
-import { managerClient } from '../worker/manager-client.ts';
+import type { MembershipState, NodeTls } from '../worker/state/identity-store.ts';
+import { managerClient } from '../worker/rpc/manager-client.ts';
 import { ImageDoor, type NodeRoute } from './image-door.ts';
 import { ImageLocator } from './image-locator.ts';
 import { ImageReporter } from './image-reporter.ts';

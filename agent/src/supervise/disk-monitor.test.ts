@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 
-import { NodeConditions } from '../worker/node-conditions.ts';
+import { NodeConditions } from '../worker/report/node-conditions.ts';
 import { DiskMonitor, type DiskSample } from './disk-monitor.ts';
 
 function sample(percent: number, gibibytes = 10, inodePercent = 1): DiskSample {

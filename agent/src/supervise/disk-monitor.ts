@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 
 import { WATERMARKS_DEFAULT } from '../engine/image/image-collector.ts';
 import { usedPercent } from '../engine/image/next-to-collect.ts';
-import type { NodeConditions } from '../worker/node-conditions.ts';
+import type { NodeConditions } from '../worker/report/node-conditions.ts';
 
 const CHECK_MS = 2_000;
 /** A large file system with this much left is not under pressure, whatever its percentage. */

@@ -1,6 +1,6 @@
 import { SwarmError, formatHostPort } from '@skep/kernel';
 
-import type { MembershipState } from '../worker/identity-store.ts';
+import type { MembershipState } from '../worker/state/identity-store.ts';
 import type { NodeAddresses } from './address.ts';
 import type { ManagerOrigin } from './manager-process.ts';
 

@@ -20,9 +20,9 @@ import { EngineFixture } from '../engine/testing/engine-fixture.ts';
 import { ImageDoor } from '../images/image-door.ts';
 import { ClusterCertificates } from '../images/testing/cluster-certificates.ts';
 import { BreakingLine } from '../images/testing/image-host.ts';
-import { HostQueryHandler } from '../worker/host-answers.ts';
-import type { NodeTls } from '../worker/identity-store.ts';
-import { TASK_ID_LABEL } from '../worker/task-container.ts';
+import { HostQueryHandler } from '../worker/host-queries.ts';
+import type { NodeTls } from '../worker/state/identity-store.ts';
+import { TASK_ID_LABEL } from '../worker/task/task-container.ts';
 import { loadImage, saveImage } from './image-archives.ts';
 import { NodeVolumes } from './node-volumes.ts';
 

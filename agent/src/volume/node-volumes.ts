@@ -6,8 +6,8 @@ import type { Logger } from 'pino';
 
 import type { Engine } from '../engine/engine.ts';
 import type { NodeRoute } from '../images/image-door.ts';
-import type { NodeTls } from '../worker/identity-store.ts';
-import { TASK_ID_LABEL } from '../worker/task-container.ts';
+import type { NodeTls } from '../worker/state/identity-store.ts';
+import { TASK_ID_LABEL } from '../worker/task/task-container.ts';
 import { runBackupHook } from './backup-hook.ts';
 import { DirectoryFinder } from './find-directory.ts';
 import { isMountNeeded } from './mount-options.ts';

@@ -12,12 +12,12 @@ import { loadImage, saveImage } from '../volume/image-archives.ts';
 import { isMountNeeded } from '../volume/mount-options.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import type { VolumeDetails } from '../volume/volume-api.ts';
-import { NO_SHELL, serveExec } from './exec-stream.ts';
-import { HostQueryHandler, requireVolumes } from './host-answers.ts';
-import { ExecSessions, type ExecSessionStore } from './kept-shells.ts';
-import { serveLogs } from './log-stream.ts';
-import { OpenStream, inputOf, pump } from './open-stream.ts';
-import { serveStats } from './stats-stream.ts';
+import { NO_SHELL, serveExec } from './exec/exec-stream.ts';
+import { HostQueryHandler, requireVolumes } from './host-queries.ts';
+import { ExecSessions, type ExecSessionStore } from './exec/exec-sessions.ts';
+import { serveLogs } from './stream/log-stream.ts';
+import { OpenStream, inputOf, pump } from './stream/open-stream.ts';
+import { serveStats } from './stream/stats-stream.ts';
 
 const STREAMS_MAX = 1_000;
 

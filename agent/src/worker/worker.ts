@@ -14,18 +14,18 @@ import {
   emptyAssignmentState,
   isInSequence,
   type AssignmentState,
-} from './assignment-state.ts';
-import { ImagePuller, type ImagePullerOptions } from './image-puller.ts';
-import { dialManager, managerClient } from './manager-client.ts';
+} from './state/assignment-state.ts';
+import { ImagePuller, type ImagePullerOptions } from './pull/image-puller.ts';
+import { dialManager, managerClient } from './rpc/manager-client.ts';
 import { NetworkFollower } from './network-follower.ts';
-import { portConflictParams } from './port-conflicts.ts';
-import { StatusReporter } from './reporter.ts';
-import { SessionClient } from './session-client.ts';
-import { TASK_ID_LABEL } from './task-container.ts';
-import type { TaskNode } from './task-files.ts';
-import { TaskRunner, observe, type RunnerPorts } from './task-runner.ts';
-import { UsageReporter } from './usage-reporter.ts';
-import { VolumeWriters } from './volume-writers.ts';
+import { portConflictParams } from './report/port-conflicts.ts';
+import { StatusReporter } from './report/status-reporter.ts';
+import { SessionClient } from './rpc/session-client.ts';
+import { TASK_ID_LABEL } from './task/task-container.ts';
+import type { TaskNode } from './task/task-files.ts';
+import { TaskRunner, observe, type RunnerPorts } from './task/task-runner.ts';
+import { UsageReporter } from './report/usage-reporter.ts';
+import { VolumeWriters } from './task/volume-writers.ts';
 import type { WorkerOptions, WorkerRuntime } from './worker-options.ts';
 
 const NO_CONTAINER = { kind: 'none' } as const;

@@ -1,7 +1,7 @@
 import { Stream } from 'node:stream';
 
 import type { ContainerConfig } from '../../engine/api/container-config.ts';
-import { toContainerConfig } from '../../worker/task-container.ts';
+import { toContainerConfig } from '../../worker/task/task-container.ts';
 import { Harness } from './harness.ts';
 
 /** A request, by the locations of the support table. */

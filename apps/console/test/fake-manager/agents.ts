@@ -7,7 +7,7 @@ import {
   nextStep,
   type ObservedContainer,
   type TaskSnapshot,
-} from '../../../../agent/src/worker/task-machine.ts';
+} from '../../../../agent/src/worker/task/task-machine.ts';
 import type { World } from './world.ts';
 
 /** How long a node takes for one step of a task. */

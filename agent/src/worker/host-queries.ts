@@ -1,0 +1,360 @@
+import { resolvesWithin } from '@skep/io/timers';
+import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import {
+  FILES_MAX,
+  type HostResponse,
+  type HostContainer,
+  type HostImage,
+  type HostRequest,
+  type ContainerReference,
+  type HostVolume,
+  type VolumeFile,
+} from '@skep/wire';
+
+import type { ContainerApi, ContainerSummary } from '../engine/api/container-api.ts';
+import type { EngineApi } from '../engine/api/engine-api.ts';
+import type { ImageApi, ImageSummary } from '../engine/api/image-api.ts';
+import type { ObtainImage } from '../images/node-images.ts';
+import { isMountNeeded, type VolumeOptions } from '../volume/mount-options.ts';
+import type { NodeVolumes } from '../volume/node-volumes.ts';
+import type { VolumeDetails } from '../volume/volume-api.ts';
+import { PullTracker, type Tagging } from './pull/pull-tracker.ts';
+import { ensureTaggedImage, listManifestDigests } from './pull/tagged-image.ts';
+import { TASK_ID_LABEL } from './task/task-container.ts';
+import { tryCredentials } from './pull/try-credentials.ts';
+
+type Engine = Pick<EngineApi, 'containers' | 'images' | 'volumes'>;
+
+/** Slightly below the manager's timeout for a query. */
+const MEASURE_MS = 15_000;
+
+interface Measured {
+  readonly sizeBytes: number;
+  readonly measuredAtMs: number;
+}
+
+interface HostQueryOptions {
+  readonly volumes?: NodeVolumes | undefined;
+  /** Whether a task will not start or run again. */
+  readonly isTaskEnded?: (taskId: string) => boolean;
+}
+
+/** @throws SwarmError `unimplemented` for a worker without volume support, such as a simulated one. */
+export function requireVolumes(volumes: NodeVolumes | undefined): NodeVolumes {
+  if (volumes === undefined) {
+    throw new SwarmError('unimplemented', 'this node does not support volume transfers and snapshots');
+  }
+  return volumes;
+}
+
+/** Handles the managers' queries and commands for this host's containers, images and volumes, with root privileges. */
+export class HostQueryHandler {
+  readonly #engine: Engine;
+  readonly #worker: HostQueryOptions;
+  readonly #pulls: PullTracker;
+  readonly #sizes = new Map<string, Measured>();
+  /** Shared by concurrent queries, because it walks every volume. */
+  #measuring: Promise<void> | undefined;
+
+  constructor(engine: Engine, obtain?: ObtainImage, worker: HostQueryOptions = {}) {
+    this.#worker = worker;
+    this.#engine = engine;
+    const pull: ImageApi['pull'] = (image, options) => this.#engine.images.pull(image, options);
+    this.#pulls = new PullTracker(pull, undefined, undefined, obtain);
+  }
+
+  /** @throws SwarmError from the engine. */
+  async answer(query: HostRequest): Promise<HostResponse<HostRequest['ask']>> {
+    const { containers, images, volumes } = this.#engine;
+    switch (query.ask) {
+      case 'containers':
+        return (await containers.list({ all: true })).map((each) => toHostContainer(each, containers));
+      case 'images':
+        return this.#images();
+      case 'volumes':
+        return this.#volumes(query.measure);
+      case 'files': {
+        const { entries, isCut } = await volumes.files(query.volume, query.path, FILES_MAX);
+        return { files: entries.map(toVolumeFile), isCut };
+      }
+      case 'probes':
+        return this.#probes(query.container);
+      case 'startContainer':
+        await containers.start(await this.#standaloneId(query.container));
+        return null;
+      case 'stopContainer':
+        await containers.stop(await this.#standaloneId(query.container), timeoutOf(query));
+        return null;
+      case 'restartContainer':
+        await containers.restart(await this.#standaloneId(query.container), timeoutOf(query));
+        return null;
+      case 'removeContainer': {
+        const { force, withVolumes: removeVolumes } = query;
+        await containers.remove(await this.#standaloneId(query.container), { force, removeVolumes });
+        return null;
+      }
+      case 'pullImage':
+        return this.#pull(query);
+      case 'resolveImage': {
+        const { digest } = await tryCredentials(query.logins.map(defined), (login) =>
+          images.resolveDigest(query.image, login),
+        );
+        return { digest };
+      }
+      case 'imageVolumes':
+        return this.#imageVolumes(query);
+      case 'removeImage': {
+        const { untagged, deleted } = await images.remove(query.image, { force: query.force });
+        return { untagged: [...untagged], deleted: [...deleted] };
+      }
+      case 'removeVolume':
+        await this.#removeVolume(query.volume, query.withEndedTasks === true);
+        return null;
+      default:
+        return requireVolumes(this.#worker.volumes).handle(query);
+    }
+  }
+
+  async #removeVolume(name: string, withEndedTasks: boolean): Promise<void> {
+    const { containers, volumes } = this.#engine;
+    if (withEndedTasks) {
+      const { usedBy } = await volumes.inspect(name);
+      const users = (await containers.list({ all: true })).filter(({ id }) => usedBy.includes(id));
+      // If another container blocks the removal, the ended ones keep their logs.
+      for (const { id } of users.every((user) => this.#isOfEndedTask(user)) ? users : []) {
+        await containers.remove(id, { removeVolumes: true }).catch((error: unknown) => {
+          if (!isSwarmError(error, 'not_found')) {
+            throw error;
+          }
+        });
+      }
+    }
+    await volumes.remove(name);
+    this.#sizes.delete(name);
+    this.#worker.volumes?.report();
+  }
+
+  #isOfEndedTask(container: ContainerSummary): boolean {
+    const { taskId, isRunning } = toHostUser(container);
+    if (taskId === undefined || isRunning) {
+      return false;
+    }
+    return container.state.status !== 'created' || this.#worker.isTaskEnded?.(taskId) === true;
+  }
+
+  /**
+   * Returns the ID of a standalone container. @throws SwarmError `failed_precondition` for a task container, which the
+   * orchestrator would replace.
+   */
+  async #standaloneId(ref: string): Promise<string> {
+    const { id, name, labels } = await this.#engine.containers.inspect(ref);
+    if (labels[TASK_ID_LABEL] !== undefined) {
+      const service = labels['com.docker.swarm.service.name'] ?? '';
+      throw new SwarmError(
+        'failed_precondition',
+        `${name} belongs to service ${service}: scale, restart or remove the service instead`,
+        { details: { reason: 'container.task', service } },
+      );
+    }
+    return id;
+  }
+
+  #pull({
+    image,
+    logins,
+    tag,
+  }: Extract<HostRequest, { readonly ask: 'pullImage' }>): Promise<HostResponse<'pullImage'>> {
+    const { images } = this.#engine;
+    const naming: Tagging | undefined =
+      tag === undefined
+        ? undefined
+        : { tag, bring: (fetch) => ensureTaggedImage(images, { image, tag, fetch }) };
+    return this.#pulls.follow(image, logins.map(defined), naming);
+  }
+
+  async #probes(container: string): Promise<HostResponse<'probes'>> {
+    const { state } = await this.#engine.containers.inspect(container);
+    return (state.health?.log ?? []).map((probe) => ({ ...probe }));
+  }
+
+  async #imageVolumes({
+    image,
+    logins,
+    isLocalOnly,
+  }: Extract<HostRequest, { readonly ask: 'imageVolumes' }>): Promise<HostResponse<'imageVolumes'>> {
+    const { images } = this.#engine;
+    const paths =
+      isLocalOnly === true || (await images.has(image))
+        ? (await images.inspect(image)).config.volumes
+        : await tryCredentials(logins.map(defined), (login) => images.registryVolumes(image, login));
+    return { paths: [...paths] };
+  }
+
+  async #images(): Promise<HostImage[]> {
+    const { containers, images } = this.#engine;
+    const users = (await containers.list({ all: true })).map((each) => ({
+      imageId: each.imageId,
+      user: toHostUser(each),
+    }));
+    const manifests = await listManifestDigests(images);
+    return (await images.list()).map((image) =>
+      toHostImage(image, {
+        manifest: manifests.get(image.id),
+        usedBy: users.filter(({ imageId }) => imageId === image.id).map(({ user }) => user),
+      }),
+    );
+  }
+
+  async #volumes(isMeasured: boolean): Promise<HostVolume[]> {
+    const { containers, volumes } = this.#engine;
+    const users = new Map((await containers.list({ all: true })).map((each) => [each.id, toHostUser(each)]));
+    const found = await volumes.list();
+    if (isMeasured) {
+      // After the timeout, return the sizes so far. Measuring continues for the next query.
+      this.#measuring ??= this.#measureAll(found).finally(() => {
+        this.#measuring = undefined;
+      });
+      await resolvesWithin(this.#measuring, MEASURE_MS);
+    }
+    return found.map((volume) => toHostVolume(volume, { users, measured: this.#sizes.get(volume.name) }));
+  }
+
+  async #measureAll(volumes: readonly VolumeDetails[]): Promise<void> {
+    for (const { name, options } of volumes) {
+      // Remote mounts use no local space.
+      if (!isMountNeeded(options)) {
+        await this.#measure(name);
+      }
+    }
+  }
+
+  async #measure(name: string): Promise<void> {
+    const sizeBytes = await this.#engine.volumes.sizeBytes(name).catch(() => undefined);
+    if (sizeBytes === undefined) {
+      this.#sizes.delete(name);
+    } else {
+      this.#sizes.set(name, { sizeBytes, measuredAtMs: Date.now() });
+    }
+  }
+}
+
+function timeoutOf({ timeoutSeconds }: { readonly timeoutSeconds?: number | undefined }): {
+  readonly timeoutSeconds?: number;
+} {
+  return defined({ timeoutSeconds });
+}
+
+function toHostContainer(
+  container: ContainerSummary,
+  containers: Pick<ContainerApi, 'usage'>,
+): HostContainer {
+  const { id, name, image, imageId, command, createdAtMs, state, labels } = container;
+  const usage = state.status === 'running' ? containers.usage(id) : undefined;
+  const networks = container.attachments?.map(({ network }) => network) ?? [];
+  return defined({
+    id,
+    name,
+    image,
+    imageId,
+    command: [...command],
+    createdAtMs,
+    state: state.status,
+    exitCode: state.exitCode,
+    isOomKilled: state.isOomKilled && state.hasSurvivedOom !== true,
+    error: state.error,
+    startedAtMs: state.startedAtMs,
+    finishedAtMs: state.finishedAtMs,
+    health: state.health?.status ?? 'none',
+    labels: { ...labels },
+    networks: networks.length > 0 ? networks : [container.networkMode],
+    ports: container.ports.map(({ hostAddress, hostPort, containerPort, protocol }) => ({
+      hostIp: hostAddress,
+      publishedPort: hostPort,
+      targetPort: containerPort,
+      protocol,
+    })),
+    mounts: container.mounts.map(({ type, name: volume, source, destination, isReadOnly }) => ({
+      // Released managers and REST clients do not know the type `image`.
+      type: type === 'image' ? 'bind' : type,
+      source: volume ?? source,
+      target: destination,
+      isReadOnly,
+    })),
+    taskId: labels[TASK_ID_LABEL],
+    memoryBytes: usage?.memoryBytes,
+    cpuSecondsTotal: usage?.cpuSecondsTotal,
+  });
+}
+
+function toHostUser({ id, name, state, labels }: ContainerSummary): ContainerReference {
+  const isRunning = ['running', 'paused', 'restarting'].includes(state.status);
+  return defined({ containerId: id, name, isRunning, taskId: labels[TASK_ID_LABEL] });
+}
+
+function toHostImage(
+  image: ImageSummary,
+  { manifest, usedBy }: { readonly manifest: string | undefined; readonly usedBy: ContainerReference[] },
+): HostImage {
+  return defined({
+    id: image.id,
+    manifest,
+    isInRegistry: image.isInRegistry,
+    tags: [...image.tags],
+    digests: [...image.digests],
+    createdAtMs: image.createdAtMs,
+    layers: image.chain.map(({ chainId, sizeBytes }) => ({ digest: chainId, sizeBytes })),
+    architecture: image.architecture,
+    os: image.os,
+    labels: { ...image.labels },
+    usedBy,
+  });
+}
+
+function toHostVolume(
+  volume: VolumeDetails,
+  {
+    users,
+    measured,
+  }: { readonly users: ReadonlyMap<string, ContainerReference>; readonly measured?: Measured | undefined },
+): HostVolume {
+  const { name, driver, createdAtMs, labels, options, isAnonymous } = volume;
+  return defined({
+    name,
+    driver,
+    createdAtMs,
+    labels: { ...labels },
+    isAnonymous,
+    dataId: volume.dataId,
+    mountedFrom: isMountNeeded(options) ? describeMountSource(options) : undefined,
+    ...measured,
+    usedBy: volume.usedBy.flatMap((id) => users.get(id) ?? []),
+  });
+}
+
+/** Omits the `o` option, which may contain a password. */
+function describeMountSource({ type = '', device = '' }: VolumeOptions): string {
+  return `${type} ${device}`.trim();
+}
+
+const S_IFMT = 0o170000;
+const TYPES: Readonly<Record<number, VolumeFile['type']>> = {
+  0o100000: 'file',
+  0o040000: 'folder',
+  0o120000: 'link',
+};
+
+function toVolumeFile(
+  entry: Awaited<ReturnType<EngineApi['volumes']['files']>>['entries'][number],
+): VolumeFile {
+  const { name, mode, uid, gid, sizeBytes, modifiedAtMs, linkTarget } = entry;
+  return {
+    name,
+    type: TYPES[mode & S_IFMT] ?? 'other',
+    sizeBytes,
+    mode: mode & 0o7777,
+    uid,
+    gid,
+    modifiedAtMs: Math.round(modifiedAtMs),
+    ...(linkTarget === '' ? {} : { linkTarget }),
+  };
+}

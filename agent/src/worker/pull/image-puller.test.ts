@@ -1,0 +1,65 @@
+import { SwarmError } from '@skep/kernel';
+import { pino } from 'pino';
+import { expect, test } from 'vitest';
+
+import type { ImageApi, PullResult } from '../../engine/api/image-api.ts';
+import { ImagePuller } from './image-puller.ts';
+
+const PULLED: PullResult = { digest: '', imageId: '', isNew: true, reference: '' };
+
+/** A puller for an image that only `ada` can pull. Each service uses its name as the username. */
+function aPuller(): { readonly puller: ImagePuller; readonly pulledAs: (string | undefined)[] } {
+  const pulledAs: (string | undefined)[] = [];
+  const images: Pick<ImageApi, 'has' | 'pull'> = {
+    has: () => Promise.resolve(false),
+    pull: (_reference, { credentials } = {}) => {
+      pulledAs.push(credentials?.username);
+      return credentials?.username === 'ada'
+        ? Promise.resolve(PULLED)
+        : Promise.reject(new SwarmError('unauthenticated', 'no'));
+    },
+  };
+  const puller = new ImagePuller(images, {
+    log: pino({ level: 'silent' }),
+    nowMs: () => 0,
+    askLogin: ({ taskId, refused }) =>
+      Promise.resolve(refused.length > 0 ? undefined : { id: taskId, credentials: { username: taskId } }),
+  });
+  return { puller, pulledAs };
+}
+
+const imageFor = (name: string) => ({ reference: 'r.example.com/web:1', taskId: name, serviceName: name });
+
+test('deduplicates concurrent pulls of the same image', async () => {
+  const { puller, pulledAs } = aPuller();
+  await Promise.all([puller.ensure(imageFor('ada')), puller.ensure(imageFor('bob'))]);
+  expect(pulledAs).toEqual(['ada']);
+});
+
+test('fails only the service whose credentials are rejected', async () => {
+  const { puller, pulledAs } = aPuller();
+  const names = ['bob', 'ada', 'bob'];
+  const results = await Promise.allSettled(names.map((name) => puller.ensure(imageFor(name))));
+  expect(results.map(({ status }) => status)).toEqual(['rejected', 'fulfilled', 'rejected']);
+  expect(pulledAs).toEqual(['bob', undefined, 'ada']);
+});
+
+test("uses the cluster's image source, except for a local image with a digest", async () => {
+  const obtained: string[] = [];
+  const images: Pick<ImageApi, 'has' | 'pull'> = {
+    has: (reference) => Promise.resolve(reference.startsWith('here')),
+    pull: () => Promise.reject(new SwarmError('not_found', 'in no registry')),
+  };
+  const puller = new ImagePuller(images, {
+    log: pino({ level: 'silent' }),
+    nowMs: () => 0,
+    obtain: (image) => {
+      obtained.push(image);
+      return Promise.resolve(PULLED);
+    },
+  });
+  for (const reference of ['here@sha256:1', 'built@sha256:2', 'here:latest']) {
+    await puller.ensure({ reference, taskId: 't', serviceName: 's' });
+  }
+  expect(obtained).toEqual(['built@sha256:2', 'here:latest']);
+});

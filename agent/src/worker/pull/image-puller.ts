@@ -1,0 +1,127 @@
+import type { Logger } from 'pino';
+
+import { processTimers, withTimeout } from '@skep/io/timers';
+import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
+
+import type { ImageApi } from '../../engine/api/image-api.ts';
+import type { ObtainImage } from '../../images/node-images.ts';
+import { ExpiringKeys } from './expiring-keys.ts';
+import { pullAuthenticated, type NeededImage, type GetPullCredentials } from './authenticated-pull.ts';
+
+/** The minimum interval between registry checks for a local tag, and the timeout of one check. */
+const FRESH_MS = 10_000;
+const REVALIDATE_TIMEOUT_MS = 2_000;
+/** The delay before the next check after a failed one. */
+const UNREACHABLE_MS = 60_000;
+
+export interface ImagePullerOptions {
+  readonly log: Logger;
+  readonly nowMs: () => number;
+  /** Defaults to the process timers. */
+  readonly timers?: Timers;
+  /** If absent, all pulls are anonymous. */
+  readonly askLogin?: GetPullCredentials;
+  /** If absent, all images are pulled from their registry. */
+  readonly obtain?: ObtainImage | undefined;
+}
+
+interface ActivePull {
+  readonly done: Promise<void>;
+  /** The service whose credentials the pull uses. */
+  readonly serviceName: string;
+}
+
+/**
+ * Ensures that a task's image is on this node, and deduplicates concurrent pulls. A local image with a digest is used
+ * as is. A local tag is revalidated against the registry, and used anyway if that fails.
+ */
+export class ImagePuller {
+  readonly #images: Pick<ImageApi, 'has' | 'pull'>;
+  readonly #log: Logger;
+  readonly #nowMs: () => number;
+  readonly #timers: Timers;
+  readonly #getCredentials: GetPullCredentials;
+  readonly #obtain: ObtainImage;
+  readonly #pulling = new Map<string, ActivePull>();
+  readonly #fresh = new ExpiringKeys();
+
+  constructor(images: Pick<ImageApi, 'has' | 'pull'>, options: ImagePullerOptions) {
+    this.#images = images;
+    this.#log = options.log;
+    this.#nowMs = options.nowMs;
+    this.#timers = options.timers ?? processTimers;
+    this.#getCredentials = options.askLogin ?? (() => Promise.resolve(undefined));
+    this.#obtain = options.obtain ?? ((_image, pull) => pull());
+  }
+
+  /** @throws SwarmError if the image is not local and cannot be pulled. */
+  async ensure(image: NeededImage): Promise<void> {
+    const { reference } = image;
+    const isLocal = await this.#images.has(reference);
+    if (isLocal && reference.includes('@sha256:')) {
+      return;
+    }
+    if (isLocal && this.#fresh.has(reference, this.#nowMs())) {
+      return;
+    }
+    const active = this.#pulling.get(reference);
+    if (active !== undefined) {
+      await this.#join(active, image);
+      return;
+    }
+    const done = this.#pull(image, isLocal).finally(() => this.#pulling.delete(reference));
+    this.#pulling.set(reference, { done, serviceName: image.serviceName });
+    await done;
+  }
+
+  /** Joins a pull in progress. If another service's credentials were rejected, retries with this service's. */
+  async #join({ done, serviceName }: ActivePull, image: NeededImage): Promise<void> {
+    try {
+      await done;
+    } catch (error) {
+      if (serviceName === image.serviceName || !isSwarmError(error, 'unauthenticated')) {
+        throw error;
+      }
+      await this.ensure(image);
+    }
+  }
+
+  async #pull(image: NeededImage, isLocal: boolean): Promise<void> {
+    const { reference } = image;
+    const startMs = this.#nowMs();
+    const pull = this.#obtain(reference, () =>
+      pullAuthenticated(
+        {
+          pull: (name, options) => this.#images.pull(name, { ...options, isRegistryOnly: true }),
+          askLogin: this.#getCredentials,
+        },
+        image,
+        isLocal,
+      ),
+    );
+    try {
+      const pulled = await (isLocal ? this.#orTimeout(pull) : pull);
+      if (pulled.isNew) {
+        this.#log.info({ image: reference, durMs: this.#nowMs() - startMs }, 'pulled image');
+      }
+      this.#fresh.keep(reference, { nowMs: this.#nowMs(), forMs: FRESH_MS });
+    } catch (error) {
+      if (!isLocal) {
+        throw error instanceof SwarmError
+          ? error
+          : new SwarmError('internal', errorMessage(error), { cause: error });
+      }
+      this.#fresh.keep(reference, { nowMs: this.#nowMs(), forMs: UNREACHABLE_MS });
+      this.#log.info(
+        { image: reference, err: errorMessage(error) },
+        'failed to check the registry for a newer image; using the local image',
+      );
+    }
+  }
+
+  /** After the timeout the pull continues in the background, for the next task. */
+  #orTimeout<T>(work: Promise<T>): Promise<T> {
+    const message = `timed out after ${String(REVALIDATE_TIMEOUT_MS)} ms`;
+    return withTimeout(work, REVALIDATE_TIMEOUT_MS, message, this.#timers);
+  }
+}

@@ -1,0 +1,41 @@
+import { machine } from 'node:os';
+
+import { HOST_NETWORKS_LABEL, SESSION_LEVEL_LABEL, SESSION_LEVEL, type NodeDescription } from '@skep/model';
+
+import type { EngineApi } from '../../engine/api/engine-api.ts';
+
+const NANO = 1_000_000_000;
+
+const PLUGINS = [
+  ...['json-file', 'local', 'none'].map((name) => ({ type: 'Log', name })),
+  ...['bridge', 'host', 'null', 'overlay'].map((name) => ({ type: 'Network', name })),
+  { type: 'Volume', name: 'local' },
+];
+
+/** Returns the description that this node reports to the managers. */
+export async function describeNode(
+  engine: Pick<EngineApi, 'info'>,
+  host: {
+    readonly hostname: string;
+    readonly version: string;
+    readonly labels: Readonly<Record<string, string>>;
+    /** Networks that the host is on, in CIDR form. */
+    readonly networks: readonly string[];
+  },
+): Promise<NodeDescription> {
+  const info = await engine.info();
+  return {
+    hostname: host.hostname,
+    platform: { os: 'linux', architecture: machine() },
+    resources: { nanoCpus: info.cpus * NANO, memoryBytes: info.memoryBytes },
+    engine: {
+      version: host.version,
+      labels: {
+        ...host.labels,
+        [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL),
+        ...(host.networks.length === 0 ? {} : { [HOST_NETWORKS_LABEL]: host.networks.join(',') }),
+      },
+      plugins: PLUGINS,
+    },
+  };
+}

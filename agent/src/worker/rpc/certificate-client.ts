@@ -1,0 +1,149 @@
+import { X509Certificate } from 'node:crypto';
+import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from 'node:tls';
+
+import { processTimers } from '@skep/io/timers';
+import { SwarmError } from '@skep/kernel';
+import {
+  RpcClient,
+  caDigest,
+  digestOfToken,
+  isOnlyExpired,
+  toPem,
+  type RpcRequest,
+  type RpcResponse,
+} from '@skep/wire';
+
+import type { NodeTls } from '../state/identity-store.ts';
+import { managerTlsOptions, openManagerSocket } from './manager-client.ts';
+
+export type IssuedIdentity = RpcResponse<'join'>;
+
+/** Returns the last certificate of a server's chain. */
+function rootOf(certificate: DetailedPeerCertificate): DetailedPeerCertificate {
+  let current = certificate;
+  while (
+    (current.issuerCertificate as DetailedPeerCertificate | undefined) !== undefined &&
+    current.issuerCertificate !== current
+  ) {
+    current = current.issuerCertificate;
+  }
+  return current;
+}
+
+/**
+ * Authenticates a manager during a join. Its root CA must match the digest in the token and must have signed its
+ * manager certificate.
+ */
+function checkServer(socket: TLSSocket, expected: string): void {
+  const leaf = socket.getPeerCertificate(true);
+  const root = new X509Certificate(rootOf(leaf).raw);
+  const actual = caDigest(toPem('CERTIFICATE', root.raw));
+  if (actual !== expected) {
+    throw new SwarmError(
+      'unauthenticated',
+      `remote CA does not match fingerprint. Expected: ${expected}, Actual: ${actual}`,
+    );
+  }
+  const certificate = new X509Certificate(leaf.raw);
+  if (!certificate.verify(root.publicKey) || leaf.subject.OU !== 'swarm-manager') {
+    throw new SwarmError('unauthenticated', 'the peer is not a manager of this cluster');
+  }
+}
+
+/** Returns a client that verifies the manager with `verify`, which throws, before it sends anything. */
+function verifyingClient(
+  addrs: readonly string[],
+  tls: ConnectionOptions,
+  verify: (socket: TLSSocket) => void,
+): RpcClient {
+  if (addrs.length === 0) {
+    throw new SwarmError('invalid_argument', 'no manager address specified');
+  }
+  return new RpcClient({
+    timers: processTimers,
+    managers: () => addrs,
+    dialer: () => (addr, endpoint) => {
+      const socket = openManagerSocket(addr, endpoint, tls);
+      return socket.on('upgrade', (response) => {
+        try {
+          verify(response.socket as TLSSocket);
+        } catch (error) {
+          socket.emit('error', error);
+          socket.terminate();
+        }
+      });
+    },
+  });
+}
+
+/**
+ * Requests a node certificate from a manager with a join token.
+ * @throws SwarmError `invalid_argument` for a malformed token, `unauthenticated` for another root CA,
+ * `permission_denied` for an invalid or rotated token, `unavailable` if no manager responds.
+ */
+export async function joinWithToken(
+  addrs: readonly string[],
+  request: RpcRequest<'join'> & { readonly token: string },
+): Promise<IssuedIdentity> {
+  const digest = digestOfToken(request.token);
+  const tls = { rejectUnauthorized: false, minVersion: 'TLSv1.3' } as const;
+  const client = verifyingClient(addrs, tls, (socket) => checkServer(socket, digest));
+  return client.call('join', { ...request, token: request.token.trim() });
+}
+
+/**
+ * Renews this node's certificate, which carries the role that the managers have assigned. A node with an expired
+ * certificate also accepts a manager with an expired one, because the entire cluster may have been offline.
+ */
+export async function renewCertificate(
+  addrs: readonly string[],
+  tls: NodeTls,
+  request: Pick<RpcRequest<'renewCertificate'>, 'csrPem' | 'hostname'>,
+): Promise<IssuedIdentity> {
+  const isExpired = hasMerelyExpired(tls.certificatePem, tls.caPem);
+  const connect = managerTlsOptions(tls);
+  const client = verifyingClient(addrs, { ...connect, rejectUnauthorized: !isExpired }, (socket) =>
+    verifyAllowingExpiry(socket, tls.caPem, connect),
+  );
+  const issued = await client.call('renewCertificate', request);
+  checkRenewed(issued, tls);
+  return issued;
+}
+
+function hasMerelyExpired(certificate: string | Buffer, caPem: string): boolean {
+  return isOnlyExpired(new X509Certificate(certificate), new X509Certificate(caPem), Date.now());
+}
+
+/**
+ * @throws SwarmError `unauthenticated` if the peer's certificate fails verification for any reason other than expiry.
+ */
+function verifyAllowingExpiry(
+  socket: TLSSocket,
+  caPem: string,
+  { checkServerIdentity }: ConnectionOptions,
+): void {
+  if (socket.authorized) {
+    return;
+  }
+  const certificate = socket.getPeerCertificate();
+  const problem = hasMerelyExpired(certificate.raw, caPem)
+    ? checkServerIdentity?.('', certificate)
+    : new SwarmError('unauthenticated', String(socket.authorizationError));
+  if (problem !== undefined) {
+    throw problem;
+  }
+}
+
+/** Verifies that the cluster CA issued the certificate to this node, regardless of which peer sent it. */
+function checkRenewed({ certificatePem, role }: IssuedIdentity, before: NodeTls): void {
+  const certificate = new X509Certificate(certificatePem);
+  const { subject } = certificate.toLegacyObject();
+  const own = new X509Certificate(before.certificatePem).toLegacyObject().subject;
+  const isSigned = certificate.verify(new X509Certificate(before.caPem).publicKey);
+  if (!isSigned || subject.CN !== own.CN || subject.OU !== `swarm-${role}`) {
+    throw new SwarmError(
+      'unauthenticated',
+      'the certificate that the manager sent does not belong to this node',
+    );
+  }
+}

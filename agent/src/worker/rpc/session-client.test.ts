@@ -1,0 +1,226 @@
+import { EventEmitter } from 'node:events';
+
+import { pino } from 'pino';
+import { describe, expect, test } from 'vitest';
+
+import type { Timers } from '@skep/kernel';
+import type { NodeDescription } from '@skep/model';
+import {
+  AgentMessage,
+  decodeFrame,
+  encodeFrame,
+  type ManagerAddress,
+  type ManagerMessage,
+  type RpcSocket,
+} from '@skep/wire';
+
+import type { NodeTls } from '../state/identity-store.ts';
+import { SessionClient } from './session-client.ts';
+
+const DESCRIPTION: NodeDescription = {
+  hostname: 'n',
+  platform: { os: 'linux', architecture: 'x86_64' },
+  resources: { nanoCpus: 1, memoryBytes: 1 },
+  engine: { version: '1', labels: {}, plugins: [] },
+};
+
+/** Fake timers that advance in small steps, so that promises settle in between. */
+class TestTimers implements Timers {
+  nowMs = 0;
+  #due: { readonly atMs: number; readonly run: () => void }[] = [];
+
+  after(delayMs: number, run: () => void): () => void {
+    const entry = { atMs: this.nowMs + delayMs, run };
+    this.#due.push(entry);
+    return () => {
+      this.#due = this.#due.filter((other) => other !== entry);
+    };
+  }
+
+  async pass(durationMs: number): Promise<void> {
+    for (const end = this.nowMs + durationMs; this.nowMs < end; this.nowMs += 10) {
+      const due = this.#due.filter(({ atMs }) => atMs <= this.nowMs);
+      this.#due = this.#due.filter(({ atMs }) => atMs > this.nowMs);
+      for (const { run } of due) {
+        run();
+      }
+      await new Promise(setImmediate);
+    }
+  }
+}
+
+/** Fake managers. A vanished one accepts connections and never responds. */
+class TestManagers {
+  leader: string | undefined = 'h1';
+  readonly vanished = new Set<string>();
+  readonly sessions: string[] = [];
+  /** Close codes of the connections that the agent closed. */
+  readonly goodbyes: (number | undefined)[] = [];
+
+  readonly dial = (addr: string): RpcSocket => {
+    const events = new EventEmitter();
+    let isClosed = false;
+    const close = (code?: number): void => {
+      if (!isClosed) {
+        isClosed = true;
+        this.goodbyes.push(code);
+        setImmediate(() => events.emit('close'));
+      }
+    };
+    if (!this.vanished.has(addr)) {
+      setImmediate(() => events.emit('open'));
+    }
+    return {
+      bufferedAmount: 0,
+      close,
+      terminate: () => {
+        close();
+      },
+      send: (frame) => {
+        const response = this.#respond(addr, decodeFrame(AgentMessage, frame));
+        if (response !== undefined && !isClosed) {
+          setImmediate(() => events.emit('message', Buffer.from(encodeFrame(response))));
+        }
+      },
+      on: (event: string, listener: (...args: never[]) => void) =>
+        events.on(event, listener as (...args: unknown[]) => void),
+    };
+  };
+
+  #respond(addr: string, message: AgentMessage): ManagerMessage | undefined {
+    if (this.vanished.has(addr)) {
+      return undefined;
+    }
+    const leader = this.leader === undefined ? {} : { leaderAddr: this.leader };
+    switch (message.t) {
+      case 'whoLeads':
+        return { t: 'leader', ...leader, managers: [] };
+      case 'heartbeat':
+        return { t: 'heartbeatAck' };
+      case 'hello':
+        if (addr !== this.leader) {
+          return { t: 'notLeader', ...leader, managers: [] };
+        }
+        this.sessions.push(addr);
+        return {
+          t: 'welcome',
+          v: 1,
+          sessionId: `s${String(this.sessions.length)}`,
+          nodeId: 'n',
+          role: 'worker',
+          heartbeatMs: 1_000,
+          managers: [],
+          dataPathPort: 4789,
+          cluster: { id: 'c', name: 'default' },
+        };
+      default:
+        return undefined;
+    }
+  }
+}
+
+function newClient(
+  managers: TestManagers,
+  timers: TestTimers,
+  managersChanged: (managers: readonly ManagerAddress[]) => void = () => undefined,
+): SessionClient {
+  return new SessionClient({
+    log: pino({ level: 'silent' }),
+    identity: () => Promise.resolve({} as NodeTls),
+    managers: () => ['h1', 'h2', 'h3'].map((addr) => ({ nodeId: addr, addr })),
+    hosts: () => ['h4', 'h5'],
+    hello: () => Promise.resolve({ t: 'hello', v: 1, description: DESCRIPTION }),
+    opened: () => undefined,
+    received: () => undefined,
+    closed: () => undefined,
+    removed: () => undefined,
+    managersChanged,
+    random: () => 0.5,
+    timers,
+    dial: managers.dial,
+  });
+}
+
+describe('SessionClient', () => {
+  test.each([
+    [true, 1012],
+    [false, undefined],
+  ])('signals a restart in the close code: %j', async (isBack, code) => {
+    const timers = new TestTimers();
+    const managers = new TestManagers();
+    const client = newClient(managers, timers);
+    client.start();
+    await timers.pass(1_000);
+    managers.goodbyes.length = 0;
+    await client.stop({ isBack });
+    expect(managers.goodbyes).toEqual([code]);
+  });
+
+  test('keeps its manager list when a manager reports an empty one', async () => {
+    const timers = new TestTimers();
+    const managers = new TestManagers();
+    managers.leader = 'h2';
+    const updates: unknown[] = [];
+    const client = newClient(managers, timers, (list) => updates.push(list));
+    client.start();
+    await timers.pass(3_000);
+    expect(managers.sessions).toEqual(['h2']);
+    expect(updates).toEqual([]);
+    await client.stop();
+  });
+
+  test('fails over to the new leader before the heartbeat timeout', async () => {
+    const timers = new TestTimers();
+    const managers = new TestManagers();
+    const client = newClient(managers, timers);
+    client.start();
+    await timers.pass(3_000);
+    expect(managers.sessions).toEqual(['h1']);
+    managers.vanished.add('h1');
+    managers.leader = undefined;
+    await timers.pass(1_000);
+    managers.leader = 'h3';
+    await timers.pass(1_000);
+    expect(managers.sessions).toEqual(['h1', 'h3']);
+    await client.stop();
+  });
+
+  test('keeps the session with a slow leader', async () => {
+    const timers = new TestTimers();
+    const managers = new TestManagers();
+    const client = newClient(managers, timers);
+    client.start();
+    await timers.pass(1_000);
+    managers.vanished.add('h1');
+    await timers.pass(1_800);
+    managers.vanished.delete('h1');
+    await timers.pass(10_000);
+    expect(managers.sessions).toEqual(['h1']);
+    expect(client.isOpen).toBe(true);
+    await client.stop();
+  });
+
+  test('finds the managers among its peers when all known ones are gone', async () => {
+    const timers = new TestTimers();
+    const managers = new TestManagers();
+    ['h1', 'h2', 'h3', 'h4:2377'].forEach((addr) => managers.vanished.add(addr));
+    managers.leader = 'h5:2377';
+    const client = newClient(managers, timers);
+    client.start();
+    await timers.pass(60_000);
+    expect(managers.sessions).toEqual(['h5:2377']);
+    await client.stop();
+  });
+
+  test('finds the leader while a known manager is unreachable', async () => {
+    const timers = new TestTimers();
+    const managers = new TestManagers();
+    managers.vanished.add('h1');
+    managers.leader = 'h2';
+    const client = newClient(managers, timers);
+    client.start();
+    await timers.pass(300);
+    expect(managers.sessions).toEqual(['h2']);
+    await client.stop();
+  });
+});

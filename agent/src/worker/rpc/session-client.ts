@@ -1,0 +1,371 @@
+import type { Logger } from 'pino';
+
+import { processTimers, resolvesWithin } from '@skep/io/timers';
+import { backoffMs, errorMessage, every, type Timers } from '@skep/kernel';
+import {
+  CLOSE_RESTART,
+  ManagerMessage,
+  RPC_TABLE,
+  RpcClient,
+  decodeFrame,
+  encodeFrame,
+  type AgentMessage,
+  type ManagerAddress,
+  type RpcSocket,
+} from '@skep/wire';
+
+import type { NodeTls } from '../state/identity-store.ts';
+import { fallbackAddresses, searchLeader, type LeaderResponse } from './leader-search.ts';
+import { dialManager, type DialManager } from './manager-client.ts';
+
+/**
+ * Timeout from dialing to the welcome. The welcome requires a Raft commit, so a leader without quorum never sends it.
+ */
+const WELCOME_TIMEOUT_MS = 8_000;
+const RETRY_MIN_MS = 50;
+const RETRY_MAX_MS = 1_000;
+/** Backoff for a host that the leader rejects as a clone. */
+const CLONE_RETRY_MIN_MS = 1_000;
+const CLONE_RETRY_MAX_MS = 15_000;
+/** After this many failed attempts, the search includes other peers. */
+const FALLBACK_AFTER_ATTEMPTS = 8;
+/** Retry interval during a leader election. */
+const ELECTION_RETRY_MS = 100;
+/** The connection counts as dead after this many missed heartbeat acknowledgements. */
+const MISSED_HEARTBEATS_MAX = 3;
+/** After this fraction of the heartbeat interval without a response, the client checks for a new leader. */
+const SUSPECT_AFTER = 0.5;
+/** Timeout for the close handshake on shutdown. */
+const CLOSE_TIMEOUT_MS = 500;
+const BUFFERED_BYTES_MAX = 8 * 1024 * 1024;
+
+export type Welcome = Extract<ManagerMessage, { t: 'welcome' }>;
+type Hello = Extract<AgentMessage, { t: 'hello' }>;
+
+export interface SessionPorts {
+  readonly log: Logger;
+  /** Called for each attempt, so that changes take effect. */
+  identity(): Promise<NodeTls>;
+  managers(): readonly ManagerAddress[];
+  /** The last known addresses of the peers. */
+  hosts(): readonly string[];
+  hello(): Promise<Hello>;
+  opened(welcome: Welcome): void;
+  /** Called for each message from the leader after the welcome. */
+  received(message: ManagerMessage): void;
+  closed(): void;
+  /** Called when the leader reports that this node was removed. */
+  removed(): void;
+  managersChanged(managers: readonly ManagerAddress[]): void;
+  /** Returns a number in [0, 1) for retry jitter. */
+  random(): number;
+  /** Defaults to the process timers. */
+  readonly timers?: Timers;
+  /** Defaults to a WebSocket. */
+  readonly dial?: DialManager;
+}
+
+/** Maintains the session with the leader: discovery, heartbeats, and reconnection with backoff. */
+export class SessionClient {
+  readonly #ports: SessionPorts;
+  readonly #timers: Timers;
+  readonly #dial: DialManager;
+  #socket: RpcSocket | undefined;
+  #isRunning = false;
+  #isOpen = false;
+  #leaderHint: string | undefined;
+  #isElecting = false;
+  /** Consecutive rejections as a clone. */
+  #cloneRejections = 0;
+  #missedHeartbeats = 0;
+  #cancelFailoverCheck: () => void = () => undefined;
+  #abortSearch: () => void = () => undefined;
+  #isCheckingFailover = false;
+  #wake: (() => void) | undefined;
+  #done: Promise<void> = Promise.resolve();
+
+  constructor(ports: SessionPorts) {
+    this.#ports = ports;
+    this.#timers = ports.timers ?? processTimers;
+    this.#dial = ports.dial ?? dialManager;
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  start(): void {
+    if (!this.#isRunning) {
+      this.#isRunning = true;
+      this.#done = this.#run();
+    }
+  }
+
+  /** `isBack` signals a restart, for which the leader waits longer than for a lost node. */
+  async stop({ isBack = false }: { readonly isBack?: boolean } = {}): Promise<void> {
+    this.#isRunning = false;
+    this.#abortSearch();
+    if (isBack && this.#isOpen) {
+      this.#socket?.close(CLOSE_RESTART);
+      await resolvesWithin(this.#done, CLOSE_TIMEOUT_MS, this.#timers);
+    }
+    this.#socket?.terminate();
+    this.#wake?.();
+    await this.#done;
+  }
+
+  /** Closes the connection and reconnects immediately with the current identity. */
+  reconnect(): void {
+    this.#socket?.close();
+  }
+
+  /** Like {@link reconnect}, for a connection that can no longer deliver a close frame. */
+  drop(): void {
+    this.#socket?.terminate();
+  }
+
+  /** Returns false if there is no session or the send buffer is over its limit. */
+  send(message: AgentMessage): boolean {
+    const socket = this.#socket;
+    if (!this.#isOpen || socket === undefined) {
+      return false;
+    }
+    socket.send(encodeFrame(message));
+    return socket.bufferedAmount < BUFFERED_BYTES_MAX;
+  }
+
+  async #run(): Promise<void> {
+    let failures = 0;
+    while (this.#isRunning) {
+      const addr = await this.#nextAddr(failures);
+      const rejections = this.#cloneRejections;
+      const wasOpen = addr !== undefined && (await this.#attempt(addr));
+      if (this.#cloneRejections > rejections) {
+        await this.#pause(backoffMs(rejections, { baseMs: CLONE_RETRY_MIN_MS, maxMs: CLONE_RETRY_MAX_MS }));
+      }
+      failures = wasOpen || this.#leaderHint !== undefined ? 0 : failures + 1;
+      const limitMs = backoffMs(failures, { baseMs: RETRY_MIN_MS, maxMs: RETRY_MAX_MS });
+      const waitMs = this.#isElecting ? ELECTION_RETRY_MS : limitMs;
+      await this.#pause(this.#leaderHint === undefined ? waitMs * (0.5 + this.#ports.random() / 2) : 10);
+    }
+  }
+
+  /** A method, so that TypeScript does not narrow the flag across an await. */
+  #isStopping(): boolean {
+    return !this.#isRunning;
+  }
+
+  async #nextAddr(failures: number): Promise<string | undefined> {
+    const hint = this.#leaderHint;
+    this.#leaderHint = undefined;
+    this.#isElecting = false;
+    if (hint !== undefined) {
+      return hint;
+    }
+    const managers = this.#ports.managers();
+    const others =
+      failures < FALLBACK_AFTER_ATTEMPTS
+        ? []
+        : fallbackAddresses(managers, this.#ports.hosts(), this.#ports.random());
+    const addrs = [...new Set([...managers.map(({ addr }) => addr), ...others])];
+    if (addrs.length <= 1) {
+      return addrs[0];
+    }
+    const found = await this.#search(addrs, () => true);
+    this.#isElecting = found !== undefined && found.leaderAddr === undefined;
+    return found?.leaderAddr;
+  }
+
+  /** Queries managers for the leader until one reports an address that passes `isAcceptable`. */
+  async #search(
+    addrs: readonly string[],
+    isAcceptable: (leaderAddr: string) => boolean,
+  ): Promise<LeaderResponse | undefined> {
+    const controller = new AbortController();
+    this.#abortSearch = () => {
+      controller.abort();
+    };
+    try {
+      const tls = await this.#ports.identity();
+      const found = await searchLeader({
+        addrs,
+        ask: (addr, signal) =>
+          new RpcClient({
+            timers: this.#timers,
+            managers: () => [addr],
+            dialer: () => (_addr, endpoint) => this.#dial(addr, tls, endpoint),
+          }).call('findLeader', {}, signal),
+        isEnough: ({ leaderAddr }) => leaderAddr !== undefined && isAcceptable(leaderAddr),
+        signal: controller.signal,
+      });
+      this.#learnManagers(found?.managers ?? []);
+      return found;
+    } catch (error) {
+      this.#ports.log.error({ err: errorMessage(error) }, 'failed to find the leader');
+      return undefined;
+    }
+  }
+
+  /** Ignores the empty list of a manager that has just started. Without addresses, the client could never reconnect. */
+  #learnManagers(managers: readonly ManagerAddress[]): void {
+    if (managers.length > 0) {
+      this.#ports.managersChanged(managers);
+    }
+  }
+
+  #pause(durationMs: number): Promise<void> {
+    if (!this.#isRunning) {
+      return Promise.resolve();
+    }
+    return new Promise((resolve) => {
+      const cancel = this.#timers.after(durationMs, resolve);
+      this.#wake = () => {
+        cancel();
+        resolve();
+      };
+    });
+  }
+
+  /** Resolves when the connection closes, with true if a session was established. */
+  async #attempt(addr: string): Promise<boolean> {
+    let tls: NodeTls;
+    let hello: Hello;
+    try {
+      [tls, hello] = await Promise.all([this.#ports.identity(), this.#ports.hello()]);
+    } catch (error) {
+      this.#ports.log.error({ err: errorMessage(error) }, 'failed to prepare a manager session');
+      return false;
+    }
+    if (this.#isStopping()) {
+      return false;
+    }
+    const socket = this.#dial(addr, tls, RPC_TABLE.session.endpoint);
+    this.#socket = socket;
+    return new Promise((resolve) => {
+      let wasOpen = false;
+      let stopHeartbeat: () => void = () => undefined;
+      const stopWaiting = this.#timers.after(WELCOME_TIMEOUT_MS, () => {
+        socket.terminate();
+      });
+      socket.on('error', (error) => {
+        this.#ports.log.debug({ addr, err: errorMessage(error) }, 'failed to connect to a manager');
+      });
+      socket.on('open', () => {
+        socket.send(encodeFrame(hello));
+      });
+      socket.on('message', (data: Uint8Array) => {
+        const message = this.#decode(socket, data);
+        if (message?.t === 'welcome' && !wasOpen) {
+          wasOpen = true;
+          stopWaiting();
+          stopHeartbeat = this.#opened(socket, addr, message);
+        } else if (message !== undefined) {
+          this.#receive(message);
+        }
+      });
+      socket.on('close', () => {
+        stopWaiting();
+        stopHeartbeat();
+        this.#cancelFailoverCheck();
+        if (this.#isOpen && wasOpen) {
+          this.#isOpen = false;
+          this.#ports.log.info({ addr }, 'manager session closed');
+          this.#ports.closed();
+        }
+        resolve(wasOpen);
+      });
+    });
+  }
+
+  #decode(socket: RpcSocket, data: Uint8Array): ManagerMessage | undefined {
+    try {
+      return decodeFrame(ManagerMessage, data);
+    } catch (error) {
+      this.#ports.log.error({ err: errorMessage(error) }, 'rejected an invalid frame from the manager');
+      socket.terminate();
+      return undefined;
+    }
+  }
+
+  /** Starts the heartbeats and returns a function that stops them. */
+  #opened(socket: RpcSocket, addr: string, welcome: Welcome): () => void {
+    this.#isOpen = true;
+    this.#cloneRejections = 0;
+    this.#missedHeartbeats = 0;
+    this.#ports.log.info({ addr, sessionId: welcome.sessionId }, 'manager session opened');
+    this.#learnManagers(welcome.managers);
+    this.#ports.opened(welcome);
+    return every(this.#timers, welcome.heartbeatMs, () => {
+      this.#missedHeartbeats += 1;
+      if (this.#missedHeartbeats > MISSED_HEARTBEATS_MAX) {
+        this.#ports.log.warn({ addr }, 'manager is not responding to heartbeats');
+        socket.terminate();
+        return;
+      }
+      this.send({ t: 'heartbeat' });
+      this.#cancelFailoverCheck();
+      this.#cancelFailoverCheck = this.#timers.after(welcome.heartbeatMs * SUSPECT_AFTER, () => {
+        void this.#checkFailover(socket, addr);
+      });
+    });
+  }
+
+  /**
+   * Polls the other managers while the leader is unresponsive. They detect a dead host long before this connection
+   * times out. The session stays open as long as they report the same leader.
+   */
+  async #checkFailover(socket: RpcSocket, addr: string): Promise<void> {
+    if (this.#isCheckingFailover) {
+      return;
+    }
+    this.#isCheckingFailover = true;
+    const isSuspect = (): boolean => this.#socket === socket && this.#isOpen && this.#missedHeartbeats > 0;
+    while (isSuspect()) {
+      const others = this.#ports
+        .managers()
+        .map((manager) => manager.addr)
+        .filter((other) => other !== addr);
+      const found = await this.#search(others, (leaderAddr) => leaderAddr !== addr);
+      const leaderAddr = found?.leaderAddr;
+      if (leaderAddr !== undefined && leaderAddr !== addr && isSuspect()) {
+        this.#ports.log.info(
+          { addr, leaderAddr },
+          'the leader stopped responding; switching to the new leader',
+        );
+        this.#leaderHint = leaderAddr;
+        socket.terminate();
+        break;
+      }
+      await this.#pause(ELECTION_RETRY_MS * 2);
+    }
+    this.#isCheckingFailover = false;
+  }
+
+  #receive(message: ManagerMessage): void {
+    this.#missedHeartbeats = 0;
+    this.#cancelFailoverCheck();
+    switch (message.t) {
+      case 'heartbeatAck':
+      case 'leader':
+        return;
+      case 'notLeader':
+        this.#leaderHint = message.leaderAddr;
+        this.#learnManagers(message.managers);
+        this.#socket?.close();
+        return;
+      case 'managers':
+        this.#learnManagers(message.managers);
+        return;
+      case 'cloned':
+        this.#cloneRejections += 1;
+        this.#ports.received(message);
+        this.#socket?.close();
+        return;
+      case 'removed':
+        this.#ports.removed();
+        return;
+      default:
+        this.#ports.received(message);
+    }
+  }
+}

@@ -1,0 +1,135 @@
+import { mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+
+import { decodeCbor, encodeCbor } from '@skep/kernel';
+import { TaskStatus, isTerminalState } from '@skep/model';
+import { AssignmentChange, ExecEnded } from '@skep/wire';
+
+import { StateDatabase, type StateDatabaseOptions, type StateWrite } from '../../process/state-file.ts';
+import { emptyAssignmentState, type AssignmentState } from './assignment-state.ts';
+
+const SCHEMA = `
+CREATE TABLE IF NOT EXISTS assignment (kind TEXT NOT NULL, id TEXT NOT NULL, value BLOB NOT NULL, PRIMARY KEY (kind, id)) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS status (taskId TEXT PRIMARY KEY, value BLOB NOT NULL, isAcked INTEGER NOT NULL) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS shellEnd (value BLOB NOT NULL);
+`;
+
+/** Secrets and configs are excluded, so that their content stays in memory. */
+const PERSISTED_KINDS: ReadonlySet<string> = new Set(['task', 'network', 'peer', 'service', 'endpoint']);
+
+/**
+ * Persists this node's assignments and task statuses, so that a restarted swarmd resumes immediately, even without a
+ * manager. Secrets and configs are not written. On a full disk, writes are deferred.
+ */
+export class WorkerStore {
+  readonly #database: StateDatabase;
+
+  constructor(path: string, log?: StateDatabaseOptions['log']) {
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    this.#database = new StateDatabase(path, { schema: SCHEMA, log });
+  }
+
+  /** Returns the stored assignments, without rows that fail validation. */
+  load(): AssignmentState {
+    const state = emptyAssignmentState();
+    const tables: Record<string, Map<string, unknown>> = {
+      task: state.tasks,
+      network: state.networks,
+      peer: state.peers,
+      service: state.services,
+      endpoint: state.endpoints,
+    };
+    for (const row of this.#database.read('SELECT kind, id, value FROM assignment')) {
+      const { kind, id, value } = row as { kind: string; id: string; value: Uint8Array };
+      const change = AssignmentChange.safeParse({ op: 'put', kind, id, value: decodeCbor(value) });
+      if (change.success && change.data.op === 'put') {
+        tables[kind]?.set(id, change.data.value);
+      }
+    }
+    return state;
+  }
+
+  /** Returns the last status of each task. */
+  loadStatuses(): Map<string, { readonly status: TaskStatus; readonly isAcked: boolean }> {
+    const statuses = new Map<string, { status: TaskStatus; isAcked: boolean }>();
+    for (const row of this.#database.read('SELECT taskId, value, isAcked FROM status')) {
+      const { taskId, value, isAcked } = row as { taskId: string; value: Uint8Array; isAcked: number };
+      const status = TaskStatus.safeParse(decodeCbor(value));
+      if (status.success) {
+        statuses.set(taskId, { status: status.data, isAcked: isAcked === 1 });
+      }
+    }
+    return statuses;
+  }
+
+  /** Writes an assignment update in one transaction. */
+  save(changes: readonly AssignmentChange[], options: { readonly isComplete: boolean }): void {
+    const writes = changes.filter(({ kind }) => PERSISTED_KINDS.has(kind)).map(assignmentWrite);
+    this.#database.write(options.isComplete ? [deleteAll('assignment'), ...writes] : writes);
+  }
+
+  /**
+   * A terminal state is synced to disk, with all earlier writes. Otherwise the task could restart after a power
+   * failure, next to its replacement.
+   */
+  saveStatuses(updates: readonly { readonly taskId: string; readonly status: TaskStatus }[]): void {
+    const writes = updates.map(({ taskId, status }) => ({
+      key: `status/${taskId}`,
+      sql: 'INSERT OR REPLACE INTO status (taskId, value, isAcked) VALUES (?, ?, 0)',
+      values: [taskId, encodeCbor(status)],
+    }));
+    this.#database.write(writes, { isDurable: updates.some(({ status }) => isTerminalState(status.state)) });
+  }
+
+  markAcked(taskIds: readonly string[]): void {
+    const sql = 'UPDATE status SET isAcked = 1 WHERE taskId = ?';
+    this.#database.write(taskIds.map((taskId) => ({ key: `ack/${taskId}`, sql, values: [taskId] })));
+  }
+
+  forgetTask(taskId: string): void {
+    const sql = 'DELETE FROM status WHERE taskId = ?';
+    this.#database.write([{ key: `status/${taskId}`, sql, values: [taskId] }]);
+  }
+
+  /** Returns the pending end reports of exec sessions. */
+  loadShellEnds(): ExecEnded[] {
+    return this.#database.read('SELECT value FROM shellEnd').flatMap((row) => {
+      const ended = ExecEnded.safeParse(decodeCbor((row as { value: Uint8Array }).value));
+      return ended.success ? [ended.data] : [];
+    });
+  }
+
+  saveShellEnds(ends: readonly ExecEnded[]): void {
+    const writes = ends.map((ended, index) => ({
+      key: `shellEnd/${String(index)}`,
+      sql: 'INSERT INTO shellEnd (value) VALUES (?)',
+      values: [encodeCbor(ended)],
+    }));
+    this.#database.write([deleteAll('shellEnd'), ...writes]);
+  }
+
+  /** Deletes all state when the node leaves the cluster. */
+  clear(): void {
+    this.#database.write(['assignment', 'status', 'shellEnd'].map(deleteAll));
+  }
+
+  close(): void {
+    this.#database.close();
+  }
+}
+
+function deleteAll(table: string): StateWrite {
+  return { key: table, sql: `DELETE FROM ${table}` };
+}
+
+function assignmentWrite(change: AssignmentChange): StateWrite {
+  const { kind, id } = change;
+  const key = `assignment/${kind}/${id}`;
+  return change.op === 'put'
+    ? {
+        key,
+        sql: 'INSERT OR REPLACE INTO assignment (kind, id, value) VALUES (?, ?, ?)',
+        values: [kind, id, encodeCbor(change.value)],
+      }
+    : { key, sql: 'DELETE FROM assignment WHERE kind = ? AND id = ?', values: [kind, id] };
+}

@@ -1,0 +1,242 @@
+import { SwarmError, defined } from '@skep/kernel';
+import {
+  effectiveStopGraceNs,
+  expandTemplate,
+  taskNameOf,
+  type ContainerSpec,
+  type Mount,
+  type Task,
+  type TemplateContext,
+} from '@skep/model';
+
+import type {
+  ContainerConfig,
+  HealthcheckConfig,
+  MountConfig,
+  NetworkConfig,
+} from '../../engine/api/container-config.ts';
+import type { DnsSettings, NetworkAttachment, PortPublication } from '../../engine/api/network-provider.ts';
+import { toNamespaces, toResources, toSecurity } from './task-access.ts';
+import { injectedFilesOf, templateContextOf, type TaskNode, type Payloads } from './task-files.ts';
+
+const NS_PER_MS = 1_000_000;
+const NS_PER_SECOND = 1_000_000_000;
+
+/** Label that identifies a task's container after a restart. */
+export const TASK_ID_LABEL = 'com.docker.swarm.task.id';
+
+function propagationOf(
+  mount: Mount,
+): 'rprivate' | 'private' | 'shared' | 'rshared' | 'slave' | 'rslave' | undefined {
+  const propagation = mount.bind?.propagation;
+  switch (propagation) {
+    case 'private':
+    case 'rprivate':
+    case 'shared':
+    case 'rshared':
+    case 'slave':
+    case 'rslave':
+      return propagation;
+    case undefined:
+    case '':
+      return undefined;
+    default:
+      throw new SwarmError('invalid_argument', `mount ${mount.target}: unknown propagation "${propagation}"`);
+  }
+}
+
+function toBindMount(mount: Mount, target: string, source: string | undefined): MountConfig {
+  if (source === undefined) {
+    throw new SwarmError('invalid_argument', `mount ${target}: a bind mount needs a source`);
+  }
+  return defined({
+    type: 'bind' as const,
+    source,
+    target,
+    readOnly: mount.readOnly,
+    propagation: propagationOf(mount),
+    nonRecursive: mount.bind?.nonRecursive,
+    submounts: mount.bind?.submounts,
+    createSource: mount.bind?.createMountpoint,
+  });
+}
+
+function toVolumeMount(mount: Mount, target: string, source: string | undefined): MountConfig {
+  const { volume } = mount;
+  return defined({
+    type: 'volume' as const,
+    source,
+    target,
+    readOnly: mount.readOnly,
+    subpath: volume?.subpath,
+    noCopy: volume?.noCopy,
+    driver: volume?.driver?.name,
+    driverOptions: volume?.driver?.options,
+    labels: volume?.labels,
+  });
+}
+
+function toMount(mount: Mount, context: TemplateContext): MountConfig {
+  const target = expandTemplate(mount.target, context, 'mount target');
+  const source =
+    mount.source === undefined || mount.source === ''
+      ? undefined
+      : expandTemplate(mount.source, context, 'mount source');
+  switch (mount.type) {
+    case 'bind':
+      return toBindMount(mount, target, source);
+    case 'volume':
+      return toVolumeMount(mount, target, source);
+    case 'tmpfs':
+      return defined({
+        type: 'tmpfs' as const,
+        target,
+        sizeBytes: mount.tmpfs?.sizeBytes,
+        mode: mount.tmpfs?.mode,
+        options: mount.tmpfs?.options,
+        readOnly: mount.readOnly,
+      });
+  }
+}
+
+/** An image name is not a template: the manager has checked its registry as written. */
+function toMounts(
+  { mounts = [], imageMounts = [] }: ContainerSpec,
+  context: TemplateContext,
+): MountConfig[] | undefined {
+  const all = [
+    ...mounts.map((mount) => toMount(mount, context)),
+    ...imageMounts.map(({ image, target, subpath }): MountConfig =>
+      defined({
+        type: 'image' as const,
+        source: image,
+        target: expandTemplate(target, context, 'mount target'),
+        subpath,
+      }),
+    ),
+  ];
+  return all.length === 0 ? undefined : all;
+}
+
+function toHealthcheck(container: ContainerSpec): HealthcheckConfig | undefined {
+  const check = container.healthcheck;
+  if (check === undefined) {
+    return undefined;
+  }
+  const ms = (ns: number | undefined): number | undefined =>
+    ns === undefined || ns === 0 ? undefined : ns / NS_PER_MS;
+  return defined<HealthcheckConfig>({
+    test: check.test ?? [],
+    intervalMs: ms(check.intervalNs),
+    timeoutMs: ms(check.timeoutNs),
+    startPeriodMs: ms(check.startPeriodNs),
+    startIntervalMs: ms(check.startIntervalNs),
+    retries: check.retries === 0 ? undefined : check.retries,
+  });
+}
+
+/** Converts Swarm's `<address> <name> [name...]` to the engine's `name:address`. */
+function toExtraHosts(hosts: readonly string[]): string[] {
+  return hosts.flatMap((line) => {
+    const [address, ...names] = line.trim().split(/\s+/);
+    return names.map((name) => `${name}:${address ?? ''}`);
+  });
+}
+
+function toNetwork(task: Task): NetworkConfig {
+  const { container } = task.spec;
+  const attachments = task.networks.map(({ networkId, addresses, aliases }) =>
+    defined<NetworkAttachment>({
+      network: networkId,
+      aliases,
+      driverOptions: task.spec.networks?.find(({ target }) => target === networkId)?.driverOpts,
+      ipv4Address: addresses[0]?.split('/')[0],
+    }),
+  );
+  const publications = (task.endpointPorts ?? [])
+    .filter(({ publishMode }) => publishMode === 'host')
+    .map(({ targetPort, protocol, publishedPort, hostIp }) =>
+      defined<PortPublication>({
+        containerPort: targetPort,
+        protocol,
+        hostAddress: hostIp,
+        hostPort: publishedPort === 0 ? undefined : publishedPort,
+      }),
+    );
+  return defined<NetworkConfig>({
+    mode: attachments[0]?.network,
+    attachments: attachments.length === 0 ? undefined : attachments,
+    publications: publications.length === 0 ? undefined : publications,
+    dns:
+      container.dns === undefined
+        ? undefined
+        : defined<DnsSettings>({
+            nameservers: container.dns.nameservers,
+            searches: container.dns.search,
+            options: container.dns.options,
+          }),
+    extraHosts: container.hosts === undefined ? undefined : toExtraHosts(container.hosts),
+    sysctls: container.sysctls,
+  });
+}
+
+/** As in Docker, `DOCKER_RESOURCE_<KIND>` lists the generic resources that the scheduler assigned to the task. */
+function toEnvironment(task: Task, context: TemplateContext): string[] | undefined {
+  const env = task.spec.container.env?.map((line) => expandTemplate(line, context, 'env'));
+  const byKind = Map.groupBy(task.assignedGenericResources ?? [], ({ kind }) => kind.toUpperCase());
+  const resources = [...byKind].map(
+    ([kind, items]) => `DOCKER_RESOURCE_${kind}=${items.map(({ value }) => value).join(',')}`,
+  );
+  return resources.length === 0 ? env : [...(env ?? []), ...resources];
+}
+
+function swarmLabels(task: Task, node: TaskNode): Record<string, string> {
+  return {
+    'com.docker.swarm.node.id': node.id,
+    'com.docker.swarm.service.id': task.serviceId,
+    'com.docker.swarm.service.name': task.serviceName,
+    'com.docker.swarm.task': '',
+    [TASK_ID_LABEL]: task.id,
+    'com.docker.swarm.task.name': taskNameOf(task),
+  };
+}
+
+/**
+ * Returns the container configuration of a task, with templates expanded and secrets and configs as files.
+ * @throws SwarmError `invalid_argument` for an invalid spec, `unavailable` until all secrets and configs have arrived.
+ */
+export function toContainerConfig(task: Task, node: TaskNode, payloads: Payloads): ContainerConfig {
+  const { container } = task.spec;
+  const context = templateContextOf(task, node);
+  const { logDriver } = task.spec;
+  return defined<ContainerConfig>({
+    image: container.image,
+    name: taskNameOf(task),
+    entrypoint: container.command,
+    cmd: container.args,
+    env: toEnvironment(task, context),
+    labels: { ...container.labels, ...swarmLabels(task, node) },
+    user: container.user === '' ? undefined : container.user,
+    workingDir: container.dir === '' ? undefined : container.dir,
+    hostname:
+      container.hostname === undefined || container.hostname === ''
+        ? undefined
+        : expandTemplate(container.hostname, context, 'hostname'),
+    domainname: container.domainname,
+    tty: container.tty,
+    openStdin: container.openStdin,
+    stopSignal: container.stopSignal === '' ? undefined : container.stopSignal,
+    stopTimeoutSeconds: Math.ceil(effectiveStopGraceNs(container) / NS_PER_SECOND),
+    healthcheck: toHealthcheck(container),
+    mounts: toMounts(container, context),
+    files: injectedFilesOf(task, node, payloads),
+    resources: toResources(task),
+    security: toSecurity(container),
+    namespaces: toNamespaces(container),
+    network: toNetwork(task),
+    logging:
+      logDriver === undefined ? undefined : defined({ driver: logDriver.name, options: logDriver.options }),
+    init: container.init,
+    readOnlyRootfs: container.readOnly,
+  });
+}

@@ -1,0 +1,109 @@
+import { SwarmError } from '@skep/kernel';
+import {
+  expandTemplate,
+  payloadTemplate,
+  slotOrNodeOf,
+  taskNameOf,
+  type FileTarget,
+  type Task,
+  type TemplateContext,
+} from '@skep/model';
+import type { WirePayload } from '@skep/wire';
+
+import type { InjectedFile } from '../../engine/api/container-config.ts';
+
+/** The node that a task runs on. */
+export interface TaskNode {
+  readonly id: string;
+  readonly hostname: string;
+  readonly os: string;
+  readonly architecture: string;
+}
+
+/** The secrets and configs assigned to this node, by ID. */
+export interface Payloads {
+  readonly secrets: ReadonlyMap<string, WirePayload>;
+  readonly configs: ReadonlyMap<string, WirePayload>;
+}
+
+/** Returns the fields that a task's templates can use. */
+export function templateContextOf(task: Task, node: TaskNode): TemplateContext {
+  return {
+    Service: { ID: task.serviceId, Name: task.serviceName, Labels: task.labels ?? {} },
+    Node: {
+      ID: node.id,
+      Hostname: node.hostname,
+      Platform: { Architecture: node.architecture, OS: node.os },
+    },
+    Task: { ID: task.id, Name: taskNameOf(task), Slot: slotOrNodeOf(task) },
+  };
+}
+
+interface Reference {
+  readonly kind: InjectedFile['kind'];
+  readonly id: string;
+  readonly name: string;
+  readonly file: FileTarget;
+}
+
+function referencesOf({ secrets = [], configs = [] }: Task['spec']['container']): Reference[] {
+  return [
+    ...secrets.map(({ secretId, secretName, file }) => ({
+      ...{ kind: 'secret' as const, id: secretId, name: secretName },
+      file,
+    })),
+    ...configs.map(({ configId, configName, file }) => ({
+      ...{ kind: 'config' as const, id: configId, name: configName },
+      file,
+    })),
+  ];
+}
+
+/**
+ * Returns a task's secrets and configs as files, with their templates expanded.
+ * @throws SwarmError `unavailable` (retryable) until all contents have arrived, `invalid_argument` for an invalid
+ * template.
+ */
+export function injectedFilesOf(task: Task, node: TaskNode, payloads: Payloads): InjectedFile[] {
+  const references = referencesOf(task.spec.container);
+  const files = references.map((reference) => ({ ...reference, payload: payloadOf(payloads, reference) }));
+  const context = templateContextOf(task, node);
+  const contentAt = (requested: Reference['kind'], target: string): Uint8Array | undefined =>
+    files.find(({ kind, file }) => kind === requested && file.name === target)?.payload.data;
+  const lookups = {
+    env: (name: string) => environmentOf(task, name, context),
+    secret: (target: string) => contentAt('secret', target),
+    config: (target: string) => contentAt('config', target),
+  };
+  return files.map(({ kind, name, file, payload: { data, templating } }) => ({
+    kind,
+    target: file.name,
+    content: templating === undefined ? data : payloadTemplate(data, `${kind} ${name}`, lookups)(context),
+    uid: ownerId(file.uid, `${kind} ${name}`),
+    gid: ownerId(file.gid, `${kind} ${name}`),
+    mode: file.mode,
+  }));
+}
+
+function environmentOf({ spec }: Task, name: string, context: TemplateContext): string | undefined {
+  const line = spec.container.env?.find((one) => one.startsWith(`${name}=`));
+  return line === undefined ? undefined : expandTemplate(line.slice(name.length + 1), context, `env ${name}`);
+}
+
+function payloadOf(payloads: Payloads, { kind, id, name }: Reference): WirePayload {
+  const payload = payloads[`${kind}s`].get(id);
+  if (payload === undefined) {
+    throw new SwarmError('unavailable', `${kind} ${name} has not reached this node yet`, {
+      details: { isPayload: true },
+    });
+  }
+  return payload;
+}
+
+function ownerId(text: string, what: string): number {
+  const id = Number(text === '' ? '0' : text);
+  if (!Number.isSafeInteger(id) || id < 0) {
+    throw new SwarmError('invalid_argument', `${what}: "${text}" is not a numeric user or group ID`);
+  }
+  return id;
+}

@@ -1,0 +1,322 @@
+import { defined } from '@skep/kernel';
+import type { SwarmError } from '@skep/kernel';
+import {
+  compareTaskStates,
+  isTerminalState,
+  type ContainerStatus,
+  type Task,
+  type TaskReason,
+  type TaskState,
+  type TaskStatus,
+} from '@skep/model';
+
+import type { HealthState } from '../../engine/api/container-api.ts';
+import { POST_START_DONE, isPostStartDone } from './legacy-status.ts';
+import type { PostStart } from './task-hooks.ts';
+import {
+  startFailureReason,
+  outOfMemoryReason,
+  engineErrorReason,
+  unhealthyReason,
+  type TaskFailure,
+} from './task-reason.ts';
+
+/** The state of a task's container in the engine. */
+export type ObservedContainer =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'created'; readonly id: string }
+  | {
+      readonly kind: 'running';
+      readonly id: string;
+      readonly pid: number;
+      readonly health: 'none' | 'starting' | 'healthy' | 'unhealthy';
+    }
+  | {
+      readonly kind: 'exited';
+      readonly id: string;
+      readonly exitCode: number;
+      readonly isOomKilled: boolean;
+      /** The start error if the container never ran, otherwise empty. */
+      readonly error: string;
+    };
+
+/** The input of the task state machine. */
+export interface TaskSnapshot {
+  readonly task: Task;
+  /** False after the task was unassigned. Its container is then removed. */
+  readonly isWanted: boolean;
+  /** The status that this node last reported. */
+  readonly status: TaskStatus;
+  readonly container: ObservedContainer;
+  /** Whether this node has started to stop the container. */
+  readonly isStopping: boolean;
+  /** The health state at the time an unhealthy container was stopped. */
+  readonly health?: HealthState | undefined;
+  readonly postStart: PostStart;
+  /** Whether `makeReady` has been called for the container. */
+  readonly isMadeReady?: boolean;
+  /** The error message of a failed pre_stop hook. */
+  readonly preStopFailure?: string | undefined;
+  readonly nowMs: number;
+}
+
+export type TaskStep =
+  /** Only the status changes. */
+  | { readonly kind: 'report'; readonly status: TaskStatus }
+  /** Pull the image and create the container. */
+  | { readonly kind: 'prepare' }
+  /** Set up the container ahead of its start. */
+  | { readonly kind: 'makeReady' }
+  | { readonly kind: 'start' }
+  /** Run the post_start hooks. */
+  | { readonly kind: 'postStart' }
+  | { readonly kind: 'stop' }
+  /** Remove the container. */
+  | { readonly kind: 'remove' }
+  /** Drop the task from this node's state. */
+  | { readonly kind: 'forget' }
+  /** Wait for the assignment or the container to change. */
+  | { readonly kind: 'wait' };
+
+const WAIT: TaskStep = { kind: 'wait' };
+
+function containerStatusOf(container: ObservedContainer): ContainerStatus | undefined {
+  switch (container.kind) {
+    case 'none':
+      return undefined;
+    case 'created':
+      return { containerId: container.id };
+    case 'running':
+      return {
+        containerId: container.id,
+        pid: container.pid,
+        ...(container.health === 'none' ? {} : { health: container.health }),
+      };
+    case 'exited':
+      return {
+        containerId: container.id,
+        exitCode: container.exitCode,
+        ...(container.isOomKilled ? { oomKilled: true } : {}),
+      };
+  }
+}
+
+interface StatusParts {
+  readonly state: TaskState;
+  readonly message: string;
+  readonly err?: string;
+  readonly reason?: TaskReason;
+}
+
+function report(snapshot: TaskSnapshot, parts: StatusParts): TaskStep {
+  const container = containerStatusOf(snapshot.container) ?? snapshot.status.container;
+  const { hostPorts } = snapshot.status;
+  return {
+    kind: 'report',
+    status: {
+      ...parts,
+      atMs: snapshot.nowMs,
+      ...(container === undefined ? {} : { container }),
+      ...(hostPorts === undefined ? {} : { hostPorts }),
+    },
+  };
+}
+
+/** Returns why an exited container counts as failed, or undefined after a clean exit. */
+function exitFailure(
+  task: Task,
+  container: Extract<ObservedContainer, { kind: 'exited' }>,
+): TaskFailure | undefined {
+  const code = String(container.exitCode);
+  if (container.isOomKilled) {
+    return { err: `task: non-zero exit (${code}): out of memory`, reason: outOfMemoryReason(task) };
+  }
+  if (container.error !== '') {
+    return { err: container.error, reason: startFailureReason(container.exitCode, container.error) };
+  }
+  if (container.exitCode !== 0) {
+    return { err: `task: non-zero exit (${code})`, reason: { code: 'run.exit', params: { code } } };
+  }
+  return undefined;
+}
+
+/** Returns the next step of a task that is being shut down or removed. */
+function stepDown(snapshot: TaskSnapshot): TaskStep {
+  const { container, isStopping, isWanted, status } = snapshot;
+  if (container.kind === 'running') {
+    return isStopping ? WAIT : { kind: 'stop' };
+  }
+  if (!isTerminalState(status.state) && isWanted) {
+    const { preStopFailure: err } = snapshot;
+    return report(snapshot, defined({ state: 'shutdown' as const, message: 'shutdown', err }));
+  }
+  if (isWanted) {
+    return WAIT;
+  }
+  return container.kind === 'none' ? { kind: 'forget' } : { kind: 'remove' };
+}
+
+function stepStarting(snapshot: TaskSnapshot): TaskStep {
+  const { container } = snapshot;
+  switch (container.kind) {
+    case 'created':
+      return { kind: 'start' };
+    case 'running':
+      return stepPostStart(snapshot, container.health) ?? runningStep(snapshot, container.health);
+    case 'exited':
+      return stepExited(snapshot, container);
+    case 'none':
+      return stepLost(snapshot);
+  }
+}
+
+/**
+ * A task becomes running only after its post_start hooks succeed, regardless of its health. Returns undefined when the
+ * hooks no longer determine the step.
+ */
+function stepPostStart(
+  snapshot: TaskSnapshot,
+  health: 'none' | 'starting' | 'healthy' | 'unhealthy',
+): TaskStep | undefined {
+  const { postStart, isStopping, status } = snapshot;
+  switch (postStart) {
+    case 'due':
+      return { kind: 'postStart' };
+    case 'running':
+      return health === 'unhealthy' ? undefined : WAIT;
+    case 'done':
+      return health === 'starting' && !isPostStartDone(status) && hasPostStart(snapshot.task)
+        ? report(snapshot, { state: 'starting', message: POST_START_DONE })
+        : undefined;
+    default:
+      return isStopping ? WAIT : { kind: 'stop' };
+  }
+}
+
+const hasPostStart = ({ spec }: Task): boolean => (spec.container.hooks?.postStart ?? []).length > 0;
+
+function runningStep(
+  snapshot: TaskSnapshot,
+  health: 'none' | 'starting' | 'healthy' | 'unhealthy',
+): TaskStep {
+  if (health === 'unhealthy') {
+    return snapshot.isStopping ? WAIT : { kind: 'stop' };
+  }
+  if (snapshot.status.state === 'starting' && health !== 'starting') {
+    return report(snapshot, { state: 'running', message: 'started' });
+  }
+  const { state, message, container } = snapshot.status;
+  // Reported once, so that clients can show that the task is waiting for its health check.
+  if (state === 'starting' && container?.health !== 'starting') {
+    return report(snapshot, { state, message });
+  }
+  return WAIT;
+}
+
+function stepExited(
+  snapshot: TaskSnapshot,
+  container: Extract<ObservedContainer, { kind: 'exited' }>,
+): TaskStep {
+  if (typeof snapshot.postStart === 'object') {
+    return report(snapshot, { state: 'failed', message: 'starting', ...snapshot.postStart });
+  }
+  if (snapshot.isStopping) {
+    // The node stops a task with desired state running only if it is unhealthy.
+    return report(snapshot, {
+      state: 'failed',
+      message: 'unhealthy container',
+      err: 'task: unhealthy container',
+      reason: unhealthyReason(snapshot.health),
+    });
+  }
+  const failure = exitFailure(snapshot.task, container);
+  return failure === undefined
+    ? report(snapshot, { state: 'complete', message: 'finished' })
+    : report(snapshot, { state: 'failed', message: 'started', ...failure });
+}
+
+function stepLost(snapshot: TaskSnapshot): TaskStep {
+  return report(snapshot, {
+    state: 'failed',
+    message: 'started',
+    err: 'task: the container no longer exists',
+    reason: { code: 'engine.unknown' },
+  });
+}
+
+/** Whether a task uses host ports or files, which its predecessor in the slot may hold until it stops. */
+function mayConflictWithPredecessor({ endpointPorts = [], spec }: Task): boolean {
+  const { mounts = [], secrets = [], configs = [] } = spec.container;
+  return (
+    endpointPorts.some(({ publishMode }) => publishMode === 'host') ||
+    mounts.length + secrets.length + configs.length > 0
+  );
+}
+
+/**
+ * The task state machine. Returns one step at a time, so that each can be reported and interrupted. States follow
+ * Swarm's order and never regress.
+ */
+export function nextStep(snapshot: TaskSnapshot): TaskStep {
+  const { task, status, container, isWanted } = snapshot;
+  if (!isWanted || compareTaskStates(task.desiredState, 'running') > 0) {
+    return stepDown(snapshot);
+  }
+  if (isTerminalState(status.state)) {
+    return WAIT;
+  }
+  switch (status.state) {
+    case 'new':
+    case 'pending':
+    case 'assigned':
+      return report(snapshot, { state: 'accepted', message: 'accepted' });
+    case 'accepted':
+      return report(snapshot, { state: 'preparing', message: 'preparing' });
+    case 'preparing':
+      return container.kind === 'none'
+        ? { kind: 'prepare' }
+        : report(snapshot, { state: 'ready', message: 'prepared' });
+    case 'ready':
+      if (compareTaskStates(task.desiredState, 'running') < 0) {
+        return snapshot.isMadeReady === true || mayConflictWithPredecessor(task)
+          ? WAIT
+          : { kind: 'makeReady' };
+      }
+      return report(snapshot, { state: 'starting', message: 'starting' });
+    case 'starting':
+      return stepStarting(snapshot);
+    default:
+      return stepRunning(snapshot);
+  }
+}
+
+function stepRunning(snapshot: TaskSnapshot): TaskStep {
+  const { container } = snapshot;
+  switch (container.kind) {
+    case 'running':
+      return runningStep(snapshot, container.health);
+    case 'exited':
+      return stepExited(snapshot, container);
+    case 'created':
+    case 'none':
+      return stepLost(snapshot);
+  }
+}
+
+/** Returns the status after a permanent failure: `rejected` during preparation, `failed` during the start. */
+export function failedStatus(
+  snapshot: TaskSnapshot,
+  step: 'prepare' | 'start',
+  error: SwarmError,
+): TaskStatus {
+  const state: TaskState = step === 'prepare' ? 'rejected' : 'failed';
+  const container = containerStatusOf(snapshot.container) ?? snapshot.status.container;
+  return defined({
+    state,
+    atMs: snapshot.nowMs,
+    message: step === 'prepare' ? 'preparing' : 'starting',
+    err: error.message,
+    reason: engineErrorReason(error, step, snapshot.task),
+    container,
+  });
+}

@@ -1,0 +1,499 @@
+import type { Logger } from 'pino';
+
+import type { Limiter } from '@skep/io/concurrency';
+import { sleep } from '@skep/io/timers';
+import { SwarmError, assertNever, defined, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
+import {
+  imagesOf,
+  isTerminalState,
+  specificAddress,
+  type PortConfig,
+  type Task,
+  type TaskStatus,
+} from '@skep/model';
+
+import type {
+  ContainerApi,
+  ContainerSummary,
+  ExitStatus,
+  HealthState,
+} from '../../engine/api/container-api.ts';
+import type { ExecApi } from '../../engine/api/exec-api.ts';
+import type { PublishedPort } from '../../engine/api/network-provider.ts';
+import type { ImagePuller } from '../pull/image-puller.ts';
+import { toContainerConfig } from './task-container.ts';
+import { injectedFilesOf, type TaskNode, type Payloads } from './task-files.ts';
+import { TaskHooks } from './task-hooks.ts';
+import {
+  failedStatus,
+  nextStep,
+  type ObservedContainer,
+  type TaskSnapshot,
+  type TaskStep,
+} from './task-machine.ts';
+import { withImage } from './task-reason.ts';
+import type { VolumeWriters } from './volume-writers.ts';
+
+/** Retry interval while a secret or config has not arrived. */
+const PAYLOAD_RETRY_MS = 500;
+/** Delay between removing a task's endpoints from load balancing and sending the stop signal. */
+const WITHDRAW_MS = 300;
+/** Retry interval after a failure to stop or remove a container. */
+const REMOVE_RETRY_MS = 2_000;
+
+/** Dependencies that all task runners of a node share. */
+export interface RunnerPorts {
+  readonly containers: ContainerApi;
+  readonly execs: Pick<ExecApi, 'run'>;
+  readonly puller: ImagePuller;
+  /** Limits concurrent container creations and starts. */
+  readonly starts: Limiter;
+  readonly writers: Pick<VolumeWriters, 'busyVolume' | 'changed'>;
+  readonly node: () => TaskNode;
+  readonly payloads: () => Payloads;
+  /** Resolves when the network state of the latest assignments has been applied. */
+  networkReady(): Promise<void>;
+  report(taskId: string, status: TaskStatus): void;
+  forgotten(taskId: string): void;
+  nowMs(): number;
+  readonly timers: Timers;
+  readonly log: Logger;
+}
+
+/** Converts an engine listing to the input of the state machine. */
+export function observe(summary: ContainerSummary): ObservedContainer {
+  const { id, state } = summary;
+  switch (state.status) {
+    case 'created':
+      // A failed start is not retried, even if the error is the only record of it.
+      return state.error === '' ? { kind: 'created', id } : exited(summary);
+    case 'running':
+    case 'paused':
+    case 'restarting':
+      return { kind: 'running', id, pid: state.pid, health: state.health?.status ?? 'none' };
+    case 'removing':
+    case 'exited':
+    case 'dead':
+      return exited(summary);
+  }
+}
+
+function exited({ id, state }: { id: string; state: Omit<ExitStatus, 'finishedAtMs'> }): ObservedContainer {
+  const { exitCode, isOomKilled, hasSurvivedOom = false, error } = state;
+  return { kind: 'exited', id, exitCode, isOomKilled: isOomKilled && !hasSurvivedOom, error };
+}
+
+/**
+ * Returns the host ports of a task. If several map to one container port, fixed ports keep their number and dynamic
+ * ones get the remaining bindings.
+ */
+export function hostPortsOf(
+  task: Pick<Task, 'endpointPorts'>,
+  ports: readonly PublishedPort[],
+): PortConfig[] {
+  const requested = (task.endpointPorts ?? []).filter(({ publishMode }) => publishMode === 'host');
+  const fixed = new Set(requested.map((port) => `${String(port.publishedPort)}/${port.protocol}`));
+  const dynamic = new Set(
+    ports
+      .filter(({ hostPort, protocol }) => !fixed.has(`${String(hostPort)}/${protocol}`))
+      .map(
+        (port) =>
+          `${bindingKey(port.containerPort, port.protocol, port.hostAddress)}${String(port.hostPort)}`,
+      ),
+  );
+  return requested.map((port) => {
+    const target = bindingKey(port.targetPort, port.protocol, port.hostIp);
+    const found = port.publishedPort ? undefined : [...dynamic].find((one) => one.startsWith(target));
+    if (found === undefined) {
+      return port;
+    }
+    dynamic.delete(found);
+    return { ...port, publishedPort: Number(found.slice(target.length)) };
+  });
+}
+
+const bindingKey = (target: number, protocol: string, address: string | undefined): string =>
+  `${String(target)}/${protocol} ${specificAddress(address) ?? '*'} `;
+
+/** Drives one task by executing the steps that {@link nextStep} returns. */
+export class TaskRunner {
+  readonly id: string;
+  readonly #ports: RunnerPorts;
+  readonly #log: Logger;
+  #task: Task;
+  #status: TaskStatus;
+  #container: ObservedContainer;
+  #isAssigned = true;
+  #isStopping = false;
+  #isStarting = false;
+  #isMadeReady = false;
+  #health: HealthState | undefined;
+  readonly #hooks: TaskHooks;
+  #isRunning = false;
+  #isDirty = false;
+  #isClosed = false;
+  #cancelRetry: () => void = () => undefined;
+
+  constructor(
+    ports: RunnerPorts,
+    options: { readonly task: Task; readonly status: TaskStatus; readonly container: ObservedContainer },
+  ) {
+    this.#ports = ports;
+    this.id = options.task.id;
+    this.#task = options.task;
+    this.#status = options.status;
+    this.#container = options.container;
+    this.#log = ports.log.child(
+      defined({
+        taskId: options.task.id,
+        serviceId: options.task.serviceId,
+        requestId: options.task.requestId,
+      }),
+    );
+    this.#hooks = new TaskHooks({ ...ports, nowMs: () => ports.nowMs(), log: this.#log }, options.status);
+    if (options.container.kind === 'running') {
+      this.#watch(options.container.id);
+    }
+  }
+
+  get task(): Task {
+    return this.#task;
+  }
+
+  get status(): TaskStatus {
+    return this.#status;
+  }
+
+  get containerId(): string | undefined {
+    return this.#container.kind === 'none' ? undefined : this.#container.id;
+  }
+
+  /** Whether the task is being stopped or removed while its container may still run. */
+  get isStopping(): boolean {
+    return (
+      (this.#container.kind === 'running' || this.#isStarting) && (this.#isStopping || this.#isObsolete())
+    );
+  }
+
+  assign(task: Task): void {
+    this.#task = task;
+    this.#isAssigned = true;
+    this.poke();
+  }
+
+  /** Stops and removes the task's container. */
+  unassign(): void {
+    this.#isAssigned = false;
+    this.poke();
+  }
+
+  healthChanged(health: 'none' | 'starting' | 'healthy' | 'unhealthy'): void {
+    if (this.#container.kind === 'running' && this.#container.health !== health) {
+      this.#container = { ...this.#container, health };
+      this.poke();
+    }
+  }
+
+  /** Triggers a reconcile pass, or queues one if a pass is running. */
+  poke(): void {
+    if (this.#isRunning) {
+      this.#isDirty = true;
+      return;
+    }
+    if (!this.#isClosed) {
+      this.#isRunning = true;
+      void this.#run().finally(() => {
+        this.#isRunning = false;
+        if (this.#isDirty) {
+          this.#isDirty = false;
+          this.poke();
+        }
+      });
+    }
+  }
+
+  /** Stops the runner and leaves the container as it is. */
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelRetry();
+  }
+
+  #snapshot(): TaskSnapshot {
+    return {
+      task: this.#task,
+      isWanted: this.#isAssigned,
+      status: this.#status,
+      container: this.#container,
+      isStopping: this.#isStopping,
+      health: this.#health,
+      postStart: this.#hooks.postStartOf(this.#task),
+      preStopFailure: this.#hooks.preStopFailure,
+      isMadeReady: this.#isMadeReady,
+      nowMs: this.#ports.nowMs(),
+    };
+  }
+
+  async #run(): Promise<void> {
+    while (!this.#isClosed) {
+      this.#isDirty = false;
+      const step = nextStep(this.#snapshot());
+      if (step.kind === 'wait') {
+        return;
+      }
+      const canContinue = await this.#perform(step);
+      if (!canContinue) {
+        return;
+      }
+    }
+  }
+
+  /** Returns false if the runner must wait for an event. */
+  async #perform(step: TaskStep): Promise<boolean> {
+    switch (step.kind) {
+      case 'report':
+        this.#report(step.status);
+        return true;
+      case 'prepare':
+        return this.#try('prepare', () => this.#prepare());
+      case 'makeReady':
+        await this.#makeReady();
+        return true;
+      case 'start':
+        return this.#startUnlessBusy();
+      case 'postStart':
+        this.#postStart();
+        return false;
+      case 'stop':
+        this.#stop();
+        return false;
+      case 'remove':
+        return this.#remove();
+      case 'forget':
+        this.#isClosed = true;
+        this.#ports.forgotten(this.id);
+        return false;
+      case 'wait':
+        return false;
+      default:
+        return assertNever(step, 'task step');
+    }
+  }
+
+  #report(status: TaskStatus): void {
+    this.#log.debug({ from: this.#status.state, to: status.state, err: status.err }, 'task state changed');
+    this.#status = status;
+    this.#ports.report(this.id, status);
+  }
+
+  async #try(step: 'prepare' | 'start', action: () => Promise<void>): Promise<boolean> {
+    try {
+      await action();
+      return true;
+    } catch (error) {
+      if (step === 'prepare' && isSwarmError(error, 'unavailable') && error.details['isPayload'] === true) {
+        this.#retryAfter(PAYLOAD_RETRY_MS);
+        return false;
+      }
+      const failure =
+        error instanceof SwarmError
+          ? error
+          : new SwarmError('internal', errorMessage(error), { cause: error });
+      if (!isTerminalState(this.#status.state)) {
+        this.#log.info({ step, err: failure.message }, 'failed to start a task');
+        this.#report(failedStatus(this.#snapshot(), step, failure));
+      }
+      return true;
+    }
+  }
+
+  async #prepare(): Promise<void> {
+    injectedFilesOf(this.#task, this.#ports.node(), this.#ports.payloads());
+    const { id: taskId, serviceName, spec } = this.#task;
+    for (const reference of imagesOf(spec.container)) {
+      try {
+        await this.#ports.puller.ensure({ reference, taskId, serviceName });
+      } catch (error) {
+        throw withImage(error, reference);
+      }
+    }
+    if (this.#isObsolete()) {
+      return;
+    }
+    const config = toContainerConfig(this.#task, this.#ports.node(), this.#ports.payloads());
+    const { id } = await this.#ports.starts(() => this.#ports.containers.create(config));
+    this.#container = { kind: 'created', id };
+  }
+
+  /** Sets up the container while its predecessor stops. Errors are reported when they recur during the start. */
+  async #makeReady(): Promise<void> {
+    this.#isMadeReady = true;
+    const id = this.containerId ?? '';
+    await this.#ports.networkReady();
+    const setup = this.#ports.starts(async () => {
+      if (!this.#isObsolete() && this.#task.desiredState === 'ready') {
+        await this.#ports.containers.makeReady(id);
+      }
+    });
+    await setup.catch((error: unknown) => {
+      this.#log.debug({ err: errorMessage(error) }, 'failed to prepare a container');
+    });
+  }
+
+  /** Returns false while a container that is being stopped still writes to one of the task's volumes. */
+  async #startUnlessBusy(): Promise<boolean> {
+    const { writers } = this.#ports;
+    if (this.#task.spec.container.mounts !== undefined) {
+      // The assignments that are being applied may also stop another task.
+      await Promise.resolve();
+    }
+    const busy = writers.busyVolume(this.#task, () => {
+      this.poke();
+    });
+    if (busy !== undefined) {
+      const message = `waiting for the previous container that uses ${busy} to stop`;
+      if (this.#status.message !== message) {
+        this.#report({ ...this.#status, message, atMs: this.#ports.nowMs() });
+      }
+      return false;
+    }
+    this.#isStarting = true;
+    const canContinue = await this.#try('start', () => this.#start());
+    this.#isStarting = false;
+    writers.changed();
+    return canContinue;
+  }
+
+  async #start(): Promise<void> {
+    const { container } = this.#snapshot();
+    if (container.kind !== 'created') {
+      return;
+    }
+    await this.#ports.networkReady();
+    const files = injectedFilesOf(this.#task, this.#ports.node(), this.#ports.payloads());
+    await this.#ports.starts(async () => {
+      if (!this.#isObsolete()) {
+        await this.#ports.containers.start(container.id, files.length === 0 ? {} : { files });
+      }
+    });
+    if (this.#isObsolete()) {
+      // The start may have been skipped.
+      this.#container = observe(await this.#ports.containers.inspect(container.id));
+    } else {
+      await this.#recordStart(container.id);
+    }
+    if (this.#container.kind === 'running') {
+      this.#watch(container.id);
+    }
+  }
+
+  /** Runs in the background, so that a slow hook cannot block a shutdown. */
+  #postStart(): void {
+    const id = this.containerId ?? '';
+    const isRunning = async (): Promise<boolean> => {
+      const details = await this.#ports.containers.inspect(id).catch(() => undefined);
+      return details !== undefined && observe(details).kind === 'running';
+    };
+    void this.#hooks.afterStart(this.#task, id, isRunning).finally(() => {
+      this.poke();
+    });
+  }
+
+  async #recordStart(id: string): Promise<void> {
+    const details = await this.#ports.containers.inspect(id);
+    this.#container = observe(details);
+    const hostPorts = hostPortsOf(this.#task, details.ports);
+    if (hostPorts.length > 0) {
+      this.#status = { ...this.#status, hostPorts };
+    }
+  }
+
+  /** Whether the task has been unassigned or shut down. */
+  #isObsolete(): boolean {
+    return !this.#isAssigned || ['shutdown', 'remove'].includes(this.#task.desiredState);
+  }
+
+  /** Watches a running container until it exits. */
+  #watch(id: string): void {
+    this.#ports.containers
+      .wait(id, 'not-running')
+      .then((state) => {
+        this.#container = exited({ id, state });
+      })
+      .catch((error: unknown) => {
+        this.#log.debug({ err: errorMessage(error) }, 'failed to wait for a container');
+        this.#container = { kind: 'none' };
+      })
+      .finally(() => {
+        this.#ports.writers.changed();
+        this.poke();
+      });
+  }
+
+  /** Starts a graceful stop. {@link #watch} observes the exit. */
+  #stop(): void {
+    const id = this.containerId;
+    if (id === undefined) {
+      return;
+    }
+    this.#isStopping = true;
+    const isUnhealthy = this.#container.kind === 'running' && this.#container.health === 'unhealthy';
+    // Withdraw the endpoints on all nodes before sending the signal.
+    this.#recordHealth(isUnhealthy ? id : undefined)
+      .then(() => this.#ports.networkReady())
+      .then(() => this.#waitForWithdrawal())
+      .then(() => this.#hooks.beforeStop(this.#task, id))
+      .then((remainingMs) => {
+        const { stopSignal: signal } = this.#task.spec.container;
+        const options = { timeoutSeconds: Math.ceil(remainingMs / 1000), ...(signal ? { signal } : {}) };
+        return this.#ports.containers.stop(id, options);
+      })
+      .catch((error: unknown) => {
+        this.#log.warn({ err: errorMessage(error) }, 'failed to stop a container');
+        this.#isStopping = false;
+        this.#retryAfter(REMOVE_RETRY_MS);
+      });
+  }
+
+  /** Saves the health state, which is unavailable after the container exits. */
+  async #recordHealth(id: string | undefined): Promise<void> {
+    if (id !== undefined) {
+      const details = await this.#ports.containers.inspect(id).catch(() => undefined);
+      this.#health = details?.state.health;
+    }
+  }
+
+  /** Gives other nodes time to remove the endpoints. They received the update at the same time as this one. */
+  #waitForWithdrawal(): Promise<void> {
+    if (this.#task.networks.length === 0) {
+      return Promise.resolve();
+    }
+    return sleep(WITHDRAW_MS, { timers: this.#ports.timers });
+  }
+
+  async #remove(): Promise<boolean> {
+    const id = this.containerId;
+    if (id === undefined) {
+      return true;
+    }
+    try {
+      await this.#ports.containers.remove(id, { force: true, removeVolumes: true });
+      this.#container = { kind: 'none' };
+      return true;
+    } catch (error) {
+      if (isSwarmError(error, 'not_found')) {
+        this.#container = { kind: 'none' };
+        return true;
+      }
+      this.#log.warn({ err: errorMessage(error) }, 'failed to remove a container');
+      this.#retryAfter(REMOVE_RETRY_MS);
+      return false;
+    }
+  }
+
+  #retryAfter(delayMs: number): void {
+    this.#cancelRetry();
+    this.#cancelRetry = this.#ports.timers.after(delayMs, () => {
+      this.poke();
+    });
+  }
+}
