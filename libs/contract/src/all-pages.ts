@@ -1,6 +1,6 @@
 import { defined } from '@skep/kernel';
 
-/** Objects per page; the manager's own limit. */
+/** The manager's maximum page size. */
 const PAGE_SIZE = 10_000;
 
 interface Page<T> {
@@ -8,7 +8,7 @@ interface Page<T> {
   readonly next?: string | undefined;
 }
 
-/** Everything on a list, however many pages it has: `allPages((query) => client.call('listNodes', { query }))`. */
+/** Reads every page of a list: `allPages((query) => client.call('listNodes', { query }))`. */
 export async function allPages<T>(
   read: (paging: { readonly limit: number; readonly cursor?: string }) => Promise<Page<T>>,
 ): Promise<readonly T[]> {

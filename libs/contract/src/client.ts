@@ -43,15 +43,15 @@ export interface HttpResponse {
 }
 
 /**
- * Carries one request to a manager: over TCP, TLS or a unix socket. It rejects only when no answer came, with a
- * SwarmError `unavailable` or `deadline_exceeded`; statuses over 299 are answers.
+ * Sends one request to a manager over TCP, TLS or a Unix socket. Resolves with any HTTP status. Rejects only if there
+ * is no response, with a SwarmError `unavailable` or `deadline_exceeded`.
  */
 export type Transport = (request: HttpRequest) => Promise<HttpResponse>;
 
-/** Fits every object type without required keys. */
+/** Assignable to every object type without required keys. */
 type Nothing = Record<string, never>;
 
-/** Keys of `T` that may be left out altogether become optional as a whole. */
+/** The property `Name` of type `T`, optional if `T` can be undefined or empty. */
 type Part<Name extends string, T> = undefined extends T
   ? { readonly [K in Name]?: T }
   : Nothing extends T
@@ -70,11 +70,11 @@ type CallArguments<O extends Operation> =
 
 type CallResult<O extends Operation> = WithBothNames<Endpoints[O]['response'], ResponseOf<O>>;
 
-/** One method for every operation of the table: `client.call('scaleService', {params, body})`. */
+/** Typed client for every operation in `ENDPOINTS`: `client.call('scaleService', {params, body})`. */
 export interface Client {
   /**
-   * @throws SwarmError with the manager's code, message and refused fields; `unavailable` when no manager answered;
-   * `data_loss` when the response lacks a required field or has a field of another type. Keys, enum values and union
+   * @throws SwarmError with the manager's code, message and invalid fields; `unavailable` if no manager responded;
+   * `data_loss` if the response lacks a required field or has a field of another type. Keys, enum values and union
    * members that a newer manager added are returned unchanged, so callers need a default case for them.
    */
   call<O extends Operation>(operation: O, ...input: CallArguments<O>): Promise<CallResult<O>>;
@@ -88,7 +88,7 @@ interface AnyInput {
   readonly signal?: AbortSignal;
 }
 
-/** A client over `transport`. `headers` go with each request (for example `authorization`). */
+/** Creates a client that sends `headers`, such as `authorization`, with every request. */
 export function createClient(transport: Transport, headers: Readonly<Record<string, string>> = {}): Client {
   return {
     async call<O extends Operation>(operation: O, ...[input]: CallArguments<O>): Promise<CallResult<O>> {
@@ -113,7 +113,7 @@ function hasUnknownKey({ status, body }: HttpResponse): boolean {
   );
 }
 
-/** The request for an operation: path with its parameters filled in, query, JSON body. */
+/** Builds the HTTP request for an operation. */
 export function toHttpRequest(
   endpoint: Endpoint,
   input: AnyInput,
@@ -184,10 +184,13 @@ function fromHttpResponse(endpoint: Endpoint, response: HttpResponse): unknown {
   return excerpt === body ? parsed.data : body;
 }
 
-/** Items of a list that are checked: one manager has made them all in the same way, and thousands take longer than to send them. */
+/**
+ * Only this many list items are validated. They all come from the same code, and validating thousands takes longer than
+ * transferring them.
+ */
 const CHECKED_ITEMS = 100;
 
-/** The answer, without what need not be checked of a long list. */
+/** Truncates a long list for validation. */
 function excerptOf(body: unknown): unknown {
   const isLong =
     typeof body === 'object' &&

@@ -6,8 +6,8 @@ import type { Access } from './permission.ts';
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
 /**
- * One operation of the API. `path` stands under `/api/v1`, with `:name` for each key of `params`. Requests are
- * validated with `params`, `query` and `body`; unknown keys are refused by name.
+ * One API operation. `path` is relative to `/api/v1` and has `:name` for each key of `params`. `params`, `query` and
+ * `body` validate requests, and reject unknown keys by name.
  */
 export interface Endpoint<
   P extends z.ZodType = z.ZodType,
@@ -20,16 +20,16 @@ export interface Endpoint<
   readonly tag: string;
   readonly summary: string;
   readonly access: Access;
-  /** Whether the operation needs the leader: it writes to the replicated store, or rehearses a write. */
+  /** Whether the operation needs the leader because it writes to the replicated store or is a dry run of a write. */
   readonly isWrite: boolean;
-  /** A read of what the leader alone knows. */
+  /** Whether it reads state that only the leader has. */
   readonly isAtLeader: boolean;
   readonly status: 200 | 201 | 204;
   readonly params: P;
   readonly query: Q;
   readonly body: B;
   readonly response: R;
-  /** A request body as people would write it. */
+  /** An example request body. */
   readonly example?: z.input<B>;
   /** Marks the released name and path of a renamed operation. They still work, but are not documented. */
   readonly aliasOf?: string;
@@ -39,7 +39,7 @@ export const NoParams = z.strictObject({});
 export const NoQuery = z.strictObject({});
 export const NoBody = z.strictObject({}).optional();
 export const NoContent = z.undefined();
-/** A body or an answer that is no JSON but bytes, of any length. */
+/** A raw body of any length instead of JSON. */
 export const Bytes = z.unknown();
 
 interface EndpointInit<P extends z.ZodType, Q extends z.ZodType, B extends z.ZodType, R extends z.ZodType> {
@@ -58,7 +58,7 @@ interface EndpointInit<P extends z.ZodType, Q extends z.ZodType, B extends z.Zod
   readonly example?: z.input<B>;
 }
 
-/** Completes one row of the table. What is not given is empty; only `GET` is taken for an operation that writes nothing. */
+/** Defines an endpoint. Omitted schemas are empty, and every method but `GET` is a write by default. */
 export function endpoint<
   R extends z.ZodType,
   P extends z.ZodType = typeof NoParams,

@@ -24,7 +24,7 @@ import { volumePlacementEndpoints } from './endpoints/volume-placements.ts';
 import { volumeTransferEndpoints } from './endpoints/volume-transfers.ts';
 import { volumeEndpoints } from './endpoints/volumes.ts';
 
-/** Where every path of the table begins. */
+/** The prefix of every endpoint path. */
 export const API_PREFIX = '/api/v1';
 
 export type Endpoints = typeof sessionEndpoints &
@@ -53,10 +53,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof upgradeEndpoints &
   typeof systemEndpoints;
 
-/**
- * The whole REST API, by operation. The manager's controllers, the OpenAPI document and the typed client are made
- * from this one table.
- */
+/** The REST API by operation: the source of the manager's controllers, the OpenAPI document and the typed client. */
 export const ENDPOINTS: Endpoints = {
   ...sessionEndpoints,
   ...clusterEndpoints,
@@ -87,14 +84,14 @@ export const ENDPOINTS: Endpoints = {
 
 export type Operation = keyof Endpoints;
 
-/** What the caller of an operation sends, before defaults and conversions. */
+/** The input types of an operation, before defaults and conversions. */
 export type ParamsOf<O extends Operation> = z.input<Endpoints[O]['params']>;
 export type QueryOf<O extends Operation> = z.input<Endpoints[O]['query']>;
 export type BodyOf<O extends Operation> = z.input<Endpoints[O]['body']>;
-/** What the caller gets. */
+/** The response type of an operation. */
 export type ResponseOf<O extends Operation> = z.output<Endpoints[O]['response']>;
 
-/** What the manager's handler of an operation receives after validation. */
+/** The validated request that the manager's handler receives. */
 export interface RequestOf<O extends Operation> {
   readonly params: z.output<Endpoints[O]['params']>;
   readonly query: z.output<Endpoints[O]['query']>;

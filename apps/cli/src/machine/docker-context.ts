@@ -3,28 +3,31 @@ import { join } from 'node:path';
 import { runSync } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
-/** The contexts of the docker command, as far as it is installed: it keeps them, so it is asked to change them. */
+/** Manages Docker contexts through the docker CLI, if it is installed, because the CLI owns their storage. */
 
 const TIMEOUT_MS = 20_000;
-/** Tells ours from those that people made. */
+/** Marks the contexts that Skep created. */
 const DESCRIPTION = 'Skep machine';
 
 function docker(...args: readonly string[]): { readonly ok: boolean; readonly said: string } {
   const { error, stdout, stderr } = runSync('docker', ['context', ...args], {
     timeoutMs: TIMEOUT_MS,
-    // Said for one command, they would win over the context that is in use.
+    // These variables would override the current context.
     env: { ...process.env, DOCKER_HOST: undefined, DOCKER_CONTEXT: undefined },
   });
   return { ok: error === undefined, said: `${stdout}${stderr}`.trim() };
 }
 
-/** Of a context that is there. What a template may name is not the same in all versions of docker. */
+/**
+ * Returns a context's description, if it exists. Parses the JSON because template fields differ between Docker
+ * versions.
+ */
 function descriptionOf(name: string): string | undefined {
   const { ok, said } = docker('inspect', name);
   return ok ? (/"Description":\s*"((?:[^"\\]|\\.)*)"/.exec(said)?.[1] ?? '') : undefined;
 }
 
-/** The address of a socket in docker's words. */
+/** Formats a socket path as a Docker host URL. */
 export function dockerHostOf(socketPath: string, os: NodeJS.Platform): string {
   return os === 'win32' ? `npipe://${socketPath.replaceAll('\\', '/')}` : `unix://${socketPath}`;
 }
@@ -59,7 +62,7 @@ export function hasDocker(): boolean {
   return docker('ls', '--quiet').ok;
 }
 
-/** @throws SwarmError `already_exists` when somebody else made a context of this name. */
+/** @throws SwarmError `already_exists` if a context with this name was not created by Skep. */
 export function checkDockerContext(name: string): void {
   const description = descriptionOf(name);
   if (description !== undefined && description !== DESCRIPTION) {
@@ -70,7 +73,7 @@ export function checkDockerContext(name: string): void {
   }
 }
 
-/** Makes the context, and the one that docker uses. Answers whether it did. */
+/** Creates or updates the context and makes it current. Returns whether that succeeded. */
 export function useDockerContext(name: string, endpoint: DockerEndpoint): boolean {
   if (!hasDocker()) {
     return false;
@@ -81,7 +84,7 @@ export function useDockerContext(name: string, endpoint: DockerEndpoint): boolea
   );
 }
 
-/** Docker goes to this computer's own engine again, if it went to the machine. */
+/** Switches to the default context if the machine's context is current. */
 export function leaveDockerContext(name: string): void {
   const { said } = docker('ls', '--format', '{{if .Current}}{{.Name}}{{end}}');
   if (said.split('\n').includes(name)) {

@@ -1,10 +1,10 @@
 import { shellQuote } from '@skep/kernel';
 
-/** Shells, by how they set a variable. */
+/** The supported shell syntaxes. */
 export const SHELLS = ['sh', 'fish', 'powershell', 'cmd'] as const;
 export type Shell = (typeof SHELLS)[number];
 
-/** The shell that a person uses, as the environment tells it. */
+/** Detects the user's shell from `$SHELL`. */
 export function shellOf(os: NodeJS.Platform, shell: string | undefined): Shell {
   if (shell === undefined) {
     return os === 'win32' ? 'powershell' : 'sh';
@@ -31,7 +31,7 @@ const USE: Readonly<Record<Shell, (command: string) => string>> = {
   cmd: (command) => `REM Run: @FOR /f "tokens=*" %i IN ('${command}') DO @%i`,
 };
 
-/** Lines that make one shell go to a machine; without values, that take it back. `command` is what printed them. */
+/** Renders the commands that set variables, or unset those without a value. `command` appears in the usage hint. */
 export function environmentLines(
   shell: Shell,
   variables: Readonly<Record<string, string | undefined>>,

@@ -14,17 +14,17 @@ import { machineArguments, qemuProgram } from './qemu-arguments.ts';
 const PROGRAM = qemuProgram('amd64');
 const hasQemu = spawnSync(PROGRAM, ['--version']).status === 0;
 
-/** A machine that never runs: qemu takes the arguments, and its network the ports. */
+/** The VM never boots: QEMU only parses the arguments and sets up its network. */
 test.skipIf(!hasQemu)('qemu opens and closes ports of the laptop, and tells which are taken', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-qemu-'));
   const shared = join(folder, 'a,b');
   const file = join(folder, 'file');
   mkdirSync(shared);
-  // Qemu wants to see the header of a kernel.
+  // QEMU requires a kernel header.
   const kernel = Buffer.alloc(1024 ** 2);
   kernel.write('HdrS', 0x202);
   kernel.writeUInt16LE(0x20c, 0x206);
-  // How far up its first file system may lie.
+  // initrd_addr_max in the Linux boot protocol.
   kernel.writeUInt32LE(0x37ffffff, 0x22c);
   writeFileSync(file, kernel);
   const qemu = spawn(

@@ -7,7 +7,7 @@ import { keyOf, planForwards, portProblem } from './published-ports.ts';
 import { MACHINE_ADDRESS, NETWORK_ID } from './qemu-arguments.ts';
 import type { PublishedPort } from './record.ts';
 
-/** Ports of the laptop that lead to published ones of the machine, as they come and go. */
+/** Forwards host ports to the ports that are published in the machine. */
 export class Forwards {
   readonly #listen: string;
   readonly #monitor: Monitor;
@@ -15,14 +15,14 @@ export class Forwards {
   readonly #servers = new Map<string, Server>();
   #ports: readonly PublishedPort[] = [];
 
-  /** @param listen where they listen on the laptop */
+  /** @param listen the host address to listen on */
   constructor(listen: string, monitor: Monitor, pass: (destination: Destination) => Promise<Duplex>) {
     this.#listen = listen;
     this.#monitor = monitor;
     this.#pass = pass;
   }
 
-  /** Makes the laptop have the `wanted` ports and no others. Answers them, with what is in the way of some. */
+  /** Adds and removes forwards to match `desired`. Returns the ports, with a problem on those that failed. */
   async become(wanted: readonly PublishedPort[]): Promise<readonly PublishedPort[]> {
     const { add, remove } = planForwards(this.#ports, wanted);
     for (const port of remove) {
@@ -53,7 +53,7 @@ export class Forwards {
       if ((await this.#monitor.command(`hostfwd_add ${NETWORK_ID} ${rule}`)) === '') {
         return undefined;
       }
-      // Qemu does not say why: the same attempt here tells.
+      // QEMU gives no reason, so repeat the bind here to get the error code.
       const server = await listenOn(this.#listen, port.port);
       return portProblem(port.port, server.code, process.platform);
     }
@@ -90,7 +90,7 @@ export class Forwards {
   }
 }
 
-/** A server for `use`; without it the port is only tried. */
+/** Listens on a port. Without a handler, only tests whether the port can be bound. */
 function listenOn(
   host: string,
   port: number,
@@ -113,7 +113,7 @@ function listenOn(
   });
 }
 
-/** A port of the laptop's loopback address that nobody has; `wanted` if it can be. */
+/** Returns a free loopback port, `preferred` if possible. */
 export async function freePort(wanted = 0): Promise<number> {
   const { server } = await listenOn('127.0.0.1', wanted, () => undefined);
   if (server === undefined) {

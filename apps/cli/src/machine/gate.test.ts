@@ -23,7 +23,7 @@ async function listen(server: Server): Promise<number> {
 describe('the gate', () => {
   test('leads to what the first line names, and lets an answer come after the last word', async () => {
     const lines: string[] = [];
-    // Answers when it has heard all, as `docker exec -i` does.
+    // Responds only after EOF, as `docker exec -i` does.
     const echo = createServer({ allowHalfOpen: true }, (client) => {
       void text(client).then((said) => client.end(`heard ${said}`));
     });

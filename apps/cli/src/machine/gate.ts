@@ -5,16 +5,16 @@ import { connect as connectTls, createServer, type Server, type TlsOptions } fro
 import { SwarmError } from '@skep/kernel';
 
 /**
- * The way from the laptop into its machine: TLS by a key that both have from the start, over a port that qemu forwards.
- * A connection begins with one line that says where it goes; the rest is the other side's own. Sockets of Windows,
- * macOS and Linux can so lead to sockets of the machine, without a program that the laptop may not have.
+ * A tunnel from the host into a machine: TLS with a pre-shared key, over a port that QEMU forwards. The first line of a
+ * connection names its destination, and the rest is relayed unchanged. This connects sockets on Windows, macOS and
+ * Linux to the machine without an external program.
  */
 
-/** Where a connection can go: a socket of the machine, a port on its loopback address, or an order to the machine. */
+/** A socket in the machine, a port on its loopback address, or a command for it. */
 export type Destination = 'docker' | 'skep' | 'off' | `tcp ${number}` | `clock ${number}`;
 
 const IDENTITY = 'laptop';
-/** Keys that both sides have are known to TLS 1.2 in this form only. */
+/** TLS 1.2 needs an explicit PSK cipher suite. */
 const SECURITY = {
   ciphers: 'ECDHE-PSK-CHACHA20-POLY1305',
   minVersion: 'TLSv1.2',
@@ -24,7 +24,7 @@ const LINE_BYTES_MAX = 64;
 const LINE_TIMEOUT_MS = 20_000;
 const NEWLINE = 10;
 
-/** Joins two connections, each way for itself: a client may have said all and still listen. */
+/** Pipes two streams into each other. Each direction ends separately, to support half-close. */
 export function join(one: Duplex, other: Duplex): void {
   const both: readonly (readonly [Duplex, Duplex])[] = [
     [one, other],
@@ -41,7 +41,10 @@ export function join(one: Duplex, other: Duplex): void {
   }
 }
 
-/** The machine's side. `open` answers the connection that a line asks for, or undefined when it has done it itself. */
+/**
+ * Creates the guest's server. `open` returns the connection for a destination, or undefined if it handled the request
+ * itself.
+ */
 export function createGate(
   secret: Buffer,
   open: (destination: string, client: Duplex) => Duplex | undefined,
@@ -64,12 +67,12 @@ export function createGate(
       });
     },
   );
-  // Who has not the key is told nothing, and nothing comes of it.
+  // Silently drop clients without the key.
   server.on('tlsClientError', () => undefined);
   return server;
 }
 
-/** Reads up to the first newline; what follows stays in the stream. */
+/** Reads up to the first newline and leaves the rest in the stream. */
 function readLine(stream: Duplex, use: (line: string) => void): void {
   let head = Buffer.alloc(0);
   const look = (): void => {
@@ -93,20 +96,20 @@ function readLine(stream: Duplex, use: (line: string) => void): void {
   stream.on('readable', look);
 }
 
-/** The laptop's side: a connection to `destination`. @throws SwarmError `unavailable` while the machine has no gate. */
+/** Connects from the host to `destination`. @throws SwarmError `unavailable` while the guest is not listening. */
 export function passGate(
   gate: { readonly port: number; readonly secret: Buffer },
   destination: Destination,
 ): Promise<Duplex> {
   return new Promise((resolve, reject) => {
-    // Qemu accepts connections for a machine that does not listen yet, and closes them later.
+    // QEMU accepts a connection even if the guest is not listening, and closes it later.
     const raw: Socket = connectTcp({ host: '127.0.0.1', port: gate.port, allowHalfOpen: true });
     raw.setNoDelay(true);
     const secured = connectTls({
       ...SECURITY,
       socket: raw,
       pskCallback: () => ({ psk: gate.secret, identity: IDENTITY }),
-      // Who has the key is the machine.
+      // The pre-shared key authenticates the machine.
       checkServerIdentity: () => undefined,
     });
     const refuse = (why: string): void => {

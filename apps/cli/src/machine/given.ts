@@ -9,12 +9,12 @@ import { machineFolder } from './places.ts';
 import { folderLines } from './qemu-arguments.ts';
 import type { MachineRecord } from './record.ts';
 
-/** What a machine is told at each start, through qemu: the names are those that its setup reads. */
+/** The files that QEMU passes to the guest through fw_cfg at each boot. The guest's setup reads them by these names. */
 const GIVEN = ['name', 'secret', 'authorized_keys', 'host_key', 'folders'] as const;
 
 const SECRET_BYTES = 32;
 
-/** Name -> file, as qemu wants them. */
+/** Returns the path of each fw_cfg file, by name. */
 export function givenFiles(name: string): Readonly<Record<(typeof GIVEN)[number], string>> {
   const folder = join(machineFolder(name), 'given');
   return Object.fromEntries(GIVEN.map((one) => [one, join(folder, one)])) as Record<
@@ -23,20 +23,20 @@ export function givenFiles(name: string): Readonly<Record<(typeof GIVEN)[number]
   >;
 }
 
-/** The key of the laptop for ssh, and what it must be shown there. */
+/** Returns the paths of the SSH client key and the known_hosts file. */
 export function sshFiles(name: string): { readonly identity: string; readonly knownHosts: string } {
-  // Ssh reads backslashes as escapes, on Windows too.
+  // ssh treats backslashes as escapes, even on Windows.
   const folder =
     process.platform === 'win32' ? machineFolder(name).replaceAll('\\', '/') : machineFolder(name);
   return { identity: join(folder, 'ssh_key'), knownHosts: join(folder, 'known_hosts') };
 }
 
-/** The key of the gate. */
+/** Reads the pre-shared key of the tunnel. */
 export function readSecret(name: string): Buffer {
   return readFileSync(givenFiles(name).secret);
 }
 
-/** Makes keys for both sides, so that neither has to trust the other at first sight. */
+/** Writes the guest's configuration. Generates the keys of both sides, which avoids trust on first use. */
 export function writeGiven({ name, folders }: MachineRecord): void {
   const files = givenFiles(name);
   mkdirSync(join(files.name, '..'), { recursive: true, mode: 0o700 });
@@ -51,7 +51,7 @@ export function writeGiven({ name, folders }: MachineRecord): void {
   write(knownHosts, `${name} ${makeKey(files.host_key)}`);
 }
 
-/** @returns the public half. */
+/** Generates an SSH key pair and returns the public key. */
 function makeKey(path: string): string {
   const { stderr, error } = runSync('ssh-keygen', [
     '-q',

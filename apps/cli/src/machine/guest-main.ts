@@ -1,4 +1,4 @@
 import { openGuestGate } from './guest.ts';
 
-/** A program of its own: emulated, the whole command would take half a minute to start. */
+/** A separate entry point, because the full CLI takes half a minute to start under emulation. */
 openGuestGate(process.argv[2] ?? '');

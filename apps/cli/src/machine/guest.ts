@@ -11,10 +11,10 @@ const SOCKETS: Readonly<Record<string, string>> = {
   docker: '/run/skep/docker.sock',
   skep: '/run/skep/skep.sock',
 };
-/** A laptop that slept wakes its machine with an old clock; smaller steps would only disturb. */
+/** The guest clock falls behind while the host sleeps. Smaller differences are not worth a step. */
 const CLOCK_STEP_MS = 2000;
 
-/** What a line of the laptop asks for, as a program to run or a socket to connect to; undefined for what is unknown. */
+/** The action for a tunnel request: run a program, connect to a socket, or nothing. */
 export type Order =
   | { readonly kind: 'run'; readonly argv: readonly string[] }
   | { readonly kind: 'connect'; readonly path: string }
@@ -42,7 +42,7 @@ export function orderOf(line: string, nowMs: number): Order | undefined {
   return undefined;
 }
 
-/** Runs in the machine until it is switched off. */
+/** Serves the tunnel inside the machine until it powers off. */
 export function openGuestGate(secretFile: string): void {
   const gate = createGate(readFileSync(secretFile), (line, client) =>
     obey(orderOf(line, Date.now()), client),

@@ -11,7 +11,7 @@ import { SwarmError, formatBytes } from '@skep/kernel';
 
 import type { ImageArchitecture } from './record.ts';
 
-/** A file that `npm run package -- --only machine` made: an archive of these members. */
+/** A tar archive built by `npm run package -- --only machine`. */
 export interface MachineImage {
   readonly path: string;
   readonly version: string;
@@ -21,12 +21,12 @@ export interface MachineImage {
 const DISK = 'disk.img.zst';
 const BLOCK_BYTES = 64 * 1024;
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
-/** Unpacked, with what the first start writes. */
+/** The unpacked image, plus what the first boot writes. */
 const ROOM_BYTES = 2 * 1024 ** 3;
 
 /**
- * The newest image for an architecture in `folders`, which are looked at in this order.
- * @throws SwarmError `not_found` that says how to get one
+ * Returns the newest image for an architecture from the first directory that has one.
+ * @throws SwarmError `not_found` with instructions to get one.
  */
 export function findImage(folders: readonly string[], architecture: ImageArchitecture): string {
   for (const folder of folders) {
@@ -53,14 +53,14 @@ export function newestImage(
     .toSorted((a, b) => timeOf(b) - timeOf(a))[0];
 }
 
-/** Where images are looked for: here, beside this installation, and where the project makes them. */
+/** Returns the image search path: the working directory, the installation, and the repository's build output. */
 export function imageFolders(program: string): readonly string[] {
-  // apps/cli/dist/swarm.mjs, in an installation as in the project.
+  // The program is apps/cli/dist/swarm.mjs, both installed and in the repository.
   const root = resolve(dirname(program), '../../..');
   return [process.cwd(), join(root, 'machine'), join(root, 'packages')];
 }
 
-/** What an image says it is. @throws SwarmError `invalid_argument` for a file that is none. */
+/** Reads an image's metadata. @throws SwarmError `invalid_argument` if the file is not an image. */
 export async function readImage(path: string): Promise<MachineImage> {
   const refuse = (why: string): SwarmError =>
     new SwarmError('invalid_argument', `${path} is not a machine image: ${why}`);
@@ -76,7 +76,7 @@ export async function readImage(path: string): Promise<MachineImage> {
   return { path, version, architecture };
 }
 
-/** Members of the archive, by the tar that Linux, macOS and Windows have. */
+/** Streams one member of the archive with the system tar, which Linux, macOS and Windows all have. */
 function readMember(path: string, member: string) {
   const tar = spawn('tar', ['-xOf', path, member], { stdio: ['ignore', 'pipe', 'pipe'], windowsHide: true });
   const end = waitForExit(tar).then(({ exitCode, stderr }) => {
@@ -84,12 +84,12 @@ function readMember(path: string, member: string) {
       throw new Error(stderr.trim().split('\n')[0] ?? `tar exited with code ${String(exitCode)}`);
     }
   });
-  // Who reads the output hears of its end first.
+  // Avoid an unhandled rejection: the caller awaits `end` only after reading the output.
   end.catch(() => undefined);
   return { output: tar.stdout, end };
 }
 
-/** Makes the disk of a new machine, and its kernel beside it. The disk takes no more room than what is in it. */
+/** Extracts the kernel and the sparse disk of a new machine. */
 export async function unpackImage(work: {
   readonly image: MachineImage;
   readonly folder: string;
@@ -144,7 +144,7 @@ async function writeUnlessZero(
   }
 }
 
-/** Other systems leave out by themselves what was never written. */
+/** Windows needs this flag. Other systems create sparse files by default. */
 async function makeSparse(path: string): Promise<void> {
   await run('fsutil', ['sparse', 'setflag', path]);
 }

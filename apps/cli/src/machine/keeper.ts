@@ -29,15 +29,15 @@ import { GUEST_PORTS, machineArguments, qemuProgram } from './qemu-arguments.ts'
 import type { Accelerator, MachineStatus } from './record.ts';
 
 const RETRY_MS = 500;
-/** News of ports come at once; this is for what was missed. */
+/** Events report port changes immediately. The periodic resync catches missed ones. */
 const LOOK_MS = 15_000;
 const SETTLE_MS = 100;
 const CLOCK_MS = 30_000;
 const LAST_WORDS = 2000;
 
 /**
- * `swarm machine keep`: runs beside the laptop's own programs as long as the machine does. It starts qemu, leads the
- * sockets of the laptop into the machine, and gives the laptop the ports that are published there.
+ * Runs `swarm machine keep`, the background process that supervises a machine. It starts QEMU, relays the host's
+ * sockets into the machine, and forwards published ports.
  */
 export async function keepMachine(name: string, accelerator: Accelerator): Promise<void> {
   const record = requireRecord(name);
@@ -97,7 +97,7 @@ export async function keepMachine(name: string, accelerator: Accelerator): Promi
     void keepClock(isOver, pass);
     await followPorts(sockets.docker, work.signal, look);
   })();
-  // The laptop is switched off, or its owner logs out.
+  // The host is shutting down, or the user is logging out.
   process.once('SIGTERM', () => {
     pass('off').then(
       (way) => way.resume().end(),
@@ -113,11 +113,11 @@ export async function keepMachine(name: string, accelerator: Accelerator): Promi
   } else {
     writeStatus(name, { phase: 'failed', keeperPid: process.pid, error: words });
   }
-  // Connections that clients keep are of no use any more.
+  // Exit explicitly, because open client connections would keep the process alive.
   process.exit(code === 0 ? 0 : 1);
 }
 
-/** How qemu ended, with its last words. */
+/** Resolves when QEMU exits, with the end of its stderr. */
 function endOf(qemu: ChildProcess): Promise<{ readonly code: number; readonly words: string }> {
   return new Promise((resolve) => {
     let words = '';
@@ -136,7 +136,7 @@ function endOf(qemu: ChildProcess): Promise<{ readonly code: number; readonly wo
   });
 }
 
-/** Who can reach the sockets is root in the machine: they are the owner's alone. */
+/** Access to the sockets is root in the machine, so only the owner can open them. */
 function openSockets(
   sockets: MachineSockets,
   pass: (destination: Destination) => Promise<Duplex>,
@@ -190,7 +190,7 @@ async function untilItWorks(isOver: () => boolean, attempt: () => Promise<void>)
   }
 }
 
-/** A machine sleeps with its laptop, and its clock with it. */
+/** Sets the guest clock, which stops while the host sleeps. */
 async function setClock(pass: (destination: Destination) => Promise<Duplex>): Promise<void> {
   const way = await pass(`clock ${Date.now()}`);
   way.resume();
@@ -213,7 +213,7 @@ async function askPorts(socketPath: string): Promise<ReturnType<typeof published
     const ask = async (path: string): Promise<unknown> => {
       const { statusCode, body } = await pool.request(`http://localhost${path}`);
       const answer = await body.json();
-      // A machine that is in no swarm has no services.
+      // A machine outside a cluster has no services.
       return statusCode === 200 ? answer : [];
     };
     const containers = (await ask('/containers/json')) as readonly ContainerAnswer[];
@@ -223,7 +223,7 @@ async function askPorts(socketPath: string): Promise<ReturnType<typeof published
   }
 }
 
-/** Looks at the ports whenever something begins or ends in the machine. */
+/** Syncs the ports after each container or service event, and periodically. */
 async function followPorts(
   socketPath: string,
   signal: AbortSignal,
@@ -255,7 +255,7 @@ async function followPorts(
         soon(SETTLE_MS);
       }
     } catch {
-      // The engine starts anew, or the machine ends.
+      // The engine is restarting, or the machine is shutting down.
     }
     await pool.destroy();
     await delay(RETRY_MS);

@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const NODE = process.execPath;
 
-/** The laptop's side of a machine, with a stand-in for qemu. tests/packaging/machine.itest.ts has a real one. */
+/** Tests the host side with a fake QEMU. tests/packaging/machine.itest.ts uses a real one. */
 describe('a machine', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sm-'));
   const home = join(folder, 'home');
@@ -88,7 +88,7 @@ describe('a machine', () => {
     const { keeperPid } = JSON.parse(readFileSync(join(machines, 'skep/status.json'), 'utf8')) as {
       keeperPid: number;
     };
-    // A keeper that was killed leaves qemu behind.
+    // Killing the supervisor orphans QEMU.
     process.kill(keeperPid, 'SIGKILL');
     expect((await swarm('machine', 'ls')).stdout).toMatch(/^skep +off/m);
     expect(await swarm('machine', 'rm', 'skep')).toMatchObject({ code: 6 });

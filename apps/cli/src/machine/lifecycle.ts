@@ -13,7 +13,7 @@ import type { Accelerator, MachineStatus } from './record.ts';
 
 const LOOK_MS = 250;
 const MINUTE_MS = 60_000;
-/** Software does everything about twenty times slower. */
+/** Software emulation is about twenty times slower. */
 const PATIENCE_MS: Readonly<Record<Accelerator, number>> = {
   kvm: 2 * MINUTE_MS,
   hvf: 2 * MINUTE_MS,
@@ -29,9 +29,9 @@ const STOP_MS: Readonly<Record<Accelerator, number>> = {
 const LOG_LINES = 15;
 
 export interface Progress {
-  /** What is going on: one line, said again and again. */
+  /** Replaces the current progress line. */
   show(text: string): void;
-  /** A line that stays. */
+  /** Prints a permanent line. */
   end(text: string): void;
 }
 
@@ -42,7 +42,7 @@ const PHASES: Readonly<Record<MachineStatus['phase'], string>> = {
   failed: 'failed',
 };
 
-/** Starts a machine that is off, and waits until containers can run in it. */
+/** Starts a stopped machine and waits until it can run containers. */
 export async function startMachine(
   name: string,
   { progress, signal }: { readonly progress: Progress; readonly signal: AbortSignal },
@@ -56,7 +56,7 @@ export async function startMachine(
     );
   }
   const last = readStatus(name);
-  // Somebody may be starting it already.
+  // Another command may already be starting it.
   const isStarting = last !== undefined && last.phase !== 'failed';
   const keeper = isStarting ? last.keeperPid : await startKeeper(name, accelerator);
   const startedMs = performance.now();
@@ -85,7 +85,7 @@ export async function startMachine(
   }
 }
 
-/** Answers its pid. The keeper outlives this command and its terminal. */
+/** Starts the supervisor, detached from this command and its terminal, and returns its PID. */
 async function startKeeper(name: string, accelerator: Accelerator): Promise<number> {
   await endOrphan(name);
   removeStatus(name);
@@ -101,10 +101,7 @@ async function startKeeper(name: string, accelerator: Accelerator): Promise<numb
   return keeper.pid ?? 0;
 }
 
-/**
- * Switches a machine off: it ends its containers and writes all to its disk first. `isForced`: as if its cable were
- * pulled. Answers whether it ran.
- */
+/** Shuts a machine down cleanly, or powers it off if `isForced`. Returns whether it was running. */
 export async function stopMachine(
   name: string,
   { isForced, progress }: { readonly isForced: boolean; readonly progress: Progress },
@@ -124,7 +121,7 @@ export async function stopMachine(
     if (!isForced) {
       progress.end(`${name} did not shut down; forcing power off.`);
     }
-    // The keeper sees the end of qemu, and ends too.
+    // The supervisor exits when QEMU does.
     end(status.qemuPid ?? status.keeperPid);
     await untilGone(status.keeperPid);
   }
@@ -132,7 +129,7 @@ export async function stopMachine(
   return true;
 }
 
-/** Whether the machine was told to switch itself off. */
+/** Requests a clean shutdown, and returns whether the request was delivered. */
 async function ask(name: string, { ports }: MachineStatus): Promise<boolean> {
   if (ports === undefined) {
     return false;
@@ -147,7 +144,7 @@ async function ask(name: string, { ports }: MachineStatus): Promise<boolean> {
   }
 }
 
-/** Qemu outlives a keeper that was killed. Answers whether there was one. */
+/** Stops the QEMU of a supervisor that was killed. Returns whether there was one. */
 async function endOrphan(name: string): Promise<boolean> {
   const last = readLastStatus(name);
   const pid = last?.qemuPid;
@@ -164,7 +161,7 @@ async function endOrphan(name: string): Promise<boolean> {
   return true;
 }
 
-/** A process that ended leaves its number to others. Windows tells the program only, not whose machine it runs. */
+/** Guards against PID reuse. Windows reports only the program name, not which machine it runs. */
 function isOurQemu(name: string, pid: number): boolean {
   const [program, args, sign] =
     process.platform === 'win32'
@@ -173,7 +170,6 @@ function isOurQemu(name: string, pid: number): boolean {
   return runSync(program, args).stdout.includes(sign);
 }
 
-/** For a line that is said again and again. */
 function secondsOf(elapsedMs: number): string {
   return formatDurationMs(Math.max(1000, elapsedMs));
 }
@@ -182,7 +178,7 @@ function end(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
   } catch {
-    // It has ended meanwhile.
+    // It has already exited.
   }
 }
 
@@ -192,12 +188,12 @@ async function untilGone(pid: number, patienceMs = 10_000): Promise<void> {
   }
 }
 
-/** Everything that the machine has on this computer, its containers and volumes too. */
+/** Deletes all files of a machine, including its containers and volumes. */
 export function deleteMachine(name: string): void {
   rmSync(machineFolder(name), { recursive: true, force: true });
 }
 
-/** @throws SwarmError `already_exists` when there is one. */
+/** @throws SwarmError `already_exists` if the machine exists. */
 export function makeMachineFolder(name: string): void {
   const folder = machineFolder(name);
   if (existsSync(folder)) {

@@ -9,7 +9,7 @@ interface Message {
   readonly error?: { readonly desc?: string };
 }
 
-/** Qemu's control protocol (QMP): a line of JSON for each order, and one for each answer. */
+/** Client for the QEMU Machine Protocol (QMP), which has one JSON line per command and response. */
 export class Monitor {
   readonly #input: Writable;
   readonly #waiting = new Map<
@@ -31,7 +31,7 @@ export class Monitor {
         });
         this.#waiting.clear();
       });
-    // Nothing else is heard before.
+    // QEMU accepts no other command before capability negotiation.
     void this.execute('qmp_capabilities').catch(() => undefined);
   }
 
@@ -44,7 +44,7 @@ export class Monitor {
     });
   }
 
-  /** A command of the older monitor, which is for people: it answers what went wrong, or nothing. */
+  /** Runs a human monitor (HMP) command. Returns its output, which is empty on success. */
   async command(line: string): Promise<string> {
     return String(await this.execute('human-monitor-command', { 'command-line': line })).trim();
   }
@@ -58,7 +58,7 @@ export class Monitor {
     }
     const asked = message.id === undefined ? undefined : this.#waiting.get(message.id);
     if (asked === undefined) {
-      return; // The greeting, and events.
+      return; // The greeting or an event.
     }
     this.#waiting.delete(message.id ?? 0);
     if (message.error === undefined) {

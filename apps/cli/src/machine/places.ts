@@ -6,10 +6,10 @@ import { SwarmError, parseProcStat } from '@skep/kernel';
 
 import type { MachineRecord, MachineStatus } from './record.ts';
 
-/** Longest path of a socket on macOS; Linux allows four bytes more. */
+/** The limit of a socket path on macOS. Linux allows four more bytes. */
 const SOCKET_PATH_MAX = 103;
 
-/** Where the files of machines are: all that a machine has is in its folder. */
+/** Returns the data directory. Each machine stores all its files in one subdirectory. */
 function dataFolder(): string {
   const base =
     process.env['XDG_DATA_HOME'] ??
@@ -27,7 +27,7 @@ export interface MachineSockets {
   readonly skep: string;
 }
 
-/** The sockets of a machine on the laptop; on Windows named pipes. */
+/** Returns the host's sockets for a machine, which are named pipes on Windows. */
 export function machineSockets(name: string): MachineSockets {
   const folder = process.platform === 'win32' ? `\\\\.\\pipe\\skep-${name}` : machineFolder(name);
   const sockets = { docker: join(folder, 'docker.sock'), skep: join(folder, 'skep.sock') };
@@ -40,7 +40,7 @@ export function machineSockets(name: string): MachineSockets {
   return sockets;
 }
 
-/** The machines there are, by name. A folder without a record is one whose creation was cut off. */
+/** Lists the machines. A directory without a record is left from an interrupted creation. */
 export function machineNames(): string[] {
   const folder = join(dataFolder(), 'machines');
   return existsSync(folder) ? readdirSync(folder).toSorted() : [];
@@ -54,7 +54,7 @@ export function writeRecord(record: MachineRecord): void {
   writeJson(join(machineFolder(record.name), 'machine.json'), record);
 }
 
-/** @throws SwarmError `not_found` that tells which there are. */
+/** @throws SwarmError `not_found` that lists the existing machines. */
 export function requireRecord(name: string): MachineRecord {
   const record = readRecord(name);
   if (record === undefined) {
@@ -71,13 +71,13 @@ export function requireRecord(name: string): MachineRecord {
 
 const statusFile = (name: string): string => join(machineFolder(name), 'status.json');
 
-/** What the keeper of a machine last told; undefined when the machine is off. */
+/** Returns the status that the supervisor last wrote, or undefined if the machine is off. */
 export function readStatus(name: string): MachineStatus | undefined {
   const status = readJson(statusFile(name)) as MachineStatus | undefined;
   return status === undefined || status.phase === 'failed' || isAlive(status.keeperPid) ? status : undefined;
 }
 
-/** The same of a keeper that is no more, whose qemu may still run. */
+/** Returns the last status even if the supervisor is dead. Its QEMU may still be running. */
 export function readLastStatus(name: string): MachineStatus | undefined {
   return readJson(statusFile(name)) as MachineStatus | undefined;
 }
@@ -90,7 +90,7 @@ export function removeStatus(name: string): void {
   rmSync(statusFile(name), { force: true });
 }
 
-/** Ended, and its parent has yet to hear of it. Other systems than Linux have no such file. */
+/** Whether the process is a zombie. Always false without Linux's /proc. */
 function hasEnded(pid: number): boolean {
   try {
     return parseProcStat(readFileSync(`/proc/${String(pid)}/stat`, 'utf8')).hasEnded;
@@ -121,7 +121,7 @@ function readJson(path: string): unknown {
   }
 }
 
-/** In one step, for others read it meanwhile. */
+/** Writes atomically, because other processes read the file concurrently. */
 function writeJson(path: string, value: unknown): void {
   mkdirSync(join(path, '..'), { recursive: true, mode: 0o700 });
   writeFileSync(`${path}.new`, `${JSON.stringify(value, undefined, 2)}\n`, { mode: 0o600 });

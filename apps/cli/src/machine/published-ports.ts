@@ -1,6 +1,6 @@
 import type { PublishedPort } from './record.ts';
 
-/** What the engine's API says of a service, as far as it matters here. */
+/** The relevant fields of a service in the engine API. */
 export interface ServiceAnswer {
   readonly Endpoint?: { readonly Ports?: readonly ServicePort[] | null };
 }
@@ -11,14 +11,14 @@ interface ServicePort {
   readonly PublishMode?: string;
 }
 
-/** The same of a container that runs. */
+/** The relevant fields of a running container in the engine API. */
 export interface ContainerAnswer {
   readonly Ports?:
     | readonly { readonly IP?: string; readonly PublicPort?: number; readonly Type?: string }[]
     | null;
 }
 
-/** Every port that the laptop should have, once each and in order. What listens everywhere wins over the loopback's. */
+/** Returns the ports to forward, sorted and deduplicated. A wildcard binding wins over a loopback binding. */
 export function publishedPorts(
   services: readonly ServiceAnswer[],
   containers: readonly ContainerAnswer[],
@@ -26,7 +26,7 @@ export function publishedPorts(
   const found = [
     ...services.flatMap(({ Endpoint }) =>
       (Endpoint?.Ports ?? [])
-        // Those of the host are its containers'.
+        // Host-mode ports are listed with their containers.
         .filter(({ PublishMode }) => PublishMode !== 'host')
         .map(({ PublishedPort: port, Protocol }) => ({ port, protocol: Protocol, isLocal: false })),
     ),
@@ -52,7 +52,7 @@ export function keyOf({ port, protocol }: Pick<PublishedPort, 'port' | 'protocol
   return `${String(port)}/${protocol}`;
 }
 
-/** What has to change so that the laptop has the `wanted` ports and no others. Those with a problem are tried again. */
+/** Returns the forwards to add and remove to reach `desired`. Ports that failed are retried. */
 export function planForwards(
   current: readonly PublishedPort[],
   wanted: readonly PublishedPort[],
@@ -66,7 +66,7 @@ export function planForwards(
   };
 }
 
-/** What helps with ports below 1024, which not everybody may open. */
+/** Returns the remedy for a privileged port (below 1024). */
 function privilegeRemedy(port: number, os: NodeJS.Platform): string {
   switch (os) {
     case 'linux':
@@ -78,7 +78,7 @@ function privilegeRemedy(port: number, os: NodeJS.Platform): string {
   }
 }
 
-/** Why a port of the laptop cannot be had, and what helps. */
+/** Explains why a host port cannot be bound, with a remedy. */
 export function portProblem(port: number, code: string | undefined, os: NodeJS.Platform): string {
   switch (code) {
     case 'EADDRINUSE':

@@ -1,16 +1,16 @@
 import type { Accelerator, ImageArchitecture, MachinePorts, MachineRecord, SharedFolder } from './record.ts';
 
-/** The network between laptop and machine. Its addresses are those of packaging/machine/rootfs. */
+/** The network between host and guest. The addresses must match packaging/machine/rootfs. */
 export const MACHINE_ADDRESS = '192.168.127.15';
 const NETWORK = '192.168.127.0/24';
-/** Ports of the machine that the laptop's own lead to. */
+/** The guest ports that are always forwarded. */
 export const GUEST_PORTS: MachinePorts = { ssh: 22, gate: 7377, console: 8377 };
-/** Qemu's name of that network, for forwards that come later. */
+/** QEMU's netdev ID, for forwards that are added later. */
 export const NETWORK_ID = 'laptop';
 
 export interface Laptop {
   readonly os: NodeJS.Platform;
-  /** As Node names it: x64, arm64. */
+  /** As in `process.arch`: x64, arm64. */
   readonly arch: string;
 }
 
@@ -21,7 +21,7 @@ const ACCELERATORS: Partial<Record<NodeJS.Platform, Accelerator>> = {
   win32: 'whpx',
 };
 
-/** The architecture whose images run at full speed; undefined where there is none. */
+/** Returns the native image architecture, if there is one. */
 export function imageArchitectureOf({ arch }: Laptop): ImageArchitecture | undefined {
   return OF_NODE[arch];
 }
@@ -30,13 +30,13 @@ export function qemuProgram(architecture: ImageArchitecture): string {
   return architecture === 'amd64' ? 'qemu-system-x86_64' : 'qemu-system-aarch64';
 }
 
-/** The accelerator of an operating system, for machines of the laptop's own architecture; else software does it all. */
+/** Returns the system's accelerator for a native image, and software emulation otherwise. */
 export function acceleratorFor(laptop: Laptop, architecture: ImageArchitecture): Accelerator {
   const isNative = imageArchitectureOf(laptop) === architecture;
   return (isNative ? ACCELERATORS[laptop.os] : undefined) ?? 'tcg';
 }
 
-/** Qemu shares no folders on Windows. */
+/** QEMU cannot share directories on Windows. */
 export function canShareFolders({ os }: Laptop): boolean {
   return os !== 'win32';
 }
@@ -56,7 +56,8 @@ function processorArguments(
   qemuVersion: string,
 ): string[] {
   const isArm = architecture === 'arm64';
-  // V8 guards its code with protection keys where it finds them, and with emulated ones its own check fails at times.
+  // V8 protects its code with protection keys if the CPU has them, and its check sometimes fails when they are
+  // emulated.
   const emulated = isArm ? 'max,pauth-impdef=on' : 'max,pku=off';
   const [accel, cpu] = {
     kvm: ['kvm', 'host'],
@@ -67,7 +68,7 @@ function processorArguments(
   return ['-machine', isArm ? 'virt' : 'q35', '-accel', accel, '-cpu', cpu];
 }
 
-/** Arguments that start a machine which never runs: they show whether an accelerator works here. */
+/** Returns the arguments for a paused VM that tests whether an accelerator works. */
 export function probeArguments(
   architecture: ImageArchitecture,
   accelerator: Accelerator,
@@ -84,11 +85,11 @@ export interface MachineFiles {
   readonly initrd: string;
   readonly disk: string;
   readonly bootLog: string;
-  /** What the machine is told at its start: name -> file. */
+  /** The fw_cfg files for the guest, by name. */
   readonly given: Readonly<Record<string, string>>;
 }
 
-/** Arguments of qemu for a whole machine: no screen, its control on standard input and output. */
+/** Returns the QEMU arguments for a headless machine with QMP on stdin and stdout. */
 export function machineArguments(machine: {
   readonly record: MachineRecord;
   readonly accelerator: Accelerator;
@@ -109,7 +110,7 @@ export function machineArguments(machine: {
     ...['-append', `root=/dev/vda rw console=${line} quiet systemd.show_status=no panic=10`],
     ...['-drive', `file=${escaped(files.disk)},if=virtio,format=raw,discard=unmap`],
     ...['-netdev', networkOf(ports), '-device', `virtio-net-pci,netdev=${NETWORK_ID},romfile=`],
-    // Memory that the machine has freed goes back to the laptop.
+    // Free page reporting returns unused guest memory to the host.
     ...['-device', 'virtio-rng-pci', '-device', 'virtio-balloon-pci,free-page-reporting=on'],
     ...Object.entries(files.given).flatMap(([name, path]) => [
       '-fw_cfg',
@@ -119,7 +120,7 @@ export function machineArguments(machine: {
   ];
 }
 
-/** The fixed ports are the owner's alone, whatever published ones listen on. */
+/** The fixed ports always bind to loopback, regardless of `--listen`. */
 function networkOf(ports: MachinePorts): string {
   const forwards = (['ssh', 'gate', 'console'] as const).map(
     (name) => `hostfwd=tcp:127.0.0.1:${String(ports[name])}-${MACHINE_ADDRESS}:${String(GUEST_PORTS[name])}`,
@@ -127,13 +128,13 @@ function networkOf(ports: MachinePorts): string {
   return ['user', `id=${NETWORK_ID}`, `net=${NETWORK}`, 'ipv6=off', ...forwards].join(',');
 }
 
-/** Files belong to whoever runs qemu, whoever writes them in the machine. */
+/** Shared files belong to the user who runs QEMU, whichever guest user writes them. */
 function shareOf({ path, isReadOnly }: SharedFolder, index: number): string {
   const options = `security_model=none,multidevs=remap${isReadOnly ? ',readonly=on' : ''}`;
   return `local,path=${escaped(path)},mount_tag=${folderTag(index)},${options}`;
 }
 
-/** What the machine's setup reads: a line for each folder. */
+/** Renders the mount list that the guest's setup reads, one line per directory. */
 export function folderLines(folders: readonly SharedFolder[]): string {
   return folders
     .map(({ path, isReadOnly }, index) => `${folderTag(index)} ${isReadOnly ? 'ro' : 'rw'} ${path}\n`)
@@ -142,5 +143,5 @@ export function folderLines(folders: readonly SharedFolder[]): string {
 
 const folderTag = (index: number): string => `folder${String(index)}`;
 
-/** A comma in a path is written twice. */
+/** QEMU escapes a comma by doubling it. */
 const escaped = (path: string): string => path.replaceAll(',', ',,');

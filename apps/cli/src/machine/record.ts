@@ -1,22 +1,22 @@
 import { SwarmError } from '@skep/kernel';
 
-/** What a machine is, as it was asked for. Kept in its folder. */
+/** The configuration of a machine, stored in its directory. */
 export interface MachineRecord {
   readonly name: string;
-  /** Of the image: the version of Skep, and its architecture in Debian's words. */
+  /** The Skep version of the image. */
   readonly version: string;
   readonly architecture: ImageArchitecture;
   readonly cpus: number;
   readonly memoryBytes: number;
   readonly diskBytes: number;
-  /** Where published ports listen on the laptop. */
+  /** The host address for published ports. */
   readonly listen: string;
   readonly folders: readonly SharedFolder[];
 }
 
 export type ImageArchitecture = 'amd64' | 'arm64';
 
-/** A folder of the laptop that is at the same path in the machine. */
+/** A host directory that is mounted at the same path in the machine. */
 export interface SharedFolder {
   readonly path: string;
   readonly isReadOnly: boolean;
@@ -24,10 +24,10 @@ export interface SharedFolder {
 
 export type Accelerator = 'kvm' | 'hvf' | 'whpx' | 'tcg';
 
-/** What a machine does, as its keeper tells. There is no such record while it is off. */
+/** The runtime status that the supervisor writes. It does not exist while the machine is off. */
 export interface MachineStatus {
   readonly phase: 'booting' | 'starting' | 'running' | 'failed';
-  /** Why, when it failed. */
+  /** Set in the `failed` phase. */
   readonly error?: string;
   readonly keeperPid: number;
   readonly qemuPid?: number;
@@ -36,18 +36,18 @@ export interface MachineStatus {
   readonly published?: readonly PublishedPort[];
 }
 
-/** Ports of the laptop that lead to fixed ones of the machine. */
+/** The host ports that forward to the guest's fixed ports. `gate` is the tunnel. */
 export interface MachinePorts {
   readonly ssh: number;
   readonly gate: number;
   readonly console: number;
 }
 
-/** A port that a service or container publishes, and why the laptop does not have it. */
+/** A port that a service or container publishes. `problem` explains why it is not forwarded. */
 export interface PublishedPort {
   readonly protocol: 'tcp' | 'udp';
   readonly port: number;
-  /** Published on the machine's own loopback address. */
+  /** Whether it is bound to the guest's loopback address. */
   readonly isLocal: boolean;
   readonly problem?: string;
 }
@@ -55,7 +55,7 @@ export interface PublishedPort {
 export const DEFAULT_MACHINE = 'skep';
 const NAME_LENGTH_MAX = 32;
 
-/** @throws SwarmError `invalid_argument` for what cannot be the name of a machine, its host and its contexts. */
+/** @throws SwarmError `invalid_argument` unless the name is valid for a machine, its hostname and its contexts. */
 export function checkMachineName(name: string): void {
   if (!/^[a-z][a-z\d]*(-[a-z\d]+)*$/.test(name) || name.length > NAME_LENGTH_MAX) {
     throw new SwarmError(

@@ -1,7 +1,7 @@
 import { SwarmError, formatBytes, parseBytes, unwrap } from '@skep/kernel';
 
 const GIB = 1024 ** 3;
-/** Skep, its manager and PostgreSQL, with little room for containers. */
+/** Enough for Skep, its manager and PostgreSQL, with little left for containers. */
 const MEMORY_MIN = GIB;
 const DISK_MIN = 4 * GIB;
 const DISK_DEFAULT = 60 * GIB;
@@ -19,8 +19,8 @@ export interface WantedShape {
 }
 
 /**
- * How large a machine is: as asked for, else half of the processors up to 4, a quarter of the memory from 2 to 8 GiB,
- * and a disk that takes no more room than what is in it.
+ * Resolves a machine's size from flags. The defaults are half of the CPUs (at most 4), a quarter of the memory (2 to 8
+ * GiB), and a sparse disk.
  * @throws SwarmError `invalid_argument` that names the flag.
  */
 export function shapeFor(
@@ -56,7 +56,7 @@ function sizeOf(flag: string, text: string, min: number): number {
       `${flag} ${text} is too small; use at least ${formatBytes(min)}, such as 8g`,
     );
   }
-  // Disks have whole sectors, and qemu takes memory in whole MiB.
+  // Round down to MiB, which is QEMU's memory unit and a multiple of the sector size.
   return Math.floor(bytes / 1024 ** 2) * 1024 ** 2;
 }
 

@@ -5,14 +5,14 @@ import { SwarmError } from '@skep/kernel';
 
 import type { SharedFolder } from './record.ts';
 
-/** Folders that the machine has of its own and cannot do without. */
+/** Guest directories that a mount must not hide. */
 const ITS_OWN =
   /^\/((bin|boot|etc|lib\w*|sbin|tmp|usr|var|var\/(lib|log|run|tmp))?$|(dev|proc|run|sys)(\/|$))/;
 const READ_ONLY = /:ro$/;
 
 /**
- * Reads `--share`: folders, each with `:ro` when the machine may only read it, or the one word none.
- * @throws SwarmError `invalid_argument` that names the folder and what is wrong with it
+ * Parses `--share`: directories with an optional `:ro` suffix, or `none`.
+ * @throws SwarmError `invalid_argument` that names the directory and the reason.
  */
 export function sharedFolders(given: readonly string[] | undefined, home: string): readonly SharedFolder[] {
   if (given?.length === 1 && given[0] === 'none') {

@@ -2,19 +2,19 @@ import { shellQuote } from '@skep/kernel';
 
 import type { SharedFolder } from './record.ts';
 
-/** The folder, if the machine has it too. */
+/** Returns the directory if it is shared with the machine. */
 export function folderInMachine(folder: string, shared: readonly SharedFolder[]): string | undefined {
   return shared.some(({ path }) => folder === path || folder.startsWith(`${path}/`)) ? folder : undefined;
 }
 
-/** Arguments of ssh that lead into a machine. Nothing of the person's own configuration has a say in it. */
+/** Returns the ssh arguments for a machine. The user's SSH configuration is ignored. */
 export function sshArguments(way: {
   readonly name: string;
   readonly port: number;
   readonly files: { readonly identity: string; readonly knownHosts: string };
-  /** A command, or nothing for a shell. */
+  /** The command to run, or empty for a shell. */
   readonly words: readonly string[];
-  /** Where a shell begins. */
+  /** The working directory of a shell. */
   readonly folder: string | undefined;
 }): readonly string[] {
   const { name, port, files, words, folder } = way;

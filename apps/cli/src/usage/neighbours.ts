@@ -1,6 +1,6 @@
 /**
- * What people type who come from docker, kubectl, nomad or another version of this command, by the command it was typed
- * below, with what to type here. `...` stands for what followed.
+ * Suggestions for commands from docker, kubectl, nomad or other Skep versions, by parent command. `...` is a
+ * placeholder for the remaining arguments.
  */
 const WORDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   '': {
@@ -182,7 +182,7 @@ const WORDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   token: { revoke: 'swarm token rm ...', add: 'swarm token create ...' },
 };
 
-/** Verbs that mean the same below every noun. */
+/** Synonyms that apply in every command group. */
 const SAME_VERBS: Readonly<Record<string, string>> = {
   add: 'create',
   delete: 'rm',
@@ -197,7 +197,7 @@ const SAME_VERBS: Readonly<Record<string, string>> = {
   set: 'update',
 };
 
-/** Flags of other commands and versions, by command, with the flags to use here. */
+/** Suggestions for flags from other tools and versions, by command. */
 const FLAGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'service create': {
     '--volume': '--mount type=volume,source=<name>,target=<path>',
@@ -216,7 +216,7 @@ const FLAGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'stack diff': { '-f': '-c', '--file': '--compose-file' },
 };
 
-/** What to type instead of a word below a command; undefined for a word nobody is known to type there. */
+/** Returns the suggestion for an unknown subcommand, if there is one. */
 export function wordInstead(path: string, word: string, verbs: readonly string[]): string | undefined {
   const known = WORDS[path];
   const phrase = known !== undefined && Object.hasOwn(known, word) ? known[word] : undefined;
@@ -224,7 +224,7 @@ export function wordInstead(path: string, word: string, verbs: readonly string[]
   return phrase ?? (verb !== undefined && verbs.includes(verb) ? `swarm ${path} ${verb} ...` : undefined);
 }
 
-/** The same for a flag. */
+/** Returns the suggestion for an unknown flag, if there is one. */
 export function flagInstead(path: string, flag: string): string | undefined {
   const known = FLAGS[path];
   return known !== undefined && Object.hasOwn(known, flag) ? known[flag] : undefined;

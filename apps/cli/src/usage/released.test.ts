@@ -4,7 +4,7 @@ import { createProgram } from '../program.ts';
 import { currentName } from './legacy-names.ts';
 import { allCommands, pathOf } from './tree.ts';
 
-/** Commands and flags of version 0.1.0: scripts use them, so they stay. */
+/** The commands and flags of 0.1.0, which scripts rely on. */
 const RELEASED: Readonly<Record<string, string>> = {
   '': '-H --host --token --ca-file --context -v --version',
   init: '--advertise-addr --listen-addr --data-path-addr --availability --autolock --force-new-cluster',

@@ -2,15 +2,15 @@ import { Option, type Command } from 'commander';
 
 import { allCommands } from './tree.ts';
 
-/** Commander asks each option whether it is meant by a word of the command line. */
+/** Commander calls the private method `is` to match an argument to an option. */
 type Asked = Option & { is: (word: string) => boolean };
 
 const isSwitch = ({ required, optional, long }: Option): boolean =>
   !required && !optional && long !== undefined && long !== '--version';
 
 /**
- * Lets flags without a value be written as docker's are too: `--detach=true`, `--detach=false`. The latter also turns
- * off what a service has (`service update --read-only=false`).
+ * Lets boolean flags take a value as in Docker: `--detach=true`, `--detach=false`. False also turns a service setting
+ * off, as in `service update --read-only=false`.
  */
 export function allowSwitchValues(program: Command): void {
   for (const command of allCommands(program)) {

@@ -1,11 +1,11 @@
 import type { Command, Option } from 'commander';
 
-/** Every command of a tree, the root first. */
+/** Returns every command in a tree, starting with the root. */
 export function allCommands(root: Command): Command[] {
   return [root, ...root.commands.flatMap(allCommands)];
 }
 
-/** The path of a command below the program: `service create`. */
+/** Returns a command's path without the program name: `service create`. */
 export function pathOf(command: Command): string {
   const names: string[] = [];
   for (let each = command; each.parent !== null; each = each.parent) {

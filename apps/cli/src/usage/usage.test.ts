@@ -7,7 +7,7 @@ import { createProgram } from '../program.ts';
 import { allCommands, pathOf } from './tree.ts';
 import { VALUE_CHECKS, placeholderOf, problemOf } from './values.ts';
 
-/** A good value for each placeholder, and a bad one; texts that may be anything are only bad when they are empty. */
+/** A valid and an invalid value for each placeholder. Free text is invalid only when empty. */
 const VALUES: Readonly<Record<string, readonly [good: string, bad: string]>> = {
   address: ['unix:///run/x.sock', 'm1:8377'],
   backup: ['skep.backup', ''],
@@ -82,7 +82,7 @@ function valuesOf(option: Option): readonly [good: string, bad: string] | undefi
 
 const runs: string[] = [];
 
-/** A tree whose commands do nothing but say that they were reached. */
+/** A command tree whose actions only record that they ran. */
 const IDLE = createProgram();
 const isNoun = ({ commands, registeredArguments }: Command): boolean =>
   commands.length > 0 && registeredArguments.length === 0;
@@ -92,7 +92,7 @@ for (const command of allCommands(IDLE).filter((each) => !isNoun(each))) {
   });
 }
 
-/** A line that has everything a command cannot do without, besides `flag`. */
+/** Builds a command line with `flag` and all required options and arguments. */
 function lineFor(command: Command, flag: readonly string[]): string[] {
   const required = command.options
     .filter((option) => option.mandatory && option.long !== flag[0])

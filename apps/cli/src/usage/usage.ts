@@ -6,13 +6,13 @@ import { flagInstead, wordInstead } from './neighbours.ts';
 import { allCommands, pathOf } from './tree.ts';
 
 /**
- * Makes usage errors of every command below `program` SwarmErrors (`invalid_argument`) that say what to type instead.
- * Help and version still arrive as CommanderErrors with exit code 0.
+ * Converts the usage errors of every command to `invalid_argument` SwarmErrors with a suggestion. Help and version
+ * still throw a CommanderError with exit code 0.
  */
 export function guardUsage(program: Command): void {
   for (const command of allCommands(program)) {
     command.showSuggestionAfterError(false);
-    // Said once, where all errors are said.
+    // runCommandLine prints the error.
     command.configureOutput({ outputError: () => undefined });
     command.exitOverride((error) => {
       throw error.exitCode === 0 ? error : usageError(command, error);

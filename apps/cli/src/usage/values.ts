@@ -22,7 +22,7 @@ import { parseHost } from '../connection/target.ts';
 import { compileFormat } from '../output.ts';
 import { allCommands } from './tree.ts';
 
-/** Looks at the value of a flag: throws, or answers a sentence, when it is a bad one. */
+/** Validates a flag value. Throws, or returns a message, if it is invalid. */
 type Check = (text: string) => unknown;
 
 const matches =
@@ -64,10 +64,7 @@ const time: Check = (text) =>
 const pair = (text: string): void => void keyValues([text]);
 const whole = matches(/^\d{1,15}$/, 'a non-negative integer');
 
-/**
- * What the value of a flag must be, by the placeholder that help shows for it. A placeholder with bars lists the only
- * values there are.
- */
+/** Validators by the placeholder that help shows. A placeholder such as `a|b` is an enum and needs none. */
 export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   address: parseHost,
   agent: matches(/^[\w.-]+(=.+)?$/, 'default, or id=socket such as work=/run/agent'),
@@ -133,12 +130,12 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   url: matches(/^https?:\/\/[^/\s]+\/?$/, 'a URL such as https://s3.example.com'),
 };
 
-/** The placeholder of an option: `count` of `--replicas <count>`; undefined for flags without a value. */
+/** Returns an option's placeholder: `count` for `--replicas <count>`, undefined for a boolean flag. */
 export function placeholderOf({ flags }: Option): string | undefined {
   return /[<[]([^>\]]+)[>\]]/.exec(flags)?.[1];
 }
 
-/** What is wrong with a value; undefined when nothing is. */
+/** Returns why a value is invalid, or undefined if it is valid. */
 export function problemOf(placeholder: string, text: string): string | undefined {
   const choices = placeholder.split('|');
   if (choices.length > 1) {
@@ -152,7 +149,7 @@ export function problemOf(placeholder: string, text: string): string | undefined
   }
 }
 
-/** Makes every flag below `program` look at its value before anything is done. */
+/** Makes every flag validate its value before the command runs. */
 export function checkValues(program: Command): void {
   for (const option of allCommands(program).flatMap(({ options }) => options)) {
     const placeholder = placeholderOf(option);

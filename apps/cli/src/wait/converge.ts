@@ -16,10 +16,10 @@ import { tell, type Telling } from './trouble.ts';
 import { volumeWaitOf } from './volume-wait.ts';
 
 const POLL_MS = 250;
-/** A service is there when it has held for this long, and longer where its containers ended again and again. */
+/** A service has converged once it is stable for this long. After a crash loop it takes longer. */
 const STABLE_MS = 1500;
 const STABLE_SHAKY_MS = 15_000;
-/** Managers change their leader within seconds; a wait outlives that. */
+/** Long enough for a leader election. */
 const OUTAGE_MS = 30_000;
 /** The reason of a pending task can be outdated until the scheduler has seen the latest change. */
 const BLOCKED_MS = 3000;
@@ -37,9 +37,9 @@ interface Failure {
 }
 
 /**
- * Shows the way of services to what was asked and returns when all are there and hold.
- * @throws SwarmError with the reason in one line when one is not: its rollout was paused or rolled back, its restart
- *   policy gave up, its containers end again and again, a dependency failed, or it took too long (`deadline_exceeded`).
+ * Shows the progress of services until all have converged and are stable.
+ * @throws SwarmError with a one-line reason per service: a paused or rolled back update, an exhausted restart policy, a
+ * crash loop, a failed dependency, or a timeout (`deadline_exceeded`).
  */
 export async function converge(
   connection: Connection,
@@ -80,7 +80,7 @@ function blockedFailure(name: string, reason: string): Failure {
   return { code: 'failed_precondition', message: `service ${name}: ${reason}`, isBlocked: true };
 }
 
-/** The wait for one service. */
+/** Tracks the convergence of one service. */
 class Wait {
   readonly #connection: Connection;
   readonly #asked: Asked;
@@ -91,7 +91,7 @@ class Wait {
   #observed: Observed | undefined;
   #verdict: Verdict | undefined;
   #heardMs = performance.now();
-  /** Asked for once: sentences name them. */
+  /** Fetched once, for the node names in messages. */
   #nodes: readonly Node[] | undefined;
 
   constructor(
@@ -113,7 +113,7 @@ class Wait {
     return this.#observed;
   }
 
-  /** Describes a service that is not waited for any longer. */
+  /** Describes a service whose wait was aborted. */
   async abandon(): Promise<string[]> {
     const verdict = this.#verdict;
     if (verdict?.state !== 'waiting') {
@@ -126,7 +126,7 @@ class Wait {
     ];
   }
 
-  /** `failed`: names of the services of the same change that have failed. */
+  /** Polls the service once. `failed` names the services of the same change that have failed. */
   async look(failed: ReadonlySet<string>): Promise<'there' | 'waiting' | Failure> {
     const nowMs = performance.now();
     let facts: Facts;
@@ -194,7 +194,7 @@ class Wait {
     return nowMs - (this.#blockedSinceMs ?? nowMs) >= BLOCKED_MS;
   }
 
-  /** No answer for a moment is no failure of the service; a service that is gone is. */
+  /** Tolerates a short outage. A removed service is a failure. */
   #onSilence(error: unknown, nowMs: number): 'waiting' | Failure {
     if (isSwarmError(error) && error.code === 'not_found') {
       return { code: 'not_found', message: `service ${this.#asked.spec.name}: removed while waiting` };
@@ -229,7 +229,7 @@ class Wait {
     return { reader: terminalReader(Date.now()), nodeOf };
   }
 
-  /** What the program said before it ended; often the reason stands only there. */
+  /** Prints the last log lines of the failing task, which often contain the only explanation. */
   async #showLastLines(verdict: Verdict): Promise<void> {
     const trouble = verdict.state === 'there' ? undefined : verdict.trouble;
     const lines = trouble === undefined ? [] : await lastLines(this.#connection, trouble.task);

@@ -5,7 +5,7 @@ import type { Task } from '@skep/model';
 import type { Connection } from '../connection/connection.ts';
 import { untilEnded } from './ended.ts';
 
-/** A cluster whose node n2 does not answer. */
+/** A cluster whose node n2 is down. */
 const connection = {
   client: { call: () => Promise.resolve({ items: [{ id: 'n2', description: { hostname: 'worker-2' } }] }) },
 } as unknown as Connection;

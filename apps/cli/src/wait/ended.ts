@@ -13,18 +13,18 @@ import { isWaitingForVolume } from './volume-wait.ts';
 const POLL_MS = 250;
 
 interface Ending {
-  /** What is done, for progress: `web` or `worker-2`. */
+  /** The subject of progress messages, such as `web` or `worker-2`. */
   readonly what: string;
-  /** The tasks that are to end. */
+  /** Lists the tasks that must stop. */
   readonly tasks: () => Promise<readonly Task[]>;
-  /** What they belonged to is removed already: nodes that do not answer end them when they are back. */
+  /** Their service is already removed, so a node that is down stops them when it reconnects. */
   readonly isRemoval?: boolean;
 }
 
 /**
- * Waits until tasks have ended, unless the flags say not to.
- * @throws SwarmError `unavailable` when those that are left are on nodes that do not answer and nothing was removed,
- *   `deadline_exceeded` when they do not end.
+ * Waits until tasks have stopped, unless `--detach` is set.
+ * @throws SwarmError `unavailable` if the remaining tasks are on nodes that are down and this is not a removal,
+ * `deadline_exceeded` on timeout.
  */
 export async function untilEnded(
   connection: Connection,
@@ -65,7 +65,7 @@ export async function untilEnded(
   }
 }
 
-/** Names of the nodes among those of `tasks` that are down, by id. */
+/** Returns the names of the tasks' nodes that are down, by ID. */
 async function nodesAway(
   { client }: Connection,
   tasks: readonly Task[],
@@ -77,7 +77,7 @@ async function nodesAway(
   );
 }
 
-/** The tasks of services that are removed: those are asked for by name, since the services are no longer found. */
+/** Lists the tasks of removed services. Queries by task name, because the services no longer resolve. */
 export function tasksOfRemoved(
   { client }: Connection,
   services: readonly { readonly id: string; readonly spec: { readonly name: string } }[],

@@ -7,7 +7,7 @@ import { converge } from './converge.ts';
 import type { Asked } from './judge.ts';
 import { warnOfPortConflicts } from './port-conflicts.ts';
 
-/** Flags of every command that waits for what it asked for. */
+/** The flags of every command that waits for its result. */
 export interface WaitFlags {
   readonly detach?: boolean;
   readonly quiet?: boolean;
@@ -18,20 +18,20 @@ export function addWaitFlags(command: Command, until: string): Command {
   return (
     command
       .option('-d, --detach', `do not wait ${until}`)
-      // For those who write out what it does anyway.
+      // Waiting is the default, but scripts can state it.
       .addOption(new Option('--wait').conflicts('detach').hideHelp())
       .option('--timeout <duration>', 'maximum time to wait (default: no limit while there is progress)')
       .option('-q, --quiet', 'suppress progress output')
   );
 }
 
-/** `--timeout` in milliseconds. The parser has checked it. */
+/** Returns `--timeout` in milliseconds. The option parser has validated it. */
 export function timeoutMs({ timeout }: WaitFlags): number | undefined {
   const parsed = timeout === undefined ? undefined : parseDurationMs(timeout);
   return parsed?.ok === true ? parsed.value : undefined;
 }
 
-/** Waits for the services of a change, unless the flags say not to. */
+/** Waits for the changed services to converge, unless `--detach` is set. */
 export async function afterChange(
   connection: Connection,
   services: readonly Asked[],

@@ -15,29 +15,29 @@ import {
   type Trouble,
 } from './trouble.ts';
 
-/** What a change answered: the state that is waited for. */
+/** The service as the change returned it, which is the state to wait for. */
 export type Asked = Pick<ServiceView, 'id' | 'spec' | 'specVersion' | 'updateStatus'>;
 
 export interface Facts {
   readonly view: ServiceView;
-  /** Its tasks, those that ended included; empty when all that should run does. */
+  /** The service's tasks, including terminated ones. */
   readonly tasks: readonly Task[];
-  /** Nodes that do not answer: what they last said of their tasks may no longer be so. */
+  /** Nodes that are down, whose task status may be stale. */
   readonly nodesAway: ReadonlySet<string>;
   readonly nowMs: number;
   readonly telling: Telling;
 }
 
-/** Where a service is on its way to what was asked. `text` is its progress in one line. */
+/** The convergence state of a service. `text` is its progress in one line. */
 export type Verdict =
-  /** `blocked`: describes the failed dependency that holds it back. */
+  /** `blocked` describes a failed dependency. */
   | {
       readonly state: 'waiting';
       readonly text: string;
       readonly trouble?: Trouble;
       readonly blocked?: string;
     }
-  /** `isShaky`: its containers ended again and again until now, so it has to hold for longer. */
+  /** `isShaky` marks a recent crash loop, after which the service must be stable for longer. */
   | { readonly state: 'there'; readonly text: string; readonly isShaky: boolean }
   | {
       readonly state: 'failed';
@@ -112,7 +112,7 @@ function waiting(text: string, trouble: Trouble | undefined): Verdict {
   return defined({ state: 'waiting', text, trouble });
 }
 
-/** What became of the change itself: another one took its place, or its rollout stopped or was taken back. */
+/** Detects a change that was superseded, paused or rolled back. */
 function judgeChange(
   asked: Asked,
   view: ServiceView,
@@ -141,7 +141,7 @@ function judgeChange(
     : undefined;
 }
 
-/** Jobs are done when all their tasks completed, services when as many run as should, and no more. */
+/** A job is done when all its tasks have completed, and a service when exactly the desired tasks are running. */
 function isDone({ view, tasks, nodesAway }: Facts): boolean {
   const { spec, updateStatus } = view;
   const { running, desired, completed = 0 } = view.tasks;
@@ -165,14 +165,14 @@ function isDone({ view, tasks, nodesAway }: Facts): boolean {
 const isUnfinished = ({ desiredState }: Task): boolean =>
   desiredState === 'running' || desiredState === 'ready';
 
-/** Places whose task ended well and is not to be started again: it did what it was for. */
+/** Counts the slots whose task has completed and will not be restarted. */
 function countRunOnce(view: ServiceView, tasks: readonly Task[]): number {
   return mayComplete(view)
     ? placesOf(tasks).filter(([newest]) => newest !== undefined && hasCompleted(newest)).length
     : 0;
 }
 
-/** A place that stays empty although the service needs it. A task of a job that completed did what it was for. */
+/** Finds a required slot that will not be restarted. A completed task of a job satisfies its slot. */
 function missingForGood(view: ServiceView, tasks: readonly Task[]): Trouble | undefined {
   const { spec, specVersion, tasks: counts } = view;
   const isJob = spec.mode.type.endsWith('-job');
@@ -180,7 +180,7 @@ function missingForGood(view: ServiceView, tasks: readonly Task[]): Trouble | un
     return undefined;
   }
   const places = placesOf(tasks).filter((place) => !isJob || !place.some(hasCompleted));
-  // A global service keeps the last task of a node that it no longer runs on.
+  // A global service retains the last task of a node on which it does not run any more.
   const matters = ({ task }: Trouble): boolean =>
     spec.mode.type !== 'global' || (mayComplete(view) && task.specVersion === specVersion);
   return givenUpOf(places.flat(), spec.task.restart).find(

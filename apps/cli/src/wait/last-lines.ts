@@ -7,8 +7,8 @@ const LAST_LINES = 5;
 const LINE_CHARS_MAX = 500;
 
 /**
- * The last lines a task wrote; none where they cannot be had. A program that ends many times a minute has lost its task
- * and the task's log before anybody asks: then they are those of a later task in its place.
+ * Returns a task's last log lines, or none if they are unavailable. In a fast crash loop the task and its log are
+ * already pruned, so it falls back to a later task in the same slot.
  */
 export async function lastLines(connection: Connection, task: Task, count = LAST_LINES): Promise<string[]> {
   const own = await read(connection, { task: [task.id], previous: true, tail: count });
@@ -19,7 +19,7 @@ export async function lastLines(connection: Connection, task: Task, count = LAST
   return lines.slice(-count).map(({ text }) => text.slice(0, LINE_CHARS_MAX));
 }
 
-/** The lines of the task in the place of this one that wrote last. */
+/** Returns the lines of the task in the same slot that logged last. */
 function linesInPlace(task: Task, page: LogsPage | undefined): LogsPage['lines'] {
   if (page === undefined) {
     return [];
@@ -38,6 +38,6 @@ async function read(
   try {
     return await connection.client.call('getLogs', { query });
   } catch {
-    return undefined; // The node is away, or the caller may not read logs: the reason stands without them.
+    return undefined; // The node is down, or the user lacks the permission. The logs are optional.
   }
 }

@@ -3,7 +3,7 @@ import { startAfterOf, type Task } from '@skep/model';
 
 import type { Asked } from './judge.ts';
 
-/** What was last seen of one service of a deploy. */
+/** The last observed state of one service in a deploy. */
 export interface Observed {
   readonly asked: Asked;
   readonly view: ServiceView;
@@ -11,7 +11,7 @@ export interface Observed {
 }
 
 /**
- * Returns the failed service that holds this one back. This covers what only the client can know, such as a timeout,
+ * Returns the failed service that blocks this one. This covers failures that only the client sees, such as a timeout,
  * and managers that do not report dependencies.
  */
 export function failedDependency(

@@ -1,10 +1,10 @@
 import { formatDurationMs } from '@skep/kernel';
 
-/** Without `--timeout` a wait ends after this long without progress when the reason is known, and when it is not. */
+/** Default limits on the time without progress, with and without a known cause. */
 const STUCK_MS = 60_000;
 const SILENT_MS = 600_000;
 
-/** When a wait ends that neither comes to its end nor fails: after `--timeout`, or when nothing has moved for long. */
+/** The deadline of a wait: `--timeout` if set, otherwise a period without progress. */
 export class Patience {
   readonly #limitMs: number | undefined;
   readonly #startedMs: number;
@@ -17,10 +17,7 @@ export class Patience {
     this.#movedMs = nowMs;
   }
 
-  /**
-   * Looks at the progress once more. `isAtWork`: something runs that takes the time it takes.
-   * @returns why it is over; undefined while there is hope
-   */
+  /** Records the progress, and returns a message if the deadline has passed. Long-running work counts as progress. */
   isOver(
     progress: string,
     state: { readonly hasReason: boolean; readonly isAtWork?: boolean },

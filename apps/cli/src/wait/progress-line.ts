@@ -1,16 +1,16 @@
 import { sanitizeLine } from '../sanitize.ts';
 
-/** One line that is rewritten on a terminal, and printed once per change elsewhere. On standard error. */
+/** A progress line on stderr. A terminal rewrites it in place, and a log gets one line per change. */
 export class ProgressLine {
   readonly #isOn: boolean;
-  /** What was said last, by what it was about. */
+  /** The last text, by topic. */
   readonly #last = new Map<string, string>();
 
   constructor(isOn: boolean) {
     this.#isOn = isOn;
   }
 
-  /** `about` tells things apart that go on at the same time: in a log each is told when it changes. */
+  /** `topic` separates concurrent operations, so that a log gets a line only when that operation changes. */
   show(text: string, about = ''): void {
     const { isTTY: isTerminal } = process.stderr;
     const news = isTerminal ? text : newsForLog(text);
@@ -24,7 +24,7 @@ export class ProgressLine {
     process.stderr.write(isTTY ? `\r\u001b[K${line.slice(0, Math.max(20, columns || 80) - 1)}` : `${line}\n`);
   }
 
-  /** A line that stays; progress goes on below it. */
+  /** Prints a permanent line. Progress continues below it. */
   end(text: string): void {
     if (this.#isOn) {
       process.stderr.write(`${process.stderr.isTTY ? '\r\u001b[K' : ''}${sanitizeLine(text)}\n`);
@@ -32,7 +32,7 @@ export class ProgressLine {
     }
   }
 
-  /** Takes away what stands there, before something else is printed. */
+  /** Erases the progress line before other output. */
   clear(): void {
     if (this.#isOn && process.stderr.isTTY) {
       process.stderr.write('\r\u001b[K');
@@ -40,7 +40,7 @@ export class ProgressLine {
   }
 }
 
-/** Time that passes is news on a terminal only, and of a percentage each quarter. */
+/** Reduces text to what counts as a change in a log: drops durations and rounds percentages to quarters. */
 function newsForLog(text: string): string {
   return text
     .replace(/\b\d+(ms|[smhd])\b ?/g, '')

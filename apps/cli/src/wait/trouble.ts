@@ -18,9 +18,9 @@ import {
   type Reader,
 } from '@skep/reasons';
 
-/** What keeps a place of a service from running. `tell` puts it into words. */
+/** The reason why a slot of a service is not running. */
 export type Trouble = {
-  /** The task that shows why, and whose last lines may tell more. */
+  /** The task that shows the cause, and whose logs may explain it. */
   readonly task: Task;
 } & (
   | { readonly kind: 'loops'; readonly loop: CrashLoop }
@@ -28,13 +28,13 @@ export type Trouble = {
   | { readonly kind: 'waits' | 'failed' }
 );
 
-/** Who is told, and the nodes that sentences name. */
+/** The locale and the node lookup for messages. */
 export interface Telling {
   readonly reader: Reader;
   readonly nodeOf?: NodeLookup;
 }
 
-/** The place and what is wrong with it, in the sentences of the console: `web.1: Ended 5 times since 14:02, ...`. */
+/** Formats a problem with the console's messages: `web.1: Exited 5 times since 14:02, ...`. */
 export function tell(trouble: Trouble, { reader, nodeOf = () => undefined }: Telling): string {
   return `${nameOf(trouble.task)}: ${explainFinding(findingOf(trouble, nodeOf), reader).headline}`;
 }
@@ -53,14 +53,14 @@ function findingOf(trouble: Trouble, nodeOf: NodeLookup): Finding {
   if (last.code !== 'run.maxattempts') {
     return { code: 'run.left', params: { self, condition }, cause: last };
   }
-  // That it is given up has taken the place of the reason why it ended.
+  // `run.maxattempts` has replaced the exit reason, so restore that as the cause.
   const code = facts.status.container?.exitCode;
   return code === undefined
     ? last
     : { ...last, cause: { code: 'run.exit', params: { self, code: String(code) } } };
 }
 
-/** Tasks by the place they fill, the newest first. */
+/** Groups tasks by slot, newest first. */
 export function placesOf(tasks: readonly Task[]): Task[][] {
   const places = new Map<string, Task[]>();
   for (const task of [...tasks].sort((a, b) => b.createdAtMs - a.createdAtMs)) {
@@ -74,7 +74,7 @@ export function nameOf({ serviceName, slot }: Task): string {
   return slot > 0 ? `${serviceName}.${String(slot)}` : serviceName;
 }
 
-/** Places whose containers end again and again, whatever their exit code; the worst first. */
+/** Returns the slots in a crash loop, regardless of exit code, worst first. */
 export function loopsOf(
   tasks: readonly Task[],
   nowMs: number,
@@ -92,7 +92,7 @@ export function loopsOf(
     .sort((a, b) => b.loop.count - a.loop.count);
 }
 
-/** Places that stay empty: their last task ended by itself, and the restart policy starts no other. */
+/** Returns the slots whose last task exited and will not be restarted. */
 export function givenUpOf(tasks: readonly Task[], restart: RestartPolicy | undefined): Trouble[] {
   return placesOf(tasks).flatMap((place) => {
     const [newest] = place;
@@ -108,14 +108,14 @@ function hasEndedByItself({ status: { state } }: Task): boolean {
   return state === 'failed' || state === 'rejected' || state === 'complete';
 }
 
-/** How the tasks of one version ended that made its rollout fail. */
+/** Returns the exited task of a spec version that made its update fail. */
 export function failureOf(tasks: readonly Task[], specVersion: number): Trouble | undefined {
   const ended = tasks.filter((task) => task.specVersion === specVersion && hasEndedByItself(task));
   const failed = ended.find(({ status }) => status.state !== 'complete') ?? ended[0];
   return failed === undefined ? undefined : { kind: 'failed', task: failed };
 }
 
-/** Why tasks wait for a node, or ended: the first reason there is. */
+/** Returns the first pending or failed task that has a reason. */
 export function reasonOf(tasks: readonly Task[]): Trouble | undefined {
   for (const [newest, before] of placesOf(tasks)) {
     const isTold = newest?.status.err !== undefined || newest?.status.reason !== undefined;

@@ -1,6 +1,6 @@
 import { compareTaskStates, type Task } from '@skep/model';
 
-/** The cluster ends these waits by itself. */
+/** These waits end without user action. */
 const IN_PROGRESS = new Set(['sched.volumeMoving', 'sched.volumeRestoring', 'sched.volumeSearching']);
 /** The node can become fit, for example when the previous task releases its memory or its port. */
 const UNDECIDED = 'sched.volumeNodeUnfit';
@@ -10,7 +10,7 @@ export function isWaitingForVolume({ status }: Task): boolean {
   return status.state === 'pending' && status.reason?.code.startsWith('sched.volume') === true;
 }
 
-/** A task that waits for a volume. `isBlocked`: it waits until a user acts. Blocked tasks come first. */
+/** Returns a task that waits for a volume, preferring one that is blocked until a user acts. */
 export function volumeWaitOf(
   tasks: readonly Task[],
 ): { readonly task: Task; readonly isBlocked: boolean } | undefined {

@@ -6,15 +6,15 @@ import { createInterface } from 'node:readline';
 import { createGate } from '../gate.ts';
 
 /**
- * What the laptop sees of qemu and of a machine in it, without either: it takes the same arguments, answers on standard
- * output as qemu's monitor does, and behind the gate stands a small engine that has one published port.
+ * Fake QEMU and guest. It accepts QEMU's arguments, speaks QMP on stdin and stdout, and serves a small engine with one
+ * published port through the tunnel.
  */
 
 const words = process.argv.slice(2);
 const line = words.join(' ');
 
 if (words.includes('-S')) {
-  // Whether an accelerator works: as in a machine that has none.
+  // The accelerator probe: only software emulation works.
   process.exit(line.includes('-accel tcg') ? 0 : 1);
 }
 
