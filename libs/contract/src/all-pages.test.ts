@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { allPages } from './all-pages.ts';
 
-test('a list is read to its last page', async () => {
+test('follows the cursor to the last page', async () => {
   const asked: unknown[] = [];
   const items = await allPages((paging) => {
     asked.push(paging);

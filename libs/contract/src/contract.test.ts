@@ -21,7 +21,7 @@ import {
 
 const rows = Object.entries<Endpoint>(ENDPOINTS);
 
-describe('the table', () => {
+describe('the endpoint table', () => {
   test('has each method and path once', () => {
     const keys = rows.map(([, { method, path }]) => `${method} ${path.replace(/:\w+/g, ':')}`);
     expect(new Set(keys).size).toBe(keys.length);
@@ -35,7 +35,7 @@ describe('the table', () => {
     }
   });
 
-  test.each(rows)('%s refuses unknown keys', (_name, endpoint) => {
+  test.each(rows)('%s rejects unknown keys', (_name, endpoint) => {
     expect(endpoint.query.safeParse({ nonsense: '1' }).success).toBe(false);
     expect(endpoint.params.safeParse({ nonsense: '1' }).success).toBe(false);
   });
@@ -48,14 +48,14 @@ test.each([
   [{ revision: 3, source: 'a' }, 'source: source cannot be combined with revision'],
   [{ revision: 3, files: {} }, 'files: files cannot be combined with revision'],
   [{ revision: 0 }, 'revision: Too small: expected number to be >0'],
-])('a stack is planned from a text or a revision: %j', (body, refusal) => {
+])('a stack is planned from either a source or a revision: %j', (body, refusal) => {
   for (const operation of ['planStack', 'deployStack'] as const) {
     const issue = ENDPOINTS[operation].body.safeParse(body).error?.issues[0];
     expect(issue && `${issue.path.join('.')}: ${issue.message}`).toBe(refusal);
   }
 });
 
-test('the checked-in OpenAPI document is the one of the table', () => {
+test('the checked-in OpenAPI document matches the endpoint table', () => {
   const path = fileURLToPath(new URL('../../../docs/openapi.json', import.meta.url));
   const text = `${JSON.stringify(toOpenApi(), null, 2)}\n`;
   if (process.env['UPDATE_GOLDEN'] === '1' || !existsSync(path)) {
@@ -64,7 +64,7 @@ test('the checked-in OpenAPI document is the one of the table', () => {
   expect(readFileSync(path, 'utf8') === text, 'run UPDATE_GOLDEN=1 vitest run libs/contract').toBe(true);
 });
 
-test('every reference of the OpenAPI document points at a schema', () => {
+test('every reference in the OpenAPI document resolves to a schema', () => {
   const document = toOpenApi() as { components: { schemas: Record<string, unknown> } };
   const references = JSON.stringify(document).match(/"#\/components\/schemas\/[^"]+"/g) ?? [];
   expect(references.length).toBeGreaterThan(20);
@@ -74,7 +74,7 @@ test('every reference of the OpenAPI document points at a schema', () => {
 });
 
 describe('roles', () => {
-  test('grow from viewer to admin, and admin holds everything', () => {
+  test('are nested from viewer to admin, and admin has every permission', () => {
     const { viewer, operator, deployer, admin } = ROLE_PERMISSIONS;
     expect(operator).toEqual(expect.arrayContaining([...viewer]));
     expect(deployer).toEqual(expect.arrayContaining([...operator]));
@@ -82,7 +82,7 @@ describe('roles', () => {
   });
 
   test.each(['joinToken.read', 'user.write', 'audit.read', 'secret.write'] as const)(
-    'a viewer does not hold %s',
+    'a viewer does not have %s',
     (permission) => {
       expect(ROLE_PERMISSIONS.viewer).not.toContain(permission);
     },
@@ -90,7 +90,7 @@ describe('roles', () => {
 });
 
 describe('problems', () => {
-  test.each(ERROR_CODES)('%s crosses the wire whole', (code) => {
+  test.each(ERROR_CODES)('round-trips %s', (code) => {
     const error = new SwarmError(code, 'what is wrong', {
       fields: [{ path: 'spec.name', code: 'required', message: 'must be given' }],
       details: { serviceId: 'x' },
@@ -101,7 +101,7 @@ describe('problems', () => {
     expect(back.details).toEqual({ serviceId: 'x', requestId: 'r1' });
   });
 
-  test('diagnostics of a text keep line and column', () => {
+  test('Compose diagnostics keep their line and column', () => {
     const diagnostics = [{ path: 'services.web', code: 'compose', message: 'no', line: 3, column: 5 }];
     const problem = toProblem(new SwarmError('invalid_argument', 'no', { details: { diagnostics } }), {
       requestId: 'r',
@@ -115,7 +115,7 @@ describe('problems', () => {
     [502, 'unavailable'],
     [404, 'not_found'],
     [418, 'internal'],
-  ] as const)('an answer %i that is no problem document becomes %s', (status, code) => {
+  ] as const)('maps status %i without a problem document to %s', (status, code) => {
     expect(fromProblem(status, '<html>').code).toBe(code);
   });
 });
@@ -149,7 +149,7 @@ describe('the client', () => {
     expect(removal.requests[0]?.path).toBe(`${API_PREFIX}/services/a%2Fb%20c`);
   });
 
-  test('refuses an empty path parameter before anything is sent', async () => {
+  test('rejects an empty path parameter without sending a request', async () => {
     const { requests, client } = recording(200, {});
     await expect(client.call('getService', { params: { service: '' } })).rejects.toThrow(
       /service is required/,
@@ -157,7 +157,7 @@ describe('the client', () => {
     expect(requests).toEqual([]);
   });
 
-  test('accepts what a newer manager adds, and refuses what is not the promised form', async () => {
+  test('accepts extra fields from a newer manager, and rejects a malformed response', async () => {
     const newer = recording(200, { rev: 4, item: undefined, extra: 1 });
     expect(await newer.client.call('removeService', { params: { service: 'a' } })).toMatchObject({ rev: 4 });
     const me = {
@@ -175,7 +175,7 @@ describe('the client', () => {
     expect(isSwarmError(broken, 'data_loss')).toBe(true);
   });
 
-  test('checks the first items of a long list, and gives all of them', async () => {
+  test('validates the first items of a long list, and returns all of them', async () => {
     const tokens = Array.from({ length: 5000 }, (_, index) => ({
       id: String(index),
       version: 1,
@@ -198,7 +198,7 @@ describe('the client', () => {
     expect(isSwarmError(failure, 'data_loss')).toBe(true);
   });
 
-  test('answers nothing for "no content"', async () => {
+  test('returns undefined for 204 No Content', async () => {
     await expect(recording(204, '').client.call('signOut')).resolves.toBeUndefined();
   });
 });

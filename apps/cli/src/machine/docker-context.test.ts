@@ -13,14 +13,14 @@ import {
   useDockerContext,
 } from './docker-context.ts';
 
-test("sockets and pipes have addresses in docker's words", () => {
+test('formats sockets and named pipes as Docker hosts', () => {
   expect(dockerHostOf('/home/ada/docker.sock', 'linux')).toBe('unix:///home/ada/docker.sock');
   expect(dockerHostOf('\\\\.\\pipe\\skep-work\\docker.sock', 'win32')).toBe(
     'npipe:////./pipe/skep-work/docker.sock',
   );
 });
 
-describe.skipIf(!hasDocker())('the contexts of the docker command', () => {
+describe.skipIf(!hasDocker())('docker contexts', () => {
   const own = mkdtempSync(join(tmpdir(), 'skep-docker-'));
   const list = (): string =>
     spawnSync('docker', ['context', 'ls', '--format', '{{.Name}} {{.Current}}'], { encoding: 'utf8' }).stdout;
@@ -34,7 +34,7 @@ describe.skipIf(!hasDocker())('the contexts of the docker command', () => {
     rmSync(own, { recursive: true });
   });
 
-  test('get one for a machine, and lose it with the machine', () => {
+  test('are created and removed with a machine', () => {
     expect(useDockerContext('work', { host: 'unix:///tmp/work.sock' })).toBe(true);
     expect(() => checkDockerContext('work')).not.toThrow();
     expect(list()).toBe('default false\nwork true\n');
@@ -42,7 +42,7 @@ describe.skipIf(!hasDocker())('the contexts of the docker command', () => {
     expect(list()).toBe('default true\n');
   });
 
-  test('keep those of others', () => {
+  test('are left alone if Skep did not create them', () => {
     spawnSync('docker', ['context', 'create', '--description', 'mine', '--docker', 'host=unix:///x', 'work']);
     expect(() => checkDockerContext('work')).toThrow(/was not created by Skep/);
     removeDockerContext('work');

@@ -79,7 +79,7 @@ test('the endpoint and its keys survive a restart', async () => {
 });
 
 test.skipIf(!hasDocker())(
-  'the docker CLI can end its input through an upgraded context',
+  'the docker CLI can close stdin through an upgraded context',
   async () => {
     expect(useDockerContext('work', { host: `unix://${join(home, 'old.sock')}` })).toBe(true);
     refreshDockerContext('work', dockerEndpointOf('work'));

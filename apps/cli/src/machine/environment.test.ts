@@ -12,11 +12,11 @@ describe('the environment for a shell', () => {
     expect(environmentLines(shell, { DOCKER_HOST: 'unix:///a' }, 'swarm machine env')).toBe(lines);
   });
 
-  test('can be taken back', () => {
+  test('unsets a variable without a value', () => {
     expect(environmentLines('sh', { DOCKER_HOST: undefined }, 'x')).toContain('unset DOCKER_HOST\n');
   });
 
-  test('is for the shell that the person has', () => {
+  test("detects the user's shell", () => {
     expect(shellOf('linux', '/usr/bin/fish')).toBe('fish');
     expect(shellOf('darwin', '/bin/zsh')).toBe('sh');
     expect(shellOf('win32', undefined)).toBe('powershell');

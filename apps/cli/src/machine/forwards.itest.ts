@@ -15,7 +15,7 @@ const PROGRAM = qemuProgram('amd64');
 const hasQemu = spawnSync(PROGRAM, ['--version']).status === 0;
 
 /** The VM never boots: QEMU only parses the arguments and sets up its network. */
-test.skipIf(!hasQemu)('qemu opens and closes ports of the laptop, and tells which are taken', async () => {
+test.skipIf(!hasQemu)('QEMU adds and removes port forwards, and reports ports in use', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-qemu-'));
   const shared = join(folder, 'a,b');
   const file = join(folder, 'file');

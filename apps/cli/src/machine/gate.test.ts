@@ -20,8 +20,8 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-describe('the gate', () => {
-  test('leads to what the first line names, and lets an answer come after the last word', async () => {
+describe('the tunnel', () => {
+  test('connects to the destination in the first line, and supports half-close', async () => {
     const lines: string[] = [];
     // Responds only after EOF, as `docker exec -i` does.
     const echo = createServer({ allowHalfOpen: true }, (client) => {
@@ -41,7 +41,7 @@ describe('the gate', () => {
     expect(lines).toEqual(['docker']);
   });
 
-  test('opens to nobody without the key', async () => {
+  test('rejects a client with the wrong key', async () => {
     const asked: string[] = [];
     const port = await listen(
       createGate(secret, (line) => {
@@ -55,7 +55,7 @@ describe('the gate', () => {
     expect(asked).toEqual([]);
   });
 
-  test('tells that nothing is behind the port yet', async () => {
+  test('reports unavailable while the guest is not listening', async () => {
     const port = await listen(createServer((client) => client.destroy()));
     await expect(passGate({ port, secret }, 'off')).rejects.toMatchObject({ code: 'unavailable' });
   });

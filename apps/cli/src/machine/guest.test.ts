@@ -14,6 +14,6 @@ test.each([
   ['tcp x', undefined],
   ['toString', undefined],
   ['', undefined],
-])('the line "%s" of the laptop', (line, order) => {
+])('parses the request "%s"', (line, order) => {
   expect(orderOf(line, NOW)).toEqual(order);
 });

@@ -29,8 +29,8 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-describe('an image for machines', () => {
-  test('becomes a disk that takes no more room than what is in it', async () => {
+describe('a machine image', () => {
+  test('unpacks to a sparse disk', async () => {
     const machine = join(folder, 'machine');
     mkdirSync(machine);
     const image = await readImage(path);
@@ -44,7 +44,7 @@ describe('an image for machines', () => {
     expect(readFileSync(join(machine, 'vmlinuz'), 'utf8')).toBe('kernel');
   });
 
-  test('is the newest of the first folder that has one', () => {
+  test('is found as the newest file in the first directory that has one', () => {
     expect(findImage(['/nowhere', folder], 'amd64')).toBe(path);
     expect(() => findImage([folder], 'arm64')).toThrow(/specify one with --image/);
     const times: Record<string, number> = {
@@ -57,7 +57,7 @@ describe('an image for machines', () => {
     );
   });
 
-  test('is no other file', async () => {
+  test('is rejected if the file is missing or not an image', async () => {
     await expect(readImage(join(folder, 'vmlinuz'))).rejects.toThrow('is not a machine image');
     await expect(readImage(join(folder, 'missing.tar'))).rejects.toThrow('file not found');
   });

@@ -60,7 +60,7 @@ describe('a machine', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test('is made, used, switched off and on, and removed without a trace', async () => {
+  test('is created, used, stopped, started and removed without leftovers', async () => {
     const made = await swarm('machine', 'create', '--cpus', '1', '--memory', '1g');
     expect(made.stderr).toContain('software emulation');
     expect(made).toMatchObject({ code: 0 });
@@ -98,7 +98,7 @@ describe('a machine', () => {
     expect((await swarm('context', 'ls', '--quiet')).stdout).toBe('default\n');
   });
 
-  test('says what is missing before it makes anything', async () => {
+  test('reports missing prerequisites before it creates anything', async () => {
     expect(await swarm('machine', 'create', '--share', '/nowhere')).toMatchObject({
       code: 2,
       stderr: expect.stringContaining('--share /nowhere: directory not found') as string,

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 
 import { Monitor } from './monitor.ts';
 
-test('the monitor matches answers to orders, whatever qemu says between them', async () => {
+test('the monitor matches responses to commands and ignores events', async () => {
   const [input, output] = [new PassThrough(), new PassThrough()];
   output.write('{"QMP": {"version": {}}}\n');
   createInterface({ input }).on('line', (line) => {

@@ -9,7 +9,7 @@ const port = (number: number, isLocal = false, protocol: 'tcp' | 'udp' = 'tcp') 
 });
 
 describe('published ports', () => {
-  test('are those of services and containers, once each', () => {
+  test('combine the ports of services and containers without duplicates', () => {
     const services = [
       { Endpoint: { Ports: [{ Protocol: 'tcp', PublishedPort: 8080, PublishMode: 'ingress' }] } },
       { Endpoint: { Ports: [{ Protocol: 'tcp', PublishedPort: 9000, PublishMode: 'host' }] } },
@@ -33,7 +33,7 @@ describe('published ports', () => {
     ]);
   });
 
-  test('are plans to add and remove; a port with a problem is tried again', () => {
+  test('are diffed into additions and removals, and a failed port is retried', () => {
     const taken = { ...port(80), problem: 'taken' };
     expect(planForwards([port(1), port(2), taken], [port(2), port(3), port(80)])).toEqual({
       add: [port(3), port(80)],
@@ -42,7 +42,7 @@ describe('published ports', () => {
     expect(planForwards([port(1, true)], [port(1)])).toEqual({ add: [port(1)], remove: [port(1, true)] });
   });
 
-  test('that cannot be had come with a remedy', () => {
+  test('that cannot be bound are reported with a remedy', () => {
     expect(portProblem(80, 'EACCES', 'linux')).toContain('ip_unprivileged_port_start=80');
     expect(portProblem(80, 'EACCES', 'darwin')).toContain('--listen 0.0.0.0');
     expect(portProblem(8080, 'EADDRINUSE', 'linux')).toContain('publish another port');

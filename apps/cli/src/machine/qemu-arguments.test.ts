@@ -56,13 +56,13 @@ describe('the accelerator', () => {
     expect(cpu?.split(',')[0]).toBe(model);
   });
 
-  test('an unknown processor has no image of its own', () => {
+  test('an unknown CPU architecture has no native image', () => {
     expect(imageArchitectureOf({ os: 'linux', arch: 'riscv64' })).toBeUndefined();
   });
 });
 
-describe('the arguments of qemu', () => {
-  test('have all fixed ports on the loopback address', () => {
+describe('the QEMU arguments', () => {
+  test('bind all fixed ports to the loopback address', () => {
     const forwards = argumentsFor().match(/hostfwd=[^,\s]+/g);
     expect(forwards).toEqual([
       'hostfwd=tcp:127.0.0.1:40001-192.168.127.15:22',
@@ -71,7 +71,7 @@ describe('the arguments of qemu', () => {
     ]);
   });
 
-  test('share the folders by tags that the setup of the machine reads', () => {
+  test('share directories under the mount tags that the guest reads', () => {
     expect(argumentsFor()).toContain('path=/home/ada,mount_tag=folder0,security_model=none,multidevs=remap ');
     expect(argumentsFor()).toContain('path=/srv/a,,b,mount_tag=folder1');
     expect(folderLines(record.folders)).toBe('folder0 rw /home/ada\nfolder1 ro /srv/a,b\n');
@@ -90,13 +90,13 @@ describe('the arguments of qemu', () => {
     expect(argumentsFor({ architecture }, accelerator)).toContain(expected);
   });
 
-  test('have the serial line of the architecture', () => {
+  test('use the serial console of the architecture', () => {
     expect(argumentsFor({ architecture: 'arm64' })).toContain('console=ttyAMA0');
     expect(qemuProgram('arm64')).toBe('qemu-system-aarch64');
   });
 });
 
-test('qemu shares folders everywhere but on Windows', () => {
+test('QEMU shares directories on every system but Windows', () => {
   expect(canShareFolders({ os: 'win32', arch: 'x64' })).toBe(false);
   expect(canShareFolders({ os: 'darwin', arch: 'arm64' })).toBe(true);
 });

@@ -6,7 +6,7 @@ const GIB = 1024 ** 3;
 const laptop = { cpus: 8, memoryBytes: 15.5 * GIB };
 
 describe('the size of a machine', () => {
-  test('leaves the laptop most of what it has', () => {
+  test("defaults to a fraction of the host's resources", () => {
     expect(shapeFor({}, laptop)).toEqual({ cpus: 4, memoryBytes: 3 * GIB, diskBytes: 60 * GIB });
     expect(shapeFor({}, { cpus: 32, memoryBytes: 128 * GIB })).toMatchObject({
       cpus: 4,
@@ -15,7 +15,7 @@ describe('the size of a machine', () => {
     expect(shapeFor({}, { cpus: 1, memoryBytes: 4 * GIB })).toMatchObject({ cpus: 1, memoryBytes: 2 * GIB });
   });
 
-  test('is what was asked for', () => {
+  test('follows the flags', () => {
     expect(shapeFor({ cpus: '2', memory: '1.5g', disk: '10g' }, laptop)).toEqual({
       cpus: 2,
       memoryBytes: 1.5 * GIB,
@@ -29,7 +29,7 @@ describe('the size of a machine', () => {
     [{ memory: '512m' }, /--memory 512m is too small/],
     [{ memory: '64g' }, /--memory 64g: this computer has only 15.5 GiB/],
     [{ disk: '40' }, /--disk 40 is too small.*such as 8g/],
-  ])('%j is refused with the reason', (wanted, message) => {
+  ])('rejects %j', (wanted, message) => {
     expect(() => shapeFor(wanted, laptop)).toThrow(message);
   });
 });

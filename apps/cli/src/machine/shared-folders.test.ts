@@ -16,7 +16,7 @@ describe('shared folders', () => {
     rmSync(home, { recursive: true });
   });
 
-  test('are the home folder unless others are named', () => {
+  test('default to the home directory', () => {
     expect(sharedFolders(undefined, home)).toEqual([{ path: home, isReadOnly: false }]);
     expect(sharedFolders(['none'], home)).toEqual([]);
     expect(sharedFolders([`${home}/data/:ro`, home], home)).toEqual([
@@ -25,11 +25,11 @@ describe('shared folders', () => {
     ]);
   });
 
-  test.each(['/', '/usr', '/var/lib', '/proc/self', '/tmp'])('%s would hide the machine itself', (path) => {
+  test.each(['/', '/usr', '/var/lib', '/proc/self', '/tmp'])('cannot be the system directory %s', (path) => {
     expect(() => sharedFolders([path], home)).toThrow('is a system directory');
   });
 
-  test('must be there, and be folders', () => {
+  test('must be existing directories', () => {
     expect(() => sharedFolders([join(home, 'none')], home)).toThrow('directory not found');
     expect(() => sharedFolders([join(home, 'file')], home)).toThrow('directory not found');
   });

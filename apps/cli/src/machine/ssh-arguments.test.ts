@@ -5,7 +5,7 @@ import { folderInMachine, sshArguments } from './ssh-arguments.ts';
 const way = { name: 'skep', port: 40_001, files: { identity: '/m/key', knownHosts: '/m/a b' } };
 
 describe('ssh into a machine', () => {
-  test('is a shell in the folder where the person is, if the machine has it', () => {
+  test('opens a shell in the working directory if it is shared', () => {
     const shared = [{ path: '/home/ada', isReadOnly: false }];
     expect(folderInMachine("/home/ada/it's", shared)).toBe("/home/ada/it's");
     expect(folderInMachine('/home/adam', shared)).toBeUndefined();
@@ -13,7 +13,7 @@ describe('ssh into a machine', () => {
     expect(last).toEqual(['-t', 'root@127.0.0.1', '--', "cd '/home/ada/it'\\''s'; exec bash --login"]);
   });
 
-  test('is a command as it was typed, without a terminal', () => {
+  test('runs a command unchanged, without a terminal', () => {
     const argv = sshArguments({ ...way, words: ['ls', '-l'], folder: '/home/ada' });
     expect(argv.slice(-4)).toEqual(['root@127.0.0.1', '--', 'ls', '-l']);
     expect(argv).not.toContain('-t');

@@ -99,15 +99,15 @@ function currentPath(path: string): string {
   return verb === undefined ? noun : `${noun} ${currentName(noun, verb)}`;
 }
 
-describe('what version 0.1.0 had', () => {
+describe('compatibility with 0.1.0', () => {
   const commands = new Map(allCommands(createProgram()).map((command) => [pathOf(command), command]));
 
-  test.each(Object.entries(RELEASED))('%s is still there with its flags', (path, flags) => {
+  test.each(Object.entries(RELEASED))('keeps %s and its flags', (path, flags) => {
     const known = commands.get(currentPath(path))?.options.flatMap(({ long, short }) => [long, short]);
     expect(known).toEqual(expect.arrayContaining(flags.split(' ').filter(Boolean)));
   });
 
-  test('so are its longer names of verbs', () => {
+  test('keeps the aliases list and remove', () => {
     const aliases = ['node ls', 'service ls', 'service rm'].map((path) => commands.get(path)?.aliases());
     expect(aliases).toEqual([['list'], ['list'], ['remove']]);
   });

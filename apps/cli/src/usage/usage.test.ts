@@ -121,7 +121,7 @@ const FLAGS = allCommands(IDLE).flatMap((command) =>
 );
 
 describe('every flag of every command', () => {
-  test('has a kind of value that is looked at', () => {
+  test('has a validator for its placeholder', () => {
     const unknown = FLAGS.map(({ option }) => placeholderOf(option)).filter(
       (placeholder) =>
         placeholder !== undefined && !placeholder.includes('|') && !Object.hasOwn(VALUE_CHECKS, placeholder),
@@ -130,12 +130,15 @@ describe('every flag of every command', () => {
     expect(Object.keys(VALUE_CHECKS).sort()).toEqual(Object.keys(VALUES).sort());
   });
 
-  test.each(Object.entries(VALUES))('a <%s> can be good and bad', (placeholder, [good, bad]) => {
-    expect(problemOf(placeholder, good)).toBeUndefined();
-    expect(problemOf(placeholder, bad)).toEqual(expect.stringMatching(/./));
-  });
+  test.each(Object.entries(VALUES))(
+    'accepts a valid <%s> and rejects an invalid one',
+    (placeholder, [good, bad]) => {
+      expect(problemOf(placeholder, good)).toBeUndefined();
+      expect(problemOf(placeholder, bad)).toEqual(expect.stringMatching(/./));
+    },
+  );
 
-  test('parses, and refuses a bad value by its name', async () => {
+  test('parses, and names the flag when it rejects a value', async () => {
     const wrong: string[] = [];
     for (const { command, option, name, path } of FLAGS) {
       const values = valuesOf(option);
@@ -182,13 +185,13 @@ describe('usage errors', () => {
     ['an argument too many', ['node', 'ls', 'x'], /too many arguments/],
     ['a flag without its value', ['service', 'create', '--name'], /--name <name>' argument missing/],
     ['a template that is none', ['node', 'ls', '--format', '{{.Name'], /--format.*missing }}/s],
-  ])('%s: exit code 2 and what to do', async (_name, words, wanted) => {
+  ])('%s: exits with code 2 and a hint', async (_name, words, wanted) => {
     const { code, said } = await run(...words);
     expect(said).toMatch(wanted);
     expect(code).toBe(2);
   });
 
-  test('flags without a value take true and false, as in docker', () => {
+  test('boolean flags accept true and false, as in Docker', () => {
     const seen: unknown[] = [];
     for (const words of [['--detach=false'], ['--detach=true'], ['--detach'], ['--wait'], []]) {
       const program = createProgram();
@@ -201,7 +204,7 @@ describe('usage errors', () => {
     expect(seen).toEqual([false, true, true, undefined, undefined]);
   });
 
-  test('what runs inside keeps its own flags', () => {
+  test("flags after the image belong to the container's command", () => {
     const program = createProgram();
     let given: unknown;
     const create = allCommands(program).find((command) => pathOf(command) === 'service create');

@@ -12,12 +12,12 @@ const connection = {
 const tasks = (): Promise<readonly Task[]> =>
   Promise.resolve([{ id: 't1', nodeId: 'n2', status: { state: 'running' } } as Task]);
 
-describe('tasks on a node that does not answer', () => {
-  test('do not make a removal fail', async () => {
+describe('tasks on a node that is down', () => {
+  test('do not fail a removal', async () => {
     await untilEnded(connection, { what: 'web', tasks, isRemoval: true }, { quiet: true });
   });
 
-  test('keep a node from being drained', async () => {
+  test('fail a drain', async () => {
     await expect(untilEnded(connection, { what: 'worker-2', tasks }, { quiet: true })).rejects.toThrow(
       'worker-2: waiting for 1 task to stop on worker-2 (down)',
     );

@@ -61,13 +61,13 @@ const ended = (exitCode: number): Partial<Task> => ({
   status: { state: exitCode === 0 ? 'complete' : 'failed', atMs: 0, message: '', container: { exitCode } },
 });
 
-describe('a wait', () => {
-  test('is over when as many run as should', () => {
+describe('convergence', () => {
+  test('is reached when the desired number of tasks is running', () => {
     expect(look(aService({ tasks: { running: 1, desired: 1 } }), [aTask('running')]).state).toBe('there');
     expect(look(aService(), [aTask('preparing')]).state).toBe('waiting');
   });
 
-  test('of a scale-down waits for those that stop, but not on nodes that are away', () => {
+  test('of a scale-down waits for stopping tasks, except on nodes that are down', () => {
     const view = aService({ tasks: { running: 2, desired: 1 } });
     const stopping = aTask('running', { id: 't2', slot: 2, desiredState: 'remove', nodeId: 'n2' });
     expect(look(view, [aTask('running'), stopping]).state).toBe('waiting');
@@ -90,12 +90,12 @@ describe('a wait', () => {
     });
   });
 
-  test('of a rollback that was asked for succeeds, and one long past does not matter', () => {
+  test('is reached after a requested rollback has completed', () => {
     const done = { updateStatus: isStatus('rollback_completed'), tasks: { running: 1, desired: 1 } };
     expect(look(aService(done), [aTask('running')]).state).toBe('there');
   });
 
-  test('fails when somebody else changed or removed the service', () => {
+  test('fails when another change supersedes or removes the service', () => {
     expect(look(aService({ specVersion: 6, updateStatus: isStatus('updating') }))).toMatchObject({
       code: 'version_conflict',
     });
@@ -105,7 +105,7 @@ describe('a wait', () => {
     expect(look(aService({ pendingDelete: true }))).toMatchObject({ code: 'not_found' });
   });
 
-  test('fails when the restart policy starts no other', () => {
+  test('fails when the restart policy starts no replacement', () => {
     const reason = { code: 'run.maxattempts', params: { n: '2' } };
     const last = ended(1);
     const gone = aTask('failed', { ...last, status: { ...last.status!, reason } });
@@ -121,7 +121,7 @@ describe('a wait', () => {
     expect(look(aService(), [gone, next]).state).toBe('waiting');
   });
 
-  test('is over when what has to run once has ended well', () => {
+  test('is reached when a one-shot task completes', () => {
     const { spec } = aService();
     const restart = { condition: 'on-failure' as const };
     const once = aService({ spec: { ...spec, task: { ...spec.task, restart } } });
@@ -129,7 +129,7 @@ describe('a wait', () => {
     expect(look(once, [aTask('failed', ended(1))]).state).toBe('failed');
   });
 
-  test('fails in a crash loop, whatever the exit code', () => {
+  test('fails in a crash loop, even with exit code 0', () => {
     const loop = (count: number): Task =>
       aTask('pending', { loop: { count, sinceMs: NOW - 20_000, lastMs: NOW - 1000, exitCode: 0 } });
     expect(look(aService(), [loop(3)])).toMatchObject({ state: 'waiting', trouble: { kind: 'loops' } });
@@ -139,7 +139,7 @@ describe('a wait', () => {
     });
   });
 
-  test('of a job ends when all its tasks completed', () => {
+  test('of a job is reached when all its tasks have completed', () => {
     const mode = { type: 'replicated-job' as const, maxConcurrent: 1, totalCompletions: 3 };
     const job = (completed: number): ServiceView =>
       aService({ tasks: { running: 0, desired: 1, completed } }, mode);
@@ -149,8 +149,8 @@ describe('a wait', () => {
   });
 });
 
-describe('patience', () => {
-  test('ends after the limit, or when nothing has moved for long', () => {
+describe('the wait deadline', () => {
+  test('expires after the timeout, or after a period without progress', () => {
     const limited = new Patience(5000, 0);
     expect(limited.isOver('0/1', { hasReason: true }, 4999)).toBeUndefined();
     expect(limited.isOver('1/1', { hasReason: true }, 5000)).toBe('timed out after 5s');
@@ -162,11 +162,11 @@ describe('patience', () => {
   });
 });
 
-describe('a wait for tasks that end', () => {
+describe('convergence of tasks that run to completion', () => {
   test.each<ServiceMode>([
     { type: 'global-job' },
     { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
-  ])('fails when the current run of a $type fails, whatever earlier runs did', (mode) => {
+  ])('fails when the current run of a $type fails, regardless of earlier runs', (mode) => {
     const view = aService({ jobIteration: 1, tasks: { running: 0, desired: 0, completed: 0 } }, mode);
     const tasks = [
       aTask('complete', { ...ended(0), jobIteration: 0 }),
@@ -175,7 +175,7 @@ describe('a wait for tasks that end', () => {
     expect(look(view, tasks, view).state).toBe('failed');
   });
 
-  test('goes on while one replica of a one-shot service has completed and another has not', () => {
+  test('waits while one replica of a one-shot service has completed and another has not', () => {
     const { spec, ...rest } = aService(
       { tasks: { running: 0, desired: 2 } },
       { type: 'replicated', replicas: 2 },

@@ -21,7 +21,7 @@ function connectionWith(answer: (query: { readonly task?: readonly string[] }) =
   return { client: { call } } as unknown as Connection;
 }
 
-test('lines of a task that is gone are those of the last writer in its place', async () => {
+test('falls back to the latest logs in the slot when the task is gone', async () => {
   const connection = connectionWith(({ task }) => {
     if (task !== undefined) {
       throw new Error('no such task');
@@ -35,7 +35,7 @@ test('lines of a task that is gone are those of the last writer in its place', a
   expect(await lastLines(connection, GONE, 1)).toEqual(['two']);
 });
 
-test('its own lines are preferred, and none is no failure', async () => {
+test("prefers the task's own lines, and returns none on an error", async () => {
   const own = connectionWith(() => ({ tasks: [taskOf('t1', 1)], lines: [line(1, 't1', 'mine')] }));
   expect(await lastLines(own, GONE)).toEqual(['mine']);
   const away = connectionWith(() => {

@@ -15,7 +15,7 @@ function heard(): readonly unknown[] {
   return said;
 }
 
-test('in a log each service is told when it changes, however they take turns', () => {
+test('without a terminal, logs each service only when its line changes', () => {
   const said = heard();
   const line = new ProgressLine(true);
   for (const running of ['0/3', '0/3', '3/3']) {
@@ -25,7 +25,7 @@ test('in a log each service is told when it changes, however they take turns', (
   expect(said).toEqual(['web: 0/3 running\n', 'clock: 0/1 running\n', 'web: 3/3 running\n']);
 });
 
-test('in a log a quarter of the way is news, and a second that passed is not', () => {
+test('without a terminal, logs every 25% and ignores elapsed time', () => {
   const said = heard();
   const line = new ProgressLine(true);
   for (const percent of [0, 3, 24, 25, 49, 51, 99]) {
