@@ -27,8 +27,8 @@ import { registerWhy } from './commands/why.ts';
 import { addExamples } from './examples.ts';
 import { GENERAL_HELP } from './usage/general-help.ts';
 import { acceptLegacyNames } from './usage/legacy-names.ts';
-import { allowSwitchValues } from './usage/switches.ts';
-import { guardUsage } from './usage/usage.ts';
+import { allowBooleanValues } from './usage/switches.ts';
+import { convertUsageErrors } from './usage/usage.ts';
 import { checkValues } from './usage/values.ts';
 import { VERSION } from './version.ts';
 
@@ -91,8 +91,8 @@ export function createProgram(): Command {
     group.enablePositionalOptions();
   }
   checkValues(program);
-  allowSwitchValues(program);
+  allowBooleanValues(program);
   acceptLegacyNames(program);
-  guardUsage(program);
+  convertUsageErrors(program);
   return program;
 }

@@ -49,12 +49,12 @@ export interface HttpResponse {
 export type Transport = (request: HttpRequest) => Promise<HttpResponse>;
 
 /** Assignable to every object type without required keys. */
-type Nothing = Record<string, never>;
+type EmptyObject = Record<string, never>;
 
 /** The property `Name` of type `T`, optional if `T` can be undefined or empty. */
 type Part<Name extends string, T> = undefined extends T
   ? { readonly [K in Name]?: T }
-  : Nothing extends T
+  : EmptyObject extends T
     ? { readonly [K in Name]?: T }
     : { readonly [K in Name]: T };
 
@@ -66,7 +66,7 @@ export type CallInput<O extends Operation> = Part<'params', ParamsOf<O>> &
   };
 
 type CallArguments<O extends Operation> =
-  Nothing extends CallInput<O> ? [input?: CallInput<O>] : [input: CallInput<O>];
+  EmptyObject extends CallInput<O> ? [input?: CallInput<O>] : [input: CallInput<O>];
 
 type CallResult<O extends Operation> = WithBothNames<Endpoints[O]['response'], ResponseOf<O>>;
 
@@ -93,13 +93,13 @@ export function createClient(transport: Transport, headers: Readonly<Record<stri
   return {
     async call<O extends Operation>(operation: O, ...[input]: CallArguments<O>): Promise<CallResult<O>> {
       const endpoint: Endpoint = ENDPOINTS[operation];
-      const given: AnyInput = input ?? {};
-      let response = await transport(toHttpRequest(endpoint, given, headers));
+      const request: AnyInput = input ?? {};
+      let response = await transport(toHttpRequest(endpoint, request, headers));
       if (hasUnknownKey(response)) {
         // A manager before 0.3.0 knows only the released names. It has rejected the request, so a retry is safe.
-        const body = withReleasedNames(endpoint.body, given.body);
-        if (!isDeepEqual(body, given.body)) {
-          response = await transport(toHttpRequest(endpoint, { ...given, body }, headers));
+        const body = withReleasedNames(endpoint.body, request.body);
+        if (!isDeepEqual(body, request.body)) {
+          response = await transport(toHttpRequest(endpoint, { ...request, body }, headers));
         }
       }
       return withBothNames(endpoint.response, fromHttpResponse(endpoint, response)) as CallResult<O>;
@@ -151,9 +151,9 @@ function toQueryString(query: Readonly<Record<string, unknown>>): string {
   const search = new URLSearchParams();
   for (const [key, value] of Object.entries(query)) {
     const values: readonly unknown[] = Array.isArray(value) ? value : [value];
-    for (const one of values) {
-      if (typeof one === 'string' || typeof one === 'number' || typeof one === 'boolean') {
-        search.append(key, String(one));
+    for (const item of values) {
+      if (typeof item === 'string' || typeof item === 'number' || typeof item === 'boolean') {
+        search.append(key, String(item));
       }
     }
   }
@@ -172,7 +172,7 @@ function fromHttpResponse(endpoint: Endpoint, response: HttpResponse): unknown {
   const excerpt = excerptOf(body);
   const parsed = endpoint.response.safeParse(excerpt, { reportInput: true });
   if (!parsed.success) {
-    const issue = parsed.error.issues.find((one) => !isNewerValue(one));
+    const issue = parsed.error.issues.find((item) => !isNewerValue(item));
     if (issue === undefined) {
       return body;
     }

@@ -48,10 +48,10 @@ test.each([
   [{ revision: 3, source: 'a' }, 'source: source cannot be combined with revision'],
   [{ revision: 3, files: {} }, 'files: files cannot be combined with revision'],
   [{ revision: 0 }, 'revision: Too small: expected number to be >0'],
-])('a stack is planned from either a source or a revision: %j', (body, refusal) => {
+])('a stack is planned from either a source or a revision: %j', (body, message) => {
   for (const operation of ['planStack', 'deployStack'] as const) {
     const issue = ENDPOINTS[operation].body.safeParse(body).error?.issues[0];
-    expect(issue && `${issue.path.join('.')}: ${issue.message}`).toBe(refusal);
+    expect(issue && `${issue.path.join('.')}: ${issue.message}`).toBe(message);
   }
 });
 
@@ -96,9 +96,9 @@ describe('problems', () => {
       details: { serviceId: 'x' },
     });
     const problem = toProblem(error, { requestId: 'r1', instance: '/api/v1/services', rev: 5 });
-    const back = fromProblem(problem.status, JSON.parse(JSON.stringify(problem)));
-    expect([back.code, back.message, back.fields]).toEqual([code, error.message, error.fields]);
-    expect(back.details).toEqual({ serviceId: 'x', requestId: 'r1' });
+    const decoded = fromProblem(problem.status, JSON.parse(JSON.stringify(problem)));
+    expect([decoded.code, decoded.message, decoded.fields]).toEqual([code, error.message, error.fields]);
+    expect(decoded.details).toEqual({ serviceId: 'x', requestId: 'r1' });
   });
 
   test('Compose diagnostics keep their line and column', () => {

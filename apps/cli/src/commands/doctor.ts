@@ -6,8 +6,8 @@ import type { Connection } from '../connection/connection.ts';
 import { hostInfo } from '../connection/host-info.ts';
 import { ago, print } from '../output.ts';
 import { terminalReader } from '../terminal-reader.ts';
-import { lastLines } from '../wait/last-lines.ts';
-import { loopsOf, tell } from '../wait/trouble.ts';
+import { lastLogLines } from '../wait/last-lines.ts';
+import { findCrashLoops, formatProblem } from '../wait/trouble.ts';
 import { checkDataPath, checkHostNetwork, formatNodeNames } from './doctor-network.ts';
 import { checkConditions, checkHostConditions } from './node-conditions.ts';
 import { checkLoopback, checkMasking } from './doctor-access.ts';
@@ -156,9 +156,12 @@ async function checkServices(connection: Connection): Promise<readonly Finding[]
   const names = bad.map(({ spec }) => spec.name).join(', ');
   const nowMs = Date.now();
   const reader = terminalReader(nowMs);
-  const findings = loopsOf(tasks.items, nowMs).map(async (loop) => {
-    const lines = await lastLines(connection, loop.task, 3);
-    return { isOk: false, text: [`services: ${tell(loop, { reader })}`, ...lines].join('\n       ') };
+  const findings = findCrashLoops(tasks.items, nowMs).map(async (loop) => {
+    const lines = await lastLogLines(connection, loop.task, 3);
+    return {
+      isOk: false,
+      text: [`services: ${formatProblem(loop, { reader })}`, ...lines].join('\n       '),
+    };
   });
   return [
     ...(await Promise.all(findings)),

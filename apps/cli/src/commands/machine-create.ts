@@ -7,9 +7,9 @@ import { SwarmError, formatDurationMs, isSwarmError } from '@skep/kernel';
 import { connect, type Connection } from '../connection/connection.ts';
 import { ACCELERATOR_NAMES, chooseAccelerator } from '../machine/accelerator.ts';
 import { checkContexts, removeContexts, useContexts } from '../machine/contexts.ts';
-import { writeGiven } from '../machine/given.ts';
+import { writeGuestConfig } from '../machine/given.ts';
 import { findImage, imageFolders, readImage, unpackImage } from '../machine/image.ts';
-import { deleteMachine, makeMachineFolder, startMachine, stopMachine } from '../machine/lifecycle.ts';
+import { deleteMachine, createMachineFolder, startMachine, stopMachine } from '../machine/lifecycle.ts';
 import { machineFolder, machineSockets, writeRecord } from '../machine/places.ts';
 import { MACHINE_ADDRESS, canShareFolders, imageArchitectureOf } from '../machine/qemu-arguments.ts';
 import {
@@ -18,7 +18,7 @@ import {
   type MachineRecord,
   type MachineStatus,
 } from '../machine/record.ts';
-import { shapeFor, type WantedShape } from '../machine/shape.ts';
+import { resolveMachineSize, type SizeFlags } from '../machine/shape.ts';
 import { sharedFolders } from '../machine/shared-folders.ts';
 import { note, print } from '../output.ts';
 import { collect } from '../run.ts';
@@ -26,7 +26,7 @@ import { ProgressLine } from '../wait/progress-line.ts';
 
 const INIT_ATTEMPTS = 5;
 
-interface CreateOptions extends WantedShape {
+interface CreateOptions extends SizeFlags {
   readonly image?: string;
   readonly share?: readonly string[];
   readonly listen: string;
@@ -67,7 +67,7 @@ export function registerMachineCreate(machine: Command): void {
 async function createMachine(name: string, options: CreateOptions): Promise<void> {
   checkMachineName(name);
   const platform = { os: process.platform, arch: process.arch };
-  const shape = shapeFor(options, { cpus: cpus().length, memoryBytes: totalmem() });
+  const shape = resolveMachineSize(options, { cpus: cpus().length, memoryBytes: totalmem() });
   const isSharing = canShareFolders(platform);
   if (!isSharing && options.share !== undefined && options.share[0] !== 'none') {
     throw new SwarmError(
@@ -83,7 +83,7 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
   await chooseAccelerator(image.architecture);
   machineSockets(name);
   checkContexts(name);
-  makeMachineFolder(name);
+  createMachineFolder(name);
   const interruption = new AbortController();
   const interrupt = (): void => {
     interruption.abort(new SwarmError('cancelled', `creation of machine "${name}" was cancelled`));
@@ -111,7 +111,7 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
           signal: interruption.signal,
         }),
     );
-    writeGiven(record);
+    writeGuestConfig(record);
     writeRecord(record);
     await startAndUse(name, { isUsed: options.use, isNew: true, signal: interruption.signal });
   } catch (error) {

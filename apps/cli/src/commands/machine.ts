@@ -9,9 +9,9 @@ import { SwarmError, errorMessage, formatBytes } from '@skep/kernel';
 
 import { leaveContexts, removeContexts } from '../machine/contexts.ts';
 import { dockerEndpointOf } from '../machine/docker-tls.ts';
-import { SHELLS, environmentLines, shellOf, type Shell } from '../machine/environment.ts';
+import { SHELLS, environmentLines, detectShell, type Shell } from '../machine/environment.ts';
 import { sshFiles } from '../machine/given.ts';
-import { keepMachine } from '../machine/keeper.ts';
+import { superviseMachine } from '../machine/keeper.ts';
 import { deleteMachine, stopMachine } from '../machine/lifecycle.ts';
 import { folderInMachine, sshArguments } from '../machine/ssh-arguments.ts';
 import {
@@ -75,7 +75,7 @@ export function registerMachine(program: Command): void {
   machine
     .command('keep <name> <accelerator>', { hidden: true })
     .description('run the background process of a machine (used by "machine start")')
-    .action((name: string, accelerator: string) => keepMachine(name, accelerator as Accelerator));
+    .action((name: string, accelerator: string) => superviseMachine(name, accelerator as Accelerator));
 }
 
 /** The name is optional when there is exactly one machine. */
@@ -146,7 +146,7 @@ function registerEnv(machine: Command): void {
         ...(isUnset ? ['--unset'] : []),
         ...(nameArg === undefined ? [] : [nameArg]),
       ];
-      const shell = options.shell ?? shellOf(process.platform, process.env['SHELL']);
+      const shell = options.shell ?? detectShell(process.platform, process.env['SHELL']);
       printRaw(`${environmentLines(shell, variables, words.join(' '))}\n`);
     });
 }

@@ -5,9 +5,9 @@ import type { Connection } from '../connection/connection.ts';
 import { note, noteWarnings, print, printObjects, type ListOptions } from '../output.ts';
 import { action, addFormatOption, addListOptions, collect } from '../run.ts';
 import { terminalReader } from '../terminal-reader.ts';
-import { untilEnded } from '../wait/ended.ts';
+import { waitForTasksToStop } from '../wait/ended.ts';
 import { addWaitFlags, type WaitFlags } from '../wait/flags.ts';
-import { reasonOf, tell } from '../wait/trouble.ts';
+import { findFirstProblem, formatProblem } from '../wait/trouble.ts';
 import { addFilterOption, toQuery } from './filters.ts';
 import { registerNodeAdd } from './node-add.ts';
 import { printNodes, warnOnEvenManagers } from './node-list.ts';
@@ -149,7 +149,7 @@ function registerDrain(node: Command): void {
       await (options.moveVolumes === true ? drainWithVolumes : drainTasks)(connection, args, options);
       const tasks = async () =>
         (await connection.client.call('listTasks', { query: { node: [...args], limit: 10_000 } })).items;
-      await untilEnded(connection, { what: args.join(', '), tasks }, options);
+      await waitForTasksToStop(connection, { what: args.join(', '), tasks }, options);
       args.forEach((name) => print(`${name} ${options.detach === true ? 'draining' : 'drained'}`));
       await warnOnUnschedulable(connection);
     }),
@@ -215,9 +215,9 @@ async function drainWithVolumes(
 /** Warns about evicted tasks that no other node can run. */
 async function warnOnUnschedulable({ client }: Connection): Promise<void> {
   const { items } = await client.call('listTasks', { query: { state: ['pending'], limit: 10_000 } });
-  const reason = reasonOf(items);
+  const reason = findFirstProblem(items);
   if (reason !== undefined) {
-    const text = tell(reason, { reader: terminalReader(Date.now()) });
+    const text = formatProblem(reason, { reader: terminalReader(Date.now()) });
     note(
       `Warning: ${String(items.length)} ${items.length === 1 ? 'task' : 'tasks'} cannot be scheduled on another node: ${text}`,
     );

@@ -6,7 +6,7 @@ import { SwarmError } from '@skep/kernel';
 import type { Connection } from '../connection/connection.ts';
 import { note, print } from '../output.ts';
 import { action, collect } from '../run.ts';
-import { addWaitFlags, afterChange, type WaitFlags } from '../wait/flags.ts';
+import { addWaitFlags, waitForConvergence, type WaitFlags } from '../wait/flags.ts';
 import { readBytes } from './read-bytes.ts';
 
 interface RotateFlags extends WaitFlags {
@@ -43,7 +43,7 @@ export function registerRotate(group: Command, kind: 'secret' | 'config'): void 
       const services = options.service ?? outdated ?? (await findOutdatedServices(connection, kind, name));
       await updateSequentially(services, async (service) => {
         const { services: updated } = await rotate({ services: [service] });
-        await afterChange(connection, updated, options);
+        await waitForConvergence(connection, updated, options);
       });
     }),
   );

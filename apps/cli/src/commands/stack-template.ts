@@ -129,16 +129,16 @@ export function mergeParameters(
   return { ...defaults, ...Object.fromEntries(retained), ...flags };
 }
 
-async function promptParameters(questions: readonly TemplateParameter[]): Promise<Values> {
-  if (questions.length > 0 && !process.stdin.isTTY) {
-    const lines = questions.map(({ name, ask, example }) => `-e ${name}=${example ?? '...'}: ${ask.en}`);
+async function promptParameters(parameters: readonly TemplateParameter[]): Promise<Values> {
+  if (parameters.length > 0 && !process.stdin.isTTY) {
+    const lines = parameters.map(({ name, ask, example }) => `-e ${name}=${example ?? '...'}: ${ask.en}`);
     throw new SwarmError(
       'invalid_argument',
       `required template parameters are missing:\n${lines.join('\n')}`,
     );
   }
   const entries: [string, string][] = [];
-  for (const { name, ask, example } of questions) {
+  for (const { name, ask, example } of parameters) {
     const response = await askText({
       message: ask.en,
       ...(example === undefined ? {} : { placeholder: example }),

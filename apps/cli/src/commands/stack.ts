@@ -5,8 +5,8 @@ import { SwarmError, defined } from '@skep/kernel';
 
 import { ago, print, printRaw, printJson, printList, type ListOptions } from '../output.ts';
 import { action, addListOptions, collect } from '../run.ts';
-import { tasksOfRemoved, untilEnded } from '../wait/ended.ts';
-import { addWaitFlags, afterChange, type WaitFlags } from '../wait/flags.ts';
+import { tasksOfRemoved, waitForTasksToStop } from '../wait/ended.ts';
+import { addWaitFlags, waitForConvergence, type WaitFlags } from '../wait/flags.ts';
 import { registerLogs } from './logs.ts';
 import { serviceNotes, printServices } from './service/service.ts';
 import {
@@ -67,7 +67,7 @@ export function registerStack(program: Command): void {
         // If a name is invalid, wait for the stacks before it and then report the error.
         if (removed.length > 0) {
           const tasks = tasksOfRemoved(connection, removed);
-          await untilEnded(connection, { what: names.join(', '), tasks, isRemoval: true }, options);
+          await waitForTasksToStop(connection, { what: names.join(', '), tasks, isRemoval: true }, options);
           await noteRemainingVolumes(connection.client, removed);
         }
       }
@@ -189,7 +189,7 @@ function registerDeployAndPlan(stack: Command): void {
         });
       }
       const { items } = await connection.client.call('listServices', { query: { stack: name } });
-      await afterChange(connection, items, options);
+      await waitForConvergence(connection, items, options);
     }),
   );
 }
@@ -230,7 +230,7 @@ function registerRollback(stack: Command): void {
       const { plan } = await client.call('deployStack', { params, body: defined({ ...body, message }) });
       print(renderPlan(plan));
       const { items } = await client.call('listServices', { query: { stack: name } });
-      await afterChange(connection, items, options);
+      await waitForConvergence(connection, items, options);
     }),
   );
 }

@@ -8,8 +8,14 @@ import type { Connection } from '../connection/connection.ts';
 import { ago, print, printList, printObjects, shortId, type ListOptions } from '../output.ts';
 import { action, addFormatOption, addListOptions } from '../run.ts';
 import { terminalReader } from '../terminal-reader.ts';
-import { lastLines } from '../wait/last-lines.ts';
-import { loopsOf, nameOf, tell, type Telling, type Trouble } from '../wait/trouble.ts';
+import { lastLogLines } from '../wait/last-lines.ts';
+import {
+  findCrashLoops,
+  slotName,
+  formatProblem,
+  type MessageContext,
+  type SlotProblem,
+} from '../wait/trouble.ts';
 import { addFilterOption, toQuery } from './filters.ts';
 import { imageTitle } from './image-title.ts';
 
@@ -64,7 +70,7 @@ export async function printTasks(
     )
     .sort(bySlot);
   const nowMs = Date.now();
-  const loops = loopsOf(tasks, nowMs);
+  const loops = findCrashLoops(tasks, nowMs);
   // Scripts and --no-trunc get the engine's raw error.
   const isRaw = !isTruncated || (options.format ?? 'table') !== 'table';
   const reader = terminalReader(nowMs);
@@ -95,12 +101,12 @@ export async function printTasks(
 /** Prints the restart count, start time and last log lines of each crash loop. */
 async function printCrashLoops(
   connection: Connection,
-  loops: readonly Trouble[],
-  context: Telling,
+  loops: readonly SlotProblem[],
+  context: MessageContext,
 ): Promise<void> {
   for (const loop of loops) {
-    const lines = await lastLines(connection, loop.task);
-    print(`\n${tell(loop, context)}`);
+    const lines = await lastLogLines(connection, loop.task);
+    print(`\n${formatProblem(loop, context)}`);
     if (lines.length > 0) {
       print(`  ${context.reader.texts.labels.lines}`);
       lines.forEach((line) => print(`    ${line}`));
@@ -109,7 +115,7 @@ async function printCrashLoops(
 }
 
 function taskName(task: Task, node: string): string {
-  return task.slot > 0 ? nameOf(task) : `${task.serviceName}.${node === '' ? (task.nodeId ?? '') : node}`;
+  return task.slot > 0 ? slotName(task) : `${task.serviceName}.${node === '' ? (task.nodeId ?? '') : node}`;
 }
 
 interface ProblemContext {

@@ -24,8 +24,8 @@ import type { Connection } from '../connection/connection.ts';
 import { print, printObject } from '../output.ts';
 import { action } from '../run.ts';
 import { terminalLanguage, terminalReader } from '../terminal-reader.ts';
-import { lastLines } from '../wait/last-lines.ts';
-import { nameOf } from '../wait/trouble.ts';
+import { lastLogLines } from '../wait/last-lines.ts';
+import { slotName } from '../wait/trouble.ts';
 import { findTask } from './find-task.ts';
 import { renderReport, type Report } from './why-text.ts';
 import { formatNodeNames } from './doctor-network.ts';
@@ -95,7 +95,7 @@ async function diagnose(
         nodes.find(({ id }) => id === task.nodeId),
       ),
     );
-    return { name: nameOf(task), finding, task, state, overlayIds: overlayNodeIds([task]) };
+    return { name: slotName(task), finding, task, state, overlayIds: overlayNodeIds([task]) };
   }
   const node = await ignoreNotFound(connection.client.call('getNode', { params: { node: name } }));
   if (node === undefined) {
@@ -195,7 +195,7 @@ async function buildReport(
     task: task.id,
     exitCode: container?.exitCode,
     error: err,
-    lines: hasRun ? await lastLines(connection, task, LOG_LINES) : [],
+    lines: hasRun ? await lastLogLines(connection, task, LOG_LINES) : [],
     placement: task.status.state === 'pending' ? await placementOf(connection, task) : undefined,
   });
 }

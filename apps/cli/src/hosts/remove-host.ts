@@ -4,7 +4,7 @@ import type { NodeView } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
-import { untilEnded } from '../wait/ended.ts';
+import { waitForTasksToStop } from '../wait/ended.ts';
 import { isMember, parseHostFacts, type HostFacts } from './host-facts.ts';
 import { LEAVE, INSPECT, UNINSTALL } from './host-scripts.ts';
 import { removalBlocker } from './quorum.ts';
@@ -69,9 +69,9 @@ interface ResolvedTarget {
   readonly address: SshAddress;
 }
 
-async function removeConnected(host: RemoteHost, what: ResolvedTarget, plan: RemovePlan): Promise<void> {
+async function removeConnected(host: RemoteHost, resolved: ResolvedTarget, plan: RemovePlan): Promise<void> {
   const facts = parseHostFacts(await host.run(INSPECT, { variables: { managers: '' } }));
-  const node = await identifyNode(facts, what, plan);
+  const node = await identifyNode(facts, resolved, plan);
   if (node !== undefined) {
     await drainAndDemote(node, plan);
   }
@@ -158,7 +158,7 @@ async function drainAndDemote(
     const what = node.description?.hostname ?? node.id;
     const tasks = async () =>
       (await client.call('listTasks', { query: { node: [node.id], limit: 10_000 } })).items;
-    await untilEnded(connection, { what, tasks }, {});
+    await waitForTasksToStop(connection, { what, tasks }, {});
   }
   if (node.manager !== undefined || node.spec.role === 'manager') {
     report('demoting the manager');

@@ -21,17 +21,17 @@ test('formats sockets and named pipes as Docker hosts', () => {
 });
 
 describe.skipIf(!hasDocker())('docker contexts', () => {
-  const own = mkdtempSync(join(tmpdir(), 'skep-docker-'));
+  const configDir = mkdtempSync(join(tmpdir(), 'skep-docker-'));
   const list = (): string =>
     spawnSync('docker', ['context', 'ls', '--format', '{{.Name}} {{.Current}}'], { encoding: 'utf8' }).stdout;
 
   beforeAll(() => {
-    vi.stubEnv('DOCKER_CONFIG', own);
+    vi.stubEnv('DOCKER_CONFIG', configDir);
     vi.stubEnv('DOCKER_HOST', undefined);
   });
   afterAll(() => {
     vi.unstubAllEnvs();
-    rmSync(own, { recursive: true });
+    rmSync(configDir, { recursive: true });
   });
 
   test('are created and removed with a machine', () => {

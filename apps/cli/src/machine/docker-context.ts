@@ -23,8 +23,8 @@ function docker(...args: readonly string[]): { readonly ok: boolean; readonly sa
  * versions.
  */
 function descriptionOf(name: string): string | undefined {
-  const { ok, said } = docker('inspect', name);
-  return ok ? (/"Description":\s*"((?:[^"\\]|\\.)*)"/.exec(said)?.[1] ?? '') : undefined;
+  const { ok, said: output } = docker('inspect', name);
+  return ok ? (/"Description":\s*"((?:[^"\\]|\\.)*)"/.exec(output)?.[1] ?? '') : undefined;
 }
 
 /** Formats a socket path as a Docker host URL. */
@@ -78,16 +78,14 @@ export function useDockerContext(name: string, endpoint: DockerEndpoint): boolea
   if (!hasDocker()) {
     return false;
   }
-  const isThere = docker('inspect', name).ok;
-  return (
-    docker(isThere ? 'update' : 'create', ...contextOptions(endpoint), name).ok && docker('use', name).ok
-  );
+  const exists = docker('inspect', name).ok;
+  return docker(exists ? 'update' : 'create', ...contextOptions(endpoint), name).ok && docker('use', name).ok;
 }
 
 /** Switches to the default context if the machine's context is current. */
 export function leaveDockerContext(name: string): void {
-  const { said } = docker('ls', '--format', '{{if .Current}}{{.Name}}{{end}}');
-  if (said.split('\n').includes(name)) {
+  const { said: output } = docker('ls', '--format', '{{if .Current}}{{.Name}}{{end}}');
+  if (output.split('\n').includes(name)) {
     docker('use', 'default');
   }
 }

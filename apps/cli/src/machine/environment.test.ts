@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { environmentLines, shellOf } from './environment.ts';
+import { environmentLines, detectShell } from './environment.ts';
 
 describe('the environment for a shell', () => {
   test.each([
@@ -17,8 +17,8 @@ describe('the environment for a shell', () => {
   });
 
   test("detects the user's shell", () => {
-    expect(shellOf('linux', '/usr/bin/fish')).toBe('fish');
-    expect(shellOf('darwin', '/bin/zsh')).toBe('sh');
-    expect(shellOf('win32', undefined)).toBe('powershell');
+    expect(detectShell('linux', '/usr/bin/fish')).toBe('fish');
+    expect(detectShell('darwin', '/bin/zsh')).toBe('sh');
+    expect(detectShell('win32', undefined)).toBe('powershell');
   });
 });

@@ -5,7 +5,7 @@ export const SHELLS = ['sh', 'fish', 'powershell', 'cmd'] as const;
 export type Shell = (typeof SHELLS)[number];
 
 /** Detects the user's shell from `$SHELL`. */
-export function shellOf(os: NodeJS.Platform, shell: string | undefined): Shell {
+export function detectShell(os: NodeJS.Platform, shell: string | undefined): Shell {
   if (shell === undefined) {
     return os === 'win32' ? 'powershell' : 'sh';
   }

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
-import { Forwards, freePort } from './forwards.ts';
+import { PortForwarder, freePort } from './forwards.ts';
 import { Monitor } from './monitor.ts';
 import { machineArguments, qemuProgram } from './qemu-arguments.ts';
 
@@ -59,16 +59,18 @@ test.skipIf(!hasQemu)('QEMU adds and removes port forwards, and reports ports in
   await once(taken, 'listening');
   try {
     const monitor = new Monitor(qemu.stdin, qemu.stdout);
-    const forwards = new Forwards('127.0.0.1', monitor, () => Promise.reject(new Error('it does not run')));
+    const forwards = new PortForwarder('127.0.0.1', monitor, () =>
+      Promise.reject(new Error('it does not run')),
+    );
     const open = { port: await freePort(), isLocal: false } as const;
     const busy = { protocol: 'tcp', port: (taken.address() as AddressInfo).port } as const;
-    const wanted = [
+    const desired = [
       { ...open, protocol: 'tcp' },
       { ...open, protocol: 'udp' },
       { ...busy, isLocal: false },
     ] as const;
     const problem = expect.stringContaining('already in use on this computer') as string;
-    expect(await forwards.become(wanted)).toEqual([wanted[0], wanted[1], { ...wanted[2], problem }]);
+    expect(await forwards.become(desired)).toEqual([desired[0], desired[1], { ...desired[2], problem }]);
     expect(await monitor.command('info usernet')).toMatch(
       new RegExp(`127\\.0\\.0\\.1 ${String(open.port)} `),
     );

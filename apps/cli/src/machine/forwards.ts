@@ -1,30 +1,30 @@
 import { createServer, type Server } from 'node:net';
 import type { Duplex } from 'node:stream';
 
-import { join, type Destination } from './gate.ts';
+import { splice, type Destination } from './gate.ts';
 import type { Monitor } from './monitor.ts';
 import { keyOf, planForwards, portProblem } from './published-ports.ts';
 import { MACHINE_ADDRESS, NETWORK_ID } from './qemu-arguments.ts';
 import type { PublishedPort } from './record.ts';
 
 /** Forwards host ports to the ports that are published in the machine. */
-export class Forwards {
+export class PortForwarder {
   readonly #listen: string;
   readonly #monitor: Monitor;
-  readonly #pass: (destination: Destination) => Promise<Duplex>;
+  readonly #dial: (destination: Destination) => Promise<Duplex>;
   readonly #servers = new Map<string, Server>();
   #ports: readonly PublishedPort[] = [];
 
   /** @param listen the host address to listen on */
-  constructor(listen: string, monitor: Monitor, pass: (destination: Destination) => Promise<Duplex>) {
+  constructor(listen: string, monitor: Monitor, dial: (destination: Destination) => Promise<Duplex>) {
     this.#listen = listen;
     this.#monitor = monitor;
-    this.#pass = pass;
+    this.#dial = dial;
   }
 
   /** Adds and removes forwards to match `desired`. Returns the ports, with a problem on those that failed. */
-  async become(wanted: readonly PublishedPort[]): Promise<readonly PublishedPort[]> {
-    const { add, remove } = planForwards(this.#ports, wanted);
+  async become(desired: readonly PublishedPort[]): Promise<readonly PublishedPort[]> {
+    const { add, remove } = planForwards(this.#ports, desired);
     for (const port of remove) {
       await this.#close(port);
     }
@@ -35,7 +35,7 @@ export class Forwards {
         problems.set(keyOf(port), problem);
       }
     }
-    this.#ports = wanted.map((port) => {
+    this.#ports = desired.map((port) => {
       const problem = problems.get(keyOf(port));
       return problem === undefined ? port : { ...port, problem };
     });
@@ -61,9 +61,9 @@ export class Forwards {
       return `port ${String(port.port)}/udp is published on 127.0.0.1 in the machine and cannot be forwarded; publish it without a host address`;
     }
     const { server, code } = await listenOn(this.#listen, port.port, (client) => {
-      this.#pass(`tcp ${port.port}`).then(
-        (way) => {
-          join(client, way);
+      this.#dial(`tcp ${port.port}`).then(
+        (tunnel) => {
+          splice(client, tunnel);
         },
         () => client.destroy(),
       );
@@ -94,15 +94,15 @@ export class Forwards {
 function listenOn(
   host: string,
   port: number,
-  use?: (client: Duplex) => void,
+  onConnection?: (client: Duplex) => void,
 ): Promise<{ readonly server?: Server; readonly code?: string }> {
   return new Promise((resolve) => {
-    const server = createServer({ allowHalfOpen: true }, use);
+    const server = createServer({ allowHalfOpen: true }, onConnection);
     server.on('error', ({ code }: NodeJS.ErrnoException) => {
       resolve(code === undefined ? {} : { code });
     });
     server.listen(port, host, () => {
-      if (use === undefined) {
+      if (onConnection === undefined) {
         server.close(() => {
           resolve({});
         });
@@ -114,8 +114,8 @@ function listenOn(
 }
 
 /** Returns a free loopback port, `preferred` if possible. */
-export async function freePort(wanted = 0): Promise<number> {
-  const { server } = await listenOn('127.0.0.1', wanted, () => undefined);
+export async function freePort(preferred = 0): Promise<number> {
+  const { server } = await listenOn('127.0.0.1', preferred, () => undefined);
   if (server === undefined) {
     return freePort();
   }

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 
 import { afterEach, describe, expect, test } from 'vitest';
 
-import { createGate, passGate } from './gate.ts';
+import { createTunnelServer, dialTunnel } from './gate.ts';
 
 const secret = Buffer.alloc(32, 7);
 const servers: Server[] = [];
@@ -25,38 +25,38 @@ describe('the tunnel', () => {
     const lines: string[] = [];
     // Responds only after EOF, as `docker exec -i` does.
     const echo = createServer({ allowHalfOpen: true }, (client) => {
-      void text(client).then((said) => client.end(`heard ${said}`));
+      void text(client).then((received) => client.end(`heard ${received}`));
     });
     const echoPort = await listen(echo);
     const { connect } = await import('node:net');
     const port = await listen(
-      createGate(secret, (line) => {
+      createTunnelServer(secret, (line) => {
         lines.push(line);
         return connect({ port: echoPort, host: '127.0.0.1', allowHalfOpen: true });
       }),
     );
-    const way = await passGate({ port, secret }, 'docker');
-    way.end('a\nb');
-    expect(await text(way)).toBe('heard a\nb');
+    const tunnel = await dialTunnel({ port, secret }, 'docker');
+    tunnel.end('a\nb');
+    expect(await text(tunnel)).toBe('heard a\nb');
     expect(lines).toEqual(['docker']);
   });
 
   test('rejects a client with the wrong key', async () => {
-    const asked: string[] = [];
+    const destinations: string[] = [];
     const port = await listen(
-      createGate(secret, (line) => {
-        asked.push(line);
+      createTunnelServer(secret, (line) => {
+        destinations.push(line);
         return undefined;
       }),
     );
-    await expect(passGate({ port, secret: Buffer.alloc(32, 8) }, 'docker')).rejects.toThrow(
+    await expect(dialTunnel({ port, secret: Buffer.alloc(32, 8) }, 'docker')).rejects.toThrow(
       'the machine is not responding',
     );
-    expect(asked).toEqual([]);
+    expect(destinations).toEqual([]);
   });
 
   test('reports unavailable while the guest is not listening', async () => {
     const port = await listen(createServer((client) => client.destroy()));
-    await expect(passGate({ port, secret }, 'off')).rejects.toMatchObject({ code: 'unavailable' });
+    await expect(dialTunnel({ port, secret }, 'off')).rejects.toMatchObject({ code: 'unavailable' });
   });
 });

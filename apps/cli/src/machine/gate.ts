@@ -15,7 +15,7 @@ export type Destination = 'docker' | 'skep' | 'off' | `tcp ${number}` | `clock $
 
 const IDENTITY = 'laptop';
 /** TLS 1.2 needs an explicit PSK cipher suite. */
-const SECURITY = {
+const TLS_OPTIONS = {
   ciphers: 'ECDHE-PSK-CHACHA20-POLY1305',
   minVersion: 'TLSv1.2',
   maxVersion: 'TLSv1.2',
@@ -25,7 +25,7 @@ const LINE_TIMEOUT_MS = 20_000;
 const NEWLINE = 10;
 
 /** Pipes two streams into each other. Each direction ends separately, to support half-close. */
-export function join(one: Duplex, other: Duplex): void {
+export function splice(one: Duplex, other: Duplex): void {
   const both: readonly (readonly [Duplex, Duplex])[] = [
     [one, other],
     [other, one],
@@ -45,13 +45,13 @@ export function join(one: Duplex, other: Duplex): void {
  * Creates the guest's server. `open` returns the connection for a destination, or undefined if it handled the request
  * itself.
  */
-export function createGate(
+export function createTunnelServer(
   secret: Buffer,
   open: (destination: string, client: Duplex) => Duplex | undefined,
 ): Server {
   const server = createServer(
     {
-      ...SECURITY,
+      ...TLS_OPTIONS,
       allowHalfOpen: true,
       pskCallback: (_socket, identity) => (identity === IDENTITY ? secret : null),
     },
@@ -62,7 +62,7 @@ export function createGate(
         client.setTimeout(0);
         const target = open(line, client);
         if (target !== undefined) {
-          join(client, target);
+          splice(client, target);
         }
       });
     },
@@ -73,14 +73,14 @@ export function createGate(
 }
 
 /** Reads up to the first newline and leaves the rest in the stream. */
-function readLine(stream: Duplex, use: (line: string) => void): void {
+function readLine(stream: Duplex, onLine: (line: string) => void): void {
   let head = Buffer.alloc(0);
-  const look = (): void => {
+  const onReadable = (): void => {
     for (let chunk = stream.read() as Buffer | null; chunk !== null; chunk = stream.read() as Buffer | null) {
       head = Buffer.concat([head, chunk]);
       const end = head.indexOf(NEWLINE);
       if (end >= 0 || head.length > LINE_BYTES_MAX) {
-        stream.off('readable', look);
+        stream.off('readable', onReadable);
         if (end < 0 || end > LINE_BYTES_MAX) {
           stream.destroy();
           return;
@@ -88,38 +88,38 @@ function readLine(stream: Duplex, use: (line: string) => void): void {
         if (end + 1 < head.length) {
           stream.unshift(head.subarray(end + 1));
         }
-        use(head.subarray(0, end).toString());
+        onLine(head.subarray(0, end).toString());
         return;
       }
     }
   };
-  stream.on('readable', look);
+  stream.on('readable', onReadable);
 }
 
 /** Connects from the host to `destination`. @throws SwarmError `unavailable` while the guest is not listening. */
-export function passGate(
-  gate: { readonly port: number; readonly secret: Buffer },
+export function dialTunnel(
+  endpoint: { readonly port: number; readonly secret: Buffer },
   destination: Destination,
 ): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     // QEMU accepts a connection even if the guest is not listening, and closes it later.
-    const raw: Socket = connectTcp({ host: '127.0.0.1', port: gate.port, allowHalfOpen: true });
+    const raw: Socket = connectTcp({ host: '127.0.0.1', port: endpoint.port, allowHalfOpen: true });
     raw.setNoDelay(true);
     const secured = connectTls({
-      ...SECURITY,
+      ...TLS_OPTIONS,
       socket: raw,
-      pskCallback: () => ({ psk: gate.secret, identity: IDENTITY }),
+      pskCallback: () => ({ psk: endpoint.secret, identity: IDENTITY }),
       // The pre-shared key authenticates the machine.
       checkServerIdentity: () => undefined,
     });
-    const refuse = (why: string): void => {
+    const fail = (reason: string): void => {
       raw.destroy();
-      reject(new SwarmError('unavailable', `the machine is not responding: ${why}`));
+      reject(new SwarmError('unavailable', `the machine is not responding: ${reason}`));
     };
-    secured.setTimeout(LINE_TIMEOUT_MS, () => refuse(`timed out after ${String(LINE_TIMEOUT_MS / 1000)}s`));
-    raw.on('error', ({ message }) => refuse(message));
-    secured.on('error', ({ message }: Error) => refuse(message));
-    secured.on('close', () => refuse('connection closed'));
+    secured.setTimeout(LINE_TIMEOUT_MS, () => fail(`timed out after ${String(LINE_TIMEOUT_MS / 1000)}s`));
+    raw.on('error', ({ message }) => fail(message));
+    secured.on('error', ({ message }: Error) => fail(message));
+    secured.on('close', () => fail('connection closed'));
     secured.on('secureConnect', () => {
       secured.setTimeout(0);
       secured.write(`${destination}\n`);

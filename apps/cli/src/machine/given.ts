@@ -10,15 +10,15 @@ import { folderLines } from './qemu-arguments.ts';
 import type { MachineRecord } from './record.ts';
 
 /** The files that QEMU passes to the guest through fw_cfg at each boot. The guest's setup reads them by these names. */
-const GIVEN = ['name', 'secret', 'authorized_keys', 'host_key', 'folders'] as const;
+const CONFIG_FILES = ['name', 'secret', 'authorized_keys', 'host_key', 'folders'] as const;
 
 const SECRET_BYTES = 32;
 
 /** Returns the path of each fw_cfg file, by name. */
-export function givenFiles(name: string): Readonly<Record<(typeof GIVEN)[number], string>> {
+export function guestConfigFiles(name: string): Readonly<Record<(typeof CONFIG_FILES)[number], string>> {
   const folder = join(machineFolder(name), 'given');
-  return Object.fromEntries(GIVEN.map((one) => [one, join(folder, one)])) as Record<
-    (typeof GIVEN)[number],
+  return Object.fromEntries(CONFIG_FILES.map((file) => [file, join(folder, file)])) as Record<
+    (typeof CONFIG_FILES)[number],
     string
   >;
 }
@@ -33,12 +33,12 @@ export function sshFiles(name: string): { readonly identity: string; readonly kn
 
 /** Reads the pre-shared key of the tunnel. */
 export function readSecret(name: string): Buffer {
-  return readFileSync(givenFiles(name).secret);
+  return readFileSync(guestConfigFiles(name).secret);
 }
 
 /** Writes the guest's configuration. Generates the keys of both sides, which avoids trust on first use. */
-export function writeGiven({ name, folders }: MachineRecord): void {
-  const files = givenFiles(name);
+export function writeGuestConfig({ name, folders }: MachineRecord): void {
+  const files = guestConfigFiles(name);
   mkdirSync(join(files.name, '..'), { recursive: true, mode: 0o700 });
   const write = (path: string, content: string | Buffer): void => {
     writeFileSync(path, content, { mode: 0o600 });
@@ -47,12 +47,12 @@ export function writeGiven({ name, folders }: MachineRecord): void {
   write(files.secret, randomBytes(SECRET_BYTES));
   write(files.folders, folderLines(folders));
   const { identity, knownHosts } = sshFiles(name);
-  write(files.authorized_keys, makeKey(identity));
-  write(knownHosts, `${name} ${makeKey(files.host_key)}`);
+  write(files.authorized_keys, generateKey(identity));
+  write(knownHosts, `${name} ${generateKey(files.host_key)}`);
 }
 
 /** Generates an SSH key pair and returns the public key. */
-function makeKey(path: string): string {
+function generateKey(path: string): string {
   const { stderr, error } = runSync('ssh-keygen', [
     '-q',
     '-t',

@@ -1,4 +1,4 @@
-import { openGuestGate } from './guest.ts';
+import { serveGuestTunnel } from './guest.ts';
 
 /** A separate entry point, because the full CLI takes half a minute to start under emulation. */
-openGuestGate(process.argv[2] ?? '');
+serveGuestTunnel(process.argv[2] ?? '');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { orderOf } from './guest.ts';
+import { parseRequest } from './guest.ts';
 
 const NOW = 1_800_000_000_000;
 
@@ -14,6 +14,6 @@ test.each([
   ['tcp x', undefined],
   ['toString', undefined],
   ['', undefined],
-])('parses the request "%s"', (line, order) => {
-  expect(orderOf(line, NOW)).toEqual(order);
+])('parses the request "%s"', (line, action) => {
+  expect(parseRequest(line, NOW)).toEqual(action);
 });

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 
 import { spawn } from '@skep/io/process';
 
-import { createGate } from './gate.ts';
+import { createTunnelServer } from './gate.ts';
 import { GUEST_PORTS } from './qemu-arguments.ts';
 
 const SOCKETS: Readonly<Record<string, string>> = {
@@ -15,13 +15,13 @@ const SOCKETS: Readonly<Record<string, string>> = {
 const CLOCK_STEP_MS = 2000;
 
 /** The action for a tunnel request: run a program, connect to a socket, or nothing. */
-export type Order =
+export type GuestAction =
   | { readonly kind: 'run'; readonly argv: readonly string[] }
   | { readonly kind: 'connect'; readonly path: string }
   | { readonly kind: 'connect'; readonly port: number }
   | { readonly kind: 'nothing' };
 
-export function orderOf(line: string, nowMs: number): Order | undefined {
+export function parseRequest(line: string, nowMs: number): GuestAction | undefined {
   const [word = '', value = ''] = line.split(' ');
   const path = Object.hasOwn(SOCKETS, word) ? SOCKETS[word] : undefined;
   if (path !== undefined) {
@@ -43,20 +43,20 @@ export function orderOf(line: string, nowMs: number): Order | undefined {
 }
 
 /** Serves the tunnel inside the machine until it powers off. */
-export function openGuestGate(secretFile: string): void {
-  const gate = createGate(readFileSync(secretFile), (line, client) =>
-    obey(orderOf(line, Date.now()), client),
+export function serveGuestTunnel(secretFile: string): void {
+  const server = createTunnelServer(readFileSync(secretFile), (line, client) =>
+    perform(parseRequest(line, Date.now()), client),
   );
-  gate.listen(GUEST_PORTS.gate, '0.0.0.0');
+  server.listen(GUEST_PORTS.gate, '0.0.0.0');
 }
 
-function obey(order: Order | undefined, client: Duplex): Duplex | undefined {
-  if (order?.kind === 'connect') {
-    const target = 'path' in order ? { path: order.path } : { host: '127.0.0.1', port: order.port };
+function perform(action: GuestAction | undefined, client: Duplex): Duplex | undefined {
+  if (action?.kind === 'connect') {
+    const target = 'path' in action ? { path: action.path } : { host: '127.0.0.1', port: action.port };
     return connect({ ...target, allowHalfOpen: true });
   }
-  if (order?.kind === 'run') {
-    const [program = '', ...args] = order.argv;
+  if (action?.kind === 'run') {
+    const [program = '', ...args] = action.argv;
     spawn(program, args, { stdio: 'inherit' }).on('error', ({ message }) => {
       process.stderr.write(`${program}: ${message}\n`);
     });

@@ -22,7 +22,7 @@ const DISK = 'disk.img.zst';
 const BLOCK_BYTES = 64 * 1024;
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
 /** The unpacked image, plus what the first boot writes. */
-const ROOM_BYTES = 2 * 1024 ** 3;
+const REQUIRED_BYTES = 2 * 1024 ** 3;
 
 /**
  * Returns the newest image for an architecture from the first directory that has one.
@@ -62,15 +62,15 @@ export function imageFolders(program: string): readonly string[] {
 
 /** Reads an image's metadata. @throws SwarmError `invalid_argument` if the file is not an image. */
 export async function readImage(path: string): Promise<MachineImage> {
-  const refuse = (why: string): SwarmError =>
-    new SwarmError('invalid_argument', `${path} is not a machine image: ${why}`);
+  const invalidImage = (reason: string): SwarmError =>
+    new SwarmError('invalid_argument', `${path} is not a machine image: ${reason}`);
   if (!existsSync(path)) {
-    throw refuse('file not found');
+    throw invalidImage('file not found');
   }
   const member = readMember(path, 'machine.json');
   const json = await text(member.output);
   await member.end.catch((error: unknown) => {
-    throw refuse(error instanceof Error ? error.message : 'cannot read the file');
+    throw invalidImage(error instanceof Error ? error.message : 'cannot read the file');
   });
   const { version, architecture } = JSON.parse(json) as Omit<MachineImage, 'path'>;
   return { path, version, architecture };
@@ -90,18 +90,18 @@ function readMember(path: string, member: string) {
 }
 
 /** Extracts the kernel and the sparse disk of a new machine. */
-export async function unpackImage(work: {
+export async function unpackImage(options: {
   readonly image: MachineImage;
   readonly folder: string;
   readonly diskBytes: number;
   readonly signal: AbortSignal;
 }): Promise<void> {
-  const { image, folder, diskBytes, signal } = work;
+  const { image, folder, diskBytes, signal } = options;
   const { bavail, bsize } = await statfs(folder);
-  if (bavail * bsize < ROOM_BYTES) {
+  if (bavail * bsize < REQUIRED_BYTES) {
     throw new SwarmError(
       'resource_exhausted',
-      `${folder} has ${formatBytes(bavail * bsize)} free, but a machine requires ${formatBytes(ROOM_BYTES)}; free up disk space, or set XDG_DATA_HOME to a directory on a larger disk`,
+      `${folder} has ${formatBytes(bavail * bsize)} free, but a machine requires ${formatBytes(REQUIRED_BYTES)}; free up disk space, or set XDG_DATA_HOME to a directory on a larger disk`,
     );
   }
   for (const name of ['vmlinuz', 'initrd']) {
@@ -117,11 +117,11 @@ export async function unpackImage(work: {
       await makeSparse(disk);
     }
     const member = readMember(image.path, DISK);
-    let at = 0;
+    let offset = 0;
     const writer = new Writable({
       write(chunk: Buffer, _encoding, done) {
-        writeUnlessZero(file, chunk, at).then(() => {
-          at += chunk.length;
+        writeUnlessZero(file, chunk, offset).then(() => {
+          offset += chunk.length;
           done();
         }, done);
       },
@@ -137,10 +137,10 @@ export async function unpackImage(work: {
 async function writeUnlessZero(
   file: { write(buffer: Buffer, offset: number, length: number, position: number): Promise<unknown> },
   chunk: Buffer,
-  at: number,
+  offset: number,
 ): Promise<void> {
   if (!chunk.equals(ZEROS.subarray(0, chunk.length))) {
-    await file.write(chunk, 0, chunk.length, at);
+    await file.write(chunk, 0, chunk.length, offset);
   }
 }
 

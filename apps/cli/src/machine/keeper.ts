@@ -12,9 +12,9 @@ import { errorMessage } from '@skep/kernel';
 import { qemuVersionFor } from './accelerator.ts';
 import { refreshDockerContext } from './docker-context.ts';
 import { dockerEndpointOf, listenForDocker } from './docker-tls.ts';
-import { Forwards, freePort } from './forwards.ts';
-import { join, passGate, type Destination } from './gate.ts';
-import { givenFiles, readSecret } from './given.ts';
+import { PortForwarder, freePort } from './forwards.ts';
+import { splice, dialTunnel, type Destination } from './gate.ts';
+import { guestConfigFiles, readSecret } from './given.ts';
 import { Monitor } from './monitor.ts';
 import {
   machineFolder,
@@ -24,36 +24,36 @@ import {
   writeStatus,
   type MachineSockets,
 } from './places.ts';
-import { publishedPorts, type ContainerAnswer, type ServiceAnswer } from './published-ports.ts';
+import { publishedPorts, type EngineContainer, type EngineService } from './published-ports.ts';
 import { GUEST_PORTS, machineArguments, qemuProgram } from './qemu-arguments.ts';
 import type { Accelerator, MachineStatus } from './record.ts';
 
 const RETRY_MS = 500;
 /** Events report port changes immediately. The periodic resync catches missed ones. */
-const LOOK_MS = 15_000;
-const SETTLE_MS = 100;
-const CLOCK_MS = 30_000;
-const LAST_WORDS = 2000;
+const RESYNC_MS = 15_000;
+const DEBOUNCE_MS = 100;
+const CLOCK_SYNC_MS = 30_000;
+const STDERR_CHARS_MAX = 2000;
 
 /**
  * Runs `swarm machine keep`, the background process that supervises a machine. It starts QEMU, relays the host's
  * sockets into the machine, and forwards published ports.
  */
-export async function keepMachine(name: string, accelerator: Accelerator): Promise<void> {
+export async function superviseMachine(name: string, accelerator: Accelerator): Promise<void> {
   const record = requireRecord(name);
   const folder = machineFolder(name);
   const gate = await freePort();
   const ssh = await freePort();
   const ports = { gate, ssh, console: await freePort(GUEST_PORTS.console) };
   let status: MachineStatus = { phase: 'booting', keeperPid: process.pid, accelerator, ports };
-  const tell = (news: Partial<MachineStatus>): void => {
-    status = { ...status, ...news };
+  const updateStatus = (patch: Partial<MachineStatus>): void => {
+    status = { ...status, ...patch };
     writeStatus(name, status);
   };
-  tell({});
+  updateStatus({});
   const secret = readSecret(name);
-  const pass = (destination: Destination): Promise<Duplex> => passGate({ port: gate, secret }, destination);
-  await openDockerPort(name, pass);
+  const dial = (destination: Destination): Promise<Duplex> => dialTunnel({ port: gate, secret }, destination);
+  await openDockerPort(name, dial);
   const qemu = spawn(
     qemuProgram(record.architecture),
     machineArguments({
@@ -66,63 +66,63 @@ export async function keepMachine(name: string, accelerator: Accelerator): Promi
         initrd: joinPath(folder, 'initrd'),
         disk: joinPath(folder, 'disk.img'),
         bootLog: joinPath(folder, 'boot.log'),
-        given: givenFiles(name),
+        given: guestConfigFiles(name),
       },
     }),
     { stdio: ['pipe', 'pipe', 'pipe'], windowsHide: true },
   );
-  const end = endOf(qemu);
+  const exited = waitForQemu(qemu);
   if (qemu.pid !== undefined) {
-    tell({ qemuPid: qemu.pid });
+    updateStatus({ qemuPid: qemu.pid });
   }
-  const forwards = new Forwards(record.listen, new Monitor(qemu.stdin, qemu.stdout), pass);
+  const forwards = new PortForwarder(record.listen, new Monitor(qemu.stdin, qemu.stdout), dial);
   const sockets = machineSockets(name);
-  const servers = openSockets(sockets, pass);
-  const work = new AbortController();
-  const isOver = (): boolean => work.signal.aborted;
-  const look = async (): Promise<void> => {
-    const published = await forwards.become(await askPorts(sockets.docker));
-    if (!isOver()) {
-      tell({ phase: 'running', published });
+  const servers = openSockets(sockets, dial);
+  const controller = new AbortController();
+  const isStopped = (): boolean => controller.signal.aborted;
+  const syncPorts = async (): Promise<void> => {
+    const published = await forwards.become(await fetchPublishedPorts(sockets.docker));
+    if (!isStopped()) {
+      updateStatus({ phase: 'running', published });
     }
   };
   void (async () => {
-    await untilItWorks(isOver, async () => {
-      await setClock(pass);
+    await retryUntilSuccess(isStopped, async () => {
+      await setClock(dial);
     });
-    if (!isOver()) {
-      tell({ phase: 'starting' });
+    if (!isStopped()) {
+      updateStatus({ phase: 'starting' });
     }
-    await untilItWorks(isOver, look);
-    void keepClock(isOver, pass);
-    await followPorts(sockets.docker, work.signal, look);
+    await retryUntilSuccess(isStopped, syncPorts);
+    void syncClockPeriodically(isStopped, dial);
+    await watchPorts(sockets.docker, controller.signal, syncPorts);
   })();
   // The host is shutting down, or the user is logging out.
   process.once('SIGTERM', () => {
-    pass('off').then(
-      (way) => way.resume().end(),
+    dial('off').then(
+      (tunnel) => tunnel.resume().end(),
       () => qemu.kill(),
     );
   });
-  const { code, words } = await end;
-  work.abort();
+  const { code, words: stderr } = await exited;
+  controller.abort();
   forwards.close();
   servers.forEach((server) => server.close());
   if (code === 0) {
     removeStatus(name);
   } else {
-    writeStatus(name, { phase: 'failed', keeperPid: process.pid, error: words });
+    writeStatus(name, { phase: 'failed', keeperPid: process.pid, error: stderr });
   }
   // Exit explicitly, because open client connections would keep the process alive.
   process.exit(code === 0 ? 0 : 1);
 }
 
 /** Resolves when QEMU exits, with the end of its stderr. */
-function endOf(qemu: ChildProcess): Promise<{ readonly code: number; readonly words: string }> {
+function waitForQemu(qemu: ChildProcess): Promise<{ readonly code: number; readonly words: string }> {
   return new Promise((resolve) => {
-    let words = '';
+    let stderr = '';
     qemu.stderr?.on('data', (chunk: Buffer) => {
-      words = (words + chunk.toString()).slice(-LAST_WORDS);
+      stderr = (stderr + chunk.toString()).slice(-STDERR_CHARS_MAX);
     });
     qemu.on('error', ({ message }) => {
       resolve({ code: 1, words: message });
@@ -130,7 +130,7 @@ function endOf(qemu: ChildProcess): Promise<{ readonly code: number; readonly wo
     qemu.on('close', (code, signal) => {
       resolve({
         code: code ?? 1,
-        words: words.trim() || `QEMU exited with ${signal ?? `code ${String(code)}`}`,
+        words: stderr.trim() || `QEMU exited with ${signal ?? `code ${String(code)}`}`,
       });
     });
   });
@@ -139,31 +139,31 @@ function endOf(qemu: ChildProcess): Promise<{ readonly code: number; readonly wo
 /** Access to the sockets is root in the machine, so only the owner can open them. */
 function openSockets(
   sockets: MachineSockets,
-  pass: (destination: Destination) => Promise<Duplex>,
+  dial: (destination: Destination) => Promise<Duplex>,
 ): readonly Server[] {
-  const before = process.umask(0o177);
+  const previousUmask = process.umask(0o177);
   const servers = (['docker', 'skep'] as const).map((name) => {
     if (process.platform !== 'win32') {
       rmSync(sockets[name], { force: true });
     }
     const server = createServer({ allowHalfOpen: true }, (client) => {
-      relay(client, pass(name));
+      relay(client, dial(name));
     });
     server.listen(sockets[name]);
     return server;
   });
-  process.umask(before);
+  process.umask(previousUmask);
   return servers;
 }
 
 /** On Windows, serves the Docker API over TCP as well, until this process exits. */
 async function openDockerPort(
   name: string,
-  pass: (destination: Destination) => Promise<Duplex>,
+  dial: (destination: Destination) => Promise<Duplex>,
 ): Promise<void> {
   if (process.platform === 'win32') {
     await listenForDocker(name, (client) => {
-      relay(client, pass('docker'));
+      relay(client, dial('docker'));
     });
     refreshDockerContext(name, dockerEndpointOf(name));
   }
@@ -173,14 +173,14 @@ function relay(client: Duplex, upstream: Promise<Duplex>): void {
   client.on('error', () => undefined);
   upstream.then(
     (connection) => {
-      join(client, connection);
+      splice(client, connection);
     },
     () => client.destroy(),
   );
 }
 
-async function untilItWorks(isOver: () => boolean, attempt: () => Promise<void>): Promise<void> {
-  while (!isOver()) {
+async function retryUntilSuccess(isStopped: () => boolean, attempt: () => Promise<void>): Promise<void> {
+  while (!isStopped()) {
     try {
       await attempt();
       return;
@@ -191,43 +191,43 @@ async function untilItWorks(isOver: () => boolean, attempt: () => Promise<void>)
 }
 
 /** Sets the guest clock, which stops while the host sleeps. */
-async function setClock(pass: (destination: Destination) => Promise<Duplex>): Promise<void> {
-  const way = await pass(`clock ${Date.now()}`);
-  way.resume();
-  way.end();
+async function setClock(dial: (destination: Destination) => Promise<Duplex>): Promise<void> {
+  const tunnel = await dial(`clock ${Date.now()}`);
+  tunnel.resume();
+  tunnel.end();
 }
 
-async function keepClock(
-  isOver: () => boolean,
-  pass: (destination: Destination) => Promise<Duplex>,
+async function syncClockPeriodically(
+  isStopped: () => boolean,
+  dial: (destination: Destination) => Promise<Duplex>,
 ): Promise<void> {
-  while (!isOver()) {
-    await delay(CLOCK_MS);
-    await setClock(pass).catch(() => undefined);
+  while (!isStopped()) {
+    await delay(CLOCK_SYNC_MS);
+    await setClock(dial).catch(() => undefined);
   }
 }
 
-async function askPorts(socketPath: string): Promise<ReturnType<typeof publishedPorts>> {
+async function fetchPublishedPorts(socketPath: string): Promise<ReturnType<typeof publishedPorts>> {
   const pool = HttpPool.direct({ socketPath });
   try {
-    const ask = async (path: string): Promise<unknown> => {
+    const get = async (path: string): Promise<unknown> => {
       const { statusCode, body } = await pool.request(`http://localhost${path}`);
-      const answer = await body.json();
+      const result = await body.json();
       // A machine outside a cluster has no services.
-      return statusCode === 200 ? answer : [];
+      return statusCode === 200 ? result : [];
     };
-    const containers = (await ask('/containers/json')) as readonly ContainerAnswer[];
-    return publishedPorts((await ask('/services')) as readonly ServiceAnswer[], containers);
+    const containers = (await get('/containers/json')) as readonly EngineContainer[];
+    return publishedPorts((await get('/services')) as readonly EngineService[], containers);
   } finally {
     void pool.close();
   }
 }
 
 /** Syncs the ports after each container or service event, and periodically. */
-async function followPorts(
+async function watchPorts(
   socketPath: string,
   signal: AbortSignal,
-  look: () => Promise<void>,
+  syncPorts: () => Promise<void>,
 ): Promise<void> {
   const filters = encodeURIComponent(
     JSON.stringify({
@@ -237,22 +237,22 @@ async function followPorts(
   );
   let timer: NodeJS.Timeout | undefined;
   const mutex = new Mutex();
-  const soon = (waitMs: number): void => {
+  const scheduleSync = (waitMs: number): void => {
     clearTimeout(timer);
     timer = setTimeout(() => {
-      mutex.run(look).catch((error: unknown) => {
+      mutex.run(syncPorts).catch((error: unknown) => {
         process.stderr.write(`published ports: ${errorMessage(error)}\n`);
       });
-      soon(LOOK_MS);
+      scheduleSync(RESYNC_MS);
     }, waitMs);
   };
   while (!signal.aborted) {
-    soon(SETTLE_MS);
+    scheduleSync(DEBOUNCE_MS);
     const pool = HttpPool.direct({ socketPath, bodyTimeout: 0, headersTimeout: 0 });
     try {
       const { body } = await pool.request(`http://localhost/events?filters=${filters}`, { signal });
       for await (const _event of body) {
-        soon(SETTLE_MS);
+        scheduleSync(DEBOUNCE_MS);
       }
     } catch {
       // The engine is restarting, or the machine is shutting down.

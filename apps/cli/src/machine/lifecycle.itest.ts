@@ -23,8 +23,8 @@ describe('a machine', () => {
     STAND_IN_PORT: '18080',
   };
 
-  async function swarm(...words: readonly string[]) {
-    const child = spawn(NODE, [here('../../dist/swarm.mjs'), ...words], {
+  async function swarm(...argv: readonly string[]) {
+    const child = spawn(NODE, [here('../../dist/swarm.mjs'), ...argv], {
       env,
       cwd: folder,
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -61,11 +61,11 @@ describe('a machine', () => {
   });
 
   test('is created, used, stopped, started and removed without leftovers', async () => {
-    const made = await swarm('machine', 'create', '--cpus', '1', '--memory', '1g');
-    expect(made.stderr).toContain('software emulation');
-    expect(made).toMatchObject({ code: 0 });
-    expect(made.stdout).toMatch(/^Machine "skep" is running \(software emulation\)\.\n/);
-    expect(made.stdout).toMatch(/https:\/\/localhost:\d+\/setup#token=once\n/);
+    const created = await swarm('machine', 'create', '--cpus', '1', '--memory', '1g');
+    expect(created.stderr).toContain('software emulation');
+    expect(created).toMatchObject({ code: 0 });
+    expect(created.stdout).toMatch(/^Machine "skep" is running \(software emulation\)\.\n/);
+    expect(created.stdout).toMatch(/https:\/\/localhost:\d+\/setup#token=once\n/);
     expect(await swarm('machine', 'create')).toMatchObject({
       code: 4,
       stderr: expect.stringContaining('swarm machine start skep') as string,

@@ -6,21 +6,21 @@ import { runSync, spawn } from '@skep/io/process';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 
 import { ACCELERATOR_NAMES, chooseAccelerator, type AcceleratorChoice } from './accelerator.ts';
-import { passGate } from './gate.ts';
+import { dialTunnel } from './gate.ts';
 import { readSecret } from './given.ts';
 import { isAlive, machineFolder, readLastStatus, readStatus, removeStatus, requireRecord } from './places.ts';
 import type { Accelerator, MachineStatus } from './record.ts';
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const MINUTE_MS = 60_000;
 /** Software emulation is about twenty times slower. */
-const PATIENCE_MS: Readonly<Record<Accelerator, number>> = {
+const START_TIMEOUT_MS: Readonly<Record<Accelerator, number>> = {
   kvm: 2 * MINUTE_MS,
   hvf: 2 * MINUTE_MS,
   whpx: 3 * MINUTE_MS,
   tcg: 15 * MINUTE_MS,
 };
-const STOP_MS: Readonly<Record<Accelerator, number>> = {
+const STOP_TIMEOUT_MS: Readonly<Record<Accelerator, number>> = {
   kvm: 30_000,
   hvf: 30_000,
   whpx: 30_000,
@@ -58,7 +58,7 @@ export async function startMachine(
   const last = readStatus(name);
   // Another command may already be starting it.
   const isStarting = last !== undefined && last.phase !== 'failed';
-  const keeper = isStarting ? last.keeperPid : await startKeeper(name, accelerator);
+  const supervisor = isStarting ? last.keeperPid : await startSupervisor(name, accelerator);
   const startedMs = performance.now();
   for (;;) {
     signal.throwIfAborted();
@@ -67,38 +67,38 @@ export async function startMachine(
     if (status?.phase === 'running') {
       return { status, choice };
     }
-    if (status?.phase === 'failed' || !isAlive(keeper)) {
-      const words = status?.error ?? lastLines(join(machineFolder(name), 'keeper.log'));
-      throw new SwarmError('internal', `machine "${name}" did not start: ${words}`);
+    if (status?.phase === 'failed' || !isAlive(supervisor)) {
+      const reason = status?.error ?? lastLines(join(machineFolder(name), 'keeper.log'));
+      throw new SwarmError('internal', `machine "${name}" did not start: ${reason}`);
     }
-    if (elapsedMs > PATIENCE_MS[accelerator]) {
+    if (elapsedMs > START_TIMEOUT_MS[accelerator]) {
       throw new SwarmError(
         'deadline_exceeded',
-        `machine "${name}" is not ready after ${formatDurationMs(PATIENCE_MS[accelerator])}. Boot log:\n${lastLines(join(machineFolder(name), 'boot.log'))}`,
+        `machine "${name}" is not ready after ${formatDurationMs(START_TIMEOUT_MS[accelerator])}. Boot log:\n${lastLines(join(machineFolder(name), 'boot.log'))}`,
       );
     }
-    const seconds = secondsOf(elapsedMs);
+    const seconds = formatElapsed(elapsedMs);
     progress.show(
       `Starting ${name} with ${ACCELERATOR_NAMES[accelerator]}: ${PHASES[status?.phase ?? 'booting']} (${seconds})`,
     );
-    await delay(LOOK_MS);
+    await delay(POLL_MS);
   }
 }
 
 /** Starts the supervisor, detached from this command and its terminal, and returns its PID. */
-async function startKeeper(name: string, accelerator: Accelerator): Promise<number> {
-  await endOrphan(name);
+async function startSupervisor(name: string, accelerator: Accelerator): Promise<number> {
+  await stopOrphan(name);
   removeStatus(name);
   const log = openSync(join(machineFolder(name), 'keeper.log'), 'w', 0o600);
   const [, program = ''] = process.argv;
-  const keeper = spawn(
+  const supervisor = spawn(
     process.execPath,
     [...process.execArgv, program, 'machine', 'keep', name, accelerator],
     { cwd: machineFolder(name), detached: true, stdio: ['ignore', log, log], windowsHide: true },
   );
   closeSync(log);
-  keeper.unref();
-  return keeper.pid ?? 0;
+  supervisor.unref();
+  return supervisor.pid ?? 0;
 }
 
 /** Shuts a machine down cleanly, or powers it off if `isForced`. Returns whether it was running. */
@@ -108,36 +108,36 @@ export async function stopMachine(
 ): Promise<boolean> {
   const status = readStatus(name);
   if (status === undefined || status.phase === 'failed') {
-    return endOrphan(name);
+    return stopOrphan(name);
   }
-  const patienceMs = STOP_MS[status.accelerator ?? 'tcg'];
+  const timeoutMs = STOP_TIMEOUT_MS[status.accelerator ?? 'tcg'];
   const startedMs = performance.now();
-  const isAsked = !isForced && (await ask(name, status));
-  while (isAsked && isAlive(status.keeperPid) && performance.now() - startedMs < patienceMs) {
-    progress.show(`Stopping ${name} (${secondsOf(performance.now() - startedMs)})`);
-    await delay(LOOK_MS);
+  const isRequested = !isForced && (await requestShutdown(name, status));
+  while (isRequested && isAlive(status.keeperPid) && performance.now() - startedMs < timeoutMs) {
+    progress.show(`Stopping ${name} (${formatElapsed(performance.now() - startedMs)})`);
+    await delay(POLL_MS);
   }
   if (isAlive(status.keeperPid)) {
     if (!isForced) {
       progress.end(`${name} did not shut down; forcing power off.`);
     }
     // The supervisor exits when QEMU does.
-    end(status.qemuPid ?? status.keeperPid);
-    await untilGone(status.keeperPid);
+    kill(status.qemuPid ?? status.keeperPid);
+    await waitUntilExited(status.keeperPid);
   }
   removeStatus(name);
   return true;
 }
 
 /** Requests a clean shutdown, and returns whether the request was delivered. */
-async function ask(name: string, { ports }: MachineStatus): Promise<boolean> {
+async function requestShutdown(name: string, { ports }: MachineStatus): Promise<boolean> {
   if (ports === undefined) {
     return false;
   }
   try {
-    const way = await passGate({ port: ports.gate, secret: readSecret(name) }, 'off');
-    way.resume();
-    way.end();
+    const tunnel = await dialTunnel({ port: ports.gate, secret: readSecret(name) }, 'off');
+    tunnel.resume();
+    tunnel.end();
     return true;
   } catch {
     return false;
@@ -145,36 +145,36 @@ async function ask(name: string, { ports }: MachineStatus): Promise<boolean> {
 }
 
 /** Stops the QEMU of a supervisor that was killed. Returns whether there was one. */
-async function endOrphan(name: string): Promise<boolean> {
+async function stopOrphan(name: string): Promise<boolean> {
   const last = readLastStatus(name);
   const pid = last?.qemuPid;
   if (last === undefined || pid === undefined || !isOurQemu(name, pid)) {
     return false;
   }
-  if (await ask(name, last)) {
-    await untilGone(pid, STOP_MS[last.accelerator ?? 'tcg']);
+  if (await requestShutdown(name, last)) {
+    await waitUntilExited(pid, STOP_TIMEOUT_MS[last.accelerator ?? 'tcg']);
   }
   if (isOurQemu(name, pid)) {
-    end(pid);
-    await untilGone(pid);
+    kill(pid);
+    await waitUntilExited(pid);
   }
   return true;
 }
 
 /** Guards against PID reuse. Windows reports only the program name, not which machine it runs. */
 function isOurQemu(name: string, pid: number): boolean {
-  const [program, args, sign] =
+  const [program, args, marker] =
     process.platform === 'win32'
       ? ['tasklist', ['/FO', 'CSV', '/NH', '/FI', `PID eq ${String(pid)}`], 'qemu-system-']
       : ['ps', ['-ww', '-o', 'args=', '-p', String(pid)], `-name skep-${name} `];
-  return runSync(program, args).stdout.includes(sign);
+  return runSync(program, args).stdout.includes(marker);
 }
 
-function secondsOf(elapsedMs: number): string {
+function formatElapsed(elapsedMs: number): string {
   return formatDurationMs(Math.max(1000, elapsedMs));
 }
 
-function end(pid: number): void {
+function kill(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
   } catch {
@@ -182,9 +182,9 @@ function end(pid: number): void {
   }
 }
 
-async function untilGone(pid: number, patienceMs = 10_000): Promise<void> {
-  for (const endMs = performance.now() + patienceMs; isAlive(pid) && performance.now() < endMs;) {
-    await delay(LOOK_MS);
+async function waitUntilExited(pid: number, timeoutMs = 10_000): Promise<void> {
+  for (const deadlineMs = performance.now() + timeoutMs; isAlive(pid) && performance.now() < deadlineMs;) {
+    await delay(POLL_MS);
   }
 }
 
@@ -194,7 +194,7 @@ export function deleteMachine(name: string): void {
 }
 
 /** @throws SwarmError `already_exists` if the machine exists. */
-export function makeMachineFolder(name: string): void {
+export function createMachineFolder(name: string): void {
   const folder = machineFolder(name);
   if (existsSync(folder)) {
     throw new SwarmError(

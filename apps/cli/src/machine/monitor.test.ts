@@ -19,11 +19,11 @@ test('the monitor matches responses to commands and ignores events', async () =>
       arguments?: Record<string, string>;
     };
     output.write('{"event": "RTC_CHANGE"}\n');
-    const answer =
+    const response =
       execute === 'bad'
         ? { error: { class: 'CommandNotFound', desc: 'no such command' } }
         : { return: args?.['command-line'] === undefined ? {} : `${args['command-line']}: done\r\n` };
-    output.write(`${JSON.stringify({ ...answer, id })}\n`);
+    output.write(`${JSON.stringify({ ...response, id })}\n`);
   });
   const monitor = new Monitor(input, output);
   expect(await monitor.command('hostfwd_add x')).toBe('hostfwd_add x: done');

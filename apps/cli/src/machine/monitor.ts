@@ -12,7 +12,7 @@ interface Message {
 /** Client for the QEMU Machine Protocol (QMP), which has one JSON line per command and response. */
 export class Monitor {
   readonly #input: Writable;
-  readonly #waiting = new Map<
+  readonly #pending = new Map<
     number,
     { resolve: (value: unknown) => void; reject: (error: Error) => void }
   >();
@@ -23,13 +23,13 @@ export class Monitor {
     input.on('error', () => undefined);
     createInterface({ input: output })
       .on('line', (line) => {
-        this.#hear(line);
+        this.#onLine(line);
       })
       .on('close', () => {
-        this.#waiting.forEach(({ reject }) => {
+        this.#pending.forEach(({ reject }) => {
           reject(new SwarmError('unavailable', 'QEMU exited'));
         });
-        this.#waiting.clear();
+        this.#pending.clear();
       });
     // QEMU accepts no other command before capability negotiation.
     void this.execute('qmp_capabilities').catch(() => undefined);
@@ -39,7 +39,7 @@ export class Monitor {
     this.#lastId += 1;
     const id = this.#lastId;
     return new Promise((resolve, reject) => {
-      this.#waiting.set(id, { resolve, reject });
+      this.#pending.set(id, { resolve, reject });
       this.#input.write(`${JSON.stringify({ execute: command, arguments: args, id })}\n`);
     });
   }
@@ -49,22 +49,22 @@ export class Monitor {
     return String(await this.execute('human-monitor-command', { 'command-line': line })).trim();
   }
 
-  #hear(line: string): void {
+  #onLine(line: string): void {
     let message: Message;
     try {
       message = JSON.parse(line) as Message;
     } catch {
       return;
     }
-    const asked = message.id === undefined ? undefined : this.#waiting.get(message.id);
-    if (asked === undefined) {
+    const request = message.id === undefined ? undefined : this.#pending.get(message.id);
+    if (request === undefined) {
       return; // The greeting or an event.
     }
-    this.#waiting.delete(message.id ?? 0);
+    this.#pending.delete(message.id ?? 0);
     if (message.error === undefined) {
-      asked.resolve(message.return);
+      request.resolve(message.return);
     } else {
-      asked.reject(new SwarmError('internal', `qemu: ${message.error.desc ?? 'command failed'}`));
+      request.reject(new SwarmError('internal', `qemu: ${message.error.desc ?? 'command failed'}`));
     }
   }
 }

@@ -91,7 +91,7 @@ export function removeStatus(name: string): void {
 }
 
 /** Whether the process is a zombie. Always false without Linux's /proc. */
-function hasEnded(pid: number): boolean {
+function isZombie(pid: number): boolean {
   try {
     return parseProcStat(readFileSync(`/proc/${String(pid)}/stat`, 'utf8')).hasEnded;
   } catch {
@@ -102,7 +102,7 @@ function hasEnded(pid: number): boolean {
 export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
-    return !hasEnded(pid);
+    return !isZombie(pid);
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'EPERM';
   }

@@ -1,7 +1,7 @@
 import type { PublishedPort } from './record.ts';
 
 /** The relevant fields of a service in the engine API. */
-export interface ServiceAnswer {
+export interface EngineService {
   readonly Endpoint?: { readonly Ports?: readonly ServicePort[] | null };
 }
 
@@ -12,7 +12,7 @@ interface ServicePort {
 }
 
 /** The relevant fields of a running container in the engine API. */
-export interface ContainerAnswer {
+export interface EngineContainer {
   readonly Ports?:
     | readonly { readonly IP?: string; readonly PublicPort?: number; readonly Type?: string }[]
     | null;
@@ -20,8 +20,8 @@ export interface ContainerAnswer {
 
 /** Returns the ports to forward, sorted and deduplicated. A wildcard binding wins over a loopback binding. */
 export function publishedPorts(
-  services: readonly ServiceAnswer[],
-  containers: readonly ContainerAnswer[],
+  services: readonly EngineService[],
+  containers: readonly EngineContainer[],
 ): PublishedPort[] {
   const found = [
     ...services.flatMap(({ Endpoint }) =>
@@ -55,14 +55,14 @@ export function keyOf({ port, protocol }: Pick<PublishedPort, 'port' | 'protocol
 /** Returns the forwards to add and remove to reach `desired`. Ports that failed are retried. */
 export function planForwards(
   current: readonly PublishedPort[],
-  wanted: readonly PublishedPort[],
+  desired: readonly PublishedPort[],
 ): { readonly add: readonly PublishedPort[]; readonly remove: readonly PublishedPort[] } {
   const isIn = (ports: readonly PublishedPort[], port: PublishedPort): boolean =>
     ports.some((one) => keyOf(one) === keyOf(port) && one.isLocal === port.isLocal);
   const open = current.filter(({ problem }) => problem === undefined);
   return {
-    add: wanted.filter((port) => !isIn(open, port)),
-    remove: open.filter((port) => !isIn(wanted, port)),
+    add: desired.filter((port) => !isIn(open, port)),
+    remove: open.filter((port) => !isIn(desired, port)),
   };
 }
 

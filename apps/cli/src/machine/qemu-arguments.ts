@@ -8,13 +8,13 @@ export const GUEST_PORTS: MachinePorts = { ssh: 22, gate: 7377, console: 8377 };
 /** QEMU's netdev ID, for forwards that are added later. */
 export const NETWORK_ID = 'laptop';
 
-export interface Laptop {
+export interface HostPlatform {
   readonly os: NodeJS.Platform;
   /** As in `process.arch`: x64, arm64. */
   readonly arch: string;
 }
 
-const OF_NODE: Readonly<Record<string, ImageArchitecture>> = { x64: 'amd64', arm64: 'arm64' };
+const IMAGE_ARCHITECTURES: Readonly<Record<string, ImageArchitecture>> = { x64: 'amd64', arm64: 'arm64' };
 const ACCELERATORS: Partial<Record<NodeJS.Platform, Accelerator>> = {
   linux: 'kvm',
   darwin: 'hvf',
@@ -22,8 +22,8 @@ const ACCELERATORS: Partial<Record<NodeJS.Platform, Accelerator>> = {
 };
 
 /** Returns the native image architecture, if there is one. */
-export function imageArchitectureOf({ arch }: Laptop): ImageArchitecture | undefined {
-  return OF_NODE[arch];
+export function imageArchitectureOf({ arch }: HostPlatform): ImageArchitecture | undefined {
+  return IMAGE_ARCHITECTURES[arch];
 }
 
 export function qemuProgram(architecture: ImageArchitecture): string {
@@ -31,13 +31,13 @@ export function qemuProgram(architecture: ImageArchitecture): string {
 }
 
 /** Returns the system's accelerator for a native image, and software emulation otherwise. */
-export function acceleratorFor(laptop: Laptop, architecture: ImageArchitecture): Accelerator {
-  const isNative = imageArchitectureOf(laptop) === architecture;
-  return (isNative ? ACCELERATORS[laptop.os] : undefined) ?? 'tcg';
+export function acceleratorFor(host: HostPlatform, architecture: ImageArchitecture): Accelerator {
+  const isNative = imageArchitectureOf(host) === architecture;
+  return (isNative ? ACCELERATORS[host.os] : undefined) ?? 'tcg';
 }
 
 /** QEMU cannot share directories on Windows. */
-export function canShareFolders({ os }: Laptop): boolean {
+export function canShareFolders({ os }: HostPlatform): boolean {
   return os !== 'win32';
 }
 
@@ -50,7 +50,7 @@ function whpxModel(qemuVersion: string): string {
   return version.localeCompare('11.1.1', 'en', { numeric: true }) >= 0 ? 'host' : X86_64_V2;
 }
 
-function processorArguments(
+function cpuArguments(
   architecture: ImageArchitecture,
   accelerator: Accelerator,
   qemuVersion: string,
@@ -76,7 +76,7 @@ export function probeArguments(
 ): readonly string[] {
   return [
     ...['-nodefaults', '-no-user-config', '-display', 'none', '-m', '64', '-S', '-monitor', 'stdio'],
-    ...processorArguments(architecture, accelerator, qemuVersion),
+    ...cpuArguments(architecture, accelerator, qemuVersion),
   ];
 }
 
@@ -99,29 +99,29 @@ export function machineArguments(machine: {
   readonly ports: MachinePorts;
 }): readonly string[] {
   const { record, accelerator, qemuVersion = '', files, ports } = machine;
-  const line = record.architecture === 'amd64' ? 'ttyS0' : 'ttyAMA0';
+  const serial = record.architecture === 'amd64' ? 'ttyS0' : 'ttyAMA0';
   return [
     ...['-name', `skep-${record.name}`, '-nodefaults', '-no-user-config', '-display', 'none'],
-    ...processorArguments(record.architecture, accelerator, qemuVersion),
+    ...cpuArguments(record.architecture, accelerator, qemuVersion),
     ...['-smp', String(record.cpus), '-m', String(Math.floor(record.memoryBytes / 1024 ** 2))],
     ...['-chardev', 'stdio,id=control,signal=off', '-mon', 'chardev=control,mode=control'],
-    ...['-chardev', `file,id=boot,path=${escaped(files.bootLog)}`, '-serial', 'chardev:boot'],
+    ...['-chardev', `file,id=boot,path=${escapeCommas(files.bootLog)}`, '-serial', 'chardev:boot'],
     ...['-kernel', files.kernel, '-initrd', files.initrd],
-    ...['-append', `root=/dev/vda rw console=${line} quiet systemd.show_status=no panic=10`],
-    ...['-drive', `file=${escaped(files.disk)},if=virtio,format=raw,discard=unmap`],
-    ...['-netdev', networkOf(ports), '-device', `virtio-net-pci,netdev=${NETWORK_ID},romfile=`],
+    ...['-append', `root=/dev/vda rw console=${serial} quiet systemd.show_status=no panic=10`],
+    ...['-drive', `file=${escapeCommas(files.disk)},if=virtio,format=raw,discard=unmap`],
+    ...['-netdev', netdevOption(ports), '-device', `virtio-net-pci,netdev=${NETWORK_ID},romfile=`],
     // Free page reporting returns unused guest memory to the host.
     ...['-device', 'virtio-rng-pci', '-device', 'virtio-balloon-pci,free-page-reporting=on'],
     ...Object.entries(files.given).flatMap(([name, path]) => [
       '-fw_cfg',
-      `name=opt/skep/${name},file=${escaped(path)}`,
+      `name=opt/skep/${name},file=${escapeCommas(path)}`,
     ]),
-    ...record.folders.flatMap((folder, index) => ['-virtfs', shareOf(folder, index)]),
+    ...record.folders.flatMap((folder, index) => ['-virtfs', virtfsOption(folder, index)]),
   ];
 }
 
 /** The fixed ports always bind to loopback, regardless of `--listen`. */
-function networkOf(ports: MachinePorts): string {
+function netdevOption(ports: MachinePorts): string {
   const forwards = (['ssh', 'gate', 'console'] as const).map(
     (name) => `hostfwd=tcp:127.0.0.1:${String(ports[name])}-${MACHINE_ADDRESS}:${String(GUEST_PORTS[name])}`,
   );
@@ -129,9 +129,9 @@ function networkOf(ports: MachinePorts): string {
 }
 
 /** Shared files belong to the user who runs QEMU, whichever guest user writes them. */
-function shareOf({ path, isReadOnly }: SharedFolder, index: number): string {
+function virtfsOption({ path, isReadOnly }: SharedFolder, index: number): string {
   const options = `security_model=none,multidevs=remap${isReadOnly ? ',readonly=on' : ''}`;
-  return `local,path=${escaped(path)},mount_tag=${folderTag(index)},${options}`;
+  return `local,path=${escapeCommas(path)},mount_tag=${folderTag(index)},${options}`;
 }
 
 /** Renders the mount list that the guest's setup reads, one line per directory. */
@@ -144,4 +144,4 @@ export function folderLines(folders: readonly SharedFolder[]): string {
 const folderTag = (index: number): string => `folder${String(index)}`;
 
 /** QEMU escapes a comma by doubling it. */
-const escaped = (path: string): string => path.replaceAll(',', ',,');
+const escapeCommas = (path: string): string => path.replaceAll(',', ',,');

@@ -6,13 +6,13 @@ const MEMORY_MIN = GIB;
 const DISK_MIN = 4 * GIB;
 const DISK_DEFAULT = 60 * GIB;
 
-export interface Shape {
+export interface MachineSize {
   readonly cpus: number;
   readonly memoryBytes: number;
   readonly diskBytes: number;
 }
 
-export interface WantedShape {
+export interface SizeFlags {
   readonly cpus?: string;
   readonly memory?: string;
   readonly disk?: string;
@@ -23,32 +23,32 @@ export interface WantedShape {
  * GiB), and a sparse disk.
  * @throws SwarmError `invalid_argument` that names the flag.
  */
-export function shapeFor(
-  wanted: WantedShape,
+export function resolveMachineSize(
+  flags: SizeFlags,
   host: { readonly cpus: number; readonly memoryBytes: number },
-): Shape {
-  const cpus = wanted.cpus === undefined ? clamp(Math.floor(host.cpus / 2), 1, 4) : Number(wanted.cpus);
+): MachineSize {
+  const cpus = flags.cpus === undefined ? clamp(Math.floor(host.cpus / 2), 1, 4) : Number(flags.cpus);
   if (!Number.isInteger(cpus) || cpus < 1 || cpus > host.cpus) {
     throw new SwarmError(
       'invalid_argument',
-      `--cpus ${wanted.cpus ?? ''}: use an integer from 1 to ${String(host.cpus)}, the number of CPUs of this computer`,
+      `--cpus ${flags.cpus ?? ''}: use an integer from 1 to ${String(host.cpus)}, the number of CPUs of this computer`,
     );
   }
   const memoryBytes =
-    wanted.memory === undefined
-      ? clamp(wholeGib(host.memoryBytes / 4), 2 * GIB, 8 * GIB)
-      : sizeOf('--memory', wanted.memory, MEMORY_MIN);
+    flags.memory === undefined
+      ? clamp(floorToGib(host.memoryBytes / 4), 2 * GIB, 8 * GIB)
+      : parseSize('--memory', flags.memory, MEMORY_MIN);
   if (memoryBytes > host.memoryBytes) {
     throw new SwarmError(
       'invalid_argument',
-      `--memory ${wanted.memory ?? formatBytes(memoryBytes)}: this computer has only ${formatBytes(host.memoryBytes)}`,
+      `--memory ${flags.memory ?? formatBytes(memoryBytes)}: this computer has only ${formatBytes(host.memoryBytes)}`,
     );
   }
-  const diskBytes = wanted.disk === undefined ? DISK_DEFAULT : sizeOf('--disk', wanted.disk, DISK_MIN);
+  const diskBytes = flags.disk === undefined ? DISK_DEFAULT : parseSize('--disk', flags.disk, DISK_MIN);
   return { cpus, memoryBytes, diskBytes };
 }
 
-function sizeOf(flag: string, text: string, min: number): number {
+function parseSize(flag: string, text: string, min: number): number {
   const bytes = unwrap(parseBytes(text));
   if (bytes < min) {
     throw new SwarmError(
@@ -60,5 +60,5 @@ function sizeOf(flag: string, text: string, min: number): number {
   return Math.floor(bytes / 1024 ** 2) * 1024 ** 2;
 }
 
-const wholeGib = (bytes: number): number => Math.floor(bytes / GIB) * GIB;
+const floorToGib = (bytes: number): number => Math.floor(bytes / GIB) * GIB;
 const clamp = (value: number, min: number, max: number): number => Math.min(Math.max(value, min), max);

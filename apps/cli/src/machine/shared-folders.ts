@@ -6,7 +6,7 @@ import { SwarmError } from '@skep/kernel';
 import type { SharedFolder } from './record.ts';
 
 /** Guest directories that a mount must not hide. */
-const ITS_OWN =
+const SYSTEM_DIRECTORIES =
   /^\/((bin|boot|etc|lib\w*|sbin|tmp|usr|var|var\/(lib|log|run|tmp))?$|(dev|proc|run|sys)(\/|$))/;
 const READ_ONLY = /:ro$/;
 
@@ -14,26 +14,26 @@ const READ_ONLY = /:ro$/;
  * Parses `--share`: directories with an optional `:ro` suffix, or `none`.
  * @throws SwarmError `invalid_argument` that names the directory and the reason.
  */
-export function sharedFolders(given: readonly string[] | undefined, home: string): readonly SharedFolder[] {
-  if (given?.length === 1 && given[0] === 'none') {
+export function sharedFolders(flags: readonly string[] | undefined, home: string): readonly SharedFolder[] {
+  if (flags?.length === 1 && flags[0] === 'none') {
     return [];
   }
-  return (given ?? [home]).map((word) => {
-    const path = resolve(word.replace(READ_ONLY, ''));
-    const refuse = (why: string): never => {
-      throw new SwarmError('invalid_argument', `--share ${word}: ${why}`);
+  return (flags ?? [home]).map((flag) => {
+    const path = resolve(flag.replace(READ_ONLY, ''));
+    const throwInvalid = (reason: string): never => {
+      throw new SwarmError('invalid_argument', `--share ${flag}: ${reason}`);
     };
     if (!isAbsolute(path) || path.includes('\n')) {
-      return refuse('invalid path');
+      return throwInvalid('invalid path');
     }
-    if (ITS_OWN.test(path)) {
-      return refuse(
+    if (SYSTEM_DIRECTORIES.test(path)) {
+      return throwInvalid(
         `${path} is a system directory in the machine; share a directory in your home directory instead`,
       );
     }
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) {
-      return refuse('directory not found');
+      return throwInvalid('directory not found');
     }
-    return { path, isReadOnly: READ_ONLY.test(word) };
+    return { path, isReadOnly: READ_ONLY.test(flag) };
   });
 }

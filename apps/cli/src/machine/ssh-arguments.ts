@@ -8,7 +8,7 @@ export function folderInMachine(folder: string, shared: readonly SharedFolder[])
 }
 
 /** Returns the ssh arguments for a machine. The user's SSH configuration is ignored. */
-export function sshArguments(way: {
+export function sshArguments(target: {
   readonly name: string;
   readonly port: number;
   readonly files: { readonly identity: string; readonly knownHosts: string };
@@ -17,13 +17,13 @@ export function sshArguments(way: {
   /** The working directory of a shell. */
   readonly folder: string | undefined;
 }): readonly string[] {
-  const { name, port, files, words, folder } = way;
-  const place = folder === undefined ? '' : `cd ${shellQuote(folder)}; `;
+  const { name, port, files, words, folder } = target;
+  const changeDirectory = folder === undefined ? '' : `cd ${shellQuote(folder)}; `;
   return [
     ...['-F', 'none', '-p', String(port), '-i', files.identity, '-o', 'IdentitiesOnly=yes'],
     ...['-o', `UserKnownHostsFile="${files.knownHosts}"`, '-o', `HostKeyAlias=${name}`],
     ...['-o', 'StrictHostKeyChecking=yes', '-o', 'LogLevel=ERROR'],
     ...(words.length === 0 ? ['-t'] : []),
-    ...['root@127.0.0.1', '--', ...(words.length === 0 ? [`${place}exec bash --login`] : words)],
+    ...['root@127.0.0.1', '--', ...(words.length === 0 ? [`${changeDirectory}exec bash --login`] : words)],
   ];
 }

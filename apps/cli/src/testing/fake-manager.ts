@@ -65,7 +65,7 @@ export async function fakeManager(routes: Routes): Promise<FakeManager> {
   };
 }
 
-async function run(words: readonly string[]): ReturnType<FakeManager['swarm']> {
+async function run(argv: readonly string[]): ReturnType<FakeManager['swarm']> {
   const output = { stdout: '', stderr: '' };
   const spies = (['stdout', 'stderr'] as const).map((name) =>
     vi.spyOn(process[name], 'write').mockImplementation((chunk) => {
@@ -74,7 +74,7 @@ async function run(words: readonly string[]): ReturnType<FakeManager['swarm']> {
     }),
   );
   try {
-    const exitCode = await runCommandLine(words);
+    const exitCode = await runCommandLine(argv);
     return { exitCode, ...output };
   } finally {
     spies.forEach((spy) => spy.mockRestore());
@@ -83,6 +83,6 @@ async function run(words: readonly string[]): ReturnType<FakeManager['swarm']> {
 }
 
 /** A route that returns each response once, and then repeats the last one. */
-export function inTurn(...responses: object[]): () => object {
+export function inSequence(...responses: object[]): () => object {
   return () => (responses.length > 1 ? responses.shift() : responses[0]) ?? {};
 }

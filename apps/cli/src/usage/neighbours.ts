@@ -2,7 +2,7 @@
  * Suggestions for commands from docker, kubectl, nomad or other Skep versions, by parent command. `...` is a
  * placeholder for the remaining arguments.
  */
-const WORDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const COMMAND_SUGGESTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   '': {
     agent: 'swarm node ls',
     alloc: 'swarm task ls',
@@ -183,7 +183,7 @@ const WORDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 /** Synonyms that apply in every command group. */
-const SAME_VERBS: Readonly<Record<string, string>> = {
+const SYNONYMS: Readonly<Record<string, string>> = {
   add: 'create',
   delete: 'rm',
   del: 'rm',
@@ -198,7 +198,7 @@ const SAME_VERBS: Readonly<Record<string, string>> = {
 };
 
 /** Suggestions for flags from other tools and versions, by command. */
-const FLAGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const FLAG_SUGGESTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'service create': {
     '--volume': '--mount type=volume,source=<name>,target=<path>',
     '-v': '--mount type=volume,source=<name>,target=<path>',
@@ -217,15 +217,22 @@ const FLAGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 /** Returns the suggestion for an unknown subcommand, if there is one. */
-export function wordInstead(path: string, word: string, verbs: readonly string[]): string | undefined {
-  const known = WORDS[path];
-  const phrase = known !== undefined && Object.hasOwn(known, word) ? known[word] : undefined;
-  const verb = Object.hasOwn(SAME_VERBS, word) ? SAME_VERBS[word] : undefined;
-  return phrase ?? (verb !== undefined && verbs.includes(verb) ? `swarm ${path} ${verb} ...` : undefined);
+export function suggestCommand(
+  path: string,
+  word: string,
+  subcommands: readonly string[],
+): string | undefined {
+  const suggestions = COMMAND_SUGGESTIONS[path];
+  const phrase =
+    suggestions !== undefined && Object.hasOwn(suggestions, word) ? suggestions[word] : undefined;
+  const verb = Object.hasOwn(SYNONYMS, word) ? SYNONYMS[word] : undefined;
+  return (
+    phrase ?? (verb !== undefined && subcommands.includes(verb) ? `swarm ${path} ${verb} ...` : undefined)
+  );
 }
 
 /** Returns the suggestion for an unknown flag, if there is one. */
-export function flagInstead(path: string, flag: string): string | undefined {
-  const known = FLAGS[path];
-  return known !== undefined && Object.hasOwn(known, flag) ? known[flag] : undefined;
+export function suggestFlag(path: string, flag: string): string | undefined {
+  const suggestions = FLAG_SUGGESTIONS[path];
+  return suggestions !== undefined && Object.hasOwn(suggestions, flag) ? suggestions[flag] : undefined;
 }

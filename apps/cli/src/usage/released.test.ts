@@ -103,8 +103,8 @@ describe('compatibility with 0.1.0', () => {
   const commands = new Map(allCommands(createProgram()).map((command) => [pathOf(command), command]));
 
   test.each(Object.entries(RELEASED))('keeps %s and its flags', (path, flags) => {
-    const known = commands.get(currentPath(path))?.options.flatMap(({ long, short }) => [long, short]);
-    expect(known).toEqual(expect.arrayContaining(flags.split(' ').filter(Boolean)));
+    const declared = commands.get(currentPath(path))?.options.flatMap(({ long, short }) => [long, short]);
+    expect(declared).toEqual(expect.arrayContaining(flags.split(' ').filter(Boolean)));
   });
 
   test('keeps the aliases list and remove', () => {

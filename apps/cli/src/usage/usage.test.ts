@@ -5,7 +5,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { runCommandLine } from '../command-line.ts';
 import { createProgram } from '../program.ts';
 import { allCommands, pathOf } from './tree.ts';
-import { VALUE_CHECKS, placeholderOf, problemOf } from './values.ts';
+import { VALUE_CHECKS, placeholderOf, validateValue } from './values.ts';
 
 /** A valid and an invalid value for each placeholder. Free text is invalid only when empty. */
 const VALUES: Readonly<Record<string, readonly [good: string, bad: string]>> = {
@@ -83,10 +83,10 @@ function valuesOf(option: Option): readonly [good: string, bad: string] | undefi
 const runs: string[] = [];
 
 /** A command tree whose actions only record that they ran. */
-const IDLE = createProgram();
-const isNoun = ({ commands, registeredArguments }: Command): boolean =>
+const STUBBED = createProgram();
+const isGroup = ({ commands, registeredArguments }: Command): boolean =>
   commands.length > 0 && registeredArguments.length === 0;
-for (const command of allCommands(IDLE).filter((each) => !isNoun(each))) {
+for (const command of allCommands(STUBBED).filter((each) => !isGroup(each))) {
   command.action(() => {
     runs.push(pathOf(command));
   });
@@ -104,17 +104,17 @@ function lineFor(command: Command, flag: readonly string[]): string[] {
   return command.parent === null ? [...flag, 'version'] : [...names, ...required, ...flag, ...args];
 }
 
-async function outcome(words: readonly string[]): Promise<string> {
+async function outcome(argv: readonly string[]): Promise<string> {
   runs.length = 0;
   try {
-    await IDLE.parseAsync([...words], { from: 'user' });
+    await STUBBED.parseAsync([...argv], { from: 'user' });
   } catch (error) {
     return `${(error as { code: string }).code}: ${(error as Error).message}`;
   }
   return runs.length > 0 ? 'runs' : 'nothing';
 }
 
-const FLAGS = allCommands(IDLE).flatMap((command) =>
+const FLAGS = allCommands(STUBBED).flatMap((command) =>
   command.options
     .filter((option) => option.long !== '--version')
     .map((option) => ({ path: pathOf(command) || 'swarm', command, option, name: option.long ?? '' })),
@@ -133,37 +133,37 @@ describe('every flag of every command', () => {
   test.each(Object.entries(VALUES))(
     'accepts a valid <%s> and rejects an invalid one',
     (placeholder, [good, bad]) => {
-      expect(problemOf(placeholder, good)).toBeUndefined();
-      expect(problemOf(placeholder, bad)).toEqual(expect.stringMatching(/./));
+      expect(validateValue(placeholder, good)).toBeUndefined();
+      expect(validateValue(placeholder, bad)).toEqual(expect.stringMatching(/./));
     },
   );
 
   test('parses, and names the flag when it rejects a value', async () => {
-    const wrong: string[] = [];
+    const failures: string[] = [];
     for (const { command, option, name, path } of FLAGS) {
       const values = valuesOf(option);
       const good = await outcome(lineFor(command, values === undefined ? [name] : [name, values[0]]));
       if (good !== 'runs') {
-        wrong.push(`${path} ${name}: ${good}`);
+        failures.push(`${path} ${name}: ${good}`);
       }
       const bad = values === undefined ? undefined : await outcome(lineFor(command, [name, values[1]]));
       if (bad !== undefined && !(bad.startsWith('invalid_argument') && bad.includes(name))) {
-        wrong.push(`${path} ${name} ${values?.[1] ?? ''}: ${bad}`);
+        failures.push(`${path} ${name} ${values?.[1] ?? ''}: ${bad}`);
       }
     }
-    expect(wrong).toEqual([]);
+    expect(failures).toEqual([]);
   }, 120_000);
 });
 
 describe('usage errors', () => {
-  async function run(...words: string[]): Promise<{ code: number; said: string }> {
-    let said = '';
+  async function run(...argv: string[]): Promise<{ code: number; said: string }> {
+    let stderr = '';
     const write = vi.spyOn(process.stderr, 'write').mockImplementation((chunk) => {
-      said += String(chunk);
+      stderr += String(chunk);
       return true;
     });
     try {
-      return { code: await runCommandLine(words), said };
+      return { code: await runCommandLine(argv), said: stderr };
     } finally {
       write.mockRestore();
     }
@@ -185,33 +185,33 @@ describe('usage errors', () => {
     ['an argument too many', ['node', 'ls', 'x'], /too many arguments/],
     ['a flag without its value', ['service', 'create', '--name'], /--name <name>' argument missing/],
     ['a template that is none', ['node', 'ls', '--format', '{{.Name'], /--format.*missing }}/s],
-  ])('%s: exits with code 2 and a hint', async (_name, words, wanted) => {
-    const { code, said } = await run(...words);
-    expect(said).toMatch(wanted);
+  ])('%s: exits with code 2 and a hint', async (_name, argv, expected) => {
+    const { code, said: stderr } = await run(...argv);
+    expect(stderr).toMatch(expected);
     expect(code).toBe(2);
   });
 
   test('boolean flags accept true and false, as in Docker', () => {
     const seen: unknown[] = [];
-    for (const words of [['--detach=false'], ['--detach=true'], ['--detach'], ['--wait'], []]) {
+    for (const argv of [['--detach=false'], ['--detach=true'], ['--detach'], ['--wait'], []]) {
       const program = createProgram();
       const rm = allCommands(program).find((command) => pathOf(command) === 'service rm');
       rm?.action((_names: unknown, options: { detach?: boolean }) => {
         seen.push(options.detach);
       });
-      program.parse(['service', 'rm', ...words, 'web'], { from: 'user' });
+      program.parse(['service', 'rm', ...argv, 'web'], { from: 'user' });
     }
     expect(seen).toEqual([false, true, true, undefined, undefined]);
   });
 
   test("flags after the image belong to the container's command", () => {
     const program = createProgram();
-    let given: unknown;
+    let received: unknown;
     const create = allCommands(program).find((command) => pathOf(command) === 'service create');
-    create?.action((_image: unknown, words: unknown) => {
-      given = words;
+    create?.action((_image: unknown, argv: unknown) => {
+      received = argv;
     });
     program.parse(['service', 'create', 'x', 'tool', '--init=false', '--name', ''], { from: 'user' });
-    expect(given).toEqual(['tool', '--init=false', '--name', '']);
+    expect(received).toEqual(['tool', '--init=false', '--name', '']);
   });
 });

@@ -2,14 +2,14 @@ import type { Command, CommanderError } from 'commander';
 
 import { SwarmError, closest } from '@skep/kernel';
 
-import { flagInstead, wordInstead } from './neighbours.ts';
+import { suggestFlag, suggestCommand } from './neighbours.ts';
 import { allCommands, pathOf } from './tree.ts';
 
 /**
  * Converts the usage errors of every command to `invalid_argument` SwarmErrors with a suggestion. Help and version
  * still throw a CommanderError with exit code 0.
  */
-export function guardUsage(program: Command): void {
+export function convertUsageErrors(program: Command): void {
   for (const command of allCommands(program)) {
     command.showSuggestionAfterError(false);
     // runCommandLine prints the error.
@@ -36,22 +36,24 @@ function usageError(command: Command, { code, message }: CommanderError): SwarmE
 function remedyOf(command: Command, path: string, code: string, text: string): string {
   const word = /'([^']*)'/.exec(text)?.[1] ?? '';
   if (code === 'commander.unknownCommand') {
-    const verbs = command.commands.flatMap((each) => [each.name(), ...each.aliases()]);
-    const instead = wordInstead(path, word, verbs);
-    return instead === undefined
+    const subcommands = command.commands.flatMap((each) => [each.name(), ...each.aliases()]);
+    const suggestion = suggestCommand(path, word, subcommands);
+    return suggestion === undefined
       ? didYouMean(
-          closest(word, verbs).map((verb) => ['swarm', path, verb].filter((part) => part !== '').join(' ')),
+          closest(word, subcommands).map((verb) =>
+            ['swarm', path, verb].filter((part) => part !== '').join(' '),
+          ),
         )
-      : `; try: ${instead}`;
+      : `; try: ${suggestion}`;
   }
   return code === 'commander.unknownOption' ? flagRemedy(command, path, word) : '';
 }
 
-function flagRemedy(command: Command, path: string, given: string): string {
-  const flag = given.split('=')[0] ?? given;
-  const instead = flagInstead(path, flag);
-  if (instead !== undefined) {
-    return `; use ${instead}`;
+function flagRemedy(command: Command, path: string, argument: string): string {
+  const flag = argument.split('=')[0] ?? argument;
+  const suggestion = suggestFlag(path, flag);
+  if (suggestion !== undefined) {
+    return `; use ${suggestion}`;
   }
   const flags = flagsOf(command);
   const family = flags.filter((each) => each === `${flag}-add` || each === `${flag}-rm`);

@@ -26,9 +26,9 @@ import { allCommands } from './tree.ts';
 type Check = (text: string) => unknown;
 
 const matches =
-  (pattern: RegExp, wanted: string): Check =>
+  (pattern: RegExp, expected: string): Check =>
   (text) =>
-    pattern.test(text) ? undefined : `expected ${wanted}`;
+    pattern.test(text) ? undefined : `expected ${expected}`;
 const parses =
   (parse: (text: string) => Result<unknown>): Check =>
   (text) => {
@@ -41,7 +41,7 @@ const between =
     /^\d+(\.\d+)?$/.test(text) && Number(text) >= min && Number(text) <= max
       ? undefined
       : `expected a number from ${String(min)} to ${String(max)}`;
-const given: Check = (text) => (text.trim() === '' ? 'the value must not be empty' : undefined);
+const nonEmpty: Check = (text) => (text.trim() === '' ? 'the value must not be empty' : undefined);
 const readable: Check = (text) => {
   try {
     if (text !== '-') {
@@ -62,55 +62,55 @@ const time: Check = (text) =>
     ? undefined
     : 'expected a duration such as 10m, or a timestamp such as 2026-01-31T10:00:00Z';
 const pair = (text: string): void => void keyValues([text]);
-const whole = matches(/^\d{1,15}$/, 'a non-negative integer');
+const integer = matches(/^\d{1,15}$/, 'a non-negative integer');
 
 /** Validators by the placeholder that help shows. A placeholder such as `a|b` is an enum and needs none. */
 export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   address: parseHost,
   agent: matches(/^[\w.-]+(=.+)?$/, 'default, or id=socket such as work=/run/agent'),
-  backup: given,
+  backup: nonEmpty,
   bytes: parses(parseBytes),
   capability: matches(/^[a-z_]+$/i, 'a name such as NET_ADMIN'),
   cidr: matches(/^[\da-f.:]+\/\d{1,3}$/i, 'a subnet such as 10.5.0.0/24'),
-  column: given,
+  column: nonEmpty,
   command: splitWords,
   config: (text) => parseFileFlag(text, '/'),
-  count: whole,
+  count: integer,
   cpus: between(0, 100_000),
-  days: (text) => whole(text) ?? between(1, 366)(text),
-  domain: given,
+  days: (text) => integer(text) ?? between(1, 366)(text),
+  domain: nonEmpty,
   duration: parses(parseDurationMs),
-  email: given,
+  email: nonEmpty,
   expression: parses(parseConstraint),
   file: readable,
   format,
-  group: given,
+  group: nonEmpty,
   'hh:mm': matches(/^([01]\d|2[0-3]):[0-5]\d$/, 'a time of day such as 03:30'),
-  'host:port': given,
+  'host:port': nonEmpty,
   'id=source': (text) => void parseSecrets([text], process.env),
   image: matches(/^[^\s-]\S*$/, 'an image such as nginx:1.27'),
   ip: (text) => (isIP(text) === 0 ? 'expected an IP address' : undefined),
   'ip:port': matches(/^\S+$/, 'an address such as 0.0.0.0:2377'),
   'ip-or-interface': matches(/^\S+$/, 'an address, or an interface such as eth0'),
-  key: given,
+  key: nonEmpty,
   'key=value': pair,
-  kind: given,
+  kind: nonEmpty,
   'kind=count': matches(/^[^=\s]+=\d+$/, 'kind=count, such as gpu=1'),
   lines: matches(/^(\d{1,9}|all)$/, 'a number of lines, or all'),
   filter: matches(/^[^=]+=/, 'a filter such as name=web'),
-  mode: given,
+  mode: nonEmpty,
   mount: parseMountFlag,
-  name: given,
+  name: nonEmpty,
   'name:ip': (text) => void hostLine(text),
   'name=source': (text) => void parseContexts([text]),
   'name=value': pair,
   names: matches(/^[^,\s]+(,[^,\s]+)*$/, 'a comma-separated list of names, such as data,uploads'),
   network: parseNetworkFlag,
-  node: given,
+  node: nonEmpty,
   number: matches(/^\d{1,15}$/, 'an integer'),
-  option: given,
+  option: nonEmpty,
   output: (text) => void parseOutput(text),
-  path: given,
+  path: nonEmpty,
   permissions: parseHostPermissions,
   platform: matches(/^[a-z\d]+(\/[a-z\d]+){0,2}$/i, 'a platform such as linux/amd64'),
   port: parsePublishFlag,
@@ -119,13 +119,13 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   secret: (text) => parseFileFlag(text, ''),
   sha256: matches(/^(sha256:)?([\da-f]{2}:?){32}$/i, '64 hex digits, as shown by "swarm ca --fingerprint"'),
   signal: matches(/^(SIG)?[A-Z][A-Z\d+-]*$|^\d{1,2}$/i, 'a signal such as SIGTERM'),
-  stage: given,
+  stage: nonEmpty,
   strategy: matches(/^(spread=)?(node|engine)\.[\w.-]+$/i, 'spread=node.labels.<key>'),
   target: matches(/^[\d:]+(\/(tcp|udp|sctp))?$/, 'a port such as 80 or 53/udp'),
-  text: given,
+  text: nonEmpty,
   time,
-  token: given,
-  'udp-port': (text) => whole(text) ?? between(1024, 49_151)(text),
+  token: nonEmpty,
+  'udp-port': (text) => integer(text) ?? between(1024, 49_151)(text),
   ulimit: parseUlimit,
   url: matches(/^https?:\/\/[^/\s]+\/?$/, 'a URL such as https://s3.example.com'),
 };
@@ -136,7 +136,7 @@ export function placeholderOf({ flags }: Option): string | undefined {
 }
 
 /** Returns why a value is invalid, or undefined if it is valid. */
-export function problemOf(placeholder: string, text: string): string | undefined {
+export function validateValue(placeholder: string, text: string): string | undefined {
   const choices = placeholder.split('|');
   if (choices.length > 1) {
     return choices.includes(text) ? undefined : `use ${choices.join(', ')}`;
@@ -156,7 +156,7 @@ export function checkValues(program: Command): void {
     const parse = option.parseArg as ((value: string, previous: unknown) => unknown) | undefined;
     if (placeholder !== undefined) {
       option.argParser((value: string, previous: unknown) => {
-        const problem = problemOf(placeholder, value);
+        const problem = validateValue(placeholder, value);
         if (problem !== undefined) {
           throw new InvalidArgumentError(problem);
         }

@@ -27,8 +27,8 @@ export class ByteProgress {
   #samples: Sample[] = [];
   #logged = { key: '', atMs: 0 };
 
-  constructor(isOn: boolean) {
-    this.line = new ProgressLine(isOn);
+  constructor(isEnabled: boolean) {
+    this.line = new ProgressLine(isEnabled);
   }
 
   show({ title, bytes, totalBytes, retryReason }: Step, nowMs = performance.now()): void {

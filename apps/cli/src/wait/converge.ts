@@ -7,18 +7,18 @@ import type { Node } from '@skep/model';
 import type { Connection } from '../connection/connection.ts';
 import { note } from '../output.ts';
 import { terminalReader } from '../terminal-reader.ts';
-import { judge, type Asked, type Facts, type Verdict } from './judge.ts';
-import { lastLines } from './last-lines.ts';
+import { evaluateConvergence, type ServiceTarget, type ServiceSnapshot, type Convergence } from './judge.ts';
+import { lastLogLines } from './last-lines.ts';
 import { failedDependency, partialRollback, type Observed } from './outcome.ts';
-import { Patience } from './patience.ts';
+import { WaitDeadline } from './patience.ts';
 import { ProgressLine } from './progress-line.ts';
-import { tell, type Telling } from './trouble.ts';
+import { formatProblem, type MessageContext } from './trouble.ts';
 import { volumeWaitOf } from './volume-wait.ts';
 
 const POLL_MS = 250;
 /** A service has converged once it is stable for this long. After a crash loop it takes longer. */
 const STABLE_MS = 1500;
-const STABLE_SHAKY_MS = 15_000;
+const STABLE_AFTER_CRASH_MS = 15_000;
 /** Long enough for a leader election. */
 const OUTAGE_MS = 30_000;
 /** The reason of a pending task can be outdated until the scheduler has seen the latest change. */
@@ -43,24 +43,26 @@ interface Failure {
  */
 export async function converge(
   connection: Connection,
-  services: readonly Asked[],
+  services: readonly ServiceTarget[],
   { isQuiet, limitMs }: ConvergeOptions,
 ): Promise<void> {
   const line = new ProgressLine(!isQuiet);
-  const waits = services.map((asked) => new Wait(connection, asked, { line, limitMs }));
+  const waiters = services.map((target) => new ServiceWaiter(connection, target, { line, limitMs }));
   const failures = new Map<string, Failure>();
   const isBlocked = (): boolean => [...failures.values()].some((failure) => failure.isBlocked === true);
-  let left = waits;
-  while (left.length > 0 && !isBlocked()) {
+  let pending = waiters;
+  while (pending.length > 0 && !isBlocked()) {
     const failed = new Set(failures.keys());
-    const results = await Promise.all(left.map(async (wait) => [wait, await wait.look(failed)] as const));
+    const results = await Promise.all(
+      pending.map(async (waiter) => [waiter, await waiter.look(failed)] as const),
+    );
     for (const [{ name }, result] of results) {
       if (typeof result === 'object') {
         failures.set(name, result);
       }
     }
-    left = results.flatMap(([wait, result]) => (result === 'waiting' ? wait : []));
-    if (left.length > 0) {
+    pending = results.flatMap(([waiter, result]) => (result === 'waiting' ? waiter : []));
+    if (pending.length > 0) {
       await delay(POLL_MS);
     }
   }
@@ -69,8 +71,8 @@ export async function converge(
   if (first !== undefined) {
     const lines = [
       ...[...failures.values()].map(({ message }) => message),
-      ...(await Promise.all(left.map((wait) => wait.abandon()))).flat(),
-      partialRollback(waits.flatMap(({ observed }) => observed ?? [])) ?? [],
+      ...(await Promise.all(pending.map((waiter) => waiter.abandon()))).flat(),
+      partialRollback(waiters.flatMap(({ observed }) => observed ?? [])) ?? [],
     ];
     throw new SwarmError(isBlocked() ? 'failed_precondition' : first.code, lines.flat().join('\n'));
   }
@@ -81,32 +83,32 @@ function blockedFailure(name: string, reason: string): Failure {
 }
 
 /** Tracks the convergence of one service. */
-class Wait {
+class ServiceWaiter {
   readonly #connection: Connection;
-  readonly #asked: Asked;
+  readonly #target: ServiceTarget;
   readonly #line: ProgressLine;
-  readonly #patience: Patience;
-  #thereSinceMs: number | undefined;
+  readonly #deadline: WaitDeadline;
+  #convergedSinceMs: number | undefined;
   #blockedSinceMs: number | undefined;
   #observed: Observed | undefined;
-  #verdict: Verdict | undefined;
-  #heardMs = performance.now();
+  #status: Convergence | undefined;
+  #lastResponseMs = performance.now();
   /** Fetched once, for the node names in messages. */
   #nodes: readonly Node[] | undefined;
 
   constructor(
     connection: Connection,
-    asked: Asked,
+    target: ServiceTarget,
     { line, limitMs }: { readonly line: ProgressLine; readonly limitMs: number | undefined },
   ) {
     this.#connection = connection;
-    this.#asked = asked;
+    this.#target = target;
     this.#line = line;
-    this.#patience = new Patience(limitMs, performance.now());
+    this.#deadline = new WaitDeadline(limitMs, performance.now());
   }
 
   get name(): string {
-    return this.#asked.spec.name;
+    return this.#target.spec.name;
   }
 
   get observed(): Observed | undefined {
@@ -115,78 +117,89 @@ class Wait {
 
   /** Describes a service whose wait was aborted. */
   async abandon(): Promise<string[]> {
-    const verdict = this.#verdict;
-    if (verdict?.state !== 'waiting') {
+    const convergence = this.#status;
+    if (convergence?.state !== 'waiting') {
       return [];
     }
-    await this.#showLastLines(verdict);
-    const cause = verdict.trouble === undefined ? verdict.blocked : tell(verdict.trouble, this.#telling());
+    await this.#showLastLines(convergence);
+    const cause =
+      convergence.trouble === undefined
+        ? convergence.blocked
+        : formatProblem(convergence.trouble, this.#messageContext());
     return [
-      `service ${this.name}: not finished: ${verdict.text}${cause === undefined ? '' : `  (${cause})`}`,
+      `service ${this.name}: not finished: ${convergence.text}${cause === undefined ? '' : `  (${cause})`}`,
     ];
   }
 
   /** Polls the service once. `failed` names the services of the same change that have failed. */
   async look(failed: ReadonlySet<string>): Promise<'there' | 'waiting' | Failure> {
     const nowMs = performance.now();
-    let facts: Facts;
+    let snapshot: ServiceSnapshot;
     try {
-      facts = await this.#facts();
-      this.#heardMs = nowMs;
+      snapshot = await this.#fetchSnapshot();
+      this.#lastResponseMs = nowMs;
     } catch (error) {
-      return this.#onSilence(error, nowMs);
+      return this.#onPollError(error, nowMs);
     }
-    const verdict = judge(this.#asked, facts);
-    const { name } = this.#asked.spec;
-    this.#verdict = verdict;
-    this.#observed = { asked: this.#asked, view: facts.view, tasks: facts.tasks };
-    if (verdict.state === 'failed') {
-      await this.#showLastLines(verdict);
-      return { code: verdict.code, message: `service ${name}: ${verdict.reason}` };
+    const convergence = evaluateConvergence(this.#target, snapshot);
+    const { name } = this.#target.spec;
+    this.#status = convergence;
+    this.#observed = { asked: this.#target, view: snapshot.view, tasks: snapshot.tasks };
+    if (convergence.state === 'failed') {
+      await this.#showLastLines(convergence);
+      return { code: convergence.code, message: `service ${name}: ${convergence.reason}` };
     }
-    if (verdict.state === 'there') {
-      this.#thereSinceMs ??= nowMs;
-      if (nowMs - this.#thereSinceMs >= (verdict.isShaky ? STABLE_SHAKY_MS : STABLE_MS)) {
-        this.#line.end(`${name}: converged, ${verdict.text}`);
+    if (convergence.state === 'there') {
+      this.#convergedSinceMs ??= nowMs;
+      if (nowMs - this.#convergedSinceMs >= (convergence.isShaky ? STABLE_AFTER_CRASH_MS : STABLE_MS)) {
+        this.#line.end(`${name}: converged, ${convergence.text}`);
         return 'there';
       }
     } else {
-      this.#thereSinceMs = undefined;
+      this.#convergedSinceMs = undefined;
       const dependency = failedDependency(this.#observed, failed);
       if (dependency !== undefined) {
         return blockedFailure(
           name,
-          verdict.blocked ?? `The update is blocked by ${dependency}, which failed.`,
+          convergence.blocked ?? `The update is blocked by ${dependency}, which failed.`,
         );
       }
     }
-    return this.#wait(verdict, verdict.state === 'waiting' ? volumeWaitOf(facts.tasks) : undefined, nowMs);
+    return this.#wait(
+      convergence,
+      convergence.state === 'waiting' ? volumeWaitOf(snapshot.tasks) : undefined,
+      nowMs,
+    );
   }
 
   async #wait(
-    verdict: Exclude<Verdict, { state: 'failed' }>,
+    convergence: Exclude<Convergence, { state: 'failed' }>,
     volume: ReturnType<typeof volumeWaitOf>,
     nowMs: number,
   ): Promise<'waiting' | Failure> {
-    const { name, mode } = this.#asked.spec;
-    const own = verdict.state === 'waiting' ? verdict.trouble : undefined;
-    const trouble = volume === undefined ? own : ({ kind: 'waits', task: volume.task } as const);
-    const cause = trouble === undefined ? '' : tell(trouble, this.#telling());
+    const { name, mode } = this.#target.spec;
+    const taskProblem = convergence.state === 'waiting' ? convergence.trouble : undefined;
+    const problem = volume === undefined ? taskProblem : ({ kind: 'waits', task: volume.task } as const);
+    const cause = problem === undefined ? '' : formatProblem(problem, this.#messageContext());
     const reason = cause === '' ? '' : `  (${cause})`;
-    this.#line.show(`${name}: ${verdict.text}${reason}`, name);
-    const blocked = verdict.state === 'waiting' ? verdict.blocked : undefined;
+    this.#line.show(`${name}: ${convergence.text}${reason}`, name);
+    const blocked = convergence.state === 'waiting' ? convergence.blocked : undefined;
     if (this.#staysBlocked(blocked !== undefined || volume?.isBlocked === true, nowMs)) {
       return blocked === undefined
         ? { code: 'failed_precondition', message: `service ${name}: ${cause} (see "swarm why ${name}")` }
         : blockedFailure(name, blocked);
     }
-    const isAtWork = volume !== undefined || (mode.type.endsWith('-job') && trouble === undefined);
-    const over = this.#patience.isOver(verdict.text, { hasReason: trouble !== undefined, isAtWork }, nowMs);
-    if (over === undefined) {
+    const isBusy = volume !== undefined || (mode.type.endsWith('-job') && problem === undefined);
+    const expiry = this.#deadline.isOver(
+      convergence.text,
+      { hasReason: problem !== undefined, isAtWork: isBusy },
+      nowMs,
+    );
+    if (expiry === undefined) {
       return 'waiting';
     }
-    await this.#showLastLines(verdict);
-    return { code: 'deadline_exceeded', message: `service ${name}: ${over}: ${verdict.text}${reason}` };
+    await this.#showLastLines(convergence);
+    return { code: 'deadline_exceeded', message: `service ${name}: ${expiry}: ${convergence.text}${reason}` };
   }
 
   #staysBlocked(isBlocked: boolean, nowMs: number): boolean {
@@ -195,19 +208,23 @@ class Wait {
   }
 
   /** Tolerates a short outage. A removed service is a failure. */
-  #onSilence(error: unknown, nowMs: number): 'waiting' | Failure {
+  #onPollError(error: unknown, nowMs: number): 'waiting' | Failure {
     if (isSwarmError(error) && error.code === 'not_found') {
-      return { code: 'not_found', message: `service ${this.#asked.spec.name}: removed while waiting` };
+      return { code: 'not_found', message: `service ${this.#target.spec.name}: removed while waiting` };
     }
-    if (isSwarmError(error) && ERROR_MAPPINGS[error.code].isRetryable && nowMs - this.#heardMs < OUTAGE_MS) {
+    if (
+      isSwarmError(error) &&
+      ERROR_MAPPINGS[error.code].isRetryable &&
+      nowMs - this.#lastResponseMs < OUTAGE_MS
+    ) {
       return 'waiting';
     }
     throw error;
   }
 
-  async #facts(): Promise<Facts> {
+  async #fetchSnapshot(): Promise<ServiceSnapshot> {
     const { client } = this.#connection;
-    const { id } = this.#asked;
+    const { id } = this.#target;
     const [view, tasks] = await Promise.all([
       client.call('getService', { params: { service: id }, headers: LINEARIZABLE }),
       client.call('listTasks', { query: { service: [id], limit: 10_000 }, headers: LINEARIZABLE }),
@@ -216,26 +233,32 @@ class Wait {
       ({ status, desiredState }) => status.state === 'running' && desiredState !== 'running',
     );
     const nodes = isStopping ? await client.call('listNodes', { query: { state: 'down' } }) : { items: [] };
-    const nodesAway = new Set(nodes.items.map((node) => node.id));
+    const downNodeIds = new Set(nodes.items.map((node) => node.id));
     this.#nodes ??= await client.call('listNodes', {}).then(
       ({ items }) => items,
       () => undefined,
     );
-    return { view, tasks: tasks.items, nodesAway, nowMs: Date.now(), telling: this.#telling() };
+    return {
+      view,
+      tasks: tasks.items,
+      nodesAway: downNodeIds,
+      nowMs: Date.now(),
+      telling: this.#messageContext(),
+    };
   }
 
-  #telling(): Telling {
+  #messageContext(): MessageContext {
     const nodeOf = (id: string): Node | undefined => this.#nodes?.find((node) => node.id === id);
     return { reader: terminalReader(Date.now()), nodeOf };
   }
 
   /** Prints the last log lines of the failing task, which often contain the only explanation. */
-  async #showLastLines(verdict: Verdict): Promise<void> {
-    const trouble = verdict.state === 'there' ? undefined : verdict.trouble;
-    const lines = trouble === undefined ? [] : await lastLines(this.#connection, trouble.task);
+  async #showLastLines(convergence: Convergence): Promise<void> {
+    const problem = convergence.state === 'there' ? undefined : convergence.trouble;
+    const lines = problem === undefined ? [] : await lastLogLines(this.#connection, problem.task);
     if (lines.length > 0) {
       this.#line.clear();
-      note(`${this.#asked.spec.name}: ${this.#telling().reader.texts.labels.lines}`);
+      note(`${this.#target.spec.name}: ${this.#messageContext().reader.texts.labels.lines}`);
       lines.forEach((text) => note(`  ${text}`));
     }
   }

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
-import { untilEnded } from './ended.ts';
+import { waitForTasksToStop } from './ended.ts';
 
 /** A cluster whose node n2 is down. */
 const connection = {
@@ -14,12 +14,12 @@ const tasks = (): Promise<readonly Task[]> =>
 
 describe('tasks on a node that is down', () => {
   test('do not fail a removal', async () => {
-    await untilEnded(connection, { what: 'web', tasks, isRemoval: true }, { quiet: true });
+    await waitForTasksToStop(connection, { what: 'web', tasks, isRemoval: true }, { quiet: true });
   });
 
   test('fail a drain', async () => {
-    await expect(untilEnded(connection, { what: 'worker-2', tasks }, { quiet: true })).rejects.toThrow(
-      'worker-2: waiting for 1 task to stop on worker-2 (down)',
-    );
+    await expect(
+      waitForTasksToStop(connection, { what: 'worker-2', tasks }, { quiet: true }),
+    ).rejects.toThrow('worker-2: waiting for 1 task to stop on worker-2 (down)');
   });
 });

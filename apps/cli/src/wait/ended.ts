@@ -6,13 +6,13 @@ import { isTerminalState, type Task } from '@skep/model';
 import type { Connection } from '../connection/connection.ts';
 import { note } from '../output.ts';
 import { timeoutMs, type WaitFlags } from './flags.ts';
-import { Patience } from './patience.ts';
+import { WaitDeadline } from './patience.ts';
 import { ProgressLine } from './progress-line.ts';
 import { isWaitingForVolume } from './volume-wait.ts';
 
 const POLL_MS = 250;
 
-interface Ending {
+interface StopRequest {
   /** The subject of progress messages, such as `web` or `worker-2`. */
   readonly what: string;
   /** Lists the tasks that must stop. */
@@ -26,47 +26,49 @@ interface Ending {
  * @throws SwarmError `unavailable` if the remaining tasks are on nodes that are down and this is not a removal,
  * `deadline_exceeded` on timeout.
  */
-export async function untilEnded(
+export async function waitForTasksToStop(
   connection: Connection,
-  { what, tasks, isRemoval = false }: Ending,
+  { what, tasks, isRemoval = false }: StopRequest,
   flags: WaitFlags,
 ): Promise<void> {
   if (flags.detach === true) {
     return;
   }
   const line = new ProgressLine(flags.quiet !== true);
-  const patience = new Patience(timeoutMs(flags), performance.now());
+  const deadline = new WaitDeadline(timeoutMs(flags), performance.now());
   for (;;) {
-    const left = (await tasks()).filter(
+    const remaining = (await tasks()).filter(
       (task) => !isTerminalState(task.status.state) && !isWaitingForVolume(task),
     );
-    if (left.length === 0) {
+    if (remaining.length === 0) {
       line.end(`${what}: all tasks stopped`);
       return;
     }
-    const text = `waiting for ${String(left.length)} ${left.length === 1 ? 'task' : 'tasks'} to stop`;
+    const text = `waiting for ${String(remaining.length)} ${remaining.length === 1 ? 'task' : 'tasks'} to stop`;
     line.show(`${what}: ${text}`);
-    const away = await nodesAway(connection, left);
-    const isAway = left.every(({ nodeId }) => nodeId !== undefined && away.has(nodeId));
-    const over = patience.isOver(text, { hasReason: false }, performance.now());
-    if (isAway || over !== undefined) {
+    const down = await downNodeNames(connection, remaining);
+    const areAllDown = remaining.every(({ nodeId }) => nodeId !== undefined && down.has(nodeId));
+    const expiry = deadline.isOver(text, { hasReason: false }, performance.now());
+    if (areAllDown || expiry !== undefined) {
       line.clear();
-      const hosts = [...new Set(left.map(({ nodeId }) => away.get(nodeId ?? '') ?? nodeId ?? ''))].join(', ');
+      const hosts = [...new Set(remaining.map(({ nodeId }) => down.get(nodeId ?? '') ?? nodeId ?? ''))].join(
+        ', ',
+      );
       const reason = `${what}: ${text} on ${hosts} (down); tasks stop when their node reconnects`;
-      if (isAway && isRemoval) {
+      if (areAllDown && isRemoval) {
         note(reason);
         return;
       }
-      throw isAway
+      throw areAllDown
         ? new SwarmError('unavailable', reason)
-        : new SwarmError('deadline_exceeded', `${what}: ${over ?? ''}: ${text}`);
+        : new SwarmError('deadline_exceeded', `${what}: ${expiry ?? ''}: ${text}`);
     }
     await delay(POLL_MS);
   }
 }
 
 /** Returns the names of the tasks' nodes that are down, by ID. */
-async function nodesAway(
+async function downNodeNames(
   { client }: Connection,
   tasks: readonly Task[],
 ): Promise<ReadonlyMap<string, string>> {

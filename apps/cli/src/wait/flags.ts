@@ -4,8 +4,8 @@ import { parseDurationMs } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
 import { converge } from './converge.ts';
-import type { Asked } from './judge.ts';
-import { warnOfPortConflicts } from './port-conflicts.ts';
+import type { ServiceTarget } from './judge.ts';
+import { warnOnPortConflicts } from './port-conflicts.ts';
 
 /** The flags of every command that waits for its result. */
 export interface WaitFlags {
@@ -32,13 +32,13 @@ export function timeoutMs({ timeout }: WaitFlags): number | undefined {
 }
 
 /** Waits for the changed services to converge, unless `--detach` is set. */
-export async function afterChange(
+export async function waitForConvergence(
   connection: Connection,
-  services: readonly Asked[],
+  services: readonly ServiceTarget[],
   flags: WaitFlags,
 ): Promise<void> {
   if (flags.detach !== true) {
     await converge(connection, services, { isQuiet: flags.quiet === true, limitMs: timeoutMs(flags) });
-    await warnOfPortConflicts(connection, services);
+    await warnOnPortConflicts(connection, services);
   }
 }

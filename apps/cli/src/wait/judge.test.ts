@@ -4,8 +4,8 @@ import type { ServiceView } from '@skep/contract';
 import type { ServiceMode, Task, UpdateStatus } from '@skep/model';
 
 import { terminalReader } from '../terminal-reader.ts';
-import { judge, type Verdict } from './judge.ts';
-import { Patience } from './patience.ts';
+import { evaluateConvergence, type Convergence } from './judge.ts';
+import { WaitDeadline } from './patience.ts';
 
 const NOW = 1_000_000;
 
@@ -44,16 +44,22 @@ function aTask(state: Task['status']['state'], change: Partial<Task> = {}): Task
   };
 }
 
-const isStatus = (state: UpdateStatus['state'], message = ''): UpdateStatus => ({
+const updateStatusOf = (state: UpdateStatus['state'], message = ''): UpdateStatus => ({
   state,
   startedAtMs: 0,
   message,
 });
 
-const telling = { reader: terminalReader(NOW, { TZ: 'UTC' }) };
+const context = { reader: terminalReader(NOW, { TZ: 'UTC' }) };
 
-function look(view: ServiceView, tasks: readonly Task[] = [], asked = aService()): Verdict {
-  return judge(asked, { view, tasks, nodesAway: new Set(['away']), nowMs: NOW, telling });
+function evaluate(view: ServiceView, tasks: readonly Task[] = [], target = aService()): Convergence {
+  return evaluateConvergence(target, {
+    view,
+    tasks,
+    nodesAway: new Set(['away']),
+    nowMs: NOW,
+    telling: context,
+  });
 }
 
 const ended = (exitCode: number): Partial<Task> => ({
@@ -63,77 +69,77 @@ const ended = (exitCode: number): Partial<Task> => ({
 
 describe('convergence', () => {
   test('is reached when the desired number of tasks is running', () => {
-    expect(look(aService({ tasks: { running: 1, desired: 1 } }), [aTask('running')]).state).toBe('there');
-    expect(look(aService(), [aTask('preparing')]).state).toBe('waiting');
+    expect(evaluate(aService({ tasks: { running: 1, desired: 1 } }), [aTask('running')]).state).toBe('there');
+    expect(evaluate(aService(), [aTask('preparing')]).state).toBe('waiting');
   });
 
   test('of a scale-down waits for stopping tasks, except on nodes that are down', () => {
     const view = aService({ tasks: { running: 2, desired: 1 } });
     const stopping = aTask('running', { id: 't2', slot: 2, desiredState: 'remove', nodeId: 'n2' });
-    expect(look(view, [aTask('running'), stopping]).state).toBe('waiting');
-    expect(look(view, [aTask('running'), { ...stopping, nodeId: 'away' }]).state).toBe('there');
+    expect(evaluate(view, [aTask('running'), stopping]).state).toBe('waiting');
+    expect(evaluate(view, [aTask('running'), { ...stopping, nodeId: 'away' }]).state).toBe('there');
   });
 
   test('fails with the reason when the update was rolled back or paused', () => {
     const failed = aTask('failed', ended(3));
-    const back = aService({ specVersion: 6, updateStatus: isStatus('rollback_completed') });
-    expect(look(back, [failed])).toMatchObject({
+    const rolledBack = aService({ specVersion: 6, updateStatus: updateStatusOf('rollback_completed') });
+    expect(evaluate(rolledBack, [failed])).toMatchObject({
       state: 'failed',
       code: 'failed_precondition',
       reason: expect.stringMatching(/rolled back\. web\.1: The container exited with code 3\.$/) as string,
     });
-    const going = aService({ specVersion: 6, updateStatus: isStatus('rollback_started') });
-    expect(look(going, [failed]).state).toBe('waiting');
-    const paused = aService({ updateStatus: isStatus('paused', 'update paused') });
-    expect(look(paused, [failed])).toMatchObject({
+    const rollingBack = aService({ specVersion: 6, updateStatus: updateStatusOf('rollback_started') });
+    expect(evaluate(rollingBack, [failed]).state).toBe('waiting');
+    const paused = aService({ updateStatus: updateStatusOf('paused', 'update paused') });
+    expect(evaluate(paused, [failed])).toMatchObject({
       reason: expect.stringMatching(/^Update paused\. web\.1: /) as string,
     });
   });
 
   test('is reached after a requested rollback has completed', () => {
-    const done = { updateStatus: isStatus('rollback_completed'), tasks: { running: 1, desired: 1 } };
-    expect(look(aService(done), [aTask('running')]).state).toBe('there');
+    const done = { updateStatus: updateStatusOf('rollback_completed'), tasks: { running: 1, desired: 1 } };
+    expect(evaluate(aService(done), [aTask('running')]).state).toBe('there');
   });
 
   test('fails when another change supersedes or removes the service', () => {
-    expect(look(aService({ specVersion: 6, updateStatus: isStatus('updating') }))).toMatchObject({
+    expect(evaluate(aService({ specVersion: 6, updateStatus: updateStatusOf('updating') }))).toMatchObject({
       code: 'version_conflict',
     });
-    expect(look(aService({}, { type: 'replicated', replicas: 4 }))).toMatchObject({
+    expect(evaluate(aService({}, { type: 'replicated', replicas: 4 }))).toMatchObject({
       code: 'version_conflict',
     });
-    expect(look(aService({ pendingDelete: true }))).toMatchObject({ code: 'not_found' });
+    expect(evaluate(aService({ pendingDelete: true }))).toMatchObject({ code: 'not_found' });
   });
 
   test('fails when the restart policy starts no replacement', () => {
     const reason = { code: 'run.maxattempts', params: { n: '2' } };
     const last = ended(1);
-    const gone = aTask('failed', { ...last, status: { ...last.status!, reason } });
-    expect(look(aService(), [gone])).toMatchObject({
+    const exhausted = aTask('failed', { ...last, status: { ...last.status!, reason } });
+    expect(evaluate(aService(), [exhausted])).toMatchObject({
       reason: 'web.1: Gave up after 2 attempts. The container exited with code 1.',
     });
-    expect(look(aService(), [aTask('complete', ended(0))])).toMatchObject({
+    expect(evaluate(aService(), [aTask('complete', ended(0))])).toMatchObject({
       reason: expect.stringMatching(
         /^web\.1: Not restarted because of the restart policy \(any\)\. .*exited with code 0/,
       ) as string,
     });
     const next = aTask('pending', { id: 't2', createdAtMs: 5 });
-    expect(look(aService(), [gone, next]).state).toBe('waiting');
+    expect(evaluate(aService(), [exhausted, next]).state).toBe('waiting');
   });
 
   test('is reached when a one-shot task completes', () => {
     const { spec } = aService();
     const restart = { condition: 'on-failure' as const };
     const once = aService({ spec: { ...spec, task: { ...spec.task, restart } } });
-    expect(look(once, [aTask('complete', ended(0))]).state).toBe('there');
-    expect(look(once, [aTask('failed', ended(1))]).state).toBe('failed');
+    expect(evaluate(once, [aTask('complete', ended(0))]).state).toBe('there');
+    expect(evaluate(once, [aTask('failed', ended(1))]).state).toBe('failed');
   });
 
   test('fails in a crash loop, even with exit code 0', () => {
     const loop = (count: number): Task =>
       aTask('pending', { loop: { count, sinceMs: NOW - 20_000, lastMs: NOW - 1000, exitCode: 0 } });
-    expect(look(aService(), [loop(3)])).toMatchObject({ state: 'waiting', trouble: { kind: 'loops' } });
-    expect(look(aService(), [loop(5)])).toMatchObject({
+    expect(evaluate(aService(), [loop(3)])).toMatchObject({ state: 'waiting', trouble: { kind: 'loops' } });
+    expect(evaluate(aService(), [loop(5)])).toMatchObject({
       state: 'failed',
       reason: expect.stringMatching(/^web\.1: Exited 5 times since .*, most recently with code 0/) as string,
     });
@@ -143,22 +149,22 @@ describe('convergence', () => {
     const mode = { type: 'replicated-job' as const, maxConcurrent: 1, totalCompletions: 3 };
     const job = (completed: number): ServiceView =>
       aService({ tasks: { running: 0, desired: 1, completed } }, mode);
-    expect(look(job(1), [aTask('complete', ended(0))], job(0)).state).toBe('waiting');
-    expect(look(job(3), [], job(0)).state).toBe('there');
-    expect(look(job(1), [aTask('failed', ended(3))], job(0)).state).toBe('failed');
+    expect(evaluate(job(1), [aTask('complete', ended(0))], job(0)).state).toBe('waiting');
+    expect(evaluate(job(3), [], job(0)).state).toBe('there');
+    expect(evaluate(job(1), [aTask('failed', ended(3))], job(0)).state).toBe('failed');
   });
 });
 
 describe('the wait deadline', () => {
   test('expires after the timeout, or after a period without progress', () => {
-    const limited = new Patience(5000, 0);
+    const limited = new WaitDeadline(5000, 0);
     expect(limited.isOver('0/1', { hasReason: true }, 4999)).toBeUndefined();
     expect(limited.isOver('1/1', { hasReason: true }, 5000)).toBe('timed out after 5s');
-    const free = new Patience(undefined, 0);
-    expect(free.isOver('0/2', { hasReason: true }, 1000)).toBeUndefined();
-    expect(free.isOver('1/2', { hasReason: true }, 50_000)).toBeUndefined();
-    expect(free.isOver('1/2', { hasReason: true }, 110_000)).toBe('no progress for 1m');
-    expect(free.isOver('1/2', { hasReason: false, isAtWork: true }, 10_000_000)).toBeUndefined();
+    const unlimited = new WaitDeadline(undefined, 0);
+    expect(unlimited.isOver('0/2', { hasReason: true }, 1000)).toBeUndefined();
+    expect(unlimited.isOver('1/2', { hasReason: true }, 50_000)).toBeUndefined();
+    expect(unlimited.isOver('1/2', { hasReason: true }, 110_000)).toBe('no progress for 1m');
+    expect(unlimited.isOver('1/2', { hasReason: false, isAtWork: true }, 10_000_000)).toBeUndefined();
   });
 });
 
@@ -172,7 +178,7 @@ describe('convergence of tasks that run to completion', () => {
       aTask('complete', { ...ended(0), jobIteration: 0 }),
       aTask('failed', { ...ended(1), jobIteration: 1, createdAtMs: 1 }),
     ];
-    expect(look(view, tasks, view).state).toBe('failed');
+    expect(evaluate(view, tasks, view).state).toBe('failed');
   });
 
   test('waits while one replica of a one-shot service has completed and another has not', () => {
@@ -184,7 +190,7 @@ describe('convergence of tasks that run to completion', () => {
       ...rest,
       spec: { ...spec, task: { ...spec.task, restart: { condition: 'none' as const } } },
     };
-    expect(look(view, [aTask('complete', ended(0)), aTask('preparing', { slot: 2 })], view).state).toBe(
+    expect(evaluate(view, [aTask('complete', ended(0)), aTask('preparing', { slot: 2 })], view).state).toBe(
       'waiting',
     );
   });

@@ -5,36 +5,36 @@ import { CRASH_LOOP_COUNT_FAILED, type Task } from '@skep/model';
 import { dependencyFinding, isOfCurrentRun, mayComplete, pausedBy, explainFinding } from '@skep/reasons';
 
 import {
-  failureOf,
-  givenUpOf,
-  loopsOf,
-  placesOf,
-  reasonOf,
-  tell,
-  type Telling,
-  type Trouble,
+  findUpdateFailure,
+  findExhaustedSlots,
+  findCrashLoops,
+  groupBySlot,
+  findFirstProblem,
+  formatProblem,
+  type MessageContext,
+  type SlotProblem,
 } from './trouble.ts';
 
 /** The service as the change returned it, which is the state to wait for. */
-export type Asked = Pick<ServiceView, 'id' | 'spec' | 'specVersion' | 'updateStatus'>;
+export type ServiceTarget = Pick<ServiceView, 'id' | 'spec' | 'specVersion' | 'updateStatus'>;
 
-export interface Facts {
+export interface ServiceSnapshot {
   readonly view: ServiceView;
   /** The service's tasks, including terminated ones. */
   readonly tasks: readonly Task[];
   /** Nodes that are down, whose task status may be stale. */
   readonly nodesAway: ReadonlySet<string>;
   readonly nowMs: number;
-  readonly telling: Telling;
+  readonly telling: MessageContext;
 }
 
 /** The convergence state of a service. `text` is its progress in one line. */
-export type Verdict =
+export type Convergence =
   /** `blocked` describes a failed dependency. */
   | {
       readonly state: 'waiting';
       readonly text: string;
-      readonly trouble?: Trouble;
+      readonly trouble?: SlotProblem;
       readonly blocked?: string;
     }
   /** `isShaky` marks a recent crash loop, after which the service must be stable for longer. */
@@ -44,89 +44,96 @@ export type Verdict =
       readonly text: string;
       readonly code: ErrorCode;
       readonly reason: string;
-      readonly trouble?: Trouble;
+      readonly trouble?: SlotProblem;
     };
 
-export function judge(asked: Asked, found: Facts): Verdict {
-  const facts = { ...found, tasks: found.tasks.filter((task) => isOfCurrentRun(found.view, task)) };
-  const { view, tasks, nowMs, telling } = facts;
-  const text = describe(view);
-  const fail = (code: ErrorCode, reason: string, trouble?: Trouble): Verdict =>
+export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnapshot): Convergence {
+  const snapshot = {
+    ...observed,
+    tasks: observed.tasks.filter((task) => isOfCurrentRun(observed.view, task)),
+  };
+  const { view, tasks, nowMs, telling: context } = snapshot;
+  const text = formatProgress(view);
+  const fail = (code: ErrorCode, reason: string, problem?: SlotProblem): Convergence =>
     defined({
       state: 'failed',
       text,
       code,
       reason,
-      trouble,
+      trouble: problem,
     });
   if (view.pendingDelete === true) {
     return fail('not_found', 'removed while waiting');
   }
-  const trouble = loopsOf(tasks, nowMs)[0] ?? reasonOf(tasks);
-  const cause = failureOf(tasks, asked.specVersion) ?? trouble;
-  const changed = judgeChange(asked, view, { cause, telling });
+  const problem = findCrashLoops(tasks, nowMs)[0] ?? findFirstProblem(tasks);
+  const cause = findUpdateFailure(tasks, target.specVersion) ?? problem;
+  const changed = evaluateUpdate(target, view, { cause, telling: context });
   if (changed !== undefined) {
     return changed === 'waiting' ? waiting(text, cause) : fail(changed.code, changed.reason, cause);
   }
   const dependency = dependencyFinding(view);
   if (dependency !== undefined) {
-    const { headline } = explainFinding(dependency, telling.reader);
+    const { headline } = explainFinding(dependency, context.reader);
     return dependency.cause === undefined
-      ? waiting(`${text}  (${headline})`, trouble)
+      ? waiting(`${text}  (${headline})`, problem)
       : { state: 'waiting', text, blocked: headline };
   }
-  return judgeTasks(facts, text, trouble);
+  return evaluateTasks(snapshot, text, problem);
 }
 
-function judgeTasks(facts: Facts, text: string, trouble: Trouble | undefined): Verdict {
-  const { view, tasks, telling } = facts;
-  const fail = (cause: Trouble): Verdict => ({
+function evaluateTasks(
+  snapshot: ServiceSnapshot,
+  text: string,
+  problem: SlotProblem | undefined,
+): Convergence {
+  const { view, tasks, telling: context } = snapshot;
+  const fail = (cause: SlotProblem): Convergence => ({
     state: 'failed',
     text,
     code: 'failed_precondition',
-    reason: tell(cause, telling) + oneShotHint(cause),
+    reason: formatProblem(cause, context) + oneShotHint(cause),
     trouble: cause,
   });
-  if (isDone(facts)) {
-    return { state: 'there', text, isShaky: trouble?.kind === 'loops' };
+  if (isDone(snapshot)) {
+    return { state: 'there', text, isShaky: problem?.kind === 'loops' };
   }
   if (view.updateStatus?.state === 'updating') {
-    return waiting(text, trouble);
+    return waiting(text, problem);
   }
-  const givenUp = missingForGood(view, tasks);
-  if (givenUp !== undefined) {
-    return fail(givenUp);
+  const exhausted = findExhaustedSlot(view, tasks);
+  if (exhausted !== undefined) {
+    return fail(exhausted);
   }
-  return trouble?.kind === 'loops' && trouble.loop.count >= CRASH_LOOP_COUNT_FAILED
-    ? fail(trouble)
-    : waiting(text, trouble);
+  return problem?.kind === 'loops' && problem.loop.count >= CRASH_LOOP_COUNT_FAILED
+    ? fail(problem)
+    : waiting(text, problem);
 }
 
-function oneShotHint(trouble: Trouble): string {
-  return trouble.kind === 'loops' && trouble.loop.exitCode === 0
+function oneShotHint(problem: SlotProblem): string {
+  return problem.kind === 'loops' && problem.loop.exitCode === 0
     ? ' If it is meant to run once, set restart: "no" (--restart-condition none).'
     : '';
 }
 
-function waiting(text: string, trouble: Trouble | undefined): Verdict {
-  return defined({ state: 'waiting', text, trouble });
+function waiting(text: string, problem: SlotProblem | undefined): Convergence {
+  return defined({ state: 'waiting', text, trouble: problem });
 }
 
 /** Detects a change that was superseded, paused or rolled back. */
-function judgeChange(
-  asked: Asked,
+function evaluateUpdate(
+  target: ServiceTarget,
   view: ServiceView,
-  { cause, telling }: { readonly cause: Trouble | undefined; readonly telling: Telling },
+  { cause, telling: context }: { readonly cause: SlotProblem | undefined; readonly telling: MessageContext },
 ): { readonly code: ErrorCode; readonly reason: string } | 'waiting' | undefined {
   const state = view.updateStatus?.state;
   const by = pausedBy(view);
   const stopped = (code: string) => {
-    const { headline } = explainFinding({ code, params: { self: view.spec.name, by } }, telling.reader);
-    const reason = cause === undefined ? headline : `${headline} ${tell(cause, telling)}`;
+    const { headline } = explainFinding({ code, params: { self: view.spec.name, by } }, context.reader);
+    const reason = cause === undefined ? headline : `${headline} ${formatProblem(cause, context)}`;
     return { code: 'failed_precondition', reason } as const;
   };
-  const isReplaced = view.specVersion > asked.specVersion;
-  const wasPaused = asked.updateStatus?.state === state && !isReplaced;
+  const isReplaced = view.specVersion > target.specVersion;
+  const wasPaused = target.updateStatus?.state === state && !isReplaced;
   if ((state === 'paused' || state === 'rollback_paused') && !wasPaused) {
     return stopped(state === 'paused' || by !== undefined ? 'service.paused' : 'service.rollbackPaused');
   }
@@ -136,28 +143,28 @@ function judgeChange(
   if (isReplaced && state === 'rollback_completed') {
     return stopped('service.rolledBack');
   }
-  return isReplaced || JSON.stringify(view.spec.mode) !== JSON.stringify(asked.spec.mode)
+  return isReplaced || JSON.stringify(view.spec.mode) !== JSON.stringify(target.spec.mode)
     ? { code: 'version_conflict', reason: 'superseded by another update' }
     : undefined;
 }
 
 /** A job is done when all its tasks have completed, and a service when exactly the desired tasks are running. */
-function isDone({ view, tasks, nodesAway }: Facts): boolean {
+function isDone({ view, tasks, nodesAway: downNodeIds }: ServiceSnapshot): boolean {
   const { spec, updateStatus } = view;
   const { running, desired, completed = 0 } = view.tasks;
   if (spec.mode.type === 'replicated-job') {
     return completed >= spec.mode.totalCompletions;
   }
   if (spec.mode.type === 'global-job') {
-    return !tasks.some(isUnfinished) && missingForGood(view, tasks) === undefined;
+    return !tasks.some(isUnfinished) && findExhaustedSlot(view, tasks) === undefined;
   }
   const superfluous = tasks.filter(
     ({ status, desiredState, nodeId }) =>
-      status.state === 'running' && desiredState !== 'running' && !nodesAway.has(nodeId ?? ''),
+      status.state === 'running' && desiredState !== 'running' && !downNodeIds.has(nodeId ?? ''),
   );
   const isServed =
     spec.mode.type === 'global'
-      ? running - superfluous.length >= desired && missingForGood(view, tasks) === undefined
+      ? running - superfluous.length >= desired && findExhaustedSlot(view, tasks) === undefined
       : running - superfluous.length + countRunOnce(view, tasks) >= desired;
   return updateStatus?.state !== 'updating' && isServed && superfluous.length === 0;
 }
@@ -168,23 +175,23 @@ const isUnfinished = ({ desiredState }: Task): boolean =>
 /** Counts the slots whose task has completed and will not be restarted. */
 function countRunOnce(view: ServiceView, tasks: readonly Task[]): number {
   return mayComplete(view)
-    ? placesOf(tasks).filter(([newest]) => newest !== undefined && hasCompleted(newest)).length
+    ? groupBySlot(tasks).filter(([newest]) => newest !== undefined && hasCompleted(newest)).length
     : 0;
 }
 
 /** Finds a required slot that will not be restarted. A completed task of a job satisfies its slot. */
-function missingForGood(view: ServiceView, tasks: readonly Task[]): Trouble | undefined {
+function findExhaustedSlot(view: ServiceView, tasks: readonly Task[]): SlotProblem | undefined {
   const { spec, specVersion, tasks: counts } = view;
   const isJob = spec.mode.type.endsWith('-job');
   if (spec.mode.type === 'replicated' && counts.running >= counts.desired) {
     return undefined;
   }
-  const places = placesOf(tasks).filter((place) => !isJob || !place.some(hasCompleted));
+  const slots = groupBySlot(tasks).filter((slotTasks) => !isJob || !slotTasks.some(hasCompleted));
   // A global service retains the last task of a node on which it does not run any more.
-  const matters = ({ task }: Trouble): boolean =>
+  const matters = ({ task }: SlotProblem): boolean =>
     spec.mode.type !== 'global' || (mayComplete(view) && task.specVersion === specVersion);
-  return givenUpOf(places.flat(), spec.task.restart).find(
-    (trouble) => matters(trouble) && !(mayComplete(view) && hasCompleted(trouble.task)),
+  return findExhaustedSlots(slots.flat(), spec.task.restart).find(
+    (problem) => matters(problem) && !(mayComplete(view) && hasCompleted(problem.task)),
   );
 }
 
@@ -192,9 +199,10 @@ function hasCompleted({ status }: Task): boolean {
   return status.state === 'complete';
 }
 
-function describe({ spec, tasks, updateStatus }: ServiceView): string {
-  const ofNodes = spec.mode.type.startsWith('global') ? (tasks.completed ?? 0) : 0;
-  const total = spec.mode.type === 'replicated-job' ? spec.mode.totalCompletions : tasks.desired + ofNodes;
+function formatProgress({ spec, tasks, updateStatus }: ServiceView): string {
+  const completedNodes = spec.mode.type.startsWith('global') ? (tasks.completed ?? 0) : 0;
+  const total =
+    spec.mode.type === 'replicated-job' ? spec.mode.totalCompletions : tasks.desired + completedNodes;
   const counts =
     tasks.completed === undefined
       ? `${String(tasks.running)}/${String(tasks.desired)} running`

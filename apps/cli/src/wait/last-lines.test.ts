@@ -4,7 +4,7 @@ import type { LogsPage } from '@skep/contract';
 import type { Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
-import { lastLines } from './last-lines.ts';
+import { lastLogLines } from './last-lines.ts';
 
 const GONE = { id: 't1', serviceId: 's', slot: 1, nodeId: 'n' } as Task;
 
@@ -15,9 +15,9 @@ const line = (tsNs: number, taskId: string, text: string): LogsPage['lines'][num
   ...{ tsNs: String(tsNs), taskId, stream: 'stdout', text },
 });
 
-function connectionWith(answer: (query: { readonly task?: readonly string[] }) => LogsPage): Connection {
+function connectionWith(respond: (query: { readonly task?: readonly string[] }) => LogsPage): Connection {
   const call = (_operation: string, { query }: { query: object }): Promise<LogsPage> =>
-    Promise.resolve().then(() => answer(query));
+    Promise.resolve().then(() => respond(query));
   return { client: { call } } as unknown as Connection;
 }
 
@@ -31,15 +31,15 @@ test('falls back to the latest logs in the slot when the task is gone', async ()
       lines: [line(1, 't2', 'before'), line(2, 't3', 'one'), line(3, 't3', 'two'), line(4, 'u1', 'other')],
     };
   });
-  expect(await lastLines(connection, GONE)).toEqual(['one', 'two']);
-  expect(await lastLines(connection, GONE, 1)).toEqual(['two']);
+  expect(await lastLogLines(connection, GONE)).toEqual(['one', 'two']);
+  expect(await lastLogLines(connection, GONE, 1)).toEqual(['two']);
 });
 
 test("prefers the task's own lines, and returns none on an error", async () => {
   const own = connectionWith(() => ({ tasks: [taskOf('t1', 1)], lines: [line(1, 't1', 'mine')] }));
-  expect(await lastLines(own, GONE)).toEqual(['mine']);
-  const away = connectionWith(() => {
+  expect(await lastLogLines(own, GONE)).toEqual(['mine']);
+  const failing = connectionWith(() => {
     throw new Error('away');
   });
-  expect(await lastLines(away, GONE)).toEqual([]);
+  expect(await lastLogLines(failing, GONE)).toEqual([]);
 });

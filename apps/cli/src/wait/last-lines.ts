@@ -10,24 +10,28 @@ const LINE_CHARS_MAX = 500;
  * Returns a task's last log lines, or none if they are unavailable. In a fast crash loop the task and its log are
  * already pruned, so it falls back to a later task in the same slot.
  */
-export async function lastLines(connection: Connection, task: Task, count = LAST_LINES): Promise<string[]> {
-  const own = await read(connection, { task: [task.id], previous: true, tail: count });
+export async function lastLogLines(
+  connection: Connection,
+  task: Task,
+  count = LAST_LINES,
+): Promise<string[]> {
+  const page = await read(connection, { task: [task.id], previous: true, tail: count });
   const lines =
-    own === undefined || own.lines.length === 0
-      ? linesInPlace(task, await read(connection, { service: [task.serviceId], previous: true, tail: count }))
-      : own.lines;
+    page === undefined || page.lines.length === 0
+      ? linesInSlot(task, await read(connection, { service: [task.serviceId], previous: true, tail: count }))
+      : page.lines;
   return lines.slice(-count).map(({ text }) => text.slice(0, LINE_CHARS_MAX));
 }
 
 /** Returns the lines of the task in the same slot that logged last. */
-function linesInPlace(task: Task, page: LogsPage | undefined): LogsPage['lines'] {
+function linesInSlot(task: Task, page: LogsPage | undefined): LogsPage['lines'] {
   if (page === undefined) {
     return [];
   }
-  const inPlace = new Set(
+  const inSlot = new Set(
     page.tasks.filter((other) => slotOrNodeOf(other) === slotOrNodeOf(task)).map(({ id }) => id),
   );
-  const writer = page.lines.findLast(({ taskId }) => inPlace.has(taskId))?.taskId;
+  const writer = page.lines.findLast(({ taskId }) => inSlot.has(taskId))?.taskId;
   return page.lines.filter(({ taskId }) => taskId === writer);
 }
 

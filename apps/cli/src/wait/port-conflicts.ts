@@ -4,10 +4,13 @@ import { portConflictFindings, explainFinding } from '@skep/reasons';
 import type { Connection } from '../connection/connection.ts';
 import { noteWarnings } from '../output.ts';
 import { terminalReader } from '../terminal-reader.ts';
-import type { Asked } from './judge.ts';
+import type { ServiceTarget } from './judge.ts';
 
 /** Warns about nodes that cannot serve a published port of these services. A failed request does not fail the deploy. */
-export async function warnOfPortConflicts({ client }: Connection, services: readonly Asked[]): Promise<void> {
+export async function warnOnPortConflicts(
+  { client }: Connection,
+  services: readonly ServiceTarget[],
+): Promise<void> {
   const publishing = services.filter(({ spec }) => (spec.endpoint?.ports ?? []).length > 0);
   try {
     const nodes = publishing.length === 0 ? [] : (await client.call('listNodes', {})).items;

@@ -19,7 +19,7 @@ import {
 } from '@skep/reasons';
 
 /** The reason why a slot of a service is not running. */
-export type Trouble = {
+export type SlotProblem = {
   /** The task that shows the cause, and whose logs may explain it. */
   readonly task: Task;
 } & (
@@ -29,26 +29,29 @@ export type Trouble = {
 );
 
 /** The locale and the node lookup for messages. */
-export interface Telling {
+export interface MessageContext {
   readonly reader: Reader;
   readonly nodeOf?: NodeLookup;
 }
 
 /** Formats a problem with the console's messages: `web.1: Exited 5 times since 14:02, ...`. */
-export function tell(trouble: Trouble, { reader, nodeOf = () => undefined }: Telling): string {
-  return `${nameOf(trouble.task)}: ${explainFinding(findingOf(trouble, nodeOf), reader).headline}`;
+export function formatProblem(
+  problem: SlotProblem,
+  { reader, nodeOf = () => undefined }: MessageContext,
+): string {
+  return `${slotName(problem.task)}: ${explainFinding(findingOf(problem, nodeOf), reader).headline}`;
 }
 
-function findingOf(trouble: Trouble, nodeOf: NodeLookup): Finding {
-  const facts = taskFacts(trouble.task);
+function findingOf(problem: SlotProblem, nodeOf: NodeLookup): Finding {
+  const facts = taskFacts(problem.task);
   const last = taskFinding(facts, nodeOf);
-  if (trouble.kind === 'loops') {
-    return causeFinding({ culprit: facts, loop: { ...trouble.loop, places: 1 } }, nodeOf) ?? last;
+  if (problem.kind === 'loops') {
+    return causeFinding({ culprit: facts, loop: { ...problem.loop, places: 1 } }, nodeOf) ?? last;
   }
-  if (trouble.kind !== 'gave-up') {
+  if (problem.kind !== 'gave-up') {
     return last;
   }
-  const { condition } = effectiveRestartPolicy(trouble.restart);
+  const { condition } = effectiveRestartPolicy(problem.restart);
   const self = facts.serviceName;
   if (last.code !== 'run.maxattempts') {
     return { code: 'run.left', params: { self, condition }, cause: last };
@@ -61,28 +64,28 @@ function findingOf(trouble: Trouble, nodeOf: NodeLookup): Finding {
 }
 
 /** Groups tasks by slot, newest first. */
-export function placesOf(tasks: readonly Task[]): Task[][] {
-  const places = new Map<string, Task[]>();
+export function groupBySlot(tasks: readonly Task[]): Task[][] {
+  const slots = new Map<string, Task[]>();
   for (const task of [...tasks].sort((a, b) => b.createdAtMs - a.createdAtMs)) {
     const key = `${task.serviceId}/${slotOrNodeOf(task)}`;
-    places.set(key, [...(places.get(key) ?? []), task]);
+    slots.set(key, [...(slots.get(key) ?? []), task]);
   }
-  return [...places.values()];
+  return [...slots.values()];
 }
 
-export function nameOf({ serviceName, slot }: Task): string {
+export function slotName({ serviceName, slot }: Task): string {
   return slot > 0 ? `${serviceName}.${String(slot)}` : serviceName;
 }
 
 /** Returns the slots in a crash loop, regardless of exit code, worst first. */
-export function loopsOf(
+export function findCrashLoops(
   tasks: readonly Task[],
   nowMs: number,
-): Extract<Trouble, { readonly kind: 'loops' }>[] {
-  return placesOf(tasks)
+): Extract<SlotProblem, { readonly kind: 'loops' }>[] {
+  return groupBySlot(tasks)
     .flatMap(([newest, ...older]) => {
-      const isWanted = newest !== undefined && compareTaskStates(newest.desiredState, 'running') <= 0;
-      const loop = isWanted ? crashLoopOf(newest, nowMs) : undefined;
+      const isDesired = newest !== undefined && compareTaskStates(newest.desiredState, 'running') <= 0;
+      const loop = isDesired ? crashLoopOf(newest, nowMs) : undefined;
       if (newest === undefined || loop === undefined) {
         return [];
       }
@@ -93,36 +96,39 @@ export function loopsOf(
 }
 
 /** Returns the slots whose last task exited and will not be restarted. */
-export function givenUpOf(tasks: readonly Task[], restart: RestartPolicy | undefined): Trouble[] {
-  return placesOf(tasks).flatMap((place) => {
-    const [newest] = place;
-    const isOver =
+export function findExhaustedSlots(
+  tasks: readonly Task[],
+  restart: RestartPolicy | undefined,
+): SlotProblem[] {
+  return groupBySlot(tasks).flatMap((slotTasks) => {
+    const [newest] = slotTasks;
+    const isExhausted =
       newest?.desiredState === 'shutdown' &&
-      hasEndedByItself(newest) &&
-      place.every((task) => isTerminalState(task.status.state));
-    return isOver ? [{ kind: 'gave-up' as const, task: newest, restart }] : [];
+      hasExited(newest) &&
+      slotTasks.every((task) => isTerminalState(task.status.state));
+    return isExhausted ? [{ kind: 'gave-up' as const, task: newest, restart }] : [];
   });
 }
 
-function hasEndedByItself({ status: { state } }: Task): boolean {
+function hasExited({ status: { state } }: Task): boolean {
   return state === 'failed' || state === 'rejected' || state === 'complete';
 }
 
 /** Returns the exited task of a spec version that made its update fail. */
-export function failureOf(tasks: readonly Task[], specVersion: number): Trouble | undefined {
-  const ended = tasks.filter((task) => task.specVersion === specVersion && hasEndedByItself(task));
+export function findUpdateFailure(tasks: readonly Task[], specVersion: number): SlotProblem | undefined {
+  const ended = tasks.filter((task) => task.specVersion === specVersion && hasExited(task));
   const failed = ended.find(({ status }) => status.state !== 'complete') ?? ended[0];
   return failed === undefined ? undefined : { kind: 'failed', task: failed };
 }
 
 /** Returns the first pending or failed task that has a reason. */
-export function reasonOf(tasks: readonly Task[]): Trouble | undefined {
-  for (const [newest, before] of placesOf(tasks)) {
-    const isTold = newest?.status.err !== undefined || newest?.status.reason !== undefined;
-    if (newest?.status.state === 'pending' && isTold) {
+export function findFirstProblem(tasks: readonly Task[]): SlotProblem | undefined {
+  for (const [newest, previous] of groupBySlot(tasks)) {
+    const hasReason = newest?.status.err !== undefined || newest?.status.reason !== undefined;
+    if (newest?.status.state === 'pending' && hasReason) {
       return { kind: 'waits', task: newest };
     }
-    const failed = [newest, before].find(
+    const failed = [newest, previous].find(
       (task) => task !== undefined && (task.status.state === 'failed' || task.status.state === 'rejected'),
     );
     if (failed !== undefined && newest?.status.state !== 'running') {

@@ -5,7 +5,7 @@ import type { ServiceSpec } from '@skep/model';
 
 import { noteWarnings, print } from '../../output.ts';
 import { action, collect } from '../../run.ts';
-import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
+import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { parseEnvironment, parseMode } from './parse.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
@@ -43,13 +43,13 @@ export function registerServiceCreate(service: Command): void {
   addWaitFlags(addSpecFlags(command), 'for the service to converge');
   command.action(
     action<CreateFlags>(async ({ connection, options, args }) => {
-      const [image = '', ...words] = args;
+      const [image = '', ...containerArgs] = args;
       const { item, warnings } = await connection.client.call('createService', {
-        body: toSpec(image, words, options),
+        body: toSpec(image, containerArgs, options),
       });
       noteWarnings(warnings);
       print(item.id);
-      await afterChange(connection, [item], options);
+      await waitForConvergence(connection, [item], options);
     }),
   );
 }

@@ -6,7 +6,7 @@ import { SwarmError } from '@skep/kernel';
 import type { Connection } from '../../connection/connection.ts';
 import { ago, noteWarnings, print, printList, type ListOptions } from '../../output.ts';
 import { action, addListOptions } from '../../run.ts';
-import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
+import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { parseCount } from './parse.ts';
 
 interface RollbackOptions extends WaitFlags {
@@ -62,7 +62,7 @@ export function registerRevisions(service: Command): void {
       });
       noteWarnings(warnings);
       print(name);
-      await afterChange(connection, [item], options);
+      await waitForConvergence(connection, [item], options);
     }),
   );
 }

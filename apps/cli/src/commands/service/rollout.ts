@@ -4,7 +4,7 @@ import type { ServiceView } from '@skep/contract';
 
 import { print } from '../../output.ts';
 import { action } from '../../run.ts';
-import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
+import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 
 /** Registers `swarm service pause`, `resume` and `pull`. */
 export function registerRollout(service: Command): void {
@@ -31,7 +31,7 @@ export function registerRollout(service: Command): void {
         print(isNewer ? `${name}: ${image}` : `${name}: ${image} is up to date`);
         updated.push(...(isNewer ? [item] : []));
       }
-      await afterChange(connection, updated, options);
+      await waitForConvergence(connection, updated, options);
     }),
   );
   const resume = service
@@ -44,7 +44,7 @@ export function registerRollout(service: Command): void {
         resumed.push((await connection.client.call('resumeRollout', { params: { service: name } })).item);
         print(name);
       }
-      await afterChange(connection, resumed, options);
+      await waitForConvergence(connection, resumed, options);
     }),
   );
 }

@@ -16,9 +16,9 @@ import {
 } from '../../output.ts';
 import { action, addFormatOption, addListOptions } from '../../run.ts';
 import { terminalReader } from '../../terminal-reader.ts';
-import { tasksOfRemoved, untilEnded } from '../../wait/ended.ts';
-import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
-import { loopsOf, tell } from '../../wait/trouble.ts';
+import { tasksOfRemoved, waitForTasksToStop } from '../../wait/ended.ts';
+import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { findCrashLoops, formatProblem } from '../../wait/trouble.ts';
 import { addFilterOption, toQuery } from '../filters.ts';
 import { imageTitle } from '../image-title.ts';
 import { registerLogs } from '../logs.ts';
@@ -82,8 +82,8 @@ export async function serviceNotes(
   const reader = terminalReader(nowMs);
   return new Map(
     all.flatMap((service) => {
-      const [worst] = loopsOf(services.get(service.id) ?? [], nowMs);
-      const text = worst === undefined ? rolloutNote(service) : tell(worst, { reader });
+      const [worst] = findCrashLoops(services.get(service.id) ?? [], nowMs);
+      const text = worst === undefined ? rolloutNote(service) : formatProblem(worst, { reader });
       return text === undefined ? [] : [[service.id, text] as const];
     }),
   );
@@ -190,7 +190,7 @@ function registerScale(service: Command): void {
         scaled.push(item);
         print(`${name} scaled to ${String(replicas)}`);
       }
-      await afterChange(connection, scaled, options);
+      await waitForConvergence(connection, scaled, options);
     }),
   );
 }
@@ -206,7 +206,7 @@ function registerRestartAndRm(service: Command): void {
         restarted.push((await connection.client.call('restartService', { params: { service: name } })).item);
         print(name);
       }
-      await afterChange(connection, restarted, options);
+      await waitForConvergence(connection, restarted, options);
     }),
   );
   const rm = service.command('rm <service...>').description('remove services');
@@ -221,7 +221,7 @@ function registerRestartAndRm(service: Command): void {
       }
       const what = removed.map(({ spec }) => spec.name).join(', ');
       const tasks = tasksOfRemoved(connection, removed);
-      await untilEnded(connection, { what, tasks, isRemoval: true }, options);
+      await waitForTasksToStop(connection, { what, tasks, isRemoval: true }, options);
       await noteRemainingVolumes(connection.client, removed);
     }),
   );

@@ -7,7 +7,7 @@ import { nextCount, type ServiceMode, type ServiceSpec } from '@skep/model';
 import type { Connection } from '../../connection/connection.ts';
 import { noteWarnings, print } from '../../output.ts';
 import { action, collect } from '../../run.ts';
-import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
+import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { parseCount, splitWords } from './parse.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
@@ -43,7 +43,7 @@ export function registerServiceUpdate(service: Command): void {
       const { item, warnings } = await updateService(connection, name, options);
       noteWarnings(warnings);
       print(name);
-      await afterChange(connection, [item], options);
+      await waitForConvergence(connection, [item], options);
     }),
   );
 }

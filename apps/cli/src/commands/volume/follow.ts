@@ -6,7 +6,7 @@ import type { Connection } from '../../connection/connection.ts';
 import { retryWhileNoLeader } from '../../connection/retry.ts';
 import { note, print, shortId } from '../../output.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
-import { afterChange, timeoutMs, type WaitFlags } from '../../wait/flags.ts';
+import { waitForConvergence, timeoutMs, type WaitFlags } from '../../wait/flags.ts';
 import { pollUntilDone } from '../../wait/poll.ts';
 
 type Transfer = VolumeTransferView;
@@ -120,7 +120,7 @@ export async function waitForServices(
       }
     }
   }
-  await afterChange(connection, services, flags);
+  await waitForConvergence(connection, services, flags);
 }
 
 function failureText(transfer: Transfer): string {

@@ -4,7 +4,7 @@ import type { VolumePlacementView, VolumeTransferView, VolumeView } from '@skep/
 import { SwarmError } from '@skep/kernel';
 
 import * as prompts from '../../confirm.ts';
-import { fakeManager, inTurn, type Routes } from '../../testing/fake-manager.ts';
+import { fakeManager, inSequence, type Routes } from '../../testing/fake-manager.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
 import { checkVolumes } from './doctor.ts';
 
@@ -180,7 +180,7 @@ describe('transfers', () => {
   test('a move survives a change of leader, and reports the downtime and the source copy', async () => {
     const { swarm } = await fakeManager({
       ...moving(
-        inTurn(
+        inSequence(
           transfer({ bytes: 1024, totalBytes: 2048, error: 'connection reset' }),
           new SwarmError('not_leader', 'no leader'),
           transfer({ phase: 'completed', services: ['db'], stoppedAtMs: 1000, endedAtMs: 2000 }),
@@ -252,7 +252,7 @@ test('a waiting command continues during a move, and fails when the task is bloc
   const pending = (code: string) =>
     tasks({ state: 'pending', reason: { code, params: { volume: 'data', node: 'h2' } } });
   const moving = pending('sched.volumeMoving');
-  const next = inTurn(moving, moving, moving, pending('sched.volumeNodeDrained'));
+  const next = inSequence(moving, moving, moving, pending('sched.volumeNodeDrained'));
   const { swarm } = await fakeManager({
     ...cluster([]),
     'POST /services/db/scale': { rev: 1, item: service(0), warnings: ['each replica has its own copy'] },

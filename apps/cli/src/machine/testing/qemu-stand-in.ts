@@ -3,28 +3,28 @@ import { createServer, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 
-import { createGate } from '../gate.ts';
+import { createTunnelServer } from '../gate.ts';
 
 /**
  * Fake QEMU and guest. It accepts QEMU's arguments, speaks QMP on stdin and stdout, and serves a small engine with one
  * published port through the tunnel.
  */
 
-const words = process.argv.slice(2);
-const line = words.join(' ');
+const argv = process.argv.slice(2);
+const line = argv.join(' ');
 
-if (words.includes('-S')) {
+if (argv.includes('-S')) {
   // The accelerator probe: only software emulation works.
   process.exit(line.includes('-accel tcg') ? 0 : 1);
 }
 
-const found = (pattern: RegExp): string => pattern.exec(line)?.[1] ?? '';
+const capture = (pattern: RegExp): string => pattern.exec(line)?.[1] ?? '';
 const published = {
   Protocol: 'tcp',
   PublishedPort: Number(process.env['STAND_IN_PORT']),
   PublishMode: 'ingress',
 };
-const ANSWERS: Readonly<Record<string, unknown>> = {
+const RESPONSES: Readonly<Record<string, unknown>> = {
   '/containers/json': [],
   '/services': [{ Endpoint: { Ports: [published] } }],
   '/local/v1/init': { nodeId: 'n1' },
@@ -32,16 +32,16 @@ const ANSWERS: Readonly<Record<string, unknown>> = {
 };
 
 const engine = createServer(({ url = '' }, response: ServerResponse) => {
-  const answer = ANSWERS[url];
+  const body = RESPONSES[url];
   if (url.startsWith('/events')) {
     response.writeHead(200).flushHeaders();
     return;
   }
-  response.writeHead(answer === undefined ? 404 : 200, { 'content-type': 'application/json' });
-  response.end(JSON.stringify(answer ?? { message: `no ${url}` }));
+  response.writeHead(body === undefined ? 404 : 200, { 'content-type': 'application/json' });
+  response.end(JSON.stringify(body ?? { message: `no ${url}` }));
 }).listen(0, '127.0.0.1');
 
-createGate(readFileSync(found(/name=opt\/skep\/secret,file=(\S+)/)), (destination, client) => {
+createTunnelServer(readFileSync(capture(/name=opt\/skep\/secret,file=(\S+)/)), (destination, client) => {
   if (destination === 'off') {
     process.exit(0);
   }
@@ -52,10 +52,10 @@ createGate(readFileSync(found(/name=opt\/skep\/secret,file=(\S+)/)), (destinatio
   }
   client.end();
   return undefined;
-}).listen(Number(found(/127\.0\.0\.1:(\d+)-[\d.]+:7377/)), '127.0.0.1');
+}).listen(Number(capture(/127\.0\.0\.1:(\d+)-[\d.]+:7377/)), '127.0.0.1');
 
 process.stdout.write('{"QMP": {}}\n');
-createInterface({ input: process.stdin }).on('line', (order) => {
-  const { id } = JSON.parse(order) as { id: number };
+createInterface({ input: process.stdin }).on('line', (command) => {
+  const { id } = JSON.parse(command) as { id: number };
   process.stdout.write(`${JSON.stringify({ return: '', id })}\n`);
 });
