@@ -1,11 +1,13 @@
 import { Option, type Command } from 'commander';
 
-import { parseDurationMs } from '@skep/kernel';
+import { parseDurationMs, isSwarmError } from '@skep/kernel';
+import { portConflictFindings, explainFinding } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
 import { converge } from './converge.ts';
 import type { ServiceTarget } from './judge.ts';
-import { warnOnPortConflicts } from './port-conflicts.ts';
+import { noteWarnings } from '../output.ts';
+import { terminalReader } from '../terminal-reader.ts';
 
 /** The flags of every command that waits for its result. */
 export interface WaitFlags {
@@ -40,5 +42,28 @@ export async function waitForConvergence(
   if (flags.detach !== true) {
     await converge(connection, services, { isQuiet: flags.quiet === true, limitMs: timeoutMs(flags) });
     await warnOnPortConflicts(connection, services);
+  }
+}
+
+/** Warns about nodes that cannot serve a published port of these services. A failed request does not fail the deploy. */
+async function warnOnPortConflicts(
+  { client }: Connection,
+  services: readonly ServiceTarget[],
+): Promise<void> {
+  const publishing = services.filter(({ spec }) => (spec.endpoint?.ports ?? []).length > 0);
+  try {
+    const nodes = publishing.length === 0 ? [] : (await client.call('listNodes', {})).items;
+    const reader = terminalReader(Date.now());
+    for (const { id, spec } of nodes.some(({ status }) => status.conditions !== undefined)
+      ? publishing
+      : []) {
+      const service = await client.call('getService', { params: { service: id } });
+      const texts = portConflictFindings(service, nodes).map((finding) => explainFinding(finding, reader));
+      noteWarnings(texts.map(({ headline, next }) => `service ${spec.name}: ${headline} ${next}`));
+    }
+  } catch (error) {
+    if (!isSwarmError(error)) {
+      throw error;
+    }
   }
 }
