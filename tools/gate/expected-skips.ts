@@ -38,7 +38,7 @@ const RULES: readonly SkipRule[] = [
     reason: 'needs root',
     appliesTo: ({ isRoot }) => !isRoot,
   },
-  needsProgram('apps/cli/src/machine/forwards.itest.ts', 'qemu-system-x86_64'),
+  needsProgram('apps/cli/src/machine/port-forwarder.itest.ts', 'qemu-system-x86_64'),
   needsProgram('apps/cli/src/machine/docker-context.test.ts', 'docker'),
   needsProgram('apps/manager/test/monitoring-files.test.ts', 'promtool'),
 ];

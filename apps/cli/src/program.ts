@@ -27,7 +27,7 @@ import { registerWhy } from './commands/why.ts';
 import { addExamples } from './examples.ts';
 import { GENERAL_HELP } from './usage/general-help.ts';
 import { acceptLegacyNames } from './usage/legacy-names.ts';
-import { allowBooleanValues } from './usage/switches.ts';
+import { allowBooleanValues } from './usage/boolean-flags.ts';
 import { convertUsageErrors } from './usage/usage.ts';
 import { checkValues } from './usage/values.ts';
 import { VERSION } from './version.ts';

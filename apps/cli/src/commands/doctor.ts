@@ -7,7 +7,7 @@ import { hostInfo } from '../connection/host-info.ts';
 import { ago, print } from '../output.ts';
 import { terminalReader } from '../terminal-reader.ts';
 import { lastLogLines } from '../wait/last-lines.ts';
-import { findCrashLoops, formatProblem } from '../wait/trouble.ts';
+import { findCrashLoops, formatProblem } from '../wait/slot-problems.ts';
 import { checkDataPath, checkHostNetwork, formatNodeNames } from './doctor-network.ts';
 import { checkConditions, checkHostConditions } from './node-conditions.ts';
 import { checkLoopback, checkMasking } from './doctor-access.ts';

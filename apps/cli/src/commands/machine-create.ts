@@ -7,10 +7,10 @@ import { SwarmError, formatDurationMs, isSwarmError } from '@skep/kernel';
 import { connect, type Connection } from '../connection/connection.ts';
 import { ACCELERATOR_NAMES, chooseAccelerator } from '../machine/accelerator.ts';
 import { checkContexts, removeContexts, useContexts } from '../machine/contexts.ts';
-import { writeGuestConfig } from '../machine/given.ts';
+import { writeGuestConfig } from '../machine/guest-config.ts';
 import { findImage, imageFolders, readImage, unpackImage } from '../machine/image.ts';
 import { deleteMachine, createMachineFolder, startMachine, stopMachine } from '../machine/lifecycle.ts';
-import { machineFolder, machineSockets, writeRecord } from '../machine/places.ts';
+import { machineFolder, machineSockets, writeRecord } from '../machine/store.ts';
 import { MACHINE_ADDRESS, canShareFolders, imageArchitectureOf } from '../machine/qemu-arguments.ts';
 import {
   DEFAULT_MACHINE,
@@ -18,7 +18,7 @@ import {
   type MachineRecord,
   type MachineStatus,
 } from '../machine/record.ts';
-import { resolveMachineSize, type SizeFlags } from '../machine/shape.ts';
+import { resolveMachineSize, type SizeFlags } from '../machine/size.ts';
 import { sharedFolders } from '../machine/shared-folders.ts';
 import { note, print } from '../output.ts';
 import { collect } from '../run.ts';

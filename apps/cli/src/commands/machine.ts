@@ -10,8 +10,8 @@ import { SwarmError, errorMessage, formatBytes } from '@skep/kernel';
 import { leaveContexts, removeContexts } from '../machine/contexts.ts';
 import { dockerEndpointOf } from '../machine/docker-tls.ts';
 import { SHELLS, environmentLines, detectShell, type Shell } from '../machine/environment.ts';
-import { sshFiles } from '../machine/given.ts';
-import { superviseMachine } from '../machine/keeper.ts';
+import { sshFiles } from '../machine/guest-config.ts';
+import { superviseMachine } from '../machine/supervisor.ts';
 import { deleteMachine, stopMachine } from '../machine/lifecycle.ts';
 import { folderInMachine, sshArguments } from '../machine/ssh-arguments.ts';
 import {
@@ -21,7 +21,7 @@ import {
   readRecord,
   readStatus,
   requireRecord,
-} from '../machine/places.ts';
+} from '../machine/store.ts';
 import { keyOf } from '../machine/published-ports.ts';
 import {
   DEFAULT_MACHINE,

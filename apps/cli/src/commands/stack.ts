@@ -5,7 +5,7 @@ import { SwarmError, defined } from '@skep/kernel';
 
 import { ago, print, printRaw, printJson, printList, type ListOptions } from '../output.ts';
 import { action, addListOptions, collect } from '../run.ts';
-import { tasksOfRemoved, waitForTasksToStop } from '../wait/ended.ts';
+import { tasksOfRemoved, waitForTasksToStop } from '../wait/task-stop.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../wait/flags.ts';
 import { registerLogs } from './logs.ts';
 import { serviceNotes, printServices } from './service/service.ts';

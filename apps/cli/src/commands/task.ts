@@ -15,7 +15,7 @@ import {
   formatProblem,
   type MessageContext,
   type SlotProblem,
-} from '../wait/trouble.ts';
+} from '../wait/slot-problems.ts';
 import { addFilterOption, toQuery } from './filters.ts';
 import { imageTitle } from './image-title.ts';
 

@@ -25,7 +25,7 @@ import { print, printObject } from '../output.ts';
 import { action } from '../run.ts';
 import { terminalLanguage, terminalReader } from '../terminal-reader.ts';
 import { lastLogLines } from '../wait/last-lines.ts';
-import { slotName } from '../wait/trouble.ts';
+import { slotName } from '../wait/slot-problems.ts';
 import { findTask } from './find-task.ts';
 import { renderReport, type Report } from './why-text.ts';
 import { formatNodeNames } from './doctor-network.ts';

@@ -4,7 +4,7 @@ import type { NodeView } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
-import { waitForTasksToStop } from '../wait/ended.ts';
+import { waitForTasksToStop } from '../wait/task-stop.ts';
 import { isMember, parseHostFacts, type HostFacts } from './host-facts.ts';
 import { LEAVE, INSPECT, UNINSTALL } from './host-scripts.ts';
 import { removalBlocker } from './quorum.ts';

@@ -8,7 +8,7 @@ import {
   useDockerContext,
 } from './docker-context.ts';
 import { dockerEndpointOf } from './docker-tls.ts';
-import { machineSockets } from './places.ts';
+import { machineSockets } from './store.ts';
 
 const hostOf = (name: string): string => `unix://${machineSockets(name).skep}`;
 

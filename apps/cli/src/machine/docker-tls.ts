@@ -5,8 +5,8 @@ import type { Duplex } from 'node:stream';
 import { createServer, type Server } from 'node:tls';
 
 import { dockerHostOf, type DockerEndpoint } from './docker-context.ts';
-import { freePort } from './forwards.ts';
-import { machineFolder, machineSockets } from './places.ts';
+import { freePort } from './port-forwarder.ts';
+import { machineFolder, machineSockets } from './store.ts';
 import { createSelfSigned } from './self-signed.ts';
 
 /*

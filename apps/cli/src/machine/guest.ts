@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 
 import { spawn } from '@skep/io/process';
 
-import { createTunnelServer } from './gate.ts';
+import { createTunnelServer } from './tunnel.ts';
 import { GUEST_PORTS } from './qemu-arguments.ts';
 
 const SOCKETS: Readonly<Record<string, string>> = {

@@ -2,7 +2,7 @@ import type { Command, CommanderError } from 'commander';
 
 import { SwarmError, closest } from '@skep/kernel';
 
-import { suggestFlag, suggestCommand } from './neighbours.ts';
+import { suggestFlag, suggestCommand } from './suggestions.ts';
 import { allCommands, pathOf } from './tree.ts';
 
 /**

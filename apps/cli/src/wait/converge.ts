@@ -7,12 +7,17 @@ import type { Node } from '@skep/model';
 import type { Connection } from '../connection/connection.ts';
 import { note } from '../output.ts';
 import { terminalReader } from '../terminal-reader.ts';
-import { evaluateConvergence, type ServiceTarget, type ServiceSnapshot, type Convergence } from './judge.ts';
+import {
+  evaluateConvergence,
+  type ServiceTarget,
+  type ServiceSnapshot,
+  type Convergence,
+} from './convergence.ts';
 import { lastLogLines } from './last-lines.ts';
 import { failedDependency, partialRollback, type Observed } from './outcome.ts';
-import { WaitDeadline } from './patience.ts';
+import { WaitDeadline } from './deadline.ts';
 import { ProgressLine } from './progress-line.ts';
-import { formatProblem, type MessageContext } from './trouble.ts';
+import { formatProblem, type MessageContext } from './slot-problems.ts';
 import { volumeWaitOf } from './volume-wait.ts';
 
 const POLL_MS = 250;

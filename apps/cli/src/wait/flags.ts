@@ -5,7 +5,7 @@ import { portConflictFindings, explainFinding } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
 import { converge } from './converge.ts';
-import type { ServiceTarget } from './judge.ts';
+import type { ServiceTarget } from './convergence.ts';
 import { noteWarnings } from '../output.ts';
 import { terminalReader } from '../terminal-reader.ts';
 

@@ -1,7 +1,7 @@
 import type { ServiceView } from '@skep/contract';
 import { startAfterOf, type Task } from '@skep/model';
 
-import type { ServiceTarget } from './judge.ts';
+import type { ServiceTarget } from './convergence.ts';
 
 /** The last observed state of one service in a deploy. */
 export interface Observed {

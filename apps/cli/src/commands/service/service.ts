@@ -16,9 +16,9 @@ import {
 } from '../../output.ts';
 import { action, addFormatOption, addListOptions } from '../../run.ts';
 import { terminalReader } from '../../terminal-reader.ts';
-import { tasksOfRemoved, waitForTasksToStop } from '../../wait/ended.ts';
+import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
-import { findCrashLoops, formatProblem } from '../../wait/trouble.ts';
+import { findCrashLoops, formatProblem } from '../../wait/slot-problems.ts';
 import { addFilterOption, toQuery } from '../filters.ts';
 import { imageTitle } from '../image-title.ts';
 import { registerLogs } from '../logs.ts';

@@ -3,7 +3,7 @@ import { createServer, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 
-import { createTunnelServer } from '../gate.ts';
+import { createTunnelServer } from '../tunnel.ts';
 
 /**
  * Fake QEMU and guest. It accepts QEMU's arguments, speaks QMP on stdin and stdout, and serves a small engine with one

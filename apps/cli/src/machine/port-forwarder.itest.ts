@@ -7,7 +7,7 @@ import { join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
-import { PortForwarder, freePort } from './forwards.ts';
+import { PortForwarder, freePort } from './port-forwarder.ts';
 import { Monitor } from './monitor.ts';
 import { machineArguments, qemuProgram } from './qemu-arguments.ts';
 

@@ -12,9 +12,9 @@ import { errorMessage } from '@skep/kernel';
 import { qemuVersionFor } from './accelerator.ts';
 import { refreshDockerContext } from './docker-context.ts';
 import { dockerEndpointOf, listenForDocker } from './docker-tls.ts';
-import { PortForwarder, freePort } from './forwards.ts';
-import { splice, dialTunnel, type Destination } from './gate.ts';
-import { guestConfigFiles, readSecret } from './given.ts';
+import { PortForwarder, freePort } from './port-forwarder.ts';
+import { splice, dialTunnel, type Destination } from './tunnel.ts';
+import { guestConfigFiles, readSecret } from './guest-config.ts';
 import { Monitor } from './monitor.ts';
 import {
   machineFolder,
@@ -23,7 +23,7 @@ import {
   requireRecord,
   writeStatus,
   type MachineSockets,
-} from './places.ts';
+} from './store.ts';
 import { publishedPorts, type EngineContainer, type EngineService } from './published-ports.ts';
 import { GUEST_PORTS, machineArguments, qemuProgram } from './qemu-arguments.ts';
 import type { Accelerator, MachineStatus } from './record.ts';

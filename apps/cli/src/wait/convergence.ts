@@ -13,7 +13,7 @@ import {
   formatProblem,
   type MessageContext,
   type SlotProblem,
-} from './trouble.ts';
+} from './slot-problems.ts';
 
 /** The service as the change returned it, which is the state to wait for. */
 export type ServiceTarget = Pick<ServiceView, 'id' | 'spec' | 'specVersion' | 'updateStatus'>;

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
-import { waitForTasksToStop } from './ended.ts';
+import { waitForTasksToStop } from './task-stop.ts';
 
 /** A cluster whose node n2 is down. */
 const connection = {

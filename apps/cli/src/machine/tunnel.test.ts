@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 
 import { afterEach, describe, expect, test } from 'vitest';
 
-import { createTunnelServer, dialTunnel } from './gate.ts';
+import { createTunnelServer, dialTunnel } from './tunnel.ts';
 
 const secret = Buffer.alloc(32, 7);
 const servers: Server[] = [];

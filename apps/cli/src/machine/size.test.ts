@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { resolveMachineSize } from './shape.ts';
+import { resolveMachineSize } from './size.ts';
 
 const GIB = 1024 ** 3;
 const host = { cpus: 8, memoryBytes: 15.5 * GIB };

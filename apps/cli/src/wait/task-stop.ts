@@ -6,7 +6,7 @@ import { isTerminalState, type Task } from '@skep/model';
 import type { Connection } from '../connection/connection.ts';
 import { note } from '../output.ts';
 import { timeoutMs, type WaitFlags } from './flags.ts';
-import { WaitDeadline } from './patience.ts';
+import { WaitDeadline } from './deadline.ts';
 import { ProgressLine } from './progress-line.ts';
 import { isWaitingForVolume } from './volume-wait.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { runSync } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
-import { machineFolder } from './places.ts';
+import { machineFolder } from './store.ts';
 import { folderLines } from './qemu-arguments.ts';
 import type { MachineRecord } from './record.ts';
 

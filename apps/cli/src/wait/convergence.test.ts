@@ -4,8 +4,8 @@ import type { ServiceView } from '@skep/contract';
 import type { ServiceMode, Task, UpdateStatus } from '@skep/model';
 
 import { terminalReader } from '../terminal-reader.ts';
-import { evaluateConvergence, type Convergence } from './judge.ts';
-import { WaitDeadline } from './patience.ts';
+import { evaluateConvergence, type Convergence } from './convergence.ts';
+import { WaitDeadline } from './deadline.ts';
 
 const NOW = 1_000_000;
 

@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:net';
 import type { Duplex } from 'node:stream';
 
-import { splice, type Destination } from './gate.ts';
+import { splice, type Destination } from './tunnel.ts';
 import type { Monitor } from './monitor.ts';
 import { keyOf, planForwards, portProblem } from './published-ports.ts';
 import { MACHINE_ADDRESS, NETWORK_ID } from './qemu-arguments.ts';
