@@ -4,7 +4,7 @@ import { SOCKETS } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
 
-import { HostsService } from '../nodes/hosts.service.ts';
+import { HostsService } from '../agents/hosts.service.ts';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { whatRan } from './exec-auditor.ts';

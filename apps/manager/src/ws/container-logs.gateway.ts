@@ -3,7 +3,7 @@ import { WebSocketGateway } from '@nestjs/websockets';
 import { SOCKETS } from '@skep/contract';
 import { SwarmError, type Clock } from '@skep/kernel';
 
-import { HostsService } from '../nodes/hosts.service.ts';
+import { HostsService } from '../agents/hosts.service.ts';
 import { CLOCK } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { containerLogs } from './container-logs.ts';

@@ -1,7 +1,7 @@
 import type { HostClient, StreamChannel, StreamRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 
-import type { NodePlace } from '../nodes/hosts.service.ts';
+import type { NodePlace } from '../agents/hosts.service.ts';
 import type { LogParts } from './log-reader.ts';
 
 /** A container of a node as the one source of a {@link LogReader}, which takes it for a task. */

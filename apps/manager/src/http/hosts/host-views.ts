@@ -6,7 +6,7 @@ import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@
 
 import { askedNames, namesOf } from './image-names.ts';
 import { ambiguousTags } from './known-images.ts';
-import type { NodePlace } from '../../nodes/hosts.service.ts';
+import type { NodePlace } from '../../agents/hosts.service.ts';
 
 export function toContainerView(at: NodePlace, container: HostContainer): ContainerView {
   const { taskId, error, startedAtMs, finishedAtMs, health, labels, ...rest } = container;

@@ -8,7 +8,7 @@ import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toImageViews } from './host-views.ts';
-import { HostsService, type NodePlace } from '../../nodes/hosts.service.ts';
+import { HostsService, type NodePlace } from '../../agents/hosts.service.ts';
 import { ANY_NODE, exactImage, type ExactImage } from './known-images.ts';
 import { imageNeeds, isDeletedBy } from './prune-needs.ts';
 

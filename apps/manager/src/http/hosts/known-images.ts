@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 import type { HostImage } from '@skep/wire';
 
-import type { NodePlace } from '../../nodes/hosts.service.ts';
+import type { NodePlace } from '../../agents/hosts.service.ts';
 import { askedNames, namesOf, shownName } from './image-names.ts';
 
 /** What a node said of its images. */

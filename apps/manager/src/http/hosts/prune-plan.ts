@@ -2,7 +2,7 @@ import type { PruneItem } from '@skep/contract';
 import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@skep/wire';
 
 import { askedNames, namesOf } from './image-names.ts';
-import type { NodePlace } from '../../nodes/hosts.service.ts';
+import type { NodePlace } from '../../agents/hosts.service.ts';
 import type { ImageNeed } from './prune-needs.ts';
 
 type Kind = PruneItem['kind'];

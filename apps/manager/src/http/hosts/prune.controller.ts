@@ -8,7 +8,7 @@ import type { HostResponse, HostRequest } from '@skep/wire';
 import { assertAccess, deployerRightsIn } from '../../access/standing.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { HOST_WORK_MS, HostsService, type NodePlace } from '../../nodes/hosts.service.ts';
+import { HOST_WORK_MS, HostsService, type NodePlace } from '../../agents/hosts.service.ts';
 import { imageNeeds, servicesBoundTo } from './prune-needs.ts';
 import { planPruneOf } from './prune-plan.ts';
 

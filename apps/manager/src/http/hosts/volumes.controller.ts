@@ -13,7 +13,7 @@ import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toVolumeView } from './host-views.ts';
-import { HOST_WORK_MS, HostsService } from '../../nodes/hosts.service.ts';
+import { HOST_WORK_MS, HostsService } from '../../agents/hosts.service.ts';
 
 /** Volumes of the hosts, and what is in them. */
 @Controller()

@@ -8,8 +8,8 @@ import { resolveService } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import type { Caller } from '../../request/request-context.ts';
-import { HostsService, reasonNotToAsk } from '../../nodes/hosts.service.ts';
-import { ImagePins } from './image-pins.ts';
+import { HostsService, reasonNotToAsk } from '../../agents/hosts.service.ts';
+import { ImagePins } from '../../planning/image-pins.ts';
 import { isRunByAll, tagOf } from './image-tag.ts';
 import { ServicesService } from './services.service.ts';
 

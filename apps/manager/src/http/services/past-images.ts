@@ -4,7 +4,7 @@ import { isDeepEqual } from '@skep/kernel';
 import type { Service, ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { HostsService } from '../../nodes/hosts.service.ts';
+import { HostsService } from '../../agents/hosts.service.ts';
 import { digestOf, tagOf } from './image-tag.ts';
 import { NewerImages, askerOf } from './newer-images.ts';
 

@@ -40,7 +40,7 @@ import { Writer } from '../../audit/writer.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { nodesNow, nodesOf } from '../../views/why.ts';
 import { stackLabel, toServiceView } from '../../views/views.ts';
-import { ImagePins } from './image-pins.ts';
+import { ImagePins } from '../../planning/image-pins.ts';
 import { ServiceLines, subjectOf, viewOf } from './service-views.ts';
 
 /** Which service, and the optimistic lock. */

@@ -14,7 +14,7 @@ import { apiUrl, type ManagerConfig } from '../../core/config.ts';
 import { ownerOf } from './git-authorizer.ts';
 import { toGitView, webhookPath } from '../../views/git-view.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
-import { GIT_SYNC, type GitSync } from './stacks.provider.ts';
+import { GIT_SYNC, type GitSync } from './git-sync.provider.ts';
 
 /** For the repository and its server: a follower that passed a request on gives up after 30 s. */
 const LIMIT_MS = 20_000;

@@ -15,7 +15,7 @@ import { CallLimit } from '../../request/rate-limiter.ts';
 import { webhookPath } from '../../views/git-view.ts';
 import { isSame, proofOf, signatureOf } from './webhook-signature.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
-import { GIT_SYNC, type GitSync } from './stacks.provider.ts';
+import { GIT_SYNC, type GitSync } from './git-sync.provider.ts';
 
 /** GitHub sends payloads of up to 25 MB. The body is only hashed, never kept. */
 const BODY_BYTES_MAX = 25 * 1024 * 1024;

@@ -16,7 +16,7 @@ import { Reads } from '../../core/reads.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { nodesNow, troubleOfTask, withWhy } from '../../views/why.ts';
-import { HostsService } from '../../nodes/hosts.service.ts';
+import { HostsService } from '../../agents/hosts.service.ts';
 import { servicesOfStack } from '../../views/views.ts';
 
 /** A page shows the rest of a task meanwhile. */

@@ -6,7 +6,7 @@ import { DISPOSABLE_LABEL, isLabelSet, volumeClaimsOf, type ServiceSpec } from '
 import { VolumeIndex, canTransfer, isFailoverEnabled } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import type { HostsService } from '../../nodes/hosts.service.ts';
+import type { HostsService } from '../agents/hosts.service.ts';
 
 /** How long a request waits for the config of an image. The lookup goes on, so a later request finds the result. */
 const WAIT_MS = { plan: 1_500, write: 500 } as const;

@@ -2,9 +2,9 @@ import { Controller, Inject } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
 
-import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import type { Caller } from '../../request/request-context.ts';
-import { HistoryReader } from '../../history/history-reader.ts';
+import { From, Handles, Input } from '../request/endpoint.decorator.ts';
+import type { Caller } from '../request/request-context.ts';
+import { HistoryReader } from './history-reader.ts';
 
 @Controller()
 export class HistoryController {

@@ -11,10 +11,10 @@ import {
   isLoopbackRegistry,
   loopbackRefusal,
   mayReachLoopback,
-} from '../../access/loopback.ts';
-import type { Caller } from '../../request/request-context.ts';
-import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
-import { HostsService } from '../../nodes/hosts.service.ts';
+} from '../access/loopback.ts';
+import type { Caller } from '../request/request-context.ts';
+import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
+import { HostsService } from '../agents/hosts.service.ts';
 import { VolumeChecks } from './volume-checks.ts';
 
 const imageOf = (spec: ServiceSpec): string => spec.task.container.image;

@@ -22,7 +22,7 @@ import { CONFIG, CONTROLLER_PORTS, CONTROL_PLANE } from '../../core/tokens.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
 import { isMaskedFor, withCurrentValues } from '../../masking/mask.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { ImagePins } from '../services/image-pins.ts';
+import { ImagePins } from '../../planning/image-pins.ts';
 import { addressCheck, callerFor } from './git-authorizer.ts';
 
 const STACK_PORTS = Symbol('StackPorts');

@@ -17,7 +17,7 @@ import { acceptsNewNames, withAcceptedRole } from '../../request/released-client
 import { contextOf, type Caller } from '../../request/request-context.ts';
 import { BUILD, type ManagerConfig } from '../../core/config.ts';
 import { CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
-import { UsersService } from '../users/users.service.ts';
+import { UsersService } from './users.service.ts';
 import { toMeView } from '../../views/views.ts';
 
 @Controller()
