@@ -37,34 +37,34 @@ import { isExtension, placeAt, type Tree } from './tree/tree.ts';
 import { YamlText } from './tree/yaml-text.ts';
 import { groupWarnings } from './warnings.ts';
 
-/** Longest stack text that is read, in characters. */
+/** Maximum length of a Compose file, in characters. */
 export const STACK_TEXT_MAX = 1024 * 1024;
 
-/** Most services, networks, secrets and configs of a stack together. */
+/** Maximum total of services, networks, secrets and configs in a stack. */
 const OBJECTS_MAX = 1000;
 
 export interface StackInput {
   readonly name: string;
-  /** Name in the cluster of the service that the text is of, where it is of one alone: then it makes nothing else. */
+  /** For the file of a single service: the service's name in the cluster. The file may then define no other objects. */
   readonly service?: string;
-  /** Several documents in it, parted by `---`, are laid one over the other as several files are. */
+  /** The Compose file. Multiple documents, separated by `---`, are merged like multiple files. */
   readonly text: string;
   readonly variables?: Readonly<Record<string, string>>;
   /**
-   * Files the text speaks of, by the path as written in it, or from the stack's folder. Under `path/` stands what lies at
-   * a mounted path: see listing.ts. Absent for a text that comes alone: then mounted files stay as the stack has them.
+   * The files that the Compose file refers to, by their path as written or relative to the stack's directory. A key
+   * `path/` holds the listing of a mounted path; see listing.ts. If absent, mounted files keep their deployed content.
    */
   readonly files?: Readonly<Record<string, Uint8Array>>;
   /**
-   * Secrets and configs that the stack has already, each with its {@link FILE_LABEL}: one whose data is not given stays as
-   * it is. Absent where that is not known: then {@link UNCHANGED} is taken at its word.
+   * The stack's existing secrets and configs, each with its {@link FILE_LABEL}. One whose data is not given stays
+   * unchanged. If absent, {@link UNCHANGED} is accepted without a check.
    */
   readonly kept?: ReadonlyMap<string, string | undefined>;
-  /** Whoever reads the text builds its images: then what stands under `build` is read, and has to be right. */
+  /** The caller builds the images, so the `build` sections are parsed and validated. */
   readonly isBuilding?: boolean;
 }
 
-/** A stack as objects for the cluster. References between them are by name. */
+/** The cluster objects of a stack. They refer to each other by name. */
 export interface StackSpecs {
   readonly name: string;
   readonly services: readonly ServiceSpec[];
@@ -74,23 +74,23 @@ export interface StackSpecs {
   readonly secrets: readonly PayloadSpec[];
   readonly configs: readonly PayloadSpec[];
   readonly hostPlaces: HostPlaces;
-  /** Positions for errors that only the cluster finds, by `<service> <field>`. */
+  /** Source positions for errors that only the cluster detects, by `<service> <field>`. */
   readonly fieldPlaces: HostPlaces;
   /** Names of the variables that the stack uses. */
   readonly variables: readonly string[];
-  /** Names of the given files that it is made of. */
+  /** The names of the input files that were used. */
   readonly files: readonly string[];
-  /** Names of the images that `build` makes, by the key of the service. */
+  /** The names of the images that `build` produces, by service key. */
   readonly builtNames: ReadonlyMap<string, string>;
-  /** Empty when nobody builds. */
+  /** Empty unless `isBuilding` is set. */
   readonly builds: readonly StackBuild[];
-  /** What may be stored of the text and the variables. */
+  /** The Compose file and variables without secrets, safe to store. */
   readonly stored: StoredText;
 }
 
 /**
- * `missing`: paths of files that the text speaks of and that did not come along; some of them may not be needed. `path/`
- * asks for the {@link formatListing} of what lies there.
+ * `missing` lists the referenced files that were not provided; some may be optional. An entry `path/` requests the
+ * {@link formatListing} of that path.
  */
 export type StackResult = {
   readonly diagnostics: readonly Diagnostic[];
@@ -98,8 +98,8 @@ export type StackResult = {
 } & ({ readonly ok: true; readonly stack: StackSpecs } | { readonly ok: false });
 
 /**
- * Reads a compose file as a stack. Everything wrong is reported at once, each remark with line and column. What a
- * cluster does in another way is said as a warning; what could never run, or would do harm, is an error.
+ * Converts a Compose file to the specs of a stack. It reports all problems at once, each with line and column. A
+ * setting that behaves differently in a cluster is a warning; one that cannot work or is unsafe is an error.
  */
 export function parseStack(input: StackInput): StackResult {
   if (input.text.length > STACK_TEXT_MAX) {
@@ -220,7 +220,9 @@ function tooManyObjects({ services, networks, secrets, configs }: ComposeFile): 
     : undefined;
 }
 
-/** {@link UNCHANGED} has a meaning for the text of a secret or config only; anywhere else it would be deployed as it stands. */
+/**
+ * {@link UNCHANGED} is valid only as the content of a secret or config. Anywhere else it would be deployed literally.
+ */
 function refuseMisplacedMarks(root: Tree, { text, variables }: StackInput, report: Report): void {
   if (![text, ...Object.values(variables ?? {})].some((one) => one.includes(UNCHANGED))) {
     return;
@@ -336,7 +338,7 @@ function checkParts(key: string, service: ComposeService, context: StackContext)
   }
 }
 
-/** Reports what the cluster's own schema says of a translated object, at the place it came from. */
+/** Validates a converted object against the model's schema, and reports each issue at its source position. */
 function checked<S extends z.ZodType>(
   schema: S,
   value: z.infer<S>,
@@ -346,7 +348,7 @@ function checked<S extends z.ZodType>(
   const result = schema.safeParse(value, PLAIN_LIMITS);
   for (const issue of result.success ? [] : result.error.issues) {
     const steps = issue.path.filter((step): step is string | number => typeof step !== 'symbol');
-    // Missing images have their own words.
+    // checkImage reports image errors.
     if (steps.join('.') !== 'task.container.image') {
       const at = path[0] === 'services' ? [...path, ...sourceOf(steps)] : path;
       const words = steps.length > 0 && at.length === path.length ? `${steps.join('.')}: ` : '';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { parseStack, type StackInput } from './parse-stack.ts';
 
-/** Files as people have them: what becomes of each, and what is said at which line and column. */
+/** Real-world Compose files: the specs that each produces, and the position of each diagnostic. */
 interface Reading {
   readonly said: readonly string[];
   readonly stack: ReturnType<typeof stackOf>;
@@ -20,7 +20,7 @@ function read(text: string, more: Partial<StackInput> = {}): Reading {
   return { said, stack: stackOf(result) };
 }
 
-/** One service `web`, its lines from line 4 on. */
+/** Returns a file with the service `web`. The given lines start at line 4. */
 const web = (lines: string): string =>
   `services:\n  web:\n    image: nginx:1.27\n${lines
     .split('\n')
@@ -190,7 +190,7 @@ describe('what people write is honoured', () => {
     const links = (back: string): string =>
       `services: {a: {image: a, links: ["b:c"]}, b: {image: b, links: [${back}]}}`;
     expect(read(links('')).stack?.services[0]?.labels?.['skep.after']).toBe('shop_b:started');
-    // Swarm has never minded links that lead round.
+    // Docker Swarm accepts cyclic links.
     expect(read(links('a')).stack?.services[0]?.labels).not.toHaveProperty(['skep.after']);
     const ring = 'services: {a: {image: a, depends_on: [b]}, b: {image: b, depends_on: [a]}}';
     expect(read(ring).said[0]).toMatch(/dependency cycle: a depends on itself/);

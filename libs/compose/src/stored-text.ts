@@ -6,17 +6,18 @@ import { interpolate, type VariableNames, type Variables } from './tree/interpol
 import { aliasTargets, valuesUnder } from './tree/yaml-nodes.ts';
 import { YamlText } from './tree/yaml-text.ts';
 
-/** Stands for a secret's text, or a variable's, that is not kept: "as it is in the cluster". */
+/** The placeholder for a secret or variable value that is not stored. It means "keep the value in the cluster". */
 export const UNCHANGED = '<unchanged>';
 
-/** What of a stack's text may be stored and shown: never the text of a secret. */
+/** The Compose file and variables in the form that may be stored and shown, with secret values redacted. */
 export interface StoredText {
   readonly source: string;
   readonly variables: Readonly<Record<string, string>>;
 }
 
 /**
- * A text as earlier versions stored it, without the secrets in it. What is not YAML cannot be told apart, and goes.
+ * Redacts the secrets from a Compose file that an older version stored. Invalid YAML cannot be redacted, so it is
+ * discarded.
  */
 export function withoutSecrets(text: string, variables: Variables = {}): StoredText {
   try {
@@ -44,7 +45,7 @@ const UNREADABLE: StoredText = {
   variables: {},
 };
 
-/** The text with {@link UNCHANGED} in the place of secrets, and the variables that it needs. */
+/** Replaces secret values with {@link UNCHANGED}, and drops the variables that the file does not use. */
 export function toStoredText(
   source: YamlText,
   { open, secret }: VariableNames,
@@ -86,7 +87,7 @@ function withheldSource({ text, documents }: YamlText): string {
   return withoutOldSecrets(out + text.slice(position), withheld);
 }
 
-/** People comment a secret out, or note it beside its place. */
+/** Redacts comments too, because users comment out old secrets or repeat them in a comment. */
 function withoutOldSecrets(text: string, withheld: ReadonlySet<string>): string {
   if (!text.includes('#')) {
     return text;
@@ -103,7 +104,7 @@ function withoutOldSecrets(text: string, withheld: ReadonlySet<string>): string 
   return out;
 }
 
-/** The reader marks what follows with characters that are not in the text. */
+/** The YAML lexer emits control characters as markers. They are not part of the source. */
 const SCALAR = '\u001F';
 const MARKS: ReadonlySet<string> = new Set(['\u0002', '\u0018', SCALAR]);
 

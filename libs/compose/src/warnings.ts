@@ -42,7 +42,7 @@ export function noEffect(path: DocumentPath, message: string): Finding {
   };
 }
 
-/** Turns `a: fact` and `b: fact` into `a, b: fact`. */
+/** Turns `a: message` and `b: message` into `a, b: message`. */
 export function mergeServices(facts: readonly string[]): string[] {
   const serviceOf = (fact: string): string => /^[\w.-]+(?=: )/.exec(fact)?.[0] ?? '';
   const groups = Map.groupBy(new Set(facts), (fact) => fact.slice(serviceOf(fact).length));

@@ -3,7 +3,7 @@ import type { ServiceSpec, UpdateConfig } from '@skep/model';
 
 import { durationText, sizeText, withoutLabels } from './parts.ts';
 
-/** What stands under `deploy`: how many, where, and how they change. */
+/** Returns the `deploy` section of a service, or undefined if it is empty. */
 export function exportDeploy(spec: ServiceSpec, ownLabels: readonly string[]): object | undefined {
   const { mode, task, update, rollback, endpoint } = spec;
   const { restart, placement, resources } = task;

@@ -4,7 +4,7 @@ import type { ContainerHook, ContainerSpec, DeviceAccess, DiskLimit, GpuRequest 
 import { DISK_LIMITS } from '../specs/tuning.ts';
 import { sizeText } from './parts.ts';
 
-/** Keys about the node: access to it, weights and finer limits, and commands beside the program. */
+/** Returns the service keys for host access, cgroup tuning and lifecycle hooks. */
 export function exportRuntime({ hostAccess = {}, tuning = {}, hooks = {} }: ContainerSpec): object {
   return defined({
     privileged: hostAccess.privileged,
@@ -31,7 +31,7 @@ export function exportRuntime({ hostAccess = {}, tuning = {}, hooks = {} }: Cont
   });
 }
 
-/** The short form where it says the same: a path may have colons. */
+/** Uses the short syntax only if it is equivalent. It cannot express a path with colons. */
 function exportDevice({ hostPath, containerPath, permissions }: DeviceAccess): string | object {
   const isShort = containerPath === hostPath && permissions === 'rwm' && !hostPath.includes(':');
   return isShort ? hostPath : { source: hostPath, target: containerPath, permissions };

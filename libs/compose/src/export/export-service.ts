@@ -27,7 +27,7 @@ export interface Books {
   readonly volumes: VolumeBook;
 }
 
-/** One service as the compose file has it. */
+/** Converts a service spec to its Compose definition. */
 export function exportService(key: string, spec: ServiceSpec, books: Books): object {
   const { container } = spec.task;
   return defined({
@@ -86,7 +86,7 @@ function exportPlatform({ placement }: TaskSpec): string | undefined {
   return first && [first.os ?? 'linux', first.architecture].filter((part) => part !== undefined).join('/');
 }
 
-/** The name as it was written, where the cluster has added the digest. */
+/** Returns the image as the user wrote it, without the digest that the cluster pinned. */
 function imageOf({ labels, task }: ServiceSpec): string {
   const { image } = task.container;
   const written = labels?.[STACK_IMAGE_LABEL];
@@ -191,7 +191,7 @@ function exportMount(mount: Mount, volumes: VolumeBook): object {
   });
 }
 
-/** The short form where all is as it is without a word. */
+/** Uses the short syntax if all options have their defaults. */
 function exportReference(
   source: string,
   { name, uid, gid, mode }: FileTarget,

@@ -14,12 +14,12 @@ import { VolumeBook } from './volume-book.ts';
 export interface ExportedPayload {
   readonly name: string;
   readonly labels?: Readonly<Record<string, string>> | undefined;
-  /** Of configs; the text of a secret is never told. */
+  /** Set for configs. Secret data is never exported. */
   readonly data?: Uint8Array | undefined;
   readonly templating?: 'golang' | undefined;
 }
 
-/** Objects of a stack as the cluster has them. What services refer to and is not among them is external. */
+/** The cluster objects of a stack. Any other object that a service refers to is exported as external. */
 export interface ExportInput {
   readonly name: string;
   /** Networks are referred to by name. */
@@ -29,7 +29,7 @@ export interface ExportInput {
   readonly configs: readonly ExportedPayload[];
 }
 
-/** Writes the compose file that makes a stack as it is. Secrets stay as the cluster has them. */
+/** Generates a Compose file that reproduces a stack. Secrets get the {@link UNCHANGED} placeholder. */
 export function exportStack({ name, services, networks, secrets, configs }: ExportInput): string {
   const books = {
     networks: new KeyBook(name, networks),
@@ -91,7 +91,7 @@ function exportPayload({ name, labels, data, templating }: ExportedPayload, book
   ];
 }
 
-/** Undefined for what is no text, or none that a file could hold unchanged. */
+/** Returns undefined for binary data, and for text that YAML would not preserve. */
 function textOf(data: Uint8Array | undefined): string | undefined {
   if (data === undefined) {
     return undefined;
@@ -104,7 +104,10 @@ function textOf(data: Uint8Array | undefined): string | undefined {
   }
 }
 
-/** A dollar sign is written twice: it begins no variable. Blanks that a reader could take for others stand in quotes. */
+/**
+ * Serializes the file. `$` is escaped as `$$` to prevent interpolation. Values with control characters or unusual
+ * whitespace are quoted.
+ */
 function toText(file: object): string {
   const document = new Document(file, { version: '1.2' });
   visit(document, {

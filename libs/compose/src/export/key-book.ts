@@ -1,11 +1,11 @@
 import { keyInStack, scopedName } from '../specs/stack-scope.ts';
 
-/** Names of a stack's objects as its file has them. */
+/** Assigns unique Compose keys to the networks, secrets or configs of an exported stack. */
 export class KeyBook {
   readonly #stackName: string;
   readonly #external = new Map<string, string>();
   readonly #own: ReadonlySet<string>;
-  /** Names by key: `db` of others and `shop_db` of the stack would both be `db`. */
+  /** Names by key, to detect collisions: an external `db` and the stack's `shop_db` both map to `db`. */
   readonly #names = new Map<string, string>();
 
   constructor(stackName: string, own: readonly { readonly name: string }[]) {
@@ -14,7 +14,7 @@ export class KeyBook {
     this.#own.forEach((name) => this.keyOf(name));
   }
 
-  /** The key of an object by its name in the cluster. */
+  /** Returns the key for an object's name in the cluster. */
   keyOf(name: string): string {
     let key = keyInStack(this.#stackName, name) ?? name;
     while ((this.#names.get(key) ?? name) !== name) {
@@ -27,12 +27,12 @@ export class KeyBook {
     return key;
   }
 
-  /** What services refer to and the stack does not have itself. */
+  /** Returns the declarations of the referenced objects that do not belong to the stack. */
   external(): Record<string, object> {
     return Object.fromEntries([...this.#external].map(([key, name]) => [key, { external: true, name }]));
   }
 
-  /** A name that is not made of the stack's and the key. */
+  /** Returns the name if it differs from the default `<stack>_<key>`. */
   ownName(name: string): string | undefined {
     return scopedName(this.#stackName, this.keyOf(name)) === name ? undefined : name;
   }

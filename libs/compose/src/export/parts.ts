@@ -1,4 +1,4 @@
-/** Labels but those that the stack's own file does not have; undefined when none are left. */
+/** Returns the labels without `names`, or undefined if none remain. */
 export function withoutLabels(
   labels: Readonly<Record<string, string>> | undefined,
   names: readonly string[],
@@ -13,7 +13,7 @@ const UNITS: readonly (readonly [string, number])[] = [
   ['us', 1e3],
 ];
 
-/** Nanoseconds in the largest unit that has no fraction: `90s`, `500ms`. */
+/** Formats nanoseconds in the largest unit that needs no fraction: `90s`, `500ms`. */
 export function durationText(ns: number | undefined): string | undefined {
   if (ns === undefined) {
     return undefined;
@@ -28,7 +28,7 @@ const SIZES: readonly (readonly [string, number])[] = [
   ['K', 1024],
 ];
 
-/** Bytes as people write them, `512M`, where that says exactly the same. */
+/** Formats bytes with a unit, such as `512M`, if that is exact. */
 export function sizeText(bytes: number | undefined): string | number | undefined {
   if (bytes === undefined || bytes <= 0) {
     return bytes;

@@ -3,8 +3,8 @@ import { STACK_LABEL, START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
 import type { ExportInput } from './export-stack.ts';
 
 /**
- * One service as if its stack had nothing else: all that it refers to is external. What it starts after is left out, for
- * that speaks of other services.
+ * Wraps one service as a stack for export. All objects that it refers to become external. Its start order is omitted,
+ * because that names other services.
  */
 export function stackOfOne(spec: ServiceSpec): ExportInput {
   const { labels = {}, ...rest } = spec;

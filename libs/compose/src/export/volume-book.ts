@@ -4,7 +4,7 @@ import { STACK_LABEL, type Mount } from '@skep/model';
 import { keyInStack } from '../specs/stack-scope.ts';
 import { withoutLabels } from './parts.ts';
 
-/** The volumes that mounts of a stack speak of, for the top level of its file. */
+/** Collects the volumes of a stack's mounts, for the top-level `volumes` section. */
 export class VolumeBook {
   readonly #stackName: string;
   readonly #declared = new Map<string, object | null>();
@@ -13,7 +13,7 @@ export class VolumeBook {
     this.#stackName = stackName;
   }
 
-  /** The key of a mount's volume. One without the stack's label was there before it. */
+  /** Declares a mount's volume and returns its key. A volume without the stack's label is external. */
   keyOf(source: string, { labels, driver }: NonNullable<Mount['volume']>): string {
     const isOwn = labels?.[STACK_LABEL] === this.#stackName;
     const scopedKey = isOwn ? keyInStack(this.#stackName, source) : undefined;

@@ -28,7 +28,7 @@ interface Surroundings {
 }
 
 interface Scope {
-  /** The base of relative paths, from the stack's own folder. */
+  /** The base of relative paths, itself relative to the stack's directory. */
   readonly folder: string;
   readonly variables: Variables;
   /** The result of earlier files, which this one is merged into. */
@@ -46,35 +46,35 @@ interface Reference {
   readonly place: SourceLocation;
 }
 
-/** A file whose paths begin where it lies. */
+/** Returns a request for a file whose relative paths resolve against its own directory. */
 function besides(file: string, folder: string, variables: Variables): Wanted {
   const path = pathFrom(folder, file);
   return { path, folder: folderOf(path), variables };
 }
 
 interface Base {
-  /** Another compose file; absent: the same. */
+  /** Another Compose file. If absent, the base is in the same file. */
   readonly file?: string;
   readonly from: string;
 }
 
-/** `extends: name`, or with the file that has it. */
+/** Parses `extends: name` or `extends: {file, service}`. */
 function wishedBase(wish: Tree): Base {
   const from = scalarOf(wish.kind === 'scalar' ? wish : childOf(wish, 'service'))?.text ?? '';
   const file = scalarOf(childOf(wish, 'file'))?.text;
   return file === undefined ? { from } : { from, file };
 }
 
-/** Texts that may stand one in another. */
+/** Maximum nesting depth of `include` and `extends` files. */
 const DEPTH_MAX = 16;
 
-/** Puts a stack's document together: all documents of its text, what they include, and what services extend. */
+/** Builds the merged document of a stack from its YAML documents, their `include` files and `extends`. */
 export class ComposeTexts {
   readonly #files: FileShelf;
   readonly #names: VariableNames;
   readonly #report: Report;
   readonly #isBuilding: boolean;
-  /** The files that are being read, to find one that includes itself. */
+  /** The files that are being read, for cycle detection. */
   readonly #open: string[] = [];
 
   constructor({ files, names, report, isBuilding }: Surroundings) {
@@ -108,7 +108,7 @@ export class ComposeTexts {
     );
   }
 
-  /** Reads another compose file; what is wrong with naming it is told at `at`. */
+  /** Reads another Compose file. Errors about the reference itself are reported at `at`. */
   #readFile({ path, ...scope }: Wanted, at: Reference): Tree | undefined {
     const key = `${path}:${scope.only ?? ''}`;
     const refuse = (message: string): void => {
@@ -142,7 +142,7 @@ export class ComposeTexts {
       return root;
     }
     const done = new Map<string, Tree | undefined>();
-    /** `way`: those that wait for this one. */
+    /** `chain` holds the services that extend this one, for cycle detection. */
     const extended = (name: string, way: readonly string[]): Tree | undefined => {
       if (!done.has(name)) {
         const service = childOf(services, name);
@@ -186,7 +186,7 @@ export class ComposeTexts {
     return withEntries(root, [['services', withEntries(services, all)]]);
   }
 
-  /** The objects of all files that a document includes. */
+  /** Returns the merged objects of all files that a document includes. */
   #included(root: Tree, scope: Scope): Tree {
     const wishes = childOf(root, 'include');
     if (wishes === undefined || isNull(wishes)) {

@@ -10,7 +10,7 @@ import {
 } from '../text/env-file.ts';
 
 interface Options extends EnvFileOptions {
-  /** Where the compose file refers to the env file. */
+  /** Where the Compose file refers to the env file. */
   readonly at: Pick<Finding, 'path' | 'place'>;
   /** The severity of a line that cannot be parsed. */
   readonly severity: Finding['severity'];

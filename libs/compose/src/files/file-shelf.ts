@@ -1,14 +1,14 @@
 import { listingName, parseListing, type ListedFile } from './listing.ts';
 
 interface ShelvedFile {
-  /** As it was given. */
+  /** The key under which the caller provided it. */
   readonly name: string;
   readonly bytes: Uint8Array;
 }
 
 /**
- * The files that a stack speaks of, by their paths from the stack's folder. Reading a stack cannot read files: what it
- * asks for and does not get is noted, so that whoever has the folder can bring it and read the stack again.
+ * The in-memory files of a stack, by path relative to the stack's directory. The parser does no I/O: it records missing
+ * files, so that the caller can supply them and parse again.
  */
 export class FileShelf {
   readonly #files = new Map<string, ShelvedFile>();
@@ -17,7 +17,7 @@ export class FileShelf {
   readonly #used = new Set<string>();
   readonly #former: readonly ListedFile[];
 
-  /** @param former files that the stack has of an earlier deploy, for a text that comes without any */
+  /** @param deployed the files of the previous deploy, for a Compose file that is sent without any */
   constructor(files: Readonly<Record<string, Uint8Array>>, former: readonly ListedFile[] = []) {
     this.#former = former;
     for (const [name, bytes] of Object.entries(files)) {
@@ -33,7 +33,7 @@ export class FileShelf {
     return this.look(path);
   }
 
-  /** Like {@link take}, for what may not become a part of the stack. */
+  /** Reads a file without marking it as used. */
   look(path: string): Uint8Array | undefined {
     const bytes = this.#files.get(normalPath(path))?.bytes;
     if (bytes === undefined) {
@@ -42,7 +42,7 @@ export class FileShelf {
     return bytes;
   }
 
-  /** What lies at a path: one file, or those of a folder. Without a word of it, the files that are here. */
+  /** Lists the file or directory at a path. If no listing was provided, it is derived from the available files. */
   list(path: string): readonly ListedFile[] | undefined {
     const root = normalPath(path);
     const listing = this.#listings.get(root);
@@ -63,23 +63,23 @@ export class FileShelf {
     return found.length === 0 ? undefined : found;
   }
 
-  /** Whether the stack has a file of an earlier deploy, and the text came without any. */
+  /** Whether the previous deploy has this file. Always false if the caller provided files. */
   isFormer(path: string): boolean {
     return this.#former.some((file) => file.path === normalPath(path));
   }
 
-  /** As they were asked for. A path with `/` at its end asks what lies there: see listing.ts. */
+  /** The missing paths, as they were requested. A trailing `/` requests a listing; see listing.ts. */
   get missing(): readonly string[] {
     return [...this.#missing];
   }
 
-  /** Names of the given files that the stack is made of. */
+  /** The names of the provided files that were used. */
   get used(): readonly string[] {
     return [...this.#used];
   }
 }
 
-/** The way from a folder to a file in it; empty for the same path, undefined for one that lies elsewhere. */
+/** Returns `path` relative to `folder`: empty if they are equal, undefined if it is outside. */
 function pathInside(folder: string, path: string): string | undefined {
   if (path === folder) {
     return '';
@@ -90,7 +90,10 @@ function pathInside(folder: string, path: string): string | undefined {
     : undefined;
 }
 
-/** `./a//b/../c` as `a/c`. What lies outside of the stack's folder stays so: `../x`, `/x`, `~/x`. */
+/**
+ * Normalizes a path: `./a//b/../c` becomes `a/c`. Paths outside the stack's directory keep their prefix: `../x`, `/x`,
+ * `~/x`.
+ */
 export function normalPath(path: string): string {
   const steps: string[] = [];
   for (const step of path.split('/')) {
@@ -104,16 +107,16 @@ export function normalPath(path: string): string {
   return isAbsolute ? `/${steps.filter((step) => step !== '..').join('/')}` : steps.join('/');
 }
 
-/** A path that a file in `folder` speaks of, from where the folder's own path begins. */
+/** Resolves `path` against `folder`. Absolute and `~` paths are unchanged. */
 export function pathFrom(folder: string, path: string): string {
   return /^[/~]/.test(path) ? path : normalPath(`${folder === '' ? '.' : folder}/${path}`);
 }
 
-/** The folder of a file: empty for the stack's own. */
+/** Returns the directory of a file; empty for the stack's directory. */
 export function folderOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf('/')));
 }
 
-/** Whether the context of a build is fetched from elsewhere and no folder beside the text. */
+/** Whether a build context is a URL or Git repository instead of a local directory. */
 export const isRemoteContext = (context: string): boolean =>
   /^(?:[a-z][a-z\d+.-]*:\/\/|github\.com\/|git@[\w.-]+:)/i.test(context);

@@ -1,4 +1,4 @@
-/** Names that compose looks for in a folder, in its order. */
+/** The default file names of Docker Compose, in order of precedence. */
 export const COMPOSE_FILE_NAMES: readonly string[] = [
   'compose.yaml',
   'compose.yml',
@@ -14,18 +14,18 @@ export const OVERRIDE_FILE_NAMES: readonly string[] = [
   'docker-compose.override.yaml',
 ];
 
-/** A compose file by the name that people know it by. */
+/** A Compose file with its display name. */
 export interface NamedText {
   readonly name: string;
   readonly text: string;
 }
 
-/** Several files as one text, whose documents are laid one over the other. */
+/** Joins files into one multi-document YAML text. The parser merges the documents in order. */
 export function joinTexts(texts: readonly NamedText[]): string {
   return texts.map(({ text }) => text).join('\n---\n');
 }
 
-/** The file that a line of the joined text stands in, and its line there. */
+/** Maps a line of the joined text back to its file and line. */
 export function placeInTexts(
   texts: readonly NamedText[],
   line: number,
@@ -36,7 +36,7 @@ export function placeInTexts(
     if (line <= start + length || index === texts.length - 1) {
       return { name, line: Math.max(1, line - start) };
     }
-    // One more for the line between them.
+    // The `---` separator takes one line.
     start += length + 1;
   }
   return { name: '', line };

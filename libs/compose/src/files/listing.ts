@@ -1,17 +1,17 @@
 import { z } from 'zod';
 
 /**
- * A file that lies at a path which a service mounts, or in a folder there. Whoever has the folder tells of them under
- * `path/` in the files of a stack, before their contents are asked for.
+ * A file at or below a mounted path. The client sends the listing under the key `path/`, before the parser requests any
+ * contents.
  */
 const ListedFile = z.strictObject({
-  /** From the mounted path; empty for that itself. */
+  /** Relative to the mounted path; empty for the path itself. */
   path: z
     .string()
     .max(4096)
     .refine((path) => !path.split('/').includes('..')),
   size: z.int().nonnegative(),
-  /** Permission bits. Left out with the owner where they are not known: then everybody may read it. */
+  /** Permission bits. If mode and owner are unknown, the file is world-readable. */
   mode: z.int().min(0).max(0o7777).default(0o644),
   uid: z.int().nonnegative().default(0),
   gid: z.int().nonnegative().default(0),
@@ -24,7 +24,7 @@ export function formatListing(files: readonly z.input<typeof ListedFile>[]): Uin
   return new TextEncoder().encode(JSON.stringify(files));
 }
 
-/** Undefined for what is no listing. */
+/** Returns undefined for an invalid listing. */
 export function parseListing(bytes: Uint8Array): ListedFile[] | undefined {
   try {
     return Listing.safeParse(JSON.parse(new TextDecoder().decode(bytes))).data;
@@ -33,7 +33,7 @@ export function parseListing(bytes: Uint8Array): ListedFile[] | undefined {
   }
 }
 
-/** The name under which a path's listing is asked for and given. */
+/** Returns the key of a path's listing among the stack's files. */
 export function listingName(path: string): string {
   return `${path === '' ? '.' : path}/`;
 }

@@ -7,7 +7,7 @@ interface Surroundings {
   readonly report: Report;
 }
 
-/** Leaves out the services whose profiles are not on, and says so. */
+/** Removes the services whose profiles are inactive, with a warning for each. */
 export function withActiveProfiles(root: Tree, { variable, report }: Surroundings): Tree {
   const services = childOf(root, 'services');
   const bound = entriesOf(services).flatMap(([name, { value }]) => {

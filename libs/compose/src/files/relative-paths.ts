@@ -3,8 +3,8 @@ import { entriesOf, textTree, treeAt, withEntries, type Tree } from '../tree/tre
 import { isRemoteContext, pathFrom } from './file-shelf.ts';
 
 /**
- * A document of another folder as the stack's own folder sees it: the paths in it begin there. Names of volumes are no
- * paths, and stay.
+ * Rewrites the relative paths of a document in `folder` so that they are relative to the stack's directory. Volume
+ * names are unchanged.
  */
 export function withPathsFrom(folder: string, root: Tree): Tree {
   if (folder === '' || root.kind !== 'map') {
@@ -33,7 +33,7 @@ export function withPathsFrom(folder: string, root: Tree): Tree {
   );
 }
 
-/** What says nothing of its context means the folder that its file lies in. */
+/** The default build context is the directory of the file. */
 function withContextFrom(build: Tree, moved: (tree: Tree) => Tree): Tree {
   const movedContext = (context: Tree): Tree =>
     context.kind === 'scalar' && isRemoteContext(context.text) ? context : moved(context);
@@ -50,7 +50,7 @@ function withContextFrom(build: Tree, moved: (tree: Tree) => Tree): Tree {
 }
 
 function withVolumeFrom(volume: Tree, moved: (tree: Tree) => Tree): Tree {
-  // The dot tells a path from the name of a volume.
+  // The leading dot distinguishes a path from a volume name.
   const movedPath = (tree: Tree): Tree => {
     const path = moved(tree);
     return path.kind === 'scalar' && !/^[/~]/.test(path.text) ? { ...path, text: `./${path.text}` } : path;

@@ -3,10 +3,10 @@ import type { Shape } from './shapes.ts';
 import { byKind, list, named, settings, type Read } from './shapes.ts';
 import { flag, keyValues, size, text, texts, wholeNumber, type KeyValues } from './scalars.ts';
 
-/** What is only noticed. */
+/** Accepts any value, and records only that the key is present. */
 const anything: Shape<true> = () => true;
 
-/** Lines `name=address` or `name:address`, or a mapping of names to addresses. */
+/** A list of `name=address` or `name:address`, or a mapping of names to addresses. */
 export const extraHosts: Shape<string[]> = byKind<string[]>({
   list: list(text),
   map: (spot, report) =>
@@ -15,7 +15,7 @@ export const extraHosts: Shape<string[]> = byKind<string[]>({
     ),
 });
 
-/** A limit of processes; one number stands for both. */
+/** A ulimit. A single number sets both the soft and the hard limit. */
 export const ulimit = byKind<{ readonly soft?: number; readonly hard?: number }>({
   scalar: (spot, report) => {
     const both = wholeNumber(spot, report);
@@ -32,7 +32,7 @@ const secretUse = byKind<string | { readonly source?: string; readonly target?: 
   ),
 });
 
-/** Ids, each with the socket of its agent or without one: then it is that of whoever builds. */
+/** SSH agent IDs, each with an optional socket. The default is the agent of the user who builds. */
 const agents = byKind<KeyValues>({
   scalar: (spot, report) => {
     const id = text(spot, report);
@@ -72,7 +72,7 @@ const BUILD = {
 
 export type ComposeBuild = Read<typeof BUILD>;
 
-/** What stands under `build`. Only who builds reads it: managers do not, and refuse nothing for it. */
+/** The `build` section. Only a client that builds parses it; managers neither read nor validate it. */
 export const composeBuild: Shape<ComposeBuild> = byKind<ComposeBuild>({
   scalar: (spot, report) => {
     const context = text(spot, report);

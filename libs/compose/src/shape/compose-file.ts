@@ -51,11 +51,13 @@ import {
   type Spot,
 } from './shapes.ts';
 
-/** The compose specification (compose-spec.io), and `deploy` with the old forms of `docker stack deploy`. */
+/**
+ * The Compose specification (compose-spec.io), plus the legacy forms of `deploy` that `docker stack deploy` accepts.
+ */
 
 type Made<S> = S extends Shape<infer T> ? T : never;
 
-/** What has no effect; `key-notes.ts` says so. */
+/** Accepts any value, for keys that are ignored or parsed elsewhere; see key-notes.ts. */
 const anything: Shape<true> = () => true;
 
 const nonEmpty = unlessEmpty(text);
@@ -171,7 +173,7 @@ const networkUse = settings(
   NETWORK_USE_NOTES,
 );
 
-/** A list of names is a mapping of names to nothing. An empty list is like a missing key. */
+/** Accepts a mapping, or a list of names without options. An empty list counts as absent. */
 const byName = <T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> => {
   const map = named(value);
   return containing(
@@ -293,7 +295,7 @@ interface External {
   readonly name?: string;
 }
 
-/** `external: true`, or with its name as older files have it. */
+/** `external: true`, or the legacy `external: {name}`. */
 const external = byKind<External>({
   scalar: containing((spot, report) => {
     const isExternal = flag(spot, report);

@@ -1,6 +1,6 @@
 import type { KeyHelp } from './key-help.ts';
 
-/** What each key of a compose file is for, by the names of key-tree.ts. `*.` stands for any level. */
+/** Editor help for each Compose key, by the names of key-tree.ts. `*.` matches any level. */
 export const keyHelp: KeyHelp = {
   '*.labels': 'Metadata as `key: value` pairs, usable in filters',
   '*.name': 'Name in the cluster, instead of `<stack>_<key>`',

@@ -1,6 +1,6 @@
 import type { KeyHelp } from './key-help.ts';
 
-/** À quoi sert chaque clé d’un fichier compose. */
+/** The French translation of key-help-en.ts. */
 export const keyHelp: KeyHelp = {
   '*.labels': 'Métadonnées sous forme `clé: valeur`, utilisables dans les filtres',
   '*.name': 'Nom dans le cluster, au lieu de `<stack>_<clé>`',

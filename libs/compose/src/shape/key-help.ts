@@ -1,7 +1,7 @@
-/** Sentences about keys, by name; `*.labels` is about the labels of every level that has no words of its own. */
+/** Help texts by key name. `*.labels` is the fallback for `labels` at every level. */
 export type KeyHelp = Readonly<Record<string, string>>;
 
-/** Where the sentence about a key stands; undefined: nowhere. */
+/** Returns the name of the entry that has a key's help, if any. */
 export function helpEntry(help: KeyHelp, name: string): string | undefined {
   const shared = `*.${name.slice(name.lastIndexOf('.') + 1)}`;
   return [name, shared].find((entry) => Object.hasOwn(help, entry));

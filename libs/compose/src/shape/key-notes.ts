@@ -6,7 +6,7 @@ const refused = (says: string): KeyNote => ({ effect: 'refused', status: 'reject
 /** A key that has no effect and gets a warning. */
 const ignored = (advice?: string): KeyNote =>
   changed('no effect', advice === undefined ? 'has no effect' : `has no effect; ${advice}`);
-/** It depends on the value, so the remark is made where that is read. */
+/** The diagnostic depends on the value, so the code that converts the value reports it. */
 const elsewhere = (note: KeyNote): KeyNote => ({ ...note, isToldElsewhere: true });
 /** A key of which some values are rejected or ignored. */
 const partial = (says: string): KeyNote => quiet('partial', says);
@@ -27,7 +27,7 @@ const NO_PAYLOAD_DRIVERS = refused(
   'secret and config drivers are not supported; use file, content or environment',
 );
 
-/** Keys of a service that are not simply honoured. */
+/** Notes on the service keys that are not simply supported. */
 export const SERVICE_NOTES: Notes = {
   build: elsewhere(
     changed(

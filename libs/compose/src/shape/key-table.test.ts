@@ -114,7 +114,7 @@ test.each([
   expect(byHelp).toEqual(fileKeys.filter((key) => statusOf(key) === status));
 });
 
-/** Values for keys that take no text; a line for each key shows that its remark is made. */
+/** Sample values for the keys that do not accept an arbitrary string. */
 const VALUES: Readonly<Record<string, string>> = {
   ...{ post_start: '[{command: x}]', pre_stop: '[{command: x}]', gpus: 'all' },
   ...{ depends_on: '[other]', shm_size: '1m', privileged: 'true', links: '[other]', scale: '1' },

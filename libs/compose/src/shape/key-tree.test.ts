@@ -48,7 +48,7 @@ test('a mistyped key has a proposal; a right one, or one of your own, has none',
   expect(meantKeys(['services', 'wbe'])).toEqual([]);
 });
 
-/** Each without one key that is required. */
+/** For each required key, a file that lacks it. */
 const WITHOUT: Readonly<Record<string, string>> = {
   services: 'volumes: {data: {}}',
   'services.image': 'services: {web: {tty: true}}',

@@ -6,24 +6,23 @@ import type { KeyNote, Shape } from './shapes.ts';
 
 export { helpOn, type KeyHelp } from './key-help.ts';
 
-/** The keys of compose files for editors, told by what reads them. */
+/** A Compose key for editors, derived from the parser's shapes. */
 
 export interface KeyView {
   readonly key: string;
-  /** `services.deploy.replicas`: as the manual and the help texts name it. */
+  /** The name in the manual and the help texts, such as `services.deploy.replicas`. */
   readonly name: string;
-  /** Nothing is deployed without it. */
   readonly isRequired: boolean;
-  /** What follows it, most often. */
+  /** The usual type of its value. */
   readonly holds: 'value' | 'list' | 'map';
-  /** What a cluster makes of it, where that is not what a single host makes of it. */
+  /** How a cluster treats the key, if that differs from Docker Compose. */
   readonly effect: KeyNote['effect'] | undefined;
 }
 
-/** What may stand at a place of a compose file. */
+/** The keys and values that are valid at a path of a Compose file. */
 export interface PlaceView {
   readonly keys: readonly KeyView[];
-  /** Values, where they can be counted. */
+  /** The allowed values, for an enumeration. */
   readonly words: readonly string[];
 }
 
@@ -33,7 +32,7 @@ interface Step {
   readonly name: string;
 }
 
-/** Keys without which their level is refused; the test of this file tries each. */
+/** The required keys. key-tree.test.ts checks each against the parser. */
 const REQUIRED: ReadonlySet<string> = new Set([
   'services',
   'services.image',
@@ -43,7 +42,7 @@ const REQUIRED: ReadonlySet<string> = new Set([
   'services.configs.source',
 ]);
 
-/** A shape, and all that it may be instead. */
+/** Expands a union shape into its alternatives. */
 function unfold({ shape, name }: Step): readonly Step[] {
   const { held = [], by } = shape.inside ?? {};
   return by === 'kind' ? held.flatMap((inner) => unfold({ shape: inner, name })) : [{ shape, name }];
@@ -78,13 +77,13 @@ function keysOf({ shape, name: level }: Step): readonly KeyView[] {
   return Object.entries(keys).map(([key, inner]) => {
     const name = nameOf(level, key);
     const note = Object.hasOwn(notes, key) ? notes[key] : undefined;
-    // What depends on the value is no matter of the key.
+    // An effect that depends on the value does not apply to the key itself.
     const effect = note?.isToldElsewhere === true ? undefined : note?.effect;
     return { key, name, isRequired: REQUIRED.has(name), holds: holdsOf(inner), effect };
   });
 }
 
-/** What may stand at a place; nothing where there is no such place, or where any text may stand. */
+/** Returns the completions at a path. Empty for an invalid path or a free-form value. */
 export function viewAt(path: DocumentPath): PlaceView {
   const steps = stepsAt(path);
   return {
@@ -95,20 +94,20 @@ export function viewAt(path: DocumentPath): PlaceView {
   };
 }
 
-/** The key that a path ends with; undefined for names that people give, and for keys that nobody reads. */
+/** Returns the last key of a path. Undefined for user-defined names and unknown keys. */
 export function keyAt(path: DocumentPath): KeyView | undefined {
   const key = path.at(-1);
   return viewAt(path.slice(0, -1)).keys.find((one) => one.key === key);
 }
 
-/** The keys that a mistyped one most likely stands for; none for a key that is right. */
+/** Suggests corrections for a mistyped key. Empty for a valid key. */
 export function meantKeys(path: DocumentPath): readonly string[] {
   const key = String(path.at(-1));
   const known = viewAt(path.slice(0, -1)).keys.map((one) => one.key);
   return known.length === 0 || known.includes(key) || key.startsWith('x-') ? [] : closest(key, known);
 }
 
-/** Every key of compose files, each once. */
+/** Returns all Compose keys, without duplicates. */
 export function allKeys(): readonly KeyView[] {
   const found = new Map<string, KeyView>();
   const visit = (step: Step): void => {

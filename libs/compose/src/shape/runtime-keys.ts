@@ -3,7 +3,7 @@ import { BLKIO_NOTES, GPU_NOTES } from './key-notes.ts';
 import { commandLine, flag, size, text, wholeNumber } from './scalars.ts';
 import { byKind, containing, list, oneOf, scalar, settings, type Shape } from './shapes.ts';
 
-/** Keys of a service about its node: access to it, weights and finer limits, and commands beside the program. */
+/** The service keys for host access, cgroup tuning and lifecycle hooks. */
 
 type Made<S> = S extends Shape<infer T> ? T : never;
 
@@ -26,7 +26,7 @@ export type LongGpu = Made<typeof longGpu>;
 export const gpuList = list(longGpu);
 const everyGpu = oneOf('all');
 
-/** Bytes, or -1 for as much as there is. */
+/** A size in bytes, or -1 for unlimited. */
 const sizeOrAll: Shape<number> = (spot, report) =>
   spot.tree.kind === 'scalar' && spot.tree.text === '-1' ? -1 : size(spot, report);
 
