@@ -29,7 +29,7 @@ const web = (lines: string): string =>
 
 const container = (reading: Reading) => reading.stack?.services[0]?.task.container;
 
-describe('what a cluster does in its own way is said at its line', () => {
+describe('settings that behave differently in a cluster are reported at their line', () => {
   test.each<[string, string, string[]]>([
     ['depends_on', 'depends_on: {db: {condition: service_healthy}}', []],
     ['container_name', 'container_name: my-web', []],
@@ -87,7 +87,7 @@ describe('what a cluster does in its own way is said at its line', () => {
       'networks:\n  a: {driver: macvlan}\n',
       '5:15 network driver macvlan is not supported',
     ],
-  ])('%s could never run, and is refused', (_name, lines, error) => {
+  ])('rejects %s, which could never run', (_name, lines, error) => {
     const use = lines.startsWith('volumes') ? 'volumes: [a:/a]' : 'networks: [a]';
     const { said } = read(`services:\n  web:\n    {image: nginx, ${use}}\n${lines}`);
     expect(said).toEqual([expect.stringMatching(`error ${error}`)]);
@@ -111,7 +111,7 @@ describe('what a cluster does in its own way is said at its line', () => {
       'deploy: {endpoint_mode: dnsrr}',
       ['warning 6:28 has no effect: a service with endpoint_mode'],
     ],
-  ])('a fixed address: %s', (_name, address, more, remarks) => {
+  ])('a static address: %s', (_name, address, more, remarks) => {
     const ipam = '{config: [{subnet: 10.20.0.0/24, aux_addresses: {nas: 10.20.0.9}}]}';
     const networks = `networks:\n  back: {ipam: ${ipam}}\n  auto: {}\n`;
     const { said } = read(
@@ -120,7 +120,7 @@ describe('what a cluster does in its own way is said at its line', () => {
     expect(said).toEqual(remarks.map((remark) => expect.stringContaining(remark) as string));
   });
 
-  test('a fixed address needs a subnet, and networks are joined by priority', () => {
+  test('a static address requires a subnet, and networks are attached by priority', () => {
     const { said, stack } = read(
       `${web('networks: {a: {ipv4_address: 10.0.0.5}, b: {priority: 5}, c: {gw_priority: 1}}')}networks: {a: {}, b: {}, c: {}}\n`,
     );
@@ -132,7 +132,7 @@ describe('what a cluster does in its own way is said at its line', () => {
     ]);
   });
 
-  test('a remark on a network stands at its own line, the default network implied or not', () => {
+  test("a network error has the network's position, with or without the default network", () => {
     const networks = `networks:\n  ok: {}\n  bad: {name: ${'a'.repeat(70)}}\n  fine: {}\n`;
     for (const service of ['web: {image: nginx}', 'web: {image: nginx, networks: [ok]}']) {
       const { said } = read(`services:\n  ${service}\n${networks}`);
@@ -140,7 +140,7 @@ describe('what a cluster does in its own way is said at its line', () => {
     }
   });
 
-  test('errors of all kinds are told at once', () => {
+  test('reports errors of all kinds at once', () => {
     const { said } = read(
       web('colour: red\nports: ["x"]\nvolumes: ["nowhere:/x"]\ndeploy: {replicas: many}'),
     );
@@ -153,8 +153,8 @@ describe('what a cluster does in its own way is said at its line', () => {
   });
 });
 
-describe('what people write is honoured', () => {
-  test('names, sizes and limits beside deploy', () => {
+describe('supported settings', () => {
+  test('converts names, sizes and limits outside deploy', () => {
     const { stack, said } = read(
       `${web('links: ["db:database"]\nshm_size: 256m\ntmpfs: ["/run:size=64m,mode=1777"]\ncpus: 0.5\nmem_limit: 1g\nplatform: linux/arm64\nscale: 3\nlogging: {options: {max-size: 10m}}')}  db: {image: postgres, container_name: my-db}\n`,
     );
@@ -177,7 +177,7 @@ describe('what people write is honoured', () => {
     expect(second?.task.networks?.[0]?.aliases).toEqual(['db', 'my-db', 'database']);
   });
 
-  test('the order in which services start', () => {
+  test('converts depends_on and links to a start order', () => {
     const text = `${web('depends_on: {init: {condition: service_completed_successfully}, db: {condition: service_healthy}, gone: {condition: service_started, required: false}}')}  db: {image: postgres}\n  init: {image: app}\n`;
     const { stack, said } = read(text);
     expect(said).toEqual([]);
@@ -196,7 +196,7 @@ describe('what people write is honoured', () => {
     expect(read(ring).said[0]).toMatch(/dependency cycle: a depends on itself/);
   });
 
-  test('an image that is built, under the name that docker compose gives it', () => {
+  test('names a built image as docker compose does', () => {
     const { said, stack } = read('services:\n  web:\n    build: .\n');
     expect(said).toEqual([
       'warning 3:5 build: managers do not build images, so nodes pull shop-web from a registry or another node; to build it, run "swarm stack deploy" on a node',
@@ -207,7 +207,7 @@ describe('what people write is honoured', () => {
     });
   });
 
-  test('templates of configs, refused where no node could fill them in', () => {
+  test('validates config templates', () => {
     const configs = (content: string): string =>
       `${web('configs: [site]')}configs:\n  site:\n    template_driver: golang\n    content: '${content}'\n`;
     const { stack, said } = read(configs('{{.Task.Slot}} {{env "A"}}'));
@@ -223,7 +223,7 @@ describe('what people write is honoured', () => {
     expect(read(configs('x').replace('golang', 'jinja')).said).toEqual(['error 7:22 is not one of golang']);
   });
 
-  test('digits and words as they are written', () => {
+  test('keeps numbers and booleans in environment values as written', () => {
     const values = 'A: 9223372036854775807\nB: 1.10\nC: yes\nD: 0440\nE: 1e3\nF: true\nG: 12:30:45\nH: 0x1F';
     const lines = values.split('\n').map((line) => `  ${line}`);
     expect(container(read(web(['environment:', ...lines].join('\n'))))?.env).toEqual(
@@ -231,13 +231,13 @@ describe('what people write is honoured', () => {
     );
   });
 
-  test('the network of the host', () => {
+  test('attaches to the host network', () => {
     expect(read(web('network_mode: host')).stack?.services[0]?.task.networks).toEqual([{ target: 'host' }]);
     const old = `${web('networks: [h]')}networks: {h: {external: {name: host}}}\n`;
     expect(read(old).stack?.services[0]?.task.networks?.[0]?.target).toBe('host');
   });
 
-  test('a path beside the file is that of each node', () => {
+  test('resolves a relative bind source to a host path', () => {
     const text = web(
       'volumes:\n  - ./site.conf:/etc/site.conf:ro\n  - {type: bind, source: ../html, target: /srv}',
     );
@@ -256,7 +256,7 @@ describe('what people write is honoured', () => {
     expect(stack?.stored.variables).toEqual({ STACK_FOLDER: '/home/ann/shop' });
   });
 
-  test('env files, in the way of compose', () => {
+  test('parses env files as Compose does', () => {
     const text = web(
       'env_file:\n  - a.env\n  - {path: none.env, required: false}\n  - {path: raw.env, format: raw}',
     );
@@ -276,10 +276,10 @@ describe('what people write is honoured', () => {
   });
 });
 
-describe('several files', () => {
+describe('multiple files', () => {
   const base = `${web('environment: [A=1, B=1]\ncommand: [a, b]\nports: ["80:80"]\nvolumes: ["/a:/x"]')}  old: {image: old}\n`;
 
-  test('the later is laid over the earlier', () => {
+  test('merges a later file into an earlier one', () => {
     const more = `services:\n  web:\n    environment: {B: 2}\n    command: [c]\n    ports: ["81:81"]\n    volumes: ["/b:/x"]\n  old: !reset null\n  db: {image: postgres}\n`;
     const { stack, said } = read(`${base}---\n${more}`);
     expect(said).toEqual([]);
@@ -290,13 +290,13 @@ describe('several files', () => {
     });
   });
 
-  test('a mistake in the second is told at its own line', () => {
+  test('reports an error in the second document at its own line', () => {
     expect(read(`${base}---\nservices:\n  web:\n    ports: ["x"]\n`).said).toEqual([
       expect.stringMatching(/^error 12:13 "x" is not a port/),
     ]);
   });
 
-  test('a service extends another, of another file too', () => {
+  test('a service extends one of the same file or of another file', () => {
     const files = {
       'common/base.yml': bytes(
         'services:\n  app:\n    image: app:${TAG}\n    environment: {A: 1}\n    env_file: [app.env]\n    volumes: ["./x:/x:ro"]\n',
@@ -317,11 +317,11 @@ describe('several files', () => {
     ['itself', 'services: {a: {extends: a}}', /extends itself/],
     ['in a ring', 'services: {a: {extends: b}, b: {extends: a}}', /extends itself/],
     ['what is not there', 'services: {a: {extends: b}}', /cannot extend service "b"/],
-  ])('one that extends %s is refused', (_name, text, message) => {
+  ])('rejects a service that extends %s', (_name, text, message) => {
     expect(read(text).said[0]).toMatch(message);
   });
 
-  test('a file includes others, with their own variables and paths', () => {
+  test('included files have their own variables and base directory', () => {
     const files = {
       'db/compose.yml': bytes(
         'services:\n  db:\n    image: postgres:${PG:-16}\n    secrets: [pw]\nsecrets: {pw: {file: ./pw.txt}}\n',
@@ -340,7 +340,7 @@ describe('several files', () => {
     expect(container(read(twice, { files }))?.image).toBe('mysql');
   });
 
-  test('services of a profile are left out until it is on', () => {
+  test('skips a service until its profile is active', () => {
     const text = `${web('')}  debug: {image: busybox, profiles: [debug, test]}\n`;
     expect(read(text)).toMatchObject({
       said: [expect.stringMatching(/debug is skipped because its profile is not active; add debug or test/)],
@@ -351,7 +351,7 @@ describe('several files', () => {
   });
 });
 
-describe('files as people save them', () => {
+describe('editor and copy-paste artifacts', () => {
   test.each<[string, string, RegExp]>([
     ['an empty file', '', /at least one service/],
     ['a fence of Markdown', '```yaml\nservices: {}\n```\n', /^error 1:1 this line is a Markdown code fence/],
@@ -362,23 +362,23 @@ describe('files as people save them', () => {
       'services:\n  web:\n    \u200Bimage: a\n',
       /^error 3:5 .*invisible character.*retype it/,
     ],
-  ])('%s is named in plain words', (_name, text, message) => {
+  ])('reports %s with a specific message', (_name, text, message) => {
     expect(read(text).said[0]).toMatch(message);
   });
 
-  test('blanks of a web page are blanks, but for those inside of a value', () => {
+  test('treats no-break spaces as spaces, except inside a value', () => {
     const text =
       'services:\n\u00A0 web:\u00A0\n    image:\u00A0a\u00A0\n    command:\n    -\u00A05\u00A0km\n';
     const { task } = read(text).stack?.services[0] ?? {};
     expect(task?.container).toMatchObject({ image: 'a', args: ['5\u00A0km'] });
   });
 
-  test.each(['\r', '\r\n', '\n'])('line ends %j and a byte-order mark change nothing', (end) => {
+  test.each(['\r', '\r\n', '\n'])('ignores %j line endings and a byte-order mark', (end) => {
     const { said } = read(`\uFEFF${web('colour: red').replaceAll('\n', end)}`);
     expect(said).toEqual([expect.stringMatching(/^error 4:5 unknown key colour/)]);
   });
 
-  test('many aliases are nothing wrong, and a bomb is', () => {
+  test('accepts many aliases that are not an alias bomb', () => {
     const services = Array.from(
       { length: 900 },
       (_, index) => `  s${String(index)}: {<<: *base, labels: *labels}\n`,
@@ -389,7 +389,7 @@ describe('files as people save them', () => {
 });
 
 describe('keys that Compose prints unchanged', () => {
-  test("a program's template arrives as written, and a wrong template for Swarm is an error", () => {
+  test("escapes an application's own template, and rejects an invalid Swarm template", () => {
     const env = container(read(web('environment: ["A={{ .GatewayID }}", "B={{.Task.Slot}}"]')))?.env;
     expect(env).toEqual(['A={{"{{"}} .GatewayID }}', 'B={{.Task.Slot}}']);
     expect(container(read(web(`environment: ${JSON.stringify(env)}`)))?.env).toEqual(env);
@@ -418,7 +418,7 @@ describe('keys that Compose prints unchanged', () => {
   });
 });
 
-test('an empty file that is not copied with its directory is named', () => {
+test('warns about an empty file that is not copied with its directory', () => {
   const files = { 'pkg/__init__.py': bytes(''), 'pkg/a.py': bytes('a') };
   expect(read(web('volumes: [./pkg:/pkg:ro]'), { files }).said).toEqual([
     expect.stringMatching(/empty files .*: pkg\/__init__\.py$/),

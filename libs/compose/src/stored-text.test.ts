@@ -11,7 +11,7 @@ const parse = (
   { variables, ...more }: { variables?: Record<string, string>; kept?: ReadonlyMap<string, undefined> } = {},
 ) => parseStack({ name: 'shop', text, variables: { TAG: '1', ...variables }, ...more });
 
-describe('the text that is stored', () => {
+describe('the stored Compose file', () => {
   test.each<[string, string]>([
     ['a plain text', 'secrets:\n  pw:\n    content: PLANTED # why\n'],
     ['a quoted text', 'secrets: {pw: {content: "PLANTED \\"x\\""}}\n'],
@@ -27,7 +27,7 @@ describe('the text that is stored', () => {
     ['a key in quotes', '"secrets":\n  "pw": {"content": "PLANTED"}\n'],
     ['a comment that has it too', '# PLANTED is new\nsecrets:\n  pw: {content: PLANTED}\n'],
     ['a secret commented out', 'secrets:\n  pw:\n    # content: PLANTED\n    content: other\n'],
-  ])('has no secret: %s', (_name, secrets) => {
+  ])('contains no secret: %s', (_name, secrets) => {
     const result = parse(WEB + secrets, { variables: { TAG: '1' } });
     expect(result.diagnostics).toEqual([]);
     const stored = result.ok ? result.stack.stored : undefined;
@@ -44,7 +44,7 @@ describe('the text that is stored', () => {
     expect(again.ok && again.stack.services).toEqual(result.ok && result.stack.services);
   });
 
-  test('keeps only the variables it needs, and none that a secret is made of', () => {
+  test('keeps only the variables that it uses, and masks those that feed a secret', () => {
     const text = `${WEB}secrets:\n  pw: {environment: DB_PW}\n  two: {content: "\${TWO}"}\n`;
     const variables = { TAG: '1', DB_PW: 'PLANTED', TWO: 'PLANTED', HOME: '/root' };
     const result = parse(text, { variables });
@@ -58,17 +58,17 @@ describe('the text that is stored', () => {
     expect(again.ok && again.stack.secrets.map(({ isKept }) => isKept)).toEqual([true, true]);
   });
 
-  test('keeps what a text needs without naming it', () => {
+  test('keeps the implicit variables', () => {
     const variables = { COMPOSE_PROFILES: 'test', STACK_FOLDER: '/srv', STACK_IMAGES: 'web@sha256:1' };
     expect(withoutSecrets(WEB, { ...variables, HOME: '/root' }).variables).toEqual(variables);
   });
 
-  test('of what is no YAML is none', () => {
+  test('is discarded if it is not valid YAML', () => {
     expect(withoutSecrets('secrets: {a: {content: PLANTED').source).not.toContain('PLANTED');
     expect(withoutSecrets('['.repeat(20_000)).source).toContain('not stored');
   });
 
-  test('is the text itself when there are no secrets', () => {
+  test('is unchanged if there are no secrets', () => {
     const word = fc.constantFrom('# a', '"# b"', 'x', "'y # z'", '|\n    # c\n    d', 'e # f', '[1, "#"]');
     fc.assert(
       fc.property(fc.array(word, { minLength: 1 }), (words) => {
@@ -79,10 +79,10 @@ describe('the text that is stored', () => {
   });
 });
 
-describe('a secret that stays as it is', () => {
+describe('the <unchanged> placeholder', () => {
   const text = `${WEB}secrets: {pw: {content: ${UNCHANGED}}}\n`;
 
-  test('must be there, where that is known', () => {
+  test('requires the secret to exist, if the existing secrets are known', () => {
     expect(parse(text).ok).toBe(true);
     const refused = parse(text, { kept: new Map() });
     expect(refused.diagnostics.at(-1)).toMatchObject({
@@ -91,7 +91,7 @@ describe('a secret that stays as it is', () => {
     });
   });
 
-  test('needs neither the file nor the variable it was made of', () => {
+  test('an existing secret needs neither its file nor its variable', () => {
     const kept = new Map([['shop_pw', undefined]]);
     for (const from of ['file: ./pw', 'environment: PW']) {
       const source = `${WEB}secrets: {pw: {${from}}}\n`;
@@ -99,7 +99,7 @@ describe('a secret that stays as it is', () => {
     }
   });
 
-  test('stands for no other text', () => {
+  test('is rejected outside secret content', () => {
     const environment = `services: {web: {image: a, environment: {PW: "${UNCHANGED}"}}}\n`;
     expect(parse(environment).diagnostics[0]?.message).toMatch(/enter the value again/);
     const passed = 'services: {web: {image: a, environment: [PW]}}\n';
@@ -120,7 +120,7 @@ test.each([
   'services: {web: {image: a, environment: {PW: [PLANTED]}}}\n',
   'services: {web: {image: "a:${A:?${PW}}"}}\n',
   'services: {web: {image: a, deploy: {replicas: "${PW}"}}}\n',
-])('no remark quotes a secret: %s', (text) => {
+])('no diagnostic quotes a secret: %s', (text) => {
   const { diagnostics } = parse(text, { variables: { PW: 'PLANTED' } });
   expect(JSON.stringify(diagnostics.map(({ message }) => message))).not.toContain('PLANTED');
 });
@@ -135,7 +135,7 @@ test.each<[string, string]>([
     `services:\n${Array.from({ length: 2000 }, (_, i) => `  s${String(i)}: {image: a}`).join('\n')}`,
   ],
   ['unset variables', `services: {a: {image: a, command: [${'"$A",'.repeat(20_000)}]}}`],
-])('too many %s are told in at most 100 remarks', (_name, text) => {
+])('too many %s produce at most 100 diagnostics', (_name, text) => {
   const { diagnostics } = parse(text);
   expect(diagnostics.length).toBeGreaterThan(0);
   expect(diagnostics.length).toBeLessThanOrEqual(100);

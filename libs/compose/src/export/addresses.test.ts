@@ -22,7 +22,7 @@ networks:
   front: {}
 `;
 
-test('addresses that a service asks for are made again by what is exported', () => {
+test('host IPs, static addresses and IPAM settings survive an export', () => {
   const { name, services, networks } = read(FILE);
   const text = exportStack({
     ...{ name, services, secrets: [], configs: [] },

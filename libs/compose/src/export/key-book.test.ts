@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { KeyBook } from './key-book.ts';
 
-test('what would have the key of another keeps one of its own', () => {
+test('objects whose keys would collide get distinct keys', () => {
   const book = new KeyBook('shop', [{ name: 'shop_db' }]);
   expect(['db', 'shop_db', 'shop_web', 'web'].map((name) => book.keyOf(name))).toEqual([
     'db_',

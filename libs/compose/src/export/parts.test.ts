@@ -10,6 +10,6 @@ test.each([
   [-1, -1],
   [0, 0],
   [undefined, undefined],
-])('%s bytes are written as %s', (bytes, text) => {
+])('formats %s bytes as %s', (bytes, text) => {
   expect(sizeText(bytes)).toBe(text);
 });

@@ -140,7 +140,7 @@ function parseWith(line: string, isBuilding = false): StackResult {
 
 const serviceNotes = notesBelow(fileKeys, 'services.');
 
-test.each(serviceNotes)('the note on %s is a remark of its effect', (key, note) => {
+test.each(serviceNotes)('the diagnostics for %s match its note', (key, note) => {
   const { diagnostics } = parseWith(`${key}: ${VALUES[key] ?? 'x'}`);
   expect(diagnostics.map(({ severity, line }) => [severity, line])).toEqual(EXPECTED[note.effect]);
 });
@@ -155,7 +155,7 @@ test.each(serviceNotes.filter(([, { status }]) => status === 'no effect'))(
 );
 
 test.each(notesBelow(buildKeys, 'services.build.').filter(([, { effect }]) => effect !== 'quiet'))(
-  'a build reports %s as its note says',
+  'the build diagnostics for %s match its note',
   (key, note) => {
     const { diagnostics } = parseWith(`build: {${key}: true}`, true);
     const own = diagnostics.filter(({ path }) => path === `services.web.build.${key}`);

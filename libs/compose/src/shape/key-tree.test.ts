@@ -8,8 +8,8 @@ import { allKeys, keyAt, meantKeys, viewAt } from './key-tree.ts';
 
 const keysAt = (...path: (string | number)[]) => viewAt(path).keys.map(({ key }) => key);
 
-describe('what may stand at a place', () => {
-  test('keys of settings, below the names that people give', () => {
+describe('completions at a path', () => {
+  test('lists the keys below user-defined names', () => {
     expect(keysAt()).toContain('services');
     expect(keysAt('services')).toEqual([]);
     expect(keysAt('services', 'web')).toContain('image');
@@ -17,7 +17,7 @@ describe('what may stand at a place', () => {
     expect(keysAt('services', 'web', 'no-such-key')).toEqual([]);
   });
 
-  test('items of lists that are written short or long', () => {
+  test('lists the keys of list items with short and long syntax', () => {
     expect(keysAt('services', 'web', 'ports', 0)).toContain('published');
     expect(keysAt('services', 'web', 'env_file')).toContain('path');
     expect(keysAt('services', 'web', 'env_file', 3)).toContain('path');
@@ -34,14 +34,14 @@ describe('what may stand at a place', () => {
   });
 });
 
-test('a key tells what follows it, and what a cluster makes of it', () => {
+test('keyAt returns the value type and the effect of a key', () => {
   expect(keyAt(['services', 'web', 'ports'])).toMatchObject({ name: 'services.ports', holds: 'list' });
   expect(keyAt(['services', 'web', 'environment'])).toMatchObject({ holds: 'map' });
   expect(keyAt(['services', 'web', 'provider'])).toMatchObject({ effect: 'refused' });
   expect(keyAt(['services', 'web'])).toBeUndefined();
 });
 
-test('a mistyped key has a proposal; a right one, or one of your own, has none', () => {
+test('suggests a correction only for a mistyped key', () => {
   expect(meantKeys(['services', 'web', 'deploy', 'replica'])).toEqual(['replicas']);
   expect(meantKeys(['services', 'web', 'image'])).toEqual([]);
   expect(meantKeys(['services', 'web', 'x-imag'])).toEqual([]);
@@ -58,12 +58,9 @@ const WITHOUT: Readonly<Record<string, string>> = {
   'services.configs.source': 'services: {web: {image: nginx, configs: [{target: /key}]}}',
 };
 
-test.each(allKeys().filter(({ isRequired }) => isRequired))(
-  'nothing is deployed without $name',
-  ({ name }) => {
-    expect(parseStack({ name: 'shop', text: WITHOUT[name] ?? '' }).ok).toBe(false);
-  },
-);
+test.each(allKeys().filter(({ isRequired }) => isRequired))('rejects a file without $name', ({ name }) => {
+  expect(parseStack({ name: 'shop', text: WITHOUT[name] ?? '' }).ok).toBe(false);
+});
 
 describe.each([
   ['English', en],
@@ -71,7 +68,7 @@ describe.each([
 ])('help in %s', (_name, help) => {
   const entries = allKeys().map(({ name }) => helpEntry(help, name) ?? `missing: ${name}`);
 
-  test('tells of every key, and of nothing else', () => {
+  test('covers every key and has no unused entries', () => {
     expect(new Set(entries)).toEqual(new Set(Object.keys(help)));
   });
 });
