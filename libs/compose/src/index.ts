@@ -6,7 +6,7 @@ export {
   COMPOSE_FILE_NAMES,
   OVERRIDE_FILE_NAMES,
   joinTexts,
-  placeInTexts,
+  locateInTexts,
   type NamedText,
 } from './files/joined-texts.ts';
 export { formatListing } from './files/listing.ts';

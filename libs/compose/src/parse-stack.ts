@@ -10,8 +10,8 @@ import {
   type Finding,
   type Report,
 } from './diagnostics.ts';
-import { ComposeTexts } from './files/compose-texts.ts';
-import { FileShelf } from './files/file-shelf.ts';
+import { ComposeLoader } from './files/compose-texts.ts';
+import { StackFiles } from './files/file-shelf.ts';
 import { withActiveProfiles } from './files/profiles.ts';
 import { PROJECT_NAME } from './builtin-variables.ts';
 import { composeFile, type ComposeFile, type ComposeService } from './shape/compose-file.ts';
@@ -124,9 +124,9 @@ function readStack(input: StackInput): StackResult {
   const names: VariableNames = { open: new Set(), secret: new Set() };
   const findings: Finding[] = [...nameFindings(name)];
   const report: Report = (finding) => void findings.push(finding);
-  const former = input.files === undefined && kept !== undefined ? formerFiles(kept) : [];
-  const files = new FileShelf(input.files ?? {}, former);
-  const whole = new ComposeTexts({ files, names, report, isBuilding }).read(source, {
+  const deployedFiles = input.files === undefined && kept !== undefined ? formerFiles(kept) : [];
+  const files = new StackFiles(input.files ?? {}, deployedFiles);
+  const merged = new ComposeLoader({ files, names, report, isBuilding }).read(source, {
     folder: '',
     variables,
   });
@@ -134,27 +134,27 @@ function readStack(input: StackInput): StackResult {
     names.open.add(key);
     return variables[key];
   };
-  const root = whole === undefined ? undefined : withActiveProfiles(whole, { variable, report });
-  const end = (stack?: () => StackSpecs): StackResult => {
-    const made = stack?.();
-    const diagnostics = located(root, source, findings);
+  const root = merged === undefined ? undefined : withActiveProfiles(merged, { variable, report });
+  const finish = (stack?: () => StackSpecs): StackResult => {
+    const specs = stack?.();
+    const diagnostics = resolveFindings(root, source, findings);
     const { missing } = files;
-    return made === undefined || diagnostics.some(({ severity }) => severity === 'error')
+    return specs === undefined || diagnostics.some(({ severity }) => severity === 'error')
       ? { ok: false, diagnostics, missing }
-      : { ok: true, diagnostics, missing, stack: made };
+      : { ok: true, diagnostics, missing, stack: specs };
   };
   if (root === undefined) {
-    return end();
+    return finish();
   }
-  refuseMisplacedMarks(root, input, report);
+  rejectMisplacedPlaceholders(root, input, report);
   const file = composeFile({ tree: root, path: [] }, report) ?? {};
   const tooMany = tooManyObjects(file);
   if (tooMany !== undefined) {
     report({ severity: 'error', path: [], message: tooMany });
-    return end();
+    return finish();
   }
-  return end(() => {
-    const brought = new BroughtFiles();
+  return finish(() => {
+    const bundled = new BroughtFiles();
     const builds = isBuilding ? buildsOf({ root, file, stackName: name, variables, report }) : [];
     const context: StackContext = {
       relations: relationsOf(file),
@@ -165,7 +165,7 @@ function readStack(input: StackInput): StackResult {
       variable,
       files,
       builtImages: builtImagesOf(file, name, variable),
-      brought,
+      brought: bundled,
       data: new DataDirectories(),
       kept,
       report,
@@ -183,7 +183,11 @@ function readStack(input: StackInput): StackResult {
 }
 
 /** Locates the findings and sorts them: errors, dangerous warnings, then the other warnings, each in file order. */
-function located(root: Tree | undefined, source: YamlText, findings: readonly Finding[]): Diagnostic[] {
+function resolveFindings(
+  root: Tree | undefined,
+  source: YamlText,
+  findings: readonly Finding[],
+): Diagnostic[] {
   const { error = [], warning = [] } = Object.groupBy(findings, ({ severity }) => severity);
   const seen = new Set<string>();
   return [...error, ...groupWarnings(warning)]
@@ -223,8 +227,8 @@ function tooManyObjects({ services, networks, secrets, configs }: ComposeFile): 
 /**
  * {@link UNCHANGED} is valid only as the content of a secret or config. Anywhere else it would be deployed literally.
  */
-function refuseMisplacedMarks(root: Tree, { text, variables }: StackInput, report: Report): void {
-  if (![text, ...Object.values(variables ?? {})].some((one) => one.includes(UNCHANGED))) {
+function rejectMisplacedPlaceholders(root: Tree, { text, variables }: StackInput, report: Report): void {
+  if (![text, ...Object.values(variables ?? {})].some((value) => value.includes(UNCHANGED))) {
     return;
   }
   const visit = (tree: Tree, path: DocumentPath): void => {
@@ -250,7 +254,7 @@ function refuseMisplacedMarks(root: Tree, { text, variables }: StackInput, repor
 
 function toStackSpecs(
   context: StackContext,
-  told: (
+  metadataOf: (
     services: readonly ServiceSpec[],
   ) => Pick<
     StackSpecs,
@@ -264,14 +268,14 @@ function toStackSpecs(
   checkAlone(context);
   collectDataDirectories(context);
   const services = [...(file.services ?? [])].map(([key, service]) => {
-    checkParts(key, service, context);
-    return checked(ServiceSpec, toServiceSpec(key, service, context), ['services', key], report);
+    checkService(key, service, context);
+    return validate(ServiceSpec, toServiceSpec(key, service, context), ['services', key], report);
   });
   checkVolumes(services, context);
-  const joined = new Set(services.flatMap(({ task }) => (task.networks ?? []).map(({ target }) => target)));
-  const networks = toNetworks(joined, context);
+  const attached = new Set(services.flatMap(({ task }) => (task.networks ?? []).map(({ target }) => target)));
+  const networks = toNetworks(attached, context);
   networks.forEach(({ key, spec }) => {
-    checked(NetworkSpec, spec, ['networks', key], report);
+    validate(NetworkSpec, spec, ['networks', key], report);
   });
   return {
     name: stackName,
@@ -280,7 +284,7 @@ function toStackSpecs(
     networks,
     secrets: toPayloads('secrets', context),
     configs: toPayloads('configs', context),
-    ...told(services),
+    ...metadataOf(services),
   };
 }
 
@@ -315,7 +319,7 @@ function checkImage(key: string, service: ComposeService, context: StackContext)
   }
 }
 
-function checkParts(key: string, service: ComposeService, context: StackContext): void {
+function checkService(key: string, service: ComposeService, context: StackContext): void {
   const { file, relations, report } = context;
   const path = ['services', key];
   checkImage(key, service, context);
@@ -339,7 +343,7 @@ function checkParts(key: string, service: ComposeService, context: StackContext)
 }
 
 /** Validates a converted object against the model's schema, and reports each issue at its source position. */
-function checked<S extends z.ZodType>(
+function validate<S extends z.ZodType>(
   schema: S,
   value: z.infer<S>,
   path: DocumentPath,
@@ -351,8 +355,8 @@ function checked<S extends z.ZodType>(
     // checkImage reports image errors.
     if (steps.join('.') !== 'task.container.image') {
       const at = path[0] === 'services' ? [...path, ...sourceOf(steps)] : path;
-      const words = steps.length > 0 && at.length === path.length ? `${steps.join('.')}: ` : '';
-      report({ severity: 'error', path: at, message: `${words}${issue.message}` });
+      const prefix = steps.length > 0 && at.length === path.length ? `${steps.join('.')}: ` : '';
+      report({ severity: 'error', path: at, message: `${prefix}${issue.message}` });
     }
   }
   return value;
@@ -365,6 +369,6 @@ function nameFindings(name: string): Finding[] {
 }
 
 function failure(message: string): StackResult {
-  const place = { line: 1, column: 1, endLine: 1, endColumn: 1, path: '' };
-  return { ok: false, diagnostics: [{ severity: 'error', ...place, message }], missing: [] };
+  const position = { line: 1, column: 1, endLine: 1, endColumn: 1, path: '' };
+  return { ok: false, diagnostics: [{ severity: 'error', ...position, message }], missing: [] };
 }

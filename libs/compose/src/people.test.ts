@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { parseStack, type StackInput } from './parse-stack.ts';
 
 /** Real-world Compose files: the specs that each produces, and the position of each diagnostic. */
-interface Reading {
+interface Parsed {
   readonly said: readonly string[];
   readonly stack: ReturnType<typeof stackOf>;
 }
@@ -11,13 +11,13 @@ interface Reading {
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const stackOf = (result: ReturnType<typeof parseStack>) => (result.ok ? result.stack : undefined);
 
-function read(text: string, more: Partial<StackInput> = {}): Reading {
-  const result = parseStack({ name: 'shop', text, ...more });
-  const said = result.diagnostics.map(
+function read(text: string, options: Partial<StackInput> = {}): Parsed {
+  const result = parseStack({ name: 'shop', text, ...options });
+  const messages = result.diagnostics.map(
     ({ severity, file, line, column, message }) =>
       `${severity} ${file === undefined ? '' : `${file}:`}${String(line)}:${String(column)} ${message}`,
   );
-  return { said, stack: stackOf(result) };
+  return { said: messages, stack: stackOf(result) };
 }
 
 /** Returns a file with the service `web`. The given lines start at line 4. */
@@ -27,7 +27,7 @@ const web = (lines: string): string =>
     .map((line) => `    ${line}\n`)
     .join('')}`;
 
-const container = (reading: Reading) => reading.stack?.services[0]?.task.container;
+const container = (parsed: Parsed) => parsed.stack?.services[0]?.task.container;
 
 describe('settings that behave differently in a cluster are reported at their line', () => {
   test.each<[string, string, string[]]>([
@@ -111,13 +111,13 @@ describe('settings that behave differently in a cluster are reported at their li
       'deploy: {endpoint_mode: dnsrr}',
       ['warning 6:28 has no effect: a service with endpoint_mode'],
     ],
-  ])('a static address: %s', (_name, address, more, remarks) => {
+  ])('a static address: %s', (_name, address, more, expected) => {
     const ipam = '{config: [{subnet: 10.20.0.0/24, aux_addresses: {nas: 10.20.0.9}}]}';
     const networks = `networks:\n  back: {ipam: ${ipam}}\n  auto: {}\n`;
     const { said } = read(
       `${web(`networks:\n  auto: {}\n  back: {ipv4_address: ${address}}\n${more}`)}${networks}`,
     );
-    expect(said).toEqual(remarks.map((remark) => expect.stringContaining(remark) as string));
+    expect(said).toEqual(expected.map((message) => expect.stringContaining(message) as string));
   });
 
   test('a static address requires a subnet, and networks are attached by priority', () => {
@@ -192,8 +192,8 @@ describe('supported settings', () => {
     expect(read(links('')).stack?.services[0]?.labels?.['skep.after']).toBe('shop_b:started');
     // Docker Swarm accepts cyclic links.
     expect(read(links('a')).stack?.services[0]?.labels).not.toHaveProperty(['skep.after']);
-    const ring = 'services: {a: {image: a, depends_on: [b]}, b: {image: b, depends_on: [a]}}';
-    expect(read(ring).said[0]).toMatch(/dependency cycle: a depends on itself/);
+    const cycle = 'services: {a: {image: a, depends_on: [b]}, b: {image: b, depends_on: [a]}}';
+    expect(read(cycle).said[0]).toMatch(/dependency cycle: a depends on itself/);
   });
 
   test('names a built image as docker compose does', () => {
@@ -436,8 +436,8 @@ test('restart conditions that become any share one warning', () => {
 });
 
 test('a date keeps its text, with or without a tag', () => {
-  const reading = read(web('environment:\n  A: !!timestamp 2001-12-14\n  B: 2001-12-14'));
-  expect(container(reading)?.env).toEqual(['A=2001-12-14', 'B=2001-12-14']);
+  const parsed = read(web('environment:\n  A: !!timestamp 2001-12-14\n  B: 2001-12-14'));
+  expect(container(parsed)?.env).toEqual(['A=2001-12-14', 'B=2001-12-14']);
 });
 
 test('a binary value is rejected, not dropped', () => {

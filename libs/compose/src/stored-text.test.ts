@@ -8,8 +8,11 @@ const WEB = 'services:\n  web:\n    image: "web:${TAG}"\n    secrets: [pw]\n';
 
 const parse = (
   text: string,
-  { variables, ...more }: { variables?: Record<string, string>; kept?: ReadonlyMap<string, undefined> } = {},
-) => parseStack({ name: 'shop', text, variables: { TAG: '1', ...variables }, ...more });
+  {
+    variables,
+    ...options
+  }: { variables?: Record<string, string>; kept?: ReadonlyMap<string, undefined> } = {},
+) => parseStack({ name: 'shop', text, variables: { TAG: '1', ...variables }, ...options });
 
 describe('the stored Compose file', () => {
   test.each<[string, string]>([
@@ -84,8 +87,8 @@ describe('the <unchanged> placeholder', () => {
 
   test('requires the secret to exist, if the existing secrets are known', () => {
     expect(parse(text).ok).toBe(true);
-    const refused = parse(text, { kept: new Map() });
-    expect(refused.diagnostics.at(-1)).toMatchObject({
+    const rejected = parse(text, { kept: new Map() });
+    expect(rejected.diagnostics.at(-1)).toMatchObject({
       line: 5,
       message: expect.stringMatching(/enter the value/) as string,
     });

@@ -29,10 +29,10 @@ export function withoutSecrets(text: string, variables: Variables = {}): StoredT
     if (text.includes('~')) {
       names.open.add(HOME);
     }
-    const found: Finding[] = [];
-    const trees = source.trees((finding) => void found.push(finding));
+    const findings: Finding[] = [];
+    const trees = source.trees((finding) => void findings.push(finding));
     trees.forEach((tree) => interpolate(tree, { variables: {}, names, report: () => undefined }));
-    return found.some(({ severity }) => severity === 'error')
+    return findings.some(({ severity }) => severity === 'error')
       ? UNREADABLE
       : toStoredText(source, names, variables);
   } catch {
@@ -51,20 +51,20 @@ export function toStoredText(
   { open, secret }: VariableNames,
   variables: Variables,
 ): StoredText {
-  const kept = Object.entries(variables).flatMap(([name, text]): [string, string][] => {
+  const stored = Object.entries(variables).flatMap(([name, text]): [string, string][] => {
     if (open.has(name)) {
       return [[name, text]];
     }
     return secret.has(name) ? [[name, UNCHANGED]] : [];
   });
-  return { source: withheldSource(source), variables: Object.fromEntries(kept) };
+  return { source: redactSource(source), variables: Object.fromEntries(stored) };
 }
 
 const ONE_VARIABLE = /^\s*\$(?:\{[A-Za-z_]\w*\}|[A-Za-z_]\w*)\s*$/;
 
-function withheldSource({ text, documents }: YamlText): string {
+function redactSource({ text, documents }: YamlText): string {
   const ranges = new Map<number, number>();
-  const withheld = new Set<string>();
+  const secretValues = new Set<string>();
   for (const document of documents) {
     const targets = aliasTargets(document);
     const payloads = valuesUnder(targets, document.contents, 'secrets').flatMap((secrets) =>
@@ -73,7 +73,7 @@ function withheldSource({ text, documents }: YamlText): string {
     for (const content of payloads.flatMap((payload) => valuesUnder(targets, payload, 'content'))) {
       if (isScalar(content) && content.range && !ONE_VARIABLE.test(String(content.value))) {
         ranges.set(content.range[0], content.range[1]);
-        withheld.add(String(content.value).trim());
+        secretValues.add(String(content.value).trim());
       }
     }
   }
@@ -84,11 +84,11 @@ function withheldSource({ text, documents }: YamlText): string {
     out += text.slice(position, start) + UNCHANGED + (isBlock ? '\n' : '');
     position = end;
   }
-  return withoutOldSecrets(out + text.slice(position), withheld);
+  return redactComments(out + text.slice(position), secretValues);
 }
 
 /** Redacts comments too, because users comment out old secrets or repeat them in a comment. */
-function withoutOldSecrets(text: string, withheld: ReadonlySet<string>): string {
+function redactComments(text: string, secretValues: ReadonlySet<string>): string {
   if (!text.includes('#')) {
     return text;
   }
@@ -97,8 +97,8 @@ function withoutOldSecrets(text: string, withheld: ReadonlySet<string>): string 
   for (const lexeme of new Lexer().lex(text)) {
     const isComment = lexeme.startsWith('#') && before !== SCALAR;
     before = lexeme;
-    if (!MARKS.has(lexeme)) {
-      out += isComment ? commentWithout(lexeme, withheld) : lexeme;
+    if (!LEXER_MARKERS.has(lexeme)) {
+      out += isComment ? redactComment(lexeme, secretValues) : lexeme;
     }
   }
   return out;
@@ -106,13 +106,15 @@ function withoutOldSecrets(text: string, withheld: ReadonlySet<string>): string 
 
 /** The YAML lexer emits control characters as markers. They are not part of the source. */
 const SCALAR = '\u001F';
-const MARKS: ReadonlySet<string> = new Set(['\u0002', '\u0018', SCALAR]);
+const LEXER_MARKERS: ReadonlySet<string> = new Set(['\u0002', '\u0018', SCALAR]);
 
-function commentWithout(comment: string, withheld: ReadonlySet<string>): string {
+function redactComment(comment: string, secretValues: ReadonlySet<string>): string {
   const content = /\bcontent:\s/.exec(comment);
-  const told = content === null ? comment : `${comment.slice(0, content.index)}content: ${UNCHANGED}`;
-  return told
+  const truncated = content === null ? comment : `${comment.slice(0, content.index)}content: ${UNCHANGED}`;
+  return truncated
     .split(/(\s+)/)
-    .map((word) => (withheld.has(word) || withheld.has(word.replace(/^["']|["']$/g, '')) ? UNCHANGED : word))
+    .map((word) =>
+      secretValues.has(word) || secretValues.has(word.replace(/^["']|["']$/g, '')) ? UNCHANGED : word,
+    )
     .join('');
 }

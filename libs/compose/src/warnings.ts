@@ -43,8 +43,8 @@ export function noEffect(path: DocumentPath, message: string): Finding {
 }
 
 /** Turns `a: message` and `b: message` into `a, b: message`. */
-export function mergeServices(facts: readonly string[]): string[] {
-  const serviceOf = (fact: string): string => /^[\w.-]+(?=: )/.exec(fact)?.[0] ?? '';
-  const groups = Map.groupBy(new Set(facts), (fact) => fact.slice(serviceOf(fact).length));
+export function mergeServices(messages: readonly string[]): string[] {
+  const serviceOf = (message: string): string => /^[\w.-]+(?=: )/.exec(message)?.[0] ?? '';
+  const groups = Map.groupBy(new Set(messages), (message) => message.slice(serviceOf(message).length));
   return [...groups].map(([text, all]) => all.map(serviceOf).join(', ') + text);
 }

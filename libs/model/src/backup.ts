@@ -46,8 +46,8 @@ export const BackupBucket = z.strictObject({
 export type BackupBucket = z.infer<typeof BackupBucket>;
 
 /** A backup destination. */
-export const BackupPlace = z.discriminatedUnion('type', [BackupFolder, BackupBucket]);
-export type BackupPlace = z.infer<typeof BackupPlace>;
+export const BackupDestinationSpec = z.discriminatedUnion('type', [BackupFolder, BackupBucket]);
+export type BackupDestinationSpec = z.infer<typeof BackupDestinationSpec>;
 
 const TimeZone = z.string().max(64).refine(isTimeZone, 'must be a time zone such as Europe/Paris, or UTC');
 
@@ -131,7 +131,7 @@ export type SavedHistory = z.infer<typeof SavedHistory>;
  */
 export const BackupPlan = z.strictObject({
   ...objectMetaShape,
-  place: BackupPlace,
+  place: BackupDestinationSpec,
   timing: BackupTiming,
   keep: BackupRetention,
   passphrase: BackupPassphrase,
@@ -184,7 +184,7 @@ function isTimeZone(name: string): boolean {
 }
 
 /** Formats a destination for display. */
-export function formatBackupDestination(destination: BackupPlace): string {
+export function formatBackupDestination(destination: BackupDestinationSpec): string {
   return destination.type === 'folder'
     ? destination.path
     : `s3://${destination.bucket}/${destination.prefix ?? ''}`;

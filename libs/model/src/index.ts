@@ -4,7 +4,7 @@ export {
   BackupFolder,
   BackupRetention,
   BackupPassphrase,
-  BackupPlace,
+  BackupDestinationSpec,
   BackupPlan,
   BackupRecord,
   BackupTiming,

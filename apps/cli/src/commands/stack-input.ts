@@ -8,7 +8,7 @@ import {
   findProject,
   joinTexts,
   parseStack,
-  placeInTexts,
+  locateInTexts,
   type Diagnostic,
   type NamedText,
   type Project,
@@ -171,7 +171,7 @@ function locate(
   if (file !== undefined) {
     return { file, line };
   }
-  const location = placeInTexts(texts, line);
+  const location = locateInTexts(texts, line);
   return { file: location.name === STANDARD_INPUT ? 'standard input' : location.name, line: location.line };
 }
 

@@ -1,4 +1,4 @@
-import { mergeServices, placeInTexts, type NamedText } from '@skep/compose';
+import { mergeServices, locateInTexts, type NamedText } from '@skep/compose';
 import type { FieldProblem, Plan, PlanAction } from '@skep/contract';
 
 import { note } from '../output.ts';
@@ -32,7 +32,7 @@ export function renderPlan(
     // The manager lists only the images that are not built yet, so its message can differ.
     (isLegacyBuildWarning({ path, message }) && localWarnings.some(isLegacyBuildWarning));
   const located = ({ line, message }: FieldProblem): string => {
-    const location = line === undefined || texts.length === 0 ? undefined : placeInTexts(texts, line);
+    const location = line === undefined || texts.length === 0 ? undefined : locateInTexts(texts, line);
     return location === undefined ? message : `${message} (${location.name}:${String(location.line)})`;
   };
   const warnings = plan.warnings.filter((warning) => !isReported(warning)).map(({ message }) => message);

@@ -1,4 +1,4 @@
-import { viewAt, type KeyView } from '@skep/compose/keys';
+import { completionsAt, type KeyView } from '@skep/compose/keys';
 import { isDeepEqual } from '@skep/kernel/deep-equal';
 
 import type { LiveNames } from './live-names.ts';
@@ -27,7 +27,7 @@ export function proposalsAt(text: string, offset: number, live: LiveNames): Prop
   if (spot === undefined) {
     return undefined;
   }
-  const view = viewAt(spot.path);
+  const view = completionsAt(spot.path);
   const keys = spot.kind === 'key' ? view.keys : [];
   const isValue = spot.kind === 'value' || spot.isAlone;
   const items = [

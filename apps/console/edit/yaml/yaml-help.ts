@@ -3,7 +3,7 @@ import { forEachDiagnostic, type Action } from '@codemirror/lint';
 import type { Extension } from '@codemirror/state';
 import { EditorView, hoverTooltip, type Command } from '@codemirror/view';
 
-import { helpOn, keyAt, meantKeys, type KeyHelp } from '@skep/compose/keys';
+import { helpOn, keyAt, suggestKeys, type KeyHelp } from '@skep/compose/keys';
 
 import type { LiveNames } from './live-names.ts';
 import { declaration, proposalsAt, type Proposal } from './yaml-completion.ts';
@@ -134,7 +134,7 @@ function toCompletion(item: Proposal, index: number, help: KeyHelp): Completion 
 /** Mends a mistyped key at a place; empty where nothing is near. `name` says it on the button. */
 export function fixesAt(text: string, offset: number, name: (key: string) => string): readonly Action[] {
   const spot = keySpotAt(text, offset);
-  return (spot === undefined ? [] : meantKeys(spot.path)).map((key) => ({
+  return (spot === undefined ? [] : suggestKeys(spot.path)).map((key) => ({
     name: name(key),
     apply: (view, from) => {
       const now = keySpotAt(view.state.doc.toString(), from);

@@ -1,15 +1,15 @@
 import { defined } from '@skep/kernel';
 import type { ServiceSpec, UpdateConfig } from '@skep/model';
 
-import { durationText, sizeText, withoutLabels } from './parts.ts';
+import { formatDuration, formatSize, withoutLabels } from './parts.ts';
 
 /** Returns the `deploy` section of a service, or undefined if it is empty. */
-export function exportDeploy(spec: ServiceSpec, ownLabels: readonly string[]): object | undefined {
+export function exportDeploy(spec: ServiceSpec, internalLabels: readonly string[]): object | undefined {
   const { mode, task, update, rollback, endpoint } = spec;
   const { restart, placement, resources } = task;
-  const written = defined({
+  const section = defined({
     ...exportMode(mode),
-    labels: withoutLabels(spec.labels, ownLabels),
+    labels: withoutLabels(spec.labels, internalLabels),
     endpoint_mode: endpoint?.mode,
     update_config: exportUpdate(update),
     rollback_config: exportUpdate(rollback),
@@ -17,9 +17,9 @@ export function exportDeploy(spec: ServiceSpec, ownLabels: readonly string[]): o
       restart &&
       defined({
         condition: restart.condition,
-        delay: durationText(restart.delayNs),
+        delay: formatDuration(restart.delayNs),
         max_attempts: restart.maxAttempts,
-        window: durationText(restart.windowNs),
+        window: formatDuration(restart.windowNs),
       }),
     placement:
       placement &&
@@ -30,7 +30,7 @@ export function exportDeploy(spec: ServiceSpec, ownLabels: readonly string[]): o
       }),
     resources: resources && exportResources(resources),
   });
-  return Object.keys(written).length === 0 ? undefined : written;
+  return Object.keys(section).length === 0 ? undefined : section;
 }
 
 function exportMode(mode: ServiceSpec['mode']): object {
@@ -49,9 +49,9 @@ function exportUpdate(config: UpdateConfig | undefined): object | undefined {
     config &&
     defined({
       parallelism: config.parallelism,
-      delay: durationText(config.delayNs),
+      delay: formatDuration(config.delayNs),
       failure_action: config.failureAction,
-      monitor: durationText(config.monitorNs),
+      monitor: formatDuration(config.monitorNs),
       max_failure_ratio:
         config.maxFailurePerMille === undefined ? undefined : config.maxFailurePerMille / 1000,
       order: config.order,
@@ -66,12 +66,12 @@ function exportResources({ limits, reservations }: NonNullable<ServiceSpec['task
   return defined({
     limits:
       limits &&
-      defined({ cpus: cpus(limits.nanoCpus), memory: sizeText(limits.memoryBytes), pids: limits.pids }),
+      defined({ cpus: cpus(limits.nanoCpus), memory: formatSize(limits.memoryBytes), pids: limits.pids }),
     reservations:
       reservations &&
       defined({
         cpus: cpus(reservations.nanoCpus),
-        memory: sizeText(reservations.memoryBytes),
+        memory: formatSize(reservations.memoryBytes),
         generic_resources: generic,
       }),
   });

@@ -2,7 +2,7 @@ import { defined } from '@skep/kernel';
 import type { ContainerHook, ContainerSpec, DeviceAccess, DiskLimit, GpuRequest } from '@skep/model';
 
 import { DISK_LIMITS } from '../specs/tuning.ts';
-import { sizeText } from './parts.ts';
+import { formatSize } from './parts.ts';
 
 /** Returns the service keys for host access, cgroup tuning and lifecycle hooks. */
 export function exportRuntime({ hostAccess = {}, tuning = {}, hooks = {} }: ContainerSpec): object {
@@ -21,7 +21,7 @@ export function exportRuntime({ hostAccess = {}, tuning = {}, hooks = {} }: Cont
     cpuset: tuning.cpuset,
     cpu_period: tuning.cpuPeriodMicros,
     cpu_quota: tuning.cpuQuotaMicros,
-    memswap_limit: sizeText(tuning.memorySwapBytes),
+    memswap_limit: formatSize(tuning.memorySwapBytes),
     mem_swappiness: tuning.memorySwappiness,
     oom_score_adj: tuning.oomScoreAdj,
     oom_kill_disable: tuning.oomKillDisable,
@@ -46,12 +46,14 @@ function exportBlockIo({
   diskLimits = [],
 }: NonNullable<ContainerSpec['tuning']>): object | undefined {
   const limitsOf = (kind: DiskLimit['kind']): object[] | undefined => {
-    const own = diskLimits.filter((limit) => limit.kind === kind);
-    return own.length === 0 ? undefined : own.map(({ path, perSecond }) => ({ path, rate: perSecond }));
+    const matching = diskLimits.filter((limit) => limit.kind === kind);
+    return matching.length === 0
+      ? undefined
+      : matching.map(({ path, perSecond }) => ({ path, rate: perSecond }));
   };
   const limits = Object.fromEntries(DISK_LIMITS.map(([key, kind]) => [key, limitsOf(kind)]));
-  const written = defined({ weight: blkioWeight, ...limits });
-  return Object.keys(written).length === 0 ? undefined : written;
+  const section = defined({ weight: blkioWeight, ...limits });
+  return Object.keys(section).length === 0 ? undefined : section;
 }
 
 function exportHook({ command, user, privileged, workingDir, env }: ContainerHook): object {

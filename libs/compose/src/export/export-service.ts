@@ -15,20 +15,20 @@ import { CONDITIONS } from '../specs/service.ts';
 import { STACK_IMAGE_LABEL, keyInStack } from '../specs/stack-scope.ts';
 import { exportDeploy } from './export-deploy.ts';
 import { exportRuntime } from './export-runtime.ts';
-import type { KeyBook } from './key-book.ts';
-import { durationText, sizeText, withoutLabels } from './parts.ts';
-import type { VolumeBook } from './volume-book.ts';
+import type { ObjectKeys } from './key-book.ts';
+import { formatDuration, formatSize, withoutLabels } from './parts.ts';
+import type { VolumeDeclarations } from './volume-book.ts';
 
-export interface Books {
+export interface ExportContext {
   readonly stackName: string;
-  readonly networks: KeyBook;
-  readonly secrets: KeyBook;
-  readonly configs: KeyBook;
-  readonly volumes: VolumeBook;
+  readonly networks: ObjectKeys;
+  readonly secrets: ObjectKeys;
+  readonly configs: ObjectKeys;
+  readonly volumes: VolumeDeclarations;
 }
 
 /** Converts a service spec to its Compose definition. */
-export function exportService(key: string, spec: ServiceSpec, books: Books): object {
+export function exportService(key: string, spec: ServiceSpec, context: ExportContext): object {
   const { container } = spec.task;
   return defined({
     image: imageOf(spec),
@@ -46,16 +46,16 @@ export function exportService(key: string, spec: ServiceSpec, books: Books): obj
     read_only: container.readOnly,
     init: container.init,
     stop_signal: container.stopSignal,
-    stop_grace_period: durationText(container.stopGracePeriodNs),
+    stop_grace_period: formatDuration(container.stopGracePeriodNs),
     healthcheck: exportHealthcheck(container.healthcheck),
     ports: exportPorts(spec),
-    ...exportNetworks(key, spec.task, books),
-    ...exportMounts(container, books.volumes),
+    ...exportNetworks(key, spec.task, context),
+    ...exportMounts(container, context.volumes),
     secrets: container.secrets?.map(({ secretName, file }) =>
-      exportReference(books.secrets.keyOf(secretName), file, ''),
+      exportReference(context.secrets.keyOf(secretName), file, ''),
     ),
     configs: container.configs?.map(({ configName, file }) =>
-      exportReference(books.configs.keyOf(configName), file, '/'),
+      exportReference(context.configs.keyOf(configName), file, '/'),
     ),
     extra_hosts: container.hosts?.flatMap((line) => {
       const [address = '', ...names] = line.split(/\s+/);
@@ -76,7 +76,7 @@ export function exportService(key: string, spec: ServiceSpec, books: Books): obj
       ...(spec.task.logDriver.options === undefined ? {} : { options: spec.task.logDriver.options }),
     },
     platform: exportPlatform(spec.task),
-    depends_on: exportStartOrder(spec, books.stackName),
+    depends_on: exportStartOrder(spec, context.stackName),
     deploy: exportDeploy(spec, [STACK_LABEL, STACK_IMAGE_LABEL, START_AFTER_LABEL, FILE_DIGEST_LABEL]),
   });
 }
@@ -99,10 +99,10 @@ function exportHealthcheck(check: ContainerSpec['healthcheck']): object | undefi
     check &&
     defined({
       test: kind === 'CMD-SHELL' && rest.length === 1 ? rest[0] : check.test,
-      interval: durationText(check.intervalNs),
-      timeout: durationText(check.timeoutNs),
-      start_period: durationText(check.startPeriodNs),
-      start_interval: durationText(check.startIntervalNs),
+      interval: formatDuration(check.intervalNs),
+      timeout: formatDuration(check.timeoutNs),
+      start_period: formatDuration(check.startPeriodNs),
+      start_interval: formatDuration(check.startIntervalNs),
       retries: check.retries,
     })
   );
@@ -117,7 +117,7 @@ function exportPorts({ endpoint }: ServiceSpec): object[] | undefined {
   );
 }
 
-function exportNetworks(key: string, { networks = [] }: TaskSpec, books: Books): object {
+function exportNetworks(key: string, { networks = [] }: TaskSpec, context: ExportContext): object {
   const [first] = networks;
   if (first?.target === 'host' || first?.target === 'none') {
     return { network_mode: first.target };
@@ -126,19 +126,19 @@ function exportNetworks(key: string, { networks = [] }: TaskSpec, books: Books):
     networks: Object.fromEntries(
       networks.map(({ target, aliases = [], driverOpts, ipv4Address }) => {
         const others = aliases.filter((alias) => alias !== key);
-        const use = defined({
+        const attachment = defined({
           aliases: others.length === 0 ? undefined : others,
           driver_opts: driverOpts,
           ipv4_address: ipv4Address,
         });
-        return [books.networks.keyOf(target), Object.keys(use).length === 0 ? null : use];
+        return [context.networks.keyOf(target), Object.keys(attachment).length === 0 ? null : attachment];
       }),
     ),
   };
 }
 
 /** Only the short syntax has tmpfs options. The tmpfs mounts after such a mount use it too, which keeps their order. */
-function exportMounts({ mounts, imageMounts = [] }: ContainerSpec, volumes: VolumeBook): object {
+function exportMounts({ mounts, imageMounts = [] }: ContainerSpec, volumes: VolumeDeclarations): object {
   const first = mounts?.findIndex(({ tmpfs }) => tmpfs?.options !== undefined) ?? -1;
   const { long = [], short } = Object.groupBy(mounts ?? [], ({ type }, index) =>
     type === 'tmpfs' && first >= 0 && index >= first ? 'short' : 'long',
@@ -171,14 +171,14 @@ function exportShortTmpfs({
   return `${target}:${all.join()}`;
 }
 
-function exportMount(mount: Mount, volumes: VolumeBook): object {
+function exportMount(mount: Mount, volumes: VolumeDeclarations): object {
   const { type, source, target, readOnly, bind, volume, tmpfs } = mount;
   const recursive = bind?.nonRecursive === true ? 'disabled' : bind?.submounts;
-  const about = {
+  const optionsByType = {
     bind:
       bind && defined({ propagation: bind.propagation, create_host_path: bind.createMountpoint, recursive }),
     volume: volume && defined({ nocopy: volume.noCopy, subpath: volume.subpath }),
-    tmpfs: tmpfs && defined({ size: sizeText(tmpfs.sizeBytes), mode: tmpfs.mode }),
+    tmpfs: tmpfs && defined({ size: formatSize(tmpfs.sizeBytes), mode: tmpfs.mode }),
   };
   return defined({
     type,
@@ -186,7 +186,7 @@ function exportMount(mount: Mount, volumes: VolumeBook): object {
     target,
     read_only: readOnly,
     ...Object.fromEntries(
-      Object.entries(about).filter(([, part]) => part !== undefined && Object.keys(part).length > 0),
+      Object.entries(optionsByType).filter(([, part]) => part !== undefined && Object.keys(part).length > 0),
     ),
   });
 }
@@ -197,8 +197,8 @@ function exportReference(
   { name, uid, gid, mode }: FileTarget,
   folder: string,
 ): string | object {
-  const isUsual = name === `${folder}${source}` && uid === '0' && gid === '0' && mode === 0o444;
-  return isUsual ? source : { source, target: name, uid, gid, mode };
+  const isDefault = name === `${folder}${source}` && uid === '0' && gid === '0' && mode === 0o444;
+  return isDefault ? source : { source, target: name, uid, gid, mode };
 }
 
 function exportSecurity({ privileges = {}, hostAccess = {} }: ContainerSpec): string[] | undefined {
@@ -217,10 +217,10 @@ function exportSecurity({ privileges = {}, hostAccess = {} }: ContainerSpec): st
 }
 
 function exportStartOrder({ labels }: ServiceSpec, stackName: string): object | undefined {
-  const waits = startAfterOf(labels).flatMap(({ service, condition }) => {
+  const dependencies = startAfterOf(labels).flatMap(({ service, condition }) => {
     const key = keyInStack(stackName, service);
     const written = Object.entries(CONDITIONS).find(([, done]) => done === condition)?.[0];
     return key === undefined ? [] : [[key, { condition: written }] as const];
   });
-  return waits.length === 0 ? undefined : Object.fromEntries(waits);
+  return dependencies.length === 0 ? undefined : Object.fromEntries(dependencies);
 }

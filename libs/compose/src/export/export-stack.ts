@@ -7,9 +7,9 @@ import { keyInStack } from '../specs/stack-scope.ts';
 import { UNCHANGED } from '../stored-text.ts';
 import { hasOddBlanks } from '../text/plain-blanks.ts';
 import { exportService } from './export-service.ts';
-import { KeyBook } from './key-book.ts';
+import { ObjectKeys } from './key-book.ts';
 import { withoutLabels } from './parts.ts';
-import { VolumeBook } from './volume-book.ts';
+import { VolumeDeclarations } from './volume-book.ts';
 
 export interface ExportedPayload {
   readonly name: string;
@@ -31,44 +31,44 @@ export interface ExportInput {
 
 /** Generates a Compose file that reproduces a stack. Secrets get the {@link UNCHANGED} placeholder. */
 export function exportStack({ name, services, networks, secrets, configs }: ExportInput): string {
-  const books = {
-    networks: new KeyBook(name, networks),
-    secrets: new KeyBook(name, secrets),
-    configs: new KeyBook(name, configs),
-    volumes: new VolumeBook(name),
+  const keys = {
+    networks: new ObjectKeys(name, networks),
+    secrets: new ObjectKeys(name, secrets),
+    configs: new ObjectKeys(name, configs),
+    volumes: new VolumeDeclarations(name),
   };
-  const written = services.map((spec) => {
+  const entries = services.map((spec) => {
     const key = keyInStack(name, spec.name) ?? spec.name;
-    return [key, exportService(key, spec, { ...books, stackName: name })] as const;
+    return [key, exportService(key, spec, { ...keys, stackName: name })] as const;
   });
   const file = {
-    services: Object.fromEntries(written),
+    services: Object.fromEntries(entries),
     networks: {
-      ...Object.fromEntries(networks.map((spec) => exportNetwork(spec, books.networks))),
-      ...books.networks.external(),
+      ...Object.fromEntries(networks.map((spec) => exportNetwork(spec, keys.networks))),
+      ...keys.networks.external(),
     },
-    volumes: books.volumes.declared(),
+    volumes: keys.volumes.declared(),
     secrets: {
-      ...Object.fromEntries(secrets.map((secret) => exportPayload(secret, books.secrets))),
-      ...books.secrets.external(),
+      ...Object.fromEntries(secrets.map((secret) => exportPayload(secret, keys.secrets))),
+      ...keys.secrets.external(),
     },
     configs: {
-      ...Object.fromEntries(configs.map((config) => exportPayload(config, books.configs))),
-      ...books.configs.external(),
+      ...Object.fromEntries(configs.map((config) => exportPayload(config, keys.configs))),
+      ...keys.configs.external(),
     },
   };
-  return toText(
+  return toYaml(
     Object.fromEntries(Object.entries(file).filter(([, value]) => Object.keys(value).length > 0)),
   );
 }
 
-function exportNetwork(spec: NetworkSpec, book: KeyBook): [string, object | null] {
+function exportNetwork(spec: NetworkSpec, keys: ObjectKeys): [string, object | null] {
   const { name, labels, driverOpts, internal, attachable, ipv6, ipam } = spec;
   const configs = ipam?.configs?.map(({ subnet, gateway, range, auxAddresses }) =>
     defined({ subnet, gateway, ip_range: range, aux_addresses: auxAddresses }),
   );
-  const written = defined({
-    name: book.ownName(name),
+  const definition = defined({
+    name: keys.ownName(name),
     labels: withoutLabels(labels, [STACK_LABEL]),
     driver_opts: driverOpts,
     internal,
@@ -76,14 +76,17 @@ function exportNetwork(spec: NetworkSpec, book: KeyBook): [string, object | null
     enable_ipv6: ipv6,
     ipam: ipam && defined({ driver: ipam.driver, config: configs, options: ipam.options }),
   });
-  return [book.keyOf(name), Object.keys(written).length === 0 ? null : written];
+  return [keys.keyOf(name), Object.keys(definition).length === 0 ? null : definition];
 }
 
-function exportPayload({ name, labels, data, templating }: ExportedPayload, book: KeyBook): [string, object] {
+function exportPayload(
+  { name, labels, data, templating }: ExportedPayload,
+  keys: ObjectKeys,
+): [string, object] {
   return [
-    book.keyOf(name),
+    keys.keyOf(name),
     defined({
-      name: book.ownName(name),
+      name: keys.ownName(name),
       content: textOf(data) ?? UNCHANGED,
       labels: withoutLabels(labels, [STACK_LABEL]),
       template_driver: templating,
@@ -108,7 +111,7 @@ function textOf(data: Uint8Array | undefined): string | undefined {
  * Serializes the file. `$` is escaped as `$$` to prevent interpolation. Values with control characters or unusual
  * whitespace are quoted.
  */
-function toText(file: object): string {
+function toYaml(file: object): string {
   const document = new Document(file, { version: '1.2' });
   visit(document, {
     Scalar: (key, node) => {

@@ -1,17 +1,17 @@
 import { keyInStack, scopedName } from '../specs/stack-scope.ts';
 
 /** Assigns unique Compose keys to the networks, secrets or configs of an exported stack. */
-export class KeyBook {
+export class ObjectKeys {
   readonly #stackName: string;
   readonly #external = new Map<string, string>();
-  readonly #own: ReadonlySet<string>;
+  readonly #owned: ReadonlySet<string>;
   /** Names by key, to detect collisions: an external `db` and the stack's `shop_db` both map to `db`. */
   readonly #names = new Map<string, string>();
 
-  constructor(stackName: string, own: readonly { readonly name: string }[]) {
+  constructor(stackName: string, owned: readonly { readonly name: string }[]) {
     this.#stackName = stackName;
-    this.#own = new Set(own.map(({ name }) => name));
-    this.#own.forEach((name) => this.keyOf(name));
+    this.#owned = new Set(owned.map(({ name }) => name));
+    this.#owned.forEach((name) => this.keyOf(name));
   }
 
   /** Returns the key for an object's name in the cluster. */
@@ -21,7 +21,7 @@ export class KeyBook {
       key += '_';
     }
     this.#names.set(key, name);
-    if (!this.#own.has(name)) {
+    if (!this.#owned.has(name)) {
       this.#external.set(key, name);
     }
     return key;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { sizeText } from './parts.ts';
+import { formatSize } from './parts.ts';
 
 test.each([
   [3 * 1024 ** 3, '3G'],
@@ -11,5 +11,5 @@ test.each([
   [0, 0],
   [undefined, undefined],
 ])('formats %s bytes as %s', (bytes, text) => {
-  expect(sizeText(bytes)).toBe(text);
+  expect(formatSize(bytes)).toBe(text);
 });

@@ -3,8 +3,8 @@ export function withoutLabels(
   labels: Readonly<Record<string, string>> | undefined,
   names: readonly string[],
 ): Record<string, string> | undefined {
-  const left = Object.entries(labels ?? {}).filter(([name]) => !names.includes(name));
-  return left.length === 0 ? undefined : Object.fromEntries(left);
+  const remaining = Object.entries(labels ?? {}).filter(([name]) => !names.includes(name));
+  return remaining.length === 0 ? undefined : Object.fromEntries(remaining);
 }
 
 const UNITS: readonly (readonly [string, number])[] = [
@@ -14,7 +14,7 @@ const UNITS: readonly (readonly [string, number])[] = [
 ];
 
 /** Formats nanoseconds in the largest unit that needs no fraction: `90s`, `500ms`. */
-export function durationText(ns: number | undefined): string | undefined {
+export function formatDuration(ns: number | undefined): string | undefined {
   if (ns === undefined) {
     return undefined;
   }
@@ -29,7 +29,7 @@ const SIZES: readonly (readonly [string, number])[] = [
 ];
 
 /** Formats bytes with a unit, such as `512M`, if that is exact. */
-export function sizeText(bytes: number | undefined): string | number | undefined {
+export function formatSize(bytes: number | undefined): string | number | undefined {
   if (bytes === undefined || bytes <= 0) {
     return bytes;
   }

@@ -8,10 +8,10 @@ import type { ExportInput } from './export-stack.ts';
  */
 export function stackOfOne(spec: ServiceSpec): ExportInput {
   const { labels = {}, ...rest } = spec;
-  const { [START_AFTER_LABEL]: _order, ...told } = labels;
+  const { [START_AFTER_LABEL]: _order, ...otherLabels } = labels;
   return {
     name: labels[STACK_LABEL] ?? spec.name,
-    services: [{ ...rest, labels: told }],
+    services: [{ ...rest, labels: otherLabels }],
     ...{ networks: [], secrets: [], configs: [] },
   };
 }

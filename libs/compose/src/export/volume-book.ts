@@ -5,7 +5,7 @@ import { keyInStack } from '../specs/stack-scope.ts';
 import { withoutLabels } from './parts.ts';
 
 /** Collects the volumes of a stack's mounts, for the top-level `volumes` section. */
-export class VolumeBook {
+export class VolumeDeclarations {
   readonly #stackName: string;
   readonly #declared = new Map<string, object | null>();
 
@@ -15,19 +15,19 @@ export class VolumeBook {
 
   /** Declares a mount's volume and returns its key. A volume without the stack's label is external. */
   keyOf(source: string, { labels, driver }: NonNullable<Mount['volume']>): string {
-    const isOwn = labels?.[STACK_LABEL] === this.#stackName;
-    const scopedKey = isOwn ? keyInStack(this.#stackName, source) : undefined;
+    const isOwned = labels?.[STACK_LABEL] === this.#stackName;
+    const scopedKey = isOwned ? keyInStack(this.#stackName, source) : undefined;
     const isScoped = scopedKey !== undefined && scopedKey !== '';
     const key = isScoped ? scopedKey : source;
     const options = driver?.options ?? {};
-    const parts = defined<object>({
+    const definition = defined<object>({
       name: isScoped ? undefined : source,
-      external: isOwn ? undefined : true,
+      external: isOwned ? undefined : true,
       driver: driver?.name,
       driver_opts: Object.keys(options).length === 0 ? undefined : options,
       labels: withoutLabels(labels, [STACK_LABEL]),
     });
-    this.#declared.set(key, Object.keys(parts).length === 0 ? null : parts);
+    this.#declared.set(key, Object.keys(definition).length === 0 ? null : definition);
     return key;
   }
 

@@ -16,11 +16,11 @@ import {
 } from '../tree/tree.ts';
 import { YamlText } from '../tree/yaml-text.ts';
 import { readEnvFile } from './env-files.ts';
-import { folderOf, pathFrom, type FileShelf } from './file-shelf.ts';
+import { folderOf, pathFrom, type StackFiles } from './file-shelf.ts';
 import { withPathsFrom } from './relative-paths.ts';
 
-interface Surroundings {
-  readonly files: FileShelf;
+interface LoaderOptions {
+  readonly files: StackFiles;
   readonly names: VariableNames;
   readonly report: Report;
   /** See StackInput. */
@@ -37,7 +37,7 @@ interface Scope {
   readonly only?: string;
 }
 
-interface Wanted extends Scope {
+interface FileRequest extends Scope {
   readonly path: string;
 }
 
@@ -47,21 +47,21 @@ interface Reference {
 }
 
 /** Returns a request for a file whose relative paths resolve against its own directory. */
-function besides(file: string, folder: string, variables: Variables): Wanted {
+function fileRequest(file: string, folder: string, variables: Variables): FileRequest {
   const path = pathFrom(folder, file);
   return { path, folder: folderOf(path), variables };
 }
 
-interface Base {
+interface ExtendsTarget {
   /** Another Compose file. If absent, the base is in the same file. */
   readonly file?: string;
   readonly from: string;
 }
 
 /** Parses `extends: name` or `extends: {file, service}`. */
-function wishedBase(wish: Tree): Base {
-  const from = scalarOf(wish.kind === 'scalar' ? wish : childOf(wish, 'service'))?.text ?? '';
-  const file = scalarOf(childOf(wish, 'file'))?.text;
+function parseExtends(directive: Tree): ExtendsTarget {
+  const from = scalarOf(directive.kind === 'scalar' ? directive : childOf(directive, 'service'))?.text ?? '';
+  const file = scalarOf(childOf(directive, 'file'))?.text;
   return file === undefined ? { from } : { from, file };
 }
 
@@ -69,15 +69,15 @@ function wishedBase(wish: Tree): Base {
 const DEPTH_MAX = 16;
 
 /** Builds the merged document of a stack from its YAML documents, their `include` files and `extends`. */
-export class ComposeTexts {
-  readonly #files: FileShelf;
+export class ComposeLoader {
+  readonly #files: StackFiles;
   readonly #names: VariableNames;
   readonly #report: Report;
   readonly #isBuilding: boolean;
   /** The files that are being read, for cycle detection. */
-  readonly #open: string[] = [];
+  readonly #loading: string[] = [];
 
-  constructor({ files, names, report, isBuilding }: Surroundings) {
+  constructor({ files, names, report, isBuilding }: LoaderOptions) {
     this.#files = files;
     this.#names = names;
     this.#report = report;
@@ -109,30 +109,30 @@ export class ComposeTexts {
   }
 
   /** Reads another Compose file. Errors about the reference itself are reported at `at`. */
-  #readFile({ path, ...scope }: Wanted, at: Reference): Tree | undefined {
+  #readFile({ path, ...scope }: FileRequest, at: Reference): Tree | undefined {
     const key = `${path}:${scope.only ?? ''}`;
-    const refuse = (message: string): void => {
+    const reportError = (message: string): void => {
       this.#report({ severity: 'error', ...at, message });
     };
-    if (this.#open.includes(key) || this.#open.length >= DEPTH_MAX) {
-      refuse(`${path} includes itself, or is nested more than ${String(DEPTH_MAX)} levels deep`);
+    if (this.#loading.includes(key) || this.#loading.length >= DEPTH_MAX) {
+      reportError(`${path} includes itself, or is nested more than ${String(DEPTH_MAX)} levels deep`);
       return undefined;
     }
     const bytes = this.#files.take(path);
     if (bytes === undefined) {
-      refuse(`file "${path}" was not found; send it with the Compose file`);
+      reportError(`file "${path}" was not found; send it with the Compose file`);
       return undefined;
     }
     const text = decodeText(bytes, path);
     if (!text.ok) {
-      refuse(text.error.message);
+      reportError(text.error.message);
       return undefined;
     }
-    this.#open.push(key);
+    this.#loading.push(key);
     try {
       return this.read(new YamlText(withLineFeeds(text.value), path), scope);
     } finally {
-      this.#open.pop();
+      this.#loading.pop();
     }
   }
 
@@ -141,32 +141,33 @@ export class ComposeTexts {
     if (root.kind !== 'map' || services?.kind !== 'map') {
       return root;
     }
-    const done = new Map<string, Tree | undefined>();
+    const resolved = new Map<string, Tree | undefined>();
     /** `chain` holds the services that extend this one, for cycle detection. */
-    const extended = (name: string, way: readonly string[]): Tree | undefined => {
-      if (!done.has(name)) {
+    const extended = (name: string, chain: readonly string[]): Tree | undefined => {
+      if (!resolved.has(name)) {
         const service = childOf(services, name);
-        const wish = childOf(service, 'extends');
-        const isWished = service?.kind === 'map' && wish !== undefined && !isNull(wish);
-        const baseOf = ({ file, from }: Base): Tree | undefined => {
-          const at = { path: ['services', name, 'extends'], place: (wish ?? services).place };
+        const directive = childOf(service, 'extends');
+        const hasExtends = service?.kind === 'map' && directive !== undefined && !isNull(directive);
+        const baseOf = ({ file, from }: ExtendsTarget): Tree | undefined => {
+          const at = { path: ['services', name, 'extends'], place: (directive ?? services).place };
           const other =
             file === undefined
               ? undefined
-              : this.#readFile({ ...besides(file, folder, variables), only: from }, at);
-          const base = file === undefined ? ownBase(from) : treeAt(other, ['services', from]);
+              : this.#readFile({ ...fileRequest(file, folder, variables), only: from }, at);
+          const base = file === undefined ? localBase(from) : treeAt(other, ['services', from]);
           if (base === undefined) {
             const message = `cannot extend service "${from}": it is not defined, or it extends itself`;
             this.#report({ severity: 'error', ...at, message });
           }
           return base;
         };
-        const ownBase = (from: string): Tree | undefined =>
-          [...way, name].includes(from) ? undefined : extended(from, [...way, name]);
-        const base = isWished ? baseOf(wishedBase(wish)) : undefined;
-        const own = isWished && base !== undefined ? withEntries(service, [['extends', undefined]]) : service;
+        const localBase = (from: string): Tree | undefined =>
+          [...chain, name].includes(from) ? undefined : extended(from, [...chain, name]);
+        const base = hasExtends ? baseOf(parseExtends(directive)) : undefined;
+        const own =
+          hasExtends && base !== undefined ? withEntries(service, [['extends', undefined]]) : service;
         const layers = [treeAt(below, ['services', name]), base, own].filter((layer) => layer !== undefined);
-        done.set(
+        resolved.set(
           name,
           layers.reduce<Tree | undefined>(
             (merged, layer) => mergeTrees(merged ?? nullTree(layer.place), layer, ['services', name]),
@@ -174,7 +175,7 @@ export class ComposeTexts {
           ),
         );
       }
-      return done.get(name);
+      return resolved.get(name);
     };
     const all = entriesOf(services)
       .filter(([name, { value }]) => (only ?? name) === name && childOf(value, 'extends') !== undefined)
@@ -188,22 +189,22 @@ export class ComposeTexts {
 
   /** Returns the merged objects of all files that a document includes. */
   #included(root: Tree, scope: Scope): Tree {
-    const wishes = childOf(root, 'include');
-    if (wishes === undefined || isNull(wishes)) {
+    const directives = childOf(root, 'include');
+    if (directives === undefined || isNull(directives)) {
       return nullTree(root.place);
     }
-    return (wishes.kind === 'list' ? wishes.items : [wishes])
-      .map((wish, index) => this.#include(wish, ['include', index], scope))
-      .reduce<Tree>((whole, part) => this.#withPart(whole, part), mapTree(new Map(), root.place));
+    return (directives.kind === 'list' ? directives.items : [directives])
+      .map((directive, index) => this.#include(directive, ['include', index], scope))
+      .reduce<Tree>((merged, part) => this.#mergeIncluded(merged, part), mapTree(new Map(), root.place));
   }
 
   #include(
-    wish: Tree,
+    directive: Tree,
     path: DocumentPath,
     { folder, variables }: { readonly folder: string; readonly variables: Variables },
   ): Tree | undefined {
-    const at = { path, place: wish.place };
-    const named = wish.kind === 'map' ? childOf(wish, 'path') : wish;
+    const at = { path, place: directive.place };
+    const named = directive.kind === 'map' ? childOf(directive, 'path') : directive;
     const files = (named?.kind === 'list' ? named.items : [named]).flatMap(
       (file) => scalarOf(file)?.text ?? [],
     );
@@ -215,13 +216,13 @@ export class ComposeTexts {
       });
     }
     const [first = ''] = files;
-    const own = scalarOf(childOf(wish, 'project_directory'))?.text ?? folderOf(first);
-    const home = pathFrom(folder, own === '' ? '.' : own);
-    const envFiles = childOf(wish, 'env_file');
+    const own = scalarOf(childOf(directive, 'project_directory'))?.text ?? folderOf(first);
+    const projectDirectory = pathFrom(folder, own === '' ? '.' : own);
+    const envFiles = childOf(directive, 'env_file');
     const values = new Map<string, string>();
     for (const item of envFiles?.kind === 'list' ? envFiles.items : [envFiles]) {
       const file = scalarOf(item)?.text;
-      const name = file === undefined ? pathFrom(home, '.env') : pathFrom(folder, file);
+      const name = file === undefined ? pathFrom(projectDirectory, '.env') : pathFrom(folder, file);
       if (!this.#loadEnvFile(name, { values, variables, at }) && file !== undefined) {
         this.#report({
           severity: 'warning',
@@ -234,7 +235,7 @@ export class ComposeTexts {
     const all = { ...Object.fromEntries(values), ...variables };
     return files.reduce<Tree | undefined>(
       (below, file) =>
-        this.#readFile({ path: pathFrom(folder, file), folder: home, variables: all, below }, at),
+        this.#readFile({ path: pathFrom(folder, file), folder: projectDirectory, variables: all, below }, at),
       undefined,
     );
   }
@@ -260,7 +261,7 @@ export class ComposeTexts {
   }
 
   /** Adds the objects of an included file. Where two files define one, the settings of the first take precedence. */
-  #withPart(root: Tree, part: Tree | undefined): Tree {
+  #mergeIncluded(root: Tree, part: Tree | undefined): Tree {
     if (root.kind !== 'map' || part === undefined) {
       return root;
     }
@@ -271,8 +272,8 @@ export class ComposeTexts {
         return [];
       }
       const merged = entriesOf(added).map(([name, { keyPlace, value }]): [string, Tree] => {
-        const known = childOf(own, name);
-        if (known === undefined || isNull(known) || meaningOf(known) === meaningOf(value)) {
+        const existing = childOf(own, name);
+        if (existing === undefined || isNull(existing) || meaningOf(existing) === meaningOf(value)) {
           return [name, value];
         }
         const message = `two included files define ${name}, so the definitions are merged; rename one to keep both`;
@@ -283,7 +284,7 @@ export class ComposeTexts {
           isDangerous: true,
           message,
         });
-        return [name, mergeTrees(value, known, [kind, name])];
+        return [name, mergeTrees(value, existing, [kind, name])];
       });
       return [[kind, own?.kind === 'map' ? withEntries(own, merged) : added]];
     });

@@ -1,6 +1,6 @@
 import { listingName, parseListing, type ListedFile } from './listing.ts';
 
-interface ShelvedFile {
+interface ProvidedFile {
   /** The key under which the caller provided it. */
   readonly name: string;
   readonly bytes: Uint8Array;
@@ -10,23 +10,23 @@ interface ShelvedFile {
  * The in-memory files of a stack, by path relative to the stack's directory. The parser does no I/O: it records missing
  * files, so that the caller can supply them and parse again.
  */
-export class FileShelf {
-  readonly #files = new Map<string, ShelvedFile>();
-  readonly #listings = new Map<string, ShelvedFile>();
+export class StackFiles {
+  readonly #files = new Map<string, ProvidedFile>();
+  readonly #listings = new Map<string, ProvidedFile>();
   readonly #missing = new Set<string>();
   readonly #used = new Set<string>();
-  readonly #former: readonly ListedFile[];
+  readonly #deployed: readonly ListedFile[];
 
   /** @param deployed the files of the previous deploy, for a Compose file that is sent without any */
-  constructor(files: Readonly<Record<string, Uint8Array>>, former: readonly ListedFile[] = []) {
-    this.#former = former;
+  constructor(files: Readonly<Record<string, Uint8Array>>, deployed: readonly ListedFile[] = []) {
+    this.#deployed = deployed;
     for (const [name, bytes] of Object.entries(files)) {
-      (name.endsWith('/') ? this.#listings : this.#files).set(normalPath(name), { name, bytes });
+      (name.endsWith('/') ? this.#listings : this.#files).set(normalizePath(name), { name, bytes });
     }
   }
 
   take(path: string): Uint8Array | undefined {
-    const file = this.#files.get(normalPath(path));
+    const file = this.#files.get(normalizePath(path));
     if (file !== undefined) {
       this.#used.add(file.name);
     }
@@ -35,7 +35,7 @@ export class FileShelf {
 
   /** Reads a file without marking it as used. */
   look(path: string): Uint8Array | undefined {
-    const bytes = this.#files.get(normalPath(path))?.bytes;
+    const bytes = this.#files.get(normalizePath(path))?.bytes;
     if (bytes === undefined) {
       this.#missing.add(path);
     }
@@ -44,19 +44,19 @@ export class FileShelf {
 
   /** Lists the file or directory at a path. If no listing was provided, it is derived from the available files. */
   list(path: string): readonly ListedFile[] | undefined {
-    const root = normalPath(path);
+    const root = normalizePath(path);
     const listing = this.#listings.get(root);
-    const told = listing === undefined ? undefined : parseListing(listing.bytes);
-    if (listing !== undefined && told !== undefined) {
+    const listed = listing === undefined ? undefined : parseListing(listing.bytes);
+    if (listing !== undefined && listed !== undefined) {
       this.#used.add(listing.name);
-      return told;
+      return listed;
     }
     this.#missing.add(listingName(root));
-    const given = [...this.#files].map(([name, { bytes }]) => ({
+    const provided = [...this.#files].map(([name, { bytes }]) => ({
       ...{ path: name, size: bytes.length },
       ...{ mode: 0o644, uid: 0, gid: 0 },
     }));
-    const found = [...given, ...this.#former].flatMap((file) => {
+    const found = [...provided, ...this.#deployed].flatMap((file) => {
       const inner = pathInside(root, file.path);
       return inner === undefined ? [] : [{ ...file, path: inner }];
     });
@@ -65,7 +65,7 @@ export class FileShelf {
 
   /** Whether the previous deploy has this file. Always false if the caller provided files. */
   isFormer(path: string): boolean {
-    return this.#former.some((file) => file.path === normalPath(path));
+    return this.#deployed.some((file) => file.path === normalizePath(path));
   }
 
   /** The missing paths, as they were requested. A trailing `/` requests a listing; see listing.ts. */
@@ -94,22 +94,22 @@ function pathInside(folder: string, path: string): string | undefined {
  * Normalizes a path: `./a//b/../c` becomes `a/c`. Paths outside the stack's directory keep their prefix: `../x`, `/x`,
  * `~/x`.
  */
-export function normalPath(path: string): string {
-  const steps: string[] = [];
-  for (const step of path.split('/')) {
-    if (step === '..' && steps.length > 0 && steps.at(-1) !== '..') {
-      steps.pop();
-    } else if (step !== '' && step !== '.') {
-      steps.push(step);
+export function normalizePath(path: string): string {
+  const segments: string[] = [];
+  for (const segment of path.split('/')) {
+    if (segment === '..' && segments.length > 0 && segments.at(-1) !== '..') {
+      segments.pop();
+    } else if (segment !== '' && segment !== '.') {
+      segments.push(segment);
     }
   }
   const isAbsolute = path.startsWith('/');
-  return isAbsolute ? `/${steps.filter((step) => step !== '..').join('/')}` : steps.join('/');
+  return isAbsolute ? `/${segments.filter((segment) => segment !== '..').join('/')}` : segments.join('/');
 }
 
 /** Resolves `path` against `folder`. Absolute and `~` paths are unchanged. */
 export function pathFrom(folder: string, path: string): string {
-  return /^[/~]/.test(path) ? path : normalPath(`${folder === '' ? '.' : folder}/${path}`);
+  return /^[/~]/.test(path) ? path : normalizePath(`${folder === '' ? '.' : folder}/${path}`);
 }
 
 /** Returns the directory of a file; empty for the stack's directory. */

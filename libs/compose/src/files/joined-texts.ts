@@ -26,7 +26,7 @@ export function joinTexts(texts: readonly NamedText[]): string {
 }
 
 /** Maps a line of the joined text back to its file and line. */
-export function placeInTexts(
+export function locateInTexts(
   texts: readonly NamedText[],
   line: number,
 ): { readonly name: string; readonly line: number } {

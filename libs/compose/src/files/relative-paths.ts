@@ -10,20 +10,20 @@ export function withPathsFrom(folder: string, root: Tree): Tree {
   if (folder === '' || root.kind !== 'map') {
     return root;
   }
-  const moved = (tree: Tree): Tree =>
+  const rebase = (tree: Tree): Tree =>
     tree.kind === 'scalar' && tree.text !== '' ? { ...tree, text: pathFrom(folder, tree.text) } : tree;
-  const services = changeEach(treeAt(root, ['services']), (service) =>
+  const services = mapValues(treeAt(root, ['services']), (service) =>
     withChanges(service, {
       env_file: (files) =>
-        each(files, (file) => (file.kind === 'map' ? withChanges(file, { path: moved }) : moved(file))),
-      build: (build) => withContextFrom(build, moved),
-      label_file: (files) => each(files, moved),
-      volumes: (volumes) => each(volumes, (volume) => withVolumeFrom(volume, moved)),
+        mapItems(files, (file) => (file.kind === 'map' ? withChanges(file, { path: rebase }) : rebase(file))),
+      build: (build) => withContextFrom(build, rebase),
+      label_file: (files) => mapItems(files, rebase),
+      volumes: (volumes) => mapItems(volumes, (volume) => withVolumeFrom(volume, rebase)),
     }),
   );
   const payloads = (['secrets', 'configs'] as const).map((kind): [string, Tree | undefined] => [
     kind,
-    changeEach(treeAt(root, [kind]), (payload) => withChanges(payload, { file: moved })),
+    mapValues(treeAt(root, [kind]), (payload) => withChanges(payload, { file: rebase })),
   ]);
   return withEntries(
     root,
@@ -34,45 +34,45 @@ export function withPathsFrom(folder: string, root: Tree): Tree {
 }
 
 /** The default build context is the directory of the file. */
-function withContextFrom(build: Tree, moved: (tree: Tree) => Tree): Tree {
-  const movedContext = (context: Tree): Tree =>
-    context.kind === 'scalar' && isRemoteContext(context.text) ? context : moved(context);
+function withContextFrom(build: Tree, rebase: (tree: Tree) => Tree): Tree {
+  const rebaseContext = (context: Tree): Tree =>
+    context.kind === 'scalar' && isRemoteContext(context.text) ? context : rebase(context);
   if (build.kind !== 'map') {
-    return movedContext(build);
+    return rebaseContext(build);
   }
   const context = build.entries.get('context')?.value ?? textTree('.', build.place);
-  const further = build.entries.get('additional_contexts')?.value;
-  const moves = further === undefined ? undefined : changeEach(asMap(further, 'byKey'), movedContext);
+  const additional = build.entries.get('additional_contexts')?.value;
+  const rebased = additional === undefined ? undefined : mapValues(asMap(additional, 'byKey'), rebaseContext);
   return withEntries(build, [
-    ['context', movedContext(context)],
-    ...(moves === undefined ? [] : [['additional_contexts', moves] satisfies [string, Tree]]),
+    ['context', rebaseContext(context)],
+    ...(rebased === undefined ? [] : [['additional_contexts', rebased] satisfies [string, Tree]]),
   ]);
 }
 
-function withVolumeFrom(volume: Tree, moved: (tree: Tree) => Tree): Tree {
+function withVolumeFrom(volume: Tree, rebase: (tree: Tree) => Tree): Tree {
   // The leading dot distinguishes a path from a volume name.
-  const movedPath = (tree: Tree): Tree => {
-    const path = moved(tree);
+  const rebasePath = (tree: Tree): Tree => {
+    const path = rebase(tree);
     return path.kind === 'scalar' && !/^[/~]/.test(path.text) ? { ...path, text: `./${path.text}` } : path;
   };
   if (volume.kind === 'scalar') {
     const [source = '', ...rest] = volume.text.split(':');
-    const path = source.startsWith('.') ? movedPath({ ...volume, text: source }) : undefined;
+    const path = source.startsWith('.') ? rebasePath({ ...volume, text: source }) : undefined;
     return path?.kind === 'scalar' ? { ...path, text: [path.text, ...rest].join(':') } : volume;
   }
   const source = treeAt(volume, ['source']);
   const type = treeAt(volume, ['type']);
   const isBind = type?.kind === 'scalar' && type.text === 'bind';
   return source?.kind === 'scalar' && (isBind || source.text.startsWith('.'))
-    ? withChanges(volume, { source: movedPath })
+    ? withChanges(volume, { source: rebasePath })
     : volume;
 }
 
-function each(tree: Tree, change: (item: Tree) => Tree): Tree {
+function mapItems(tree: Tree, change: (item: Tree) => Tree): Tree {
   return tree.kind === 'list' ? { ...tree, items: tree.items.map(change) } : change(tree);
 }
 
-function changeEach(tree: Tree | undefined, change: (value: Tree) => Tree): Tree | undefined {
+function mapValues(tree: Tree | undefined, change: (value: Tree) => Tree): Tree | undefined {
   return tree?.kind === 'map'
     ? withEntries(
         tree,

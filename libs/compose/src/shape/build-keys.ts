@@ -24,7 +24,7 @@ export const ulimit = byKind<{ readonly soft?: number; readonly hard?: number }>
   map: settings({ soft: wholeNumber, hard: wholeNumber }),
 });
 
-const secretUse = byKind<string | { readonly source?: string; readonly target?: string }>({
+const secretReference = byKind<string | { readonly source?: string; readonly target?: string }>({
   scalar: text,
   map: settings(
     { source: text, target: text, uid: anything, gid: anything, mode: anything },
@@ -33,7 +33,7 @@ const secretUse = byKind<string | { readonly source?: string; readonly target?: 
 });
 
 /** SSH agent IDs, each with an optional socket. The default is the agent of the user who builds. */
-const agents = byKind<KeyValues>({
+const sshAgents = byKind<KeyValues>({
   scalar: (spot, report) => {
     const id = text(spot, report);
     return id === undefined ? undefined : new Map([[id, null]]);
@@ -59,8 +59,8 @@ const BUILD = {
   cache_from: texts,
   tags: texts,
   additional_contexts: keyValues,
-  secrets: list(secretUse),
-  ssh: agents,
+  secrets: list(secretReference),
+  ssh: sshAgents,
   entitlements: anything,
   privileged: flag,
   cache_to: anything,

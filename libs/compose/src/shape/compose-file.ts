@@ -12,7 +12,7 @@ import {
   LOGGING_NOTES,
   MOUNT_NOTES,
   NETWORK_NOTES,
-  NETWORK_USE_NOTES,
+  NETWORK_ATTACHMENT_NOTES,
   PAYLOAD_NOTES,
   PORT_NOTES,
   RESERVATION_NOTES,
@@ -100,8 +100,8 @@ const volume = settings(
 );
 export type LongVolume = Made<typeof volume>;
 
-const payloadUse = settings({ source: text, target: text, uid: text, gid: text, mode: fileMode });
-type PayloadUse = Made<typeof payloadUse>;
+const payloadReference = settings({ source: text, target: text, uid: text, gid: text, mode: fileMode });
+type PayloadReference = Made<typeof payloadReference>;
 
 const updateConfig = settings({
   parallelism: wholeNumber,
@@ -158,7 +158,7 @@ const healthcheck = settings({
   disable: flag,
 });
 
-const networkUse = settings(
+const networkAttachment = settings(
   {
     aliases: list(text),
     driver_opts: keyValues,
@@ -170,7 +170,7 @@ const networkUse = settings(
     priority,
     gw_priority: priority,
   },
-  NETWORK_USE_NOTES,
+  NETWORK_ATTACHMENT_NOTES,
 );
 
 /** Accepts a mapping, or a list of names without options. An empty list counts as absent. */
@@ -208,7 +208,7 @@ const restart = scalar(
   ['no', 'always', 'unless-stopped', 'on-failure'],
 );
 
-const payloads = list(byKind<string | PayloadUse>({ scalar: text, map: payloadUse }));
+const payloads = list(byKind<string | PayloadReference>({ scalar: text, map: payloadReference }));
 
 const SERVICE = {
   image: text,
@@ -238,7 +238,7 @@ const SERVICE = {
   volumes_from: texts,
   tmpfs: texts,
   shm_size: size,
-  networks: byName(networkUse),
+  networks: byName(networkAttachment),
   network_mode: text,
   links: list(text),
   external_links: anything,

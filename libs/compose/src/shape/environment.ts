@@ -11,12 +11,12 @@ export interface EnvironmentValue {
 export type EnvironmentValues = ReadonlyMap<string, EnvironmentValue>;
 
 const readEnvironment: Shape<EnvironmentValues> = (spot, report) => {
-  const places = asMap(spot.tree, 'byKey').entries;
+  const entries = asMap(spot.tree, 'byKey').entries;
   const values = keyValues(spot, report) ?? new Map<string, string | null>();
   return new Map(
     [...values].map(([name, value]) => [
       name,
-      { text: value, place: places.get(name)?.keyPlace ?? spot.tree.place },
+      { text: value, place: entries.get(name)?.keyPlace ?? spot.tree.place },
     ]),
   );
 };

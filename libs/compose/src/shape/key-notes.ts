@@ -1,15 +1,19 @@
 import type { KeyNote, KeyStatus, Notes } from './shapes.ts';
 
-const changed = (status: KeyStatus, says: string): KeyNote => ({ effect: 'changed', status, says });
-const quiet = (status: KeyStatus, says: string): KeyNote => ({ effect: 'quiet', status, says });
-const refused = (says: string): KeyNote => ({ effect: 'refused', status: 'rejected', says });
+const changed = (status: KeyStatus, message: string): KeyNote => ({
+  effect: 'changed',
+  status,
+  says: message,
+});
+const quiet = (status: KeyStatus, message: string): KeyNote => ({ effect: 'quiet', status, says: message });
+const rejected = (message: string): KeyNote => ({ effect: 'refused', status: 'rejected', says: message });
 /** A key that has no effect and gets a warning. */
 const ignored = (advice?: string): KeyNote =>
   changed('no effect', advice === undefined ? 'has no effect' : `has no effect; ${advice}`);
 /** The diagnostic depends on the value, so the code that converts the value reports it. */
-const elsewhere = (note: KeyNote): KeyNote => ({ ...note, isToldElsewhere: true });
+const valueDependent = (note: KeyNote): KeyNote => ({ ...note, isToldElsewhere: true });
 /** A key of which some values are rejected or ignored. */
-const partial = (says: string): KeyNote => quiet('partial', says);
+const partial = (message: string): KeyNote => quiet('partial', message);
 
 const WINDOWS = quiet('no effect', 'applies to Windows only');
 const REAL_TIME = ignored('use cpus for a CPU limit, or cpu_shares for a CPU weight');
@@ -17,19 +21,19 @@ const GPUS = quiet(
   'supported',
   'needs a CDI specification in /etc/cdi or /run/cdi; a task fails on a node without one',
 );
-const OWN_NAMESPACE = elsewhere(
+const PRIVATE_NAMESPACE = valueDependent(
   changed('partial', 'host is supported; with any other value the container gets a private namespace'),
 );
-const OWN_ADDRESS = ignored('each task gets its address automatically, so connect by service name');
+const AUTOMATIC_ADDRESS = ignored('each task gets its address automatically, so connect by service name');
 const CGROUP_V1 = partial('has an effect only on nodes with cgroup v1');
-const NO_MODEL_RUNNER = refused('model runners are not supported; run the model as a service');
-const NO_PAYLOAD_DRIVERS = refused(
+const NO_MODEL_RUNNER = rejected('model runners are not supported; run the model as a service');
+const NO_PAYLOAD_DRIVERS = rejected(
   'secret and config drivers are not supported; use file, content or environment',
 );
 
 /** Notes on the service keys that are not simply supported. */
 export const SERVICE_NOTES: Notes = {
-  build: elsewhere(
+  build: valueDependent(
     changed(
       'differs',
       'swarm stack deploy builds the image on the node where you run it; managers do not build',
@@ -63,31 +67,31 @@ export const SERVICE_NOTES: Notes = {
     'no effect',
     'nodes check a tag at the registry when a task starts, and pull an image with a digest only if it is missing',
   ),
-  mac_address: OWN_ADDRESS,
+  mac_address: AUTOMATIC_ADDRESS,
   gpus: GPUS,
   post_start: quiet('supported', 'the task counts as running once these commands succeed'),
   pre_stop: quiet('supported', 'runs within stop_grace_period, except for its last two seconds'),
   annotations: ignored('use labels'),
-  volumes_from: elsewhere(
+  volumes_from: valueDependent(
     changed(
       'partial',
       'mounts the named volumes and host paths of another service; anonymous volumes are rejected',
     ),
   ),
   pull_refresh_after: quiet('no effect', 'nodes check a tag at the registry when a task starts'),
-  pre_start: refused(
+  pre_start: rejected(
     'is not supported; run the step as a service, and wait for it with depends_on and service_completed_successfully',
   ),
-  provider: refused('provider plugins are not supported; run the dependency as a service'),
+  provider: rejected('provider plugins are not supported; run the dependency as a service'),
   models: NO_MODEL_RUNNER,
-  use_api_socket: elsewhere(
+  use_api_socket: valueDependent(
     changed('differs', 'mounts /var/run/docker.sock from the node, without registry credentials'),
   ),
-  ipc: OWN_NAMESPACE,
-  pid: OWN_NAMESPACE,
-  uts: OWN_NAMESPACE,
-  cgroup: OWN_NAMESPACE,
-  userns_mode: OWN_NAMESPACE,
+  ipc: PRIVATE_NAMESPACE,
+  pid: PRIVATE_NAMESPACE,
+  uts: PRIVATE_NAMESPACE,
+  cgroup: PRIVATE_NAMESPACE,
+  userns_mode: PRIVATE_NAMESPACE,
   mem_swappiness: CGROUP_V1,
   oom_kill_disable: CGROUP_V1,
   isolation: WINDOWS,
@@ -103,8 +107,8 @@ export const SERVICE_NOTES: Notes = {
   develop: quiet('no effect', 'only docker compose watch uses it'),
 };
 
-const BUILD_WITH_COMPOSE = elsewhere(refused('run docker compose build, then deploy with --no-build'));
-const NOT_IN_BUILDS = elsewhere(ignored());
+const BUILD_WITH_COMPOSE = valueDependent(rejected('run docker compose build, then deploy with --no-build'));
+const NOT_IN_BUILDS = valueDependent(ignored());
 
 export const BUILD_NOTES: Notes = {
   context: quiet('supported', 'a directory, relative to the Compose file, or a Git repository'),
@@ -145,7 +149,7 @@ export const DEPENDENCY_NOTES: Notes = {
 };
 
 export const PORT_NOTES: Notes = {
-  host_ip: elsewhere(
+  host_ip: valueDependent(
     changed(
       'differs',
       'publishes the port in host mode, on that address of the nodes that run the service; IPv4 only',
@@ -164,18 +168,18 @@ export const BIND_NOTES: Notes = {
 };
 
 export const LOGGING_NOTES: Notes = {
-  driver: elsewhere(
+  driver: valueDependent(
     changed('partial', 'json-file, local and none are supported; other drivers are ignored with a warning'),
   ),
 };
 
-export const NETWORK_USE_NOTES: Notes = {
-  ipv4_address: elsewhere(
+export const NETWORK_ATTACHMENT_NOTES: Notes = {
+  ipv4_address: valueDependent(
     changed('differs', 'sets the virtual IP (VIP) of the service; the network needs an explicit subnet'),
   ),
-  ipv6_address: OWN_ADDRESS,
-  link_local_ips: OWN_ADDRESS,
-  mac_address: OWN_ADDRESS,
+  ipv6_address: AUTOMATIC_ADDRESS,
+  link_local_ips: AUTOMATIC_ADDRESS,
+  mac_address: AUTOMATIC_ADDRESS,
   interface_name: ignored('interfaces are named eth0, eth1 and so on, in network order'),
   priority: quiet('supported', 'networks are attached in order of priority, highest first'),
   gw_priority: quiet('supported', 'the network with the highest value provides the default route'),
@@ -191,14 +195,14 @@ export const RESERVATION_NOTES: Notes = {
 };
 
 export const NETWORK_NOTES: Notes = {
-  driver: elsewhere(
+  driver: valueDependent(
     changed('partial', 'overlay is supported; bridge becomes an overlay network; other drivers are rejected'),
   ),
-  driver_opts: elsewhere(
+  driver_opts: valueDependent(
     changed('partial', 'encrypted, and bridge options that restrict access, are rejected'),
   ),
   enable_ipv4: quiet('no effect', 'IPv4 is always enabled'),
-  enable_ipv6: elsewhere(ignored('overlay networks are IPv4 only')),
+  enable_ipv6: valueDependent(ignored('overlay networks are IPv4 only')),
 };
 
 export const IPAM_NOTES: Notes = {
@@ -207,7 +211,7 @@ export const IPAM_NOTES: Notes = {
 };
 
 export const VOLUME_NOTES: Notes = {
-  driver: elsewhere(
+  driver: valueDependent(
     changed('partial', 'only local is supported; it mounts NFS and other file systems through driver_opts'),
   ),
 };

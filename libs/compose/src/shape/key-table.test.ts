@@ -158,7 +158,7 @@ test.each(notesBelow(buildKeys, 'services.build.').filter(([, { effect }]) => ef
   'the build diagnostics for %s match its note',
   (key, note) => {
     const { diagnostics } = parseWith(`build: {${key}: true}`, true);
-    const own = diagnostics.filter(({ path }) => path === `services.web.build.${key}`);
-    expect(own.map(({ severity, line }) => [severity, line])).toEqual(EXPECTED[note.effect]);
+    const matching = diagnostics.filter(({ path }) => path === `services.web.build.${key}`);
+    expect(matching.map(({ severity, line }) => [severity, line])).toEqual(EXPECTED[note.effect]);
   },
 );

@@ -4,9 +4,9 @@ import { parseStack } from '../parse-stack.ts';
 import { keyHelp as en } from './key-help-en.ts';
 import { keyHelp as fr } from './key-help-fr.ts';
 import { helpEntry } from './key-help.ts';
-import { allKeys, keyAt, meantKeys, viewAt } from './key-tree.ts';
+import { allKeys, keyAt, suggestKeys, completionsAt } from './key-tree.ts';
 
-const keysAt = (...path: (string | number)[]) => viewAt(path).keys.map(({ key }) => key);
+const keysAt = (...path: (string | number)[]) => completionsAt(path).keys.map(({ key }) => key);
 
 describe('completions at a path', () => {
   test('lists the keys below user-defined names', () => {
@@ -30,7 +30,7 @@ describe('completions at a path', () => {
     ['one of two forms', ['gpus'], ['all']],
     ['any text', ['image'], []],
   ])('%s', (_name, path, words) => {
-    expect(viewAt(['services', 'web', ...path]).words).toEqual(words);
+    expect(completionsAt(['services', 'web', ...path]).words).toEqual(words);
   });
 });
 
@@ -42,10 +42,10 @@ test('keyAt returns the value type and the effect of a key', () => {
 });
 
 test('suggests a correction only for a mistyped key', () => {
-  expect(meantKeys(['services', 'web', 'deploy', 'replica'])).toEqual(['replicas']);
-  expect(meantKeys(['services', 'web', 'image'])).toEqual([]);
-  expect(meantKeys(['services', 'web', 'x-imag'])).toEqual([]);
-  expect(meantKeys(['services', 'wbe'])).toEqual([]);
+  expect(suggestKeys(['services', 'web', 'deploy', 'replica'])).toEqual(['replicas']);
+  expect(suggestKeys(['services', 'web', 'image'])).toEqual([]);
+  expect(suggestKeys(['services', 'web', 'x-imag'])).toEqual([]);
+  expect(suggestKeys(['services', 'wbe'])).toEqual([]);
 });
 
 /** For each required key, a file that lacks it. */

@@ -20,7 +20,7 @@ export interface KeyView {
 }
 
 /** The keys and values that are valid at a path of a Compose file. */
-export interface PlaceView {
+export interface Completions {
   readonly keys: readonly KeyView[];
   /** The allowed values, for an enumeration. */
   readonly words: readonly string[];
@@ -48,7 +48,7 @@ function unfold({ shape, name }: Step): readonly Step[] {
   return by === 'kind' ? held.flatMap((inner) => unfold({ shape: inner, name })) : [{ shape, name }];
 }
 
-function go({ shape, name }: Step, step: string | number): readonly Step[] {
+function descend({ shape, name }: Step, step: string | number): readonly Step[] {
   const { keys = {}, held = [], by } = shape.inside ?? {};
   if (by === (typeof step === 'number' ? 'index' : 'name')) {
     return held.map((inner) => ({ shape: inner, name }));
@@ -61,12 +61,12 @@ const nameOf = (level: string, key: string): string => (level === '' ? key : `${
 
 function stepsAt(path: DocumentPath): readonly Step[] {
   return path.reduce<readonly Step[]>(
-    (steps, step) => steps.flatMap((one) => go(one, step).flatMap(unfold)),
+    (steps, step) => steps.flatMap((candidate) => descend(candidate, step).flatMap(unfold)),
     unfold({ shape: composeFile, name: '' }),
   );
 }
 
-function holdsOf(shape: Shape<unknown>): KeyView['holds'] {
+function valueTypeOf(shape: Shape<unknown>): KeyView['holds'] {
   const [first] = unfold({ shape, name: '' });
   const { keys, by } = first?.shape.inside ?? {};
   return by === 'index' ? 'list' : keys !== undefined || by === 'name' ? 'map' : 'value';
@@ -79,12 +79,12 @@ function keysOf({ shape, name: level }: Step): readonly KeyView[] {
     const note = Object.hasOwn(notes, key) ? notes[key] : undefined;
     // An effect that depends on the value does not apply to the key itself.
     const effect = note?.isToldElsewhere === true ? undefined : note?.effect;
-    return { key, name, isRequired: REQUIRED.has(name), holds: holdsOf(inner), effect };
+    return { key, name, isRequired: REQUIRED.has(name), holds: valueTypeOf(inner), effect };
   });
 }
 
 /** Returns the completions at a path. Empty for an invalid path or a free-form value. */
-export function viewAt(path: DocumentPath): PlaceView {
+export function completionsAt(path: DocumentPath): Completions {
   const steps = stepsAt(path);
   return {
     keys: steps.flatMap(keysOf),
@@ -97,14 +97,14 @@ export function viewAt(path: DocumentPath): PlaceView {
 /** Returns the last key of a path. Undefined for user-defined names and unknown keys. */
 export function keyAt(path: DocumentPath): KeyView | undefined {
   const key = path.at(-1);
-  return viewAt(path.slice(0, -1)).keys.find((one) => one.key === key);
+  return completionsAt(path.slice(0, -1)).keys.find((candidate) => candidate.key === key);
 }
 
 /** Suggests corrections for a mistyped key. Empty for a valid key. */
-export function meantKeys(path: DocumentPath): readonly string[] {
+export function suggestKeys(path: DocumentPath): readonly string[] {
   const key = String(path.at(-1));
-  const known = viewAt(path.slice(0, -1)).keys.map((one) => one.key);
-  return known.length === 0 || known.includes(key) || key.startsWith('x-') ? [] : closest(key, known);
+  const valid = completionsAt(path.slice(0, -1)).keys.map((candidate) => candidate.key);
+  return valid.length === 0 || valid.includes(key) || key.startsWith('x-') ? [] : closest(key, valid);
 }
 
 /** Returns all Compose keys, without duplicates. */

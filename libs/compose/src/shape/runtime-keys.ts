@@ -24,10 +24,10 @@ const longGpu = settings(
 );
 export type LongGpu = Made<typeof longGpu>;
 export const gpuList = list(longGpu);
-const everyGpu = oneOf('all');
+const allGpus = oneOf('all');
 
 /** A size in bytes, or -1 for unlimited. */
-const sizeOrAll: Shape<number> = (spot, report) =>
+const sizeOrUnlimited: Shape<number> = (spot, report) =>
   spot.tree.kind === 'scalar' && spot.tree.text === '-1' ? -1 : size(spot, report);
 
 const perSecond = list(settings({ path: text, rate: size }));
@@ -51,8 +51,8 @@ export const RUNTIME_KEYS = {
   device_cgroup_rules: list(text),
   gpus: byKind<LongGpu[]>({
     scalar: containing(
-      (spot, report) => (everyGpu(spot, report) === undefined ? undefined : [{ count: 'all' }]),
-      everyGpu.inside,
+      (spot, report) => (allGpus(spot, report) === undefined ? undefined : [{ count: 'all' }]),
+      allGpus.inside,
     ),
     list: gpuList,
   }),
@@ -77,7 +77,7 @@ export const RUNTIME_KEYS = {
   cpu_period: wholeNumber,
   cpu_quota: wholeNumber,
   cpuset: text,
-  memswap_limit: sizeOrAll,
+  memswap_limit: sizeOrUnlimited,
   mem_swappiness: signedNumber,
   oom_kill_disable: flag,
   oom_score_adj: signedNumber,

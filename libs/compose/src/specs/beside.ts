@@ -1,7 +1,7 @@
 import type { Mount } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
-import { normalPath } from '../files/file-shelf.ts';
+import { normalizePath } from '../files/file-shelf.ts';
 import type { ListedFile } from '../files/listing.ts';
 import { HOME, STACK_FOLDER } from '../builtin-variables.ts';
 import { listNames } from '../warnings.ts';
@@ -70,7 +70,7 @@ const baseVariableOf = (source: string): string => (source.startsWith('~') ? HOM
 /** The absolute path of a relative or `~` source. Undefined if the variable with its base is not set. */
 function hostPathOf(source: string, variable: StackContext['variable']): string | undefined {
   const base = variable(baseVariableOf(source));
-  return base === undefined ? undefined : normalPath(`${base}/${source.replace(/^~/, '')}`);
+  return base === undefined ? undefined : normalizePath(`${base}/${source.replace(/^~/, '')}`);
 }
 
 function writerOf(source: string, { data, variables }: StackContext): Writer | undefined {
@@ -80,7 +80,7 @@ function writerOf(source: string, { data, variables }: StackContext): Writer | u
 
 /** Why a mount without `:ro` or `:rw` is a writable host path. Empty if it does not exist yet; undefined if it is copied. */
 function whyWritable(text: string, context: StackContext): string | undefined {
-  const source = normalPath(text);
+  const source = normalizePath(text);
   const listed = context.files.list(source);
   if (listed === undefined) {
     return '';
@@ -94,7 +94,7 @@ const PLACEHOLDER = /^\.(?:git)?keep$/;
 
 /** Or why it stays where it is. */
 function travel(mount: RelativeMount, { path, access }: Wish, context: StackContext): Besides | string {
-  const source = normalPath(mount.source);
+  const source = normalizePath(mount.source);
   const listed = context.files.list(source);
   if (listed === undefined) {
     return NOT_ALONG;
@@ -110,7 +110,7 @@ function travel(mount: RelativeMount, { path, access }: Wish, context: StackCont
   if (files.length === 0) {
     return 'it is empty';
   }
-  const target = normalPath(mount.target);
+  const target = normalizePath(mount.target);
   const brought = context.brought.add(files, { root: source, target }, context);
   if (typeof brought === 'string') {
     return brought;
@@ -123,7 +123,7 @@ function travel(mount: RelativeMount, { path, access }: Wish, context: StackCont
   }
   const empty = listed
     .filter((file) => file.size === 0 && !PLACEHOLDER.test(file.path))
-    .map((file) => normalPath(`${source}/${file.path}`));
+    .map((file) => normalizePath(`${source}/${file.path}`));
   if (empty.length > 0) {
     const group = {
       summary: 'empty files are not copied into the stack (add a newline to those that the program needs)',

@@ -1,7 +1,7 @@
 import { formatBytes, sha256Hex } from '@skep/kernel';
 import { CONFIG_BYTES_MAX, SECRET_BYTES_MAX, STACK_LABEL, type FileTarget } from '@skep/model';
 
-import { normalPath } from '../files/file-shelf.ts';
+import { normalizePath } from '../files/file-shelf.ts';
 import type { ListedFile } from '../files/listing.ts';
 import type { PayloadSpec } from './payloads.ts';
 import { scopedName, type StackContext } from './stack-scope.ts';
@@ -44,7 +44,7 @@ export class BroughtFiles {
     { root, target }: { readonly root: string; readonly target: string },
     context: StackContext,
   ): readonly BroughtFile[] | string {
-    const wanted = files.map((file) => ({ ...file, full: normalPath(`${root}/${file.path}`) }));
+    const wanted = files.map((file) => ({ ...file, full: normalizePath(`${root}/${file.path}`) }));
     const problem = this.#tooMuch(wanted);
     if (problem !== undefined) {
       return problem;

@@ -1,6 +1,6 @@
 import { DATA_DIRECTORIES_LABEL, formatDataDirectories, type Mount } from '@skep/model';
 
-import { normalPath } from '../files/file-shelf.ts';
+import { normalizePath } from '../files/file-shelf.ts';
 
 /** A relative bind mount whose source is a host path that a service writes to. */
 export interface Writer {
@@ -57,7 +57,7 @@ export class DataDirectories {
   /** The label of a service with these mounts. It keeps the paths that the compose file lists itself. */
   label(mounts: readonly Mount[] | undefined, written: string | undefined): Record<string, string> {
     const roots = (mounts ?? []).flatMap(({ type, source }) =>
-      type === 'bind' && source !== undefined ? (this.#rootOf(normalPath(source)) ?? []) : [],
+      type === 'bind' && source !== undefined ? (this.#rootOf(normalizePath(source)) ?? []) : [],
     );
     if (roots.length === 0) {
       return {};

@@ -1,7 +1,7 @@
 import { defined, fail, ok, parseIp, type Result } from '@skep/kernel';
 import { TmpfsOption, specificAddress, type Mount, type PortConfig } from '@skep/model';
 
-import { normalPath } from '../files/file-shelf.ts';
+import { normalizePath } from '../files/file-shelf.ts';
 
 /** Most ports that one range may stand for. */
 const RANGE_MAX = 1024;
@@ -130,7 +130,7 @@ export const unknownOptions = (volume: string): string[] =>
 
 /** The normalized mount point of a volume in either syntax. */
 export const targetOf = (volume: string | { readonly target?: string }): string =>
-  normalPath(typeof volume === 'string' ? (volume.split(':')[1] ?? volume) : (volume.target ?? ''));
+  normalizePath(typeof volume === 'string' ? (volume.split(':')[1] ?? volume) : (volume.target ?? ''));
 
 function volumeProblem(parts: readonly string[], target: string): string | undefined {
   if (parts.length > 3 || parts.some((part) => part === '')) {

@@ -1,7 +1,7 @@
 import type { Report } from '../diagnostics.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
 import type { KeyValues } from '../shape/scalars.ts';
-import type { FileShelf } from '../files/file-shelf.ts';
+import type { StackFiles } from '../files/file-shelf.ts';
 import type { BroughtFiles } from './brought-files.ts';
 import type { BuiltImages } from './built-images.ts';
 import type { DataDirectories } from './data-directories.ts';
@@ -19,7 +19,7 @@ export interface StackContext {
   readonly variables: Readonly<Record<string, string>>;
   /** The value of a variable that is needed without the text naming it: it is kept with the stack. */
   readonly variable: (name: string) => string | undefined;
-  readonly files: FileShelf;
+  readonly files: StackFiles;
   readonly builtImages: BuiltImages;
   /** What mounted files became. */
   readonly brought: BroughtFiles;

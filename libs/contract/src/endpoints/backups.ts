@@ -5,7 +5,7 @@ import {
   BackupFolder,
   BackupRetention,
   BackupPassphrase,
-  BackupPlace,
+  BackupDestinationSpec,
   BackupRecord,
   BackupTiming,
   BackupVolumes,
@@ -93,7 +93,7 @@ export const backupEndpoints = {
       'Set the backup schedule. The leader first checks that it can write, read and delete at the destination',
     access: 'cluster.backup',
     body: z.strictObject({
-      destination: renamedFrom('place', BackupPlace),
+      destination: renamedFrom('place', BackupDestinationSpec),
       ...timingShape,
       /** Seals the backups; absent: that of the schedule there is. */
       passphrase: BackupPassphrase.optional(),

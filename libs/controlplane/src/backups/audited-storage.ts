@@ -1,4 +1,4 @@
-import type { BackupPlace } from '@skep/model';
+import type { BackupDestinationSpec } from '@skep/model';
 
 import type { CredentialUse } from '../credential-audit.ts';
 import type { BackupStorage } from './backup-storage.ts';
@@ -6,7 +6,7 @@ import type { BackupStorage } from './backup-storage.ts';
 /** Reports each request to a bucket as a use of its access key. Folders have no credentials. */
 export function auditedStorage(
   storage: BackupStorage,
-  place: BackupPlace,
+  place: BackupDestinationSpec,
   audit: (use: CredentialUse) => void,
 ): BackupStorage {
   if (place.type === 'folder') {

@@ -1,4 +1,10 @@
-import type { BackupPlace, BackupVolumes, SavedHistory, SavedImage, SavedVolume } from '@skep/model';
+import type {
+  BackupDestinationSpec,
+  BackupVolumes,
+  SavedHistory,
+  SavedImage,
+  SavedVolume,
+} from '@skep/model';
 import type { BackupDamage, StoredImageCopy, StoredVolumeCopy } from '@skep/orchestrator';
 
 /** A state file that was read from the destination, decrypted and loaded. */
@@ -70,7 +76,7 @@ export interface BackupDestination {
 
 /** The settings of one operation on a destination. */
 export interface DestinationAccess {
-  readonly place: BackupPlace;
+  readonly place: BackupDestinationSpec;
   readonly passphrase: string;
   readonly signal: AbortSignal;
   /** Reports additional bytes, and the volume or image in progress. An operation without progress counts as hung. */

@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { formatBackupDestination, type BackupPlace } from '@skep/model';
+import { formatBackupDestination, type BackupDestinationSpec } from '@skep/model';
 import { backupNamePrefix, copyHealthOf } from '@skep/orchestrator';
 
 import type { ImageBook } from '../images/image-book.ts';
@@ -77,7 +77,7 @@ export class ClusterBackups implements LeaderDuty {
   readonly remove: BackupLoop['remove'] = (name, options) => this.#loop.remove(name, options);
 
   /** Tests a destination by writing, reading, listing and deleting a file. Returns warnings. @throws SwarmError. */
-  async probe(place: BackupPlace): Promise<string[]> {
+  async probe(place: BackupDestinationSpec): Promise<string[]> {
     const title = formatBackupDestination(place);
     const key = place.type === 'folder' ? 'folder' : `${place.endpoint} ${title}`;
     if (this.#probes.has(key)) {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
-import type { BackupPlace, BackupVolumes, SavedHistory, SavedImage } from '@skep/model';
+import type { BackupDestinationSpec, BackupVolumes, SavedHistory, SavedImage } from '@skep/model';
 import { backupNamePrefix, isOwnBackup, type BackupDamage } from '@skep/orchestrator';
 
 import type { Backup } from '../control-plane-api.ts';
@@ -25,7 +25,7 @@ import type { BackupStorage } from './backup-storage.ts';
 export interface BackupHostPorts {
   /** `attempts` limits the retries of each request. */
   openStorage(
-    place: BackupPlace,
+    place: BackupDestinationSpec,
     options: { readonly signal: AbortSignal; readonly attempts?: number },
   ): BackupStorage;
   /** Never rejects: `saved` has the error. Both fields are absent if the manager keeps no history. */

@@ -6,7 +6,7 @@ import {
   formatListing,
   joinTexts,
   parseEnvFile,
-  placeInTexts,
+  locateInTexts,
   type NamedText,
 } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
@@ -215,6 +215,6 @@ function inPlace(
   if (line === undefined) {
     return { path, code, message };
   }
-  const place = placeInTexts(texts, line);
+  const place = locateInTexts(texts, line);
   return { path, code, message: `${place.name}:${String(place.line)}:${String(column)}: ${message}` };
 }

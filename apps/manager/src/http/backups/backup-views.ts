@@ -1,6 +1,12 @@
 import type { BackupJobView, BackupRecordView, BackupScheduleView, SavedHistoryView } from '@skep/contract';
 import { defined } from '@skep/kernel';
-import type { BackupPlace, BackupPlan, BackupRecord, BackupTiming, SavedHistory } from '@skep/model';
+import type {
+  BackupDestinationSpec,
+  BackupPlan,
+  BackupRecord,
+  BackupTiming,
+  SavedHistory,
+} from '@skep/model';
 
 type Frequency = BackupScheduleView['frequency'];
 
@@ -16,7 +22,7 @@ export function toScheduleSettings(plan: BackupPlan): Omit<BackupScheduleView, '
   });
 }
 
-function withoutSecret(place: BackupPlace): BackupScheduleView['destination'] {
+function withoutSecret(place: BackupDestinationSpec): BackupScheduleView['destination'] {
   if (place.type === 'folder') {
     return place;
   }

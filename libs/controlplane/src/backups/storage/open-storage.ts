@@ -1,4 +1,4 @@
-import type { BackupPlace } from '@skep/model';
+import type { BackupDestinationSpec } from '@skep/model';
 
 import type { BackupStorage } from '../backup-storage.ts';
 import { DirectoryStorage } from './directory-storage.ts';
@@ -10,7 +10,7 @@ interface BackupWriter extends S3Options {
   readonly hostname: string;
 }
 
-export function openStorage(destination: BackupPlace, writer: BackupWriter): BackupStorage {
+export function openStorage(destination: BackupDestinationSpec, writer: BackupWriter): BackupStorage {
   return destination.type === 'folder'
     ? new DirectoryStorage(destination.path, writer)
     : new S3Storage(destination, writer);

@@ -15,7 +15,7 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import { BackupPlace, type BackupBucket } from '@skep/model';
+import { BackupDestinationSpec, type BackupBucket } from '@skep/model';
 
 import { TinyS3 } from '../../testing/tiny-s3.ts';
 import type { BackupStorage } from '../backup-storage.ts';
@@ -187,7 +187,8 @@ test('recognizes cloud metadata addresses', () => {
 });
 
 test('accepts only an HTTP origin as the endpoint', () => {
-  const reads = (endpoint: string): boolean => BackupPlace.safeParse({ ...bucket, endpoint }).success;
+  const reads = (endpoint: string): boolean =>
+    BackupDestinationSpec.safeParse({ ...bucket, endpoint }).success;
   expect(reads('https://s3.example.com:9000')).toBe(true);
   expect(['s3.example.com', 'https://s3.example.com/x', 'https://a@b', 'file:///etc'].filter(reads)).toEqual(
     [],
