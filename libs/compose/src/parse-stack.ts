@@ -10,8 +10,8 @@ import {
   type Finding,
   type Report,
 } from './diagnostics.ts';
-import { ComposeLoader } from './files/compose-texts.ts';
-import { StackFiles } from './files/file-shelf.ts';
+import { ComposeLoader } from './files/compose-loader.ts';
+import { StackFiles } from './files/stack-files.ts';
 import { withActiveProfiles } from './files/profiles.ts';
 import { PROJECT_NAME } from './builtin-variables.ts';
 import { composeFile, type ComposeFile, type ComposeService } from './shape/compose-file.ts';

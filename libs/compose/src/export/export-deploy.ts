@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
 import type { ServiceSpec, UpdateConfig } from '@skep/model';
 
-import { formatDuration, formatSize, withoutLabels } from './parts.ts';
+import { formatDuration, formatSize, withoutLabels } from './format.ts';
 
 /** Returns the `deploy` section of a service, or undefined if it is empty. */
 export function exportDeploy(spec: ServiceSpec, internalLabels: readonly string[]): object | undefined {

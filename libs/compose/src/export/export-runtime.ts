@@ -2,7 +2,7 @@ import { defined } from '@skep/kernel';
 import type { ContainerHook, ContainerSpec, DeviceAccess, DiskLimit, GpuRequest } from '@skep/model';
 
 import { DISK_LIMITS } from '../specs/tuning.ts';
-import { formatSize } from './parts.ts';
+import { formatSize } from './format.ts';
 
 /** Returns the service keys for host access, cgroup tuning and lifecycle hooks. */
 export function exportRuntime({ hostAccess = {}, tuning = {}, hooks = {} }: ContainerSpec): object {

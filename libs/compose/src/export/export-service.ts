@@ -15,9 +15,9 @@ import { CONDITIONS } from '../specs/service.ts';
 import { STACK_IMAGE_LABEL, keyInStack } from '../specs/stack-scope.ts';
 import { exportDeploy } from './export-deploy.ts';
 import { exportRuntime } from './export-runtime.ts';
-import type { ObjectKeys } from './key-book.ts';
-import { formatDuration, formatSize, withoutLabels } from './parts.ts';
-import type { VolumeDeclarations } from './volume-book.ts';
+import type { ObjectKeys } from './object-keys.ts';
+import { formatDuration, formatSize, withoutLabels } from './format.ts';
+import type { VolumeDeclarations } from './volume-declarations.ts';
 
 export interface ExportContext {
   readonly stackName: string;

@@ -7,9 +7,9 @@ import { keyInStack } from '../specs/stack-scope.ts';
 import { UNCHANGED } from '../stored-text.ts';
 import { hasOddBlanks } from '../text/plain-blanks.ts';
 import { exportService } from './export-service.ts';
-import { ObjectKeys } from './key-book.ts';
-import { withoutLabels } from './parts.ts';
-import { VolumeDeclarations } from './volume-book.ts';
+import { ObjectKeys } from './object-keys.ts';
+import { withoutLabels } from './format.ts';
+import { VolumeDeclarations } from './volume-declarations.ts';
 
 export interface ExportedPayload {
   readonly name: string;

@@ -4,7 +4,7 @@ import { parseBooleanOption } from '@skep/model';
 import { PROJECT_NAME, STACK_FOLDER } from '../builtin-variables.ts';
 import { parseEnvFile, type EnvFile } from '../text/env-file.ts';
 import type { Variables } from '../tree/interpolate.ts';
-import { pathFrom } from './file-shelf.ts';
+import { pathFrom } from './stack-files.ts';
 import { COMPOSE_FILE_NAMES, OVERRIDE_FILE_NAMES } from './joined-texts.ts';
 
 interface ProjectOptions {

@@ -1,6 +1,6 @@
 import { asMap } from '../tree/merge.ts';
 import { entriesOf, textTree, treeAt, withEntries, type Tree } from '../tree/tree.ts';
-import { isRemoteContext, pathFrom } from './file-shelf.ts';
+import { isRemoteContext, pathFrom } from './stack-files.ts';
 
 /**
  * Rewrites the relative paths of a document in `folder` so that they are relative to the stack's directory. Volume

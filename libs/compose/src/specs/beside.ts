@@ -1,7 +1,7 @@
 import type { Mount } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
-import { normalizePath } from '../files/file-shelf.ts';
+import { normalizePath } from '../files/stack-files.ts';
 import type { ListedFile } from '../files/listing.ts';
 import { HOME, STACK_FOLDER } from '../builtin-variables.ts';
 import { listNames } from '../warnings.ts';

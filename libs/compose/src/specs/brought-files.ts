@@ -1,7 +1,7 @@
 import { formatBytes, sha256Hex } from '@skep/kernel';
 import { CONFIG_BYTES_MAX, SECRET_BYTES_MAX, STACK_LABEL, type FileTarget } from '@skep/model';
 
-import { normalizePath } from '../files/file-shelf.ts';
+import { normalizePath } from '../files/stack-files.ts';
 import type { ListedFile } from '../files/listing.ts';
 import type { PayloadSpec } from './payloads.ts';
 import { scopedName, type StackContext } from './stack-scope.ts';

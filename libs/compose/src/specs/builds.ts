@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
 
 import type { DocumentPath, Report } from '../diagnostics.ts';
-import { isRemoteContext } from '../files/file-shelf.ts';
+import { isRemoteContext } from '../files/stack-files.ts';
 import { composeBuild, type ComposeBuild } from '../shape/build-keys.ts';
 import type { ComposeFile, ComposeService } from '../shape/compose-file.ts';
 import type { KeyValues } from '../shape/scalars.ts';

@@ -1,6 +1,6 @@
 import { DATA_DIRECTORIES_LABEL, formatDataDirectories, type Mount } from '@skep/model';
 
-import { normalizePath } from '../files/file-shelf.ts';
+import { normalizePath } from '../files/stack-files.ts';
 
 /** A relative bind mount whose source is a host path that a service writes to. */
 export interface Writer {

@@ -8,7 +8,7 @@ import {
 } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
-import { pathFrom } from '../files/file-shelf.ts';
+import { pathFrom } from '../files/stack-files.ts';
 import type { ComposePayload, ComposeService } from '../shape/compose-file.ts';
 import { UNCHANGED } from '../stored-text.ts';
 import type { BroughtFile } from './brought-files.ts';

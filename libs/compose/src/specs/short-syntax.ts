@@ -1,7 +1,7 @@
 import { defined, fail, ok, parseIp, type Result } from '@skep/kernel';
 import { TmpfsOption, specificAddress, type Mount, type PortConfig } from '@skep/model';
 
-import { normalizePath } from '../files/file-shelf.ts';
+import { normalizePath } from '../files/stack-files.ts';
 
 /** Most ports that one range may stand for. */
 const RANGE_MAX = 1024;

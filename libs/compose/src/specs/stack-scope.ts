@@ -1,7 +1,7 @@
 import type { Report } from '../diagnostics.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
 import type { KeyValues } from '../shape/scalars.ts';
-import type { StackFiles } from '../files/file-shelf.ts';
+import type { StackFiles } from '../files/stack-files.ts';
 import type { BroughtFiles } from './brought-files.ts';
 import type { BuiltImages } from './built-images.ts';
 import type { DataDirectories } from './data-directories.ts';

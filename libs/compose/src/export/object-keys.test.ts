@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { ObjectKeys } from './key-book.ts';
+import { ObjectKeys } from './object-keys.ts';
 
 test('objects whose keys would collide get distinct keys', () => {
   const keys = new ObjectKeys('shop', [{ name: 'shop_db' }]);

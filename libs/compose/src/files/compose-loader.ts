@@ -16,7 +16,7 @@ import {
 } from '../tree/tree.ts';
 import { YamlText } from '../tree/yaml-text.ts';
 import { readEnvFile } from './env-files.ts';
-import { folderOf, pathFrom, type StackFiles } from './file-shelf.ts';
+import { folderOf, pathFrom, type StackFiles } from './stack-files.ts';
 import { withPathsFrom } from './relative-paths.ts';
 
 interface LoaderOptions {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { formatSize } from './parts.ts';
+import { formatSize } from './format.ts';
 
 test.each([
   [3 * 1024 ** 3, '3G'],

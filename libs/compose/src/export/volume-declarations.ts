@@ -2,7 +2,7 @@ import { defined } from '@skep/kernel';
 import { STACK_LABEL, type Mount } from '@skep/model';
 
 import { keyInStack } from '../specs/stack-scope.ts';
-import { withoutLabels } from './parts.ts';
+import { withoutLabels } from './format.ts';
 
 /** Collects the volumes of a stack's mounts, for the top-level `volumes` section. */
 export class VolumeDeclarations {
