@@ -1,22 +1,22 @@
 import { isDigest } from '@skep/oci';
 
-/** What another node wants of an image. */
+/** A peer's request for a manifest or blob. */
 export interface BlobRequest {
   readonly isHead: boolean;
   readonly kind: 'manifests' | 'blobs';
   readonly digest: string;
 }
 
-/** The bytes to send, both ends included. */
+/** An inclusive byte range. */
 export interface ByteRange {
   readonly first: number;
   readonly last: number;
 }
 
-/** The repository may be any: a digest says all. */
+/** The repository is ignored, because the digest identifies the content. */
 const PATH = /^\/v2\/[\w./-]{1,255}\/(manifests|blobs)\/([a-z0-9]+:[0-9a-f]+)$/;
 
-/** A status when it is nothing that nodes are given. */
+/** Parses a request. Returns an HTTP error status if it is not supported. */
 export function readBlobRequest(method: string | undefined, url: string | undefined): BlobRequest | number {
   if (method !== 'GET' && method !== 'HEAD') {
     return 405;
@@ -28,8 +28,8 @@ export function readBlobRequest(method: string | undefined, url: string | undefi
 }
 
 /**
- * Of a `range` header the part that there is; undefined: all of it, as for several ranges at once. `none`: it begins behind
- * the end.
+ * Parses a `range` header and clamps it to the size. Returns undefined for the entire blob, as for multiple ranges, and
+ * `none` if the range is unsatisfiable.
  */
 export function readRange(header: string | undefined, sizeBytes: number): ByteRange | undefined | 'none' {
   const [, from = '', to = ''] = /^bytes=(\d{0,15})-(\d{0,15})$/.exec(header ?? '') ?? [];

@@ -11,7 +11,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** Asks again as soon as it may send; answers how much it has sent. */
+/** Starts a transfer that sends as fast as the limiter allows, and counts its bytes. */
 function aTransfer(share: FairShare, nodeId: string): { readonly sent: () => number } {
   let sent = 0;
   const go = async (): Promise<void> => {

@@ -5,24 +5,24 @@ interface Turn {
   readonly begin: () => void;
 }
 
-/** Lets bytes go no faster than is allowed. Nodes take turns, however many connections each of them has. */
+/** Bandwidth limiter with fair queuing across nodes, regardless of their number of connections. */
 export class FairShare {
   readonly #bytesPerSecond: number;
   readonly #timers: Timers;
   readonly #nowMs: () => number;
-  /** The node whose turn is next comes first. */
+  /** Queues by node, in round-robin order. */
   readonly #waiting = new Map<string, Turn[]>();
   #freeAtMs = 0;
   #isTurnSet = false;
 
-  /** 0: as fast as the network is. */
+  /** @param bytesPerSecond 0 means unlimited. */
   constructor(bytesPerSecond: number, timers: Timers, nowMs: () => number) {
     this.#bytesPerSecond = bytesPerSecond;
     this.#timers = timers;
     this.#nowMs = nowMs;
   }
 
-  /** Resolves when a node may be sent so much. */
+  /** Resolves when `bytes` may be sent to the node. */
   async take(nodeId: string, bytes: number): Promise<void> {
     if (this.#bytesPerSecond === 0) {
       return;
@@ -52,7 +52,7 @@ export class FairShare {
     const turn = turns.shift();
     this.#waiting.delete(nodeId);
     if (turns.length > 0) {
-      // Behind all others.
+      // Move the node to the back.
       this.#waiting.set(nodeId, turns);
     }
     if (turn !== undefined) {

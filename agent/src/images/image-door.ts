@@ -15,12 +15,12 @@ import { FairShare } from './fair-share.ts';
 import { nodeIdOf } from './node-identity.ts';
 
 const CONNECTIONS_MAX = 256;
-/** Of one node; it needs one for each layer that it fetches. */
+/** A pull uses one transfer for each layer. */
 const TRANSFERS_PER_NODE_MAX = 16;
-/** Whoever takes nothing for so long is given up; it comes back for the rest. */
+/** A stalled client is disconnected, and can resume with a range request. */
 const IDLE_MAX_MS = 60_000;
 const REQUEST_MAX_MS = 10_000;
-/** Read and sent in one go. */
+/** Size of each read and write. */
 const BLOCK_BYTES = 256 * 1024;
 const NAMES_LENGTH_MAX = 4_000;
 
@@ -33,14 +33,16 @@ export interface NodeRoute {
 export interface DoorOptions {
   readonly routes?: readonly NodeRoute[] | undefined;
   readonly images: Pick<SharedImages, 'findBlob'>;
-  /** Of all connections together; 0: as much as the network takes. */
+  /** Limit for all connections together. 0 means unlimited. */
   readonly bytesPerSecond: number;
   readonly timers: Timers;
   readonly nowMs: () => number;
   readonly log: Logger;
 }
 
-/** Gives other nodes of the cluster, and nobody else, the images of this one: the reading half of the OCI distribution API. */
+/**
+ * Serves this node's images to authenticated cluster peers. Implements the read-only half of the OCI distribution API.
+ */
 export class ImageDoor {
   readonly #options: DoorOptions;
   readonly #share: FairShare;
@@ -72,7 +74,7 @@ export class ImageDoor {
     });
   }
 
-  /** @throws the system's error when the address cannot be had. Answers the port. */
+  /** Returns the bound port. @throws the system error if the address cannot be bound. */
   async listen(port: number, host?: string): Promise<number> {
     await new Promise<void>((resolve, reject) => {
       this.#server.once('error', reject);
@@ -88,7 +90,7 @@ export class ImageDoor {
     return typeof address === 'object' && address !== null ? address.port : port;
   }
 
-  /** From now on with this certificate; connections that stand go on. */
+  /** Uses this certificate for new connections. Established ones are unaffected. */
   renew(tls: NodeTls): void {
     if (tls.certificatePem !== this.#tls.certificatePem || tls.caPem !== this.#tls.caPem) {
       this.#tls = tls;
@@ -183,7 +185,7 @@ export class ImageDoor {
     response.end();
   }
 
-  /** One block serves the whole transfer: a new one for each would keep this thread busy with clearing up. */
+  /** Reuses one buffer for the entire transfer, to avoid garbage collection pressure. */
   async #send(
     path: string,
     { first, last }: ByteRange,
@@ -207,7 +209,7 @@ export class ImageDoor {
   }
 }
 
-/** Resolves when the bytes are on their way and may be overwritten. */
+/** Resolves when the bytes are flushed and their buffer can be reused. */
 function sent(response: ServerResponse, bytes: Buffer): Promise<void> {
   return new Promise((resolve, reject) => {
     const close = (): void => {

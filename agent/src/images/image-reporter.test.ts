@@ -45,13 +45,13 @@ test('managers that know of images are told at once, and of many changes in few 
     reporter.changed();
     await vi.advanceTimersByTimeAsync(100);
   }
-  // In 30 seconds.
+  // Over 30 seconds.
   expect(sent.length).toBeLessThan(22);
   await vi.advanceTimersByTimeAsync(2_000);
   expect(sent.at(-1)?.images).toEqual(images);
   const before = sent.length;
   reporter.changed();
-  // Nothing is new.
+  // Nothing has changed.
   expect(sent).toHaveLength(before);
   reporter.connected(levelOf('imageSharing'));
   expect(sent).toHaveLength(before + 1);

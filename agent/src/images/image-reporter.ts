@@ -3,27 +3,27 @@ import { sessionSupports } from '@skep/model';
 import { type ImageReport, type NodeImage } from '@skep/wire';
 
 /**
- * Changes within this time are told in one. It begins short, since somebody may run on another node what was just built,
- * and grows while changes go on. A name that means another image is told at once: who has just built it will use it.
+ * Reporting interval. It starts short, because a newly built image may be run on another node right away, and grows
+ * while changes continue. A name that points to a new image is reported at once.
  */
 const PACE_MS = { min: 100, max: 2_000 };
 const IMAGES_MAX = 10_000;
 
 export interface ImageReporterPorts {
   images(): readonly NodeImage[];
-  /** Where other nodes get them; undefined: nowhere. */
+  /** Returns the port on which peers can pull images, or undefined if it is closed. */
   port(): number | undefined;
   send(report: ImageReport): void;
   readonly timers: Timers;
   readonly nowMs: () => number;
 }
 
-/** Tells the managers which images are here: at the begin of each session, and after changes. */
+/** Reports this node's images to the managers, at the start of each session and after changes. */
 export class ImageReporter {
   readonly #ports: ImageReporterPorts;
   #isWanted = false;
   #told: ImageReport | undefined;
-  /** Undefined when nothing has been told within the pace. */
+  /** Cancels the timer of the current interval. Undefined if none is running. */
   #pause: (() => void) | undefined;
   #hasChanged = false;
   #paceMs = PACE_MS.min;
@@ -34,14 +34,14 @@ export class ImageReporter {
     this.#ports = ports;
   }
 
-  /** A session is there, with a manager that understands so much. */
+  /** Starts reporting on a new session, if the manager's session level supports it. */
   connected(managerLevel: number): void {
     this.disconnected();
     this.#isWanted = sessionSupports(managerLevel, 'imageSharing');
     this.changed();
   }
 
-  /** Resolves when the managers know all that is here now, or nobody is there to be told. */
+  /** Resolves when all changes are reported, or the session has ended. */
   async told(): Promise<void> {
     if (this.#hasChanged) {
       await new Promise<void>((resolve) => this.#awaiting.push(resolve));
@@ -56,7 +56,7 @@ export class ImageReporter {
     this.#settle();
   }
 
-  /** Images came or went, or got other names. */
+  /** Call when images were added, removed or retagged. */
   changed(): void {
     if (!this.#isWanted) {
       return;
@@ -71,7 +71,7 @@ export class ImageReporter {
     this.#settle();
   }
 
-  /** Whether a name leads to an image to which it did not lead when the managers were told last. */
+  /** Whether a name points to a different image than in the last report. */
   #hasNewMeaning(): boolean {
     const told = new Set(this.#told?.images.flatMap(namesWithImage));
     const present = this.#ports.images().flatMap(namesWithImage);

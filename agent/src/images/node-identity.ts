@@ -9,9 +9,9 @@ import type { NodeTls } from '../worker/state/identity-store.ts';
 const NODE_UNITS: readonly unknown[] = ['swarm-manager', 'swarm-worker'];
 
 /**
- * The id of the node that a certificate speaks for. All of it is looked at here: TLS takes only managers for servers, and
- * every node gives images.
- * @throws SwarmError `unauthenticated` when it is not one of our cluster, or its time is over.
+ * Verifies a peer's certificate and returns its node ID. The TLS library cannot do this, because only managers have
+ * server certificates and every node serves images.
+ * @throws SwarmError `unauthenticated` if it is from another cluster or outside its validity period.
  */
 export function nodeIdOf(
   certificate: X509Certificate | undefined,
@@ -43,7 +43,7 @@ export function nodeIdOf(
   return subject.CN;
 }
 
-/** How a node is reached for its images, with our own certificate. */
+/** Returns the mutual TLS settings for pulling images from a node. */
 export function sourceNode(
   { nodeId, addr }: { readonly nodeId: string; readonly addr: string },
   own: NodeTls,

@@ -81,7 +81,7 @@ test('several nodes give it at once; what breaks off goes on at another one wher
   expect((await done).imageId).toBe(image.id);
   expect(failed).toEqual(['builder']);
   expect(broken.bytes).toBeGreaterThan(1.5 * MIB);
-  // What the first had brought was not asked for again.
+  // The bytes received from the first node were not requested again.
   expect(whole.bytes).toBeLessThan(5.5 * MIB);
   expect(third.store.find(pinned)?.id).toBe(image.id);
   expect(third.exchange.list()).toMatchObject([{ names: [], digests: [] }]);
@@ -141,7 +141,7 @@ test('only nodes of the cluster are given anything, and believed', async () => {
   }
 });
 
-/** What is answered, and with which certificate, without looking at whose it is. */
+/** Returns the response status and the server's certificate, without verifying it. */
 async function ask(
   url: string,
   { certificatePem, keyPem }: Partial<NodeTls>,

@@ -22,13 +22,13 @@ import { ImageReporter } from './image-reporter.ts';
 import { sourceNode } from './node-identity.ts';
 import { obtainImage } from './obtain-image.ts';
 
-/** So often the door looks for a renewed certificate, and tries again where it could not listen. */
+/** Interval at which the server picks up a renewed certificate or retries listening. */
 const CHECK_MS = 30_000;
 
-/** Somebody waits for the name; a new leader has heard of all nodes by then. */
+/** Bounds a caller's wait. A new leader has received the reports of all nodes by then. */
 const WAITS_MAX = 10;
 
-/** Brings an image here by the best way there is; `pull` has it from its registry. */
+/** Obtains an image from peers or from its registry. `pull` performs the registry pull. */
 export type ObtainImage = (
   image: string,
   pull: () => Promise<PullResult>,
@@ -39,9 +39,9 @@ type Options = Pick<PullOptions, 'onProgress' | 'signal'>;
 
 export interface NodeImagesOptions {
   readonly engine: { readonly shared: SharedImages; readonly events: Pick<EventApi, 'subscribe'> };
-  /** 0: this node gives no images to others. */
+  /** 0 disables serving images to peers. */
   readonly port: number;
-  /** 0: as much as the network takes. */
+  /** 0 means unlimited. */
   readonly bytesPerSecond: number;
   readonly state: () => Pick<MembershipState, 'advertiseAddr' | 'managers'>;
   readonly identity: () => Promise<NodeTls>;
@@ -52,7 +52,10 @@ export interface NodeImagesOptions {
   readonly log: Logger;
 }
 
-/** The images of this node as part of a cluster, for one membership: told to the managers, given to other nodes, had from them. */
+/**
+ * Image sharing for one cluster membership: reports this node's images to the managers, serves them to peers and pulls
+ * from peers.
+ */
 export class NodeImages implements ClusterImages {
   readonly #options: NodeImagesOptions;
   #reporter: ImageReporter | undefined;
@@ -67,7 +70,7 @@ export class NodeImages implements ClusterImages {
     this.#options = options;
   }
 
-  /** `send` goes to the managers. */
+  /** `send` delivers a message to the managers. */
   start(send: (message: AgentMessage) => void): void {
     const { engine, timers, nowMs } = this.#options;
     this.#isRunning = true;
@@ -121,7 +124,7 @@ export class NodeImages implements ClusterImages {
     return this.#door?.port;
   }
 
-  /** As the leader says. */
+  /** Pulls from the source that the leader chooses. */
   readonly obtain: ObtainImage = (image, pull, options = {}) => this.#obtain(image, { pull, options });
 
   async pullInstead(image: string, options: Options, cause: unknown): Promise<PullResult> {
@@ -130,7 +133,7 @@ export class NodeImages implements ClusterImages {
     try {
       return await this.#obtain(image, { pull, options, refusal: { cause } });
     } catch (error) {
-      // Who pulls an image expects the words of registries.
+      // Callers of a pull expect the registry's error.
       throw isSwarmError(error, 'not_found') ? cause : error;
     }
   }
@@ -207,7 +210,7 @@ export class NodeImages implements ClusterImages {
         refusal,
       );
     } finally {
-      // Others wait for what became of it: they are told of the image before they hear that this line is over.
+      // Report the image before closing the connection releases the pull lease, so that waiting nodes find it.
       void (this.#reporter?.told() ?? Promise.resolve()).then(() => {
         locator.close();
       });
@@ -272,7 +275,7 @@ export class NodeImages implements ClusterImages {
     return sleep(durationMs, { timers: this.#options.timers });
   }
 
-  /** One step after the other: it may take longer than the time between two. */
+  /** Serialized, because an attempt may take longer than the check interval. */
   #keepDoor(): void {
     if (this.#options.port === 0) {
       return;
@@ -297,7 +300,7 @@ export class NodeImages implements ClusterImages {
       this.#door.door.renew(tls);
       return;
     }
-    // This node is reached elsewhere by now.
+    // The advertised address has changed.
     await this.#door?.door.close();
     this.#door = undefined;
     const newDoor = (): ImageDoor =>
@@ -309,7 +312,7 @@ export class NodeImages implements ClusterImages {
       if (!(error instanceof Error && 'code' in error && error.code === 'EADDRNOTAVAIL')) {
         throw error;
       }
-      // Others reach this host through an address that something before it has.
+      // The advertised address is not local, as behind NAT, so listen on all addresses.
       const open = newDoor();
       this.#door = { door: open, host, port: await open.listen(port) };
     }

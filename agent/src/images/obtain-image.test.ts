@@ -17,7 +17,7 @@ const GONE = new SwarmError('not_found', 'no node has it any more', { details: {
 const FULL = new SwarmError('resource_exhausted', 'no space left', { details: { noSpace: true } });
 
 interface Setting {
-  /** What the leader says, one after the other; then nothing. */
+  /** The leader's responses in order. After the last, it is unreachable. */
   readonly answers: readonly (RpcResponse<'findImage'> | SwarmError | undefined)[];
   readonly broken?: readonly string[];
   readonly registry?: SwarmError;
@@ -25,7 +25,7 @@ interface Setting {
   readonly image?: string;
 }
 
-/** What was done, in its order, and how it ended. */
+/** Returns the steps taken and the outcome. */
 async function run({
   answers,
   broken = [],

@@ -1,25 +1,25 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import type { ImageSource, RpcRequest, RpcResponse } from '@skep/wire';
 
-/** Of an image that the leader keeps naming, so many ways are tried. */
+/** Limit on failed attempts for one image. */
 const FAILURES_MAX = 20;
 
-/** How an image comes to this node. */
+/** The operations by which an image is located and downloaded. */
 export interface ImageWays<T> {
-  /** Undefined: there is nobody to ask. */
+  /** Queries the leader. Returns undefined if it is unavailable. */
   ask(question: RpcRequest<'findImage'>): Promise<RpcResponse<'findImage'> | undefined>;
-  /** `failed` is told of nodes that did not give what they should. */
+  /** Pulls from peers, and calls `failed` for each one that fails. */
   fetch(manifest: string, sources: readonly ImageSource[], failed: (nodeId: string) => void): Promise<T>;
-  /** From its registry. */
+  /** Pulls from the registry. */
   pull(): Promise<T>;
   pause(durationMs: number): Promise<void>;
 }
 
 /**
- * Brings an image here by the way that the leader names: from nodes that have it, or from the registry when it is this node's
- * turn. What has failed is told, and the next way is tried. With nobody to ask it is the registry.
- * `refusal` is why the registry has not given it already.
- * @throws what the registry said, if it was asked; else what kept the nodes from giving it.
+ * Obtains an image from the source that the leader chooses: peers that have it, or the registry once this node holds
+ * the pull lease. Reports each failure and tries the next source. Without a leader, uses the registry.
+ * `registryFailure` is set if a registry pull has already failed.
+ * @throws the registry's error if it was tried, else the last error from the peers.
  */
 export async function obtainImage<T>(
   image: string,
@@ -33,7 +33,7 @@ class Search<T> {
   readonly #image: string;
   readonly #ways: ImageWays<T>;
   readonly #failedNodes = new Set<string>();
-  /** Why the registry does not give it. */
+  /** Set once the registry pull has failed. */
   #refusal: { readonly cause: unknown } | undefined;
   #failures = 0;
   #lastFailure: unknown;
@@ -62,7 +62,7 @@ class Search<T> {
         hasRegistryFailed: this.#refusal !== undefined,
       });
     } catch (error) {
-      // Of a tag that no node has, the registry alone can say why there is no such image.
+      // For a tag that no node has, only the registry's error explains why the image is missing.
       const isForRegistry = isSwarmError(error, 'not_found') && !this.#image.includes('@');
       throw this.#refusal !== undefined && (isForRegistry || hasReason(this.#refusal.cause))
         ? this.#refusal.cause
@@ -70,7 +70,7 @@ class Search<T> {
     }
   }
 
-  /** Undefined: the leader is asked again. */
+  /** Returns undefined if the leader must be queried again. */
   async #follow(answer: RpcResponse<'findImage'> | undefined): Promise<{ readonly image: T } | undefined> {
     if (answer?.t === 'wait') {
       await this.#ways.pause(answer.afterMs);
@@ -123,12 +123,12 @@ class Search<T> {
   }
 }
 
-/** Whether an error says what people can do, such as to log in. */
+/** Whether an error tells the user what to do, such as logging in. */
 function hasReason(error: unknown): boolean {
   return error instanceof SwarmError && error.details['reason'] !== undefined;
 }
 
-/** Whether no other way would help: the disk is full, or whoever asked has gone. */
+/** Whether no other source would help: the disk is full or the request was cancelled. */
 function isOurs(error: unknown): boolean {
   return (
     isSwarmError(error, 'cancelled') ||

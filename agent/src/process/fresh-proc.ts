@@ -4,7 +4,7 @@ import { fsconfig, fsmount, fsopen } from '@skep/io/libc/mount';
 
 const CLOEXEC = 1;
 const FSCONFIG_CMD_CREATE = 6;
-/** No set-user-id, no devices, no programs. */
+/** nosuid, nodev and noexec. */
 const MOUNT_ATTRIBUTES = 0x2 | 0x4 | 0x8;
 
 const USES_MAX = 64;
@@ -12,9 +12,9 @@ const USES_MAX = 64;
 let mounted: { readonly fd: number; uses: number } | undefined;
 
 /**
- * A path that serves as /proc until it is asked for again, in reach of this process alone. What a mount of procfs has shown of one
- * network namespace stands in the way when the next one is looked at: by /proc itself, with 1,000 containers, setting
- * three parameters below sys/net takes more than a millisecond. Where no mount of its own is to be had, it is /proc.
+ * Returns the path of a private procfs mount, valid until the next call. A procfs mount caches entries per network
+ * namespace, which slows later lookups: with 1,000 containers, setting three sysctls through /proc takes more than a
+ * millisecond. Falls back to /proc if mounting fails.
  */
 export function freshProc(): string {
   if (mounted === undefined || mounted.uses === USES_MAX) {
@@ -31,7 +31,7 @@ export function freshProc(): string {
   return `/proc/self/fd/${String(mounted.fd)}`;
 }
 
-/** Answers a descriptor of a mount that no path leads to, below 0 when there is none. */
+/** Returns the descriptor of a detached procfs mount, or a negative number on failure. */
 function mountProc(): number {
   const context = fsopen('proc', CLOEXEC);
   if (context < 0) {

@@ -4,7 +4,7 @@ import { memfdCreate } from '@skep/io/libc/file';
 
 const MFD_CLOEXEC = 1;
 
-/** A file without a name that holds `content`; undefined when there can be none with these flags. */
+/** Creates a memfd that holds `content`. Returns undefined on failure, as for unsupported flags. */
 export function createMemoryFile(content: Uint8Array, flags = 0): number | undefined {
   const fd = memfdCreate('memory', MFD_CLOEXEC | flags);
   if (fd < 0) {

@@ -4,7 +4,7 @@ import { awaitEnd, memoryFile, openPipe, startProgram, takeEnd, type ProgramEnd 
 
 const environment = { PATH: '/usr/bin:/bin', GREETING: 'hello' };
 
-/** Runs a shell script to its end and answers what it printed and how it ended. */
+/** Runs a shell script and returns its output and exit status. */
 function runShell(script: string, input = ''): { output: string; end: ProgramEnd } {
   const { readEnd, writeEnd } = openPipe();
   const stdin = memoryFile(input);

@@ -6,9 +6,9 @@ import { SwarmError } from '@skep/kernel';
 import { createMemoryFile } from './memory-file.ts';
 
 /*
- * Starts programs by posix_spawn(3). Node forks: that copies the page tables of this process and makes each page that
- * is written afterwards fault once more, which costs several milliseconds of the event loop for each program.
- * posix_spawn shares the memory until the program has been loaded, and costs a fraction of one.
+ * Starts programs with posix_spawn(3). Node forks, which copies the page tables and causes copy-on-write faults, and so
+ * blocks the event loop for several milliseconds per program. posix_spawn shares the memory until exec and takes less
+ * than one.
  */
 
 /** Larger than either structure in any C library. */
@@ -26,20 +26,20 @@ const ALL_SIGNALS = Buffer.alloc(SIGNAL_SET_BYTES, 0xff);
 const REAP_DELAYS_MS: readonly number[] = [1, 10, 100, 1000];
 
 export interface ProgramRequest {
-  /** A path, or a name that is looked for in the directories of PATH of `environment`. */
+  /** A path, or a name to look up in the PATH of `environment`. */
   readonly command: string;
   readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly directory?: string;
-  /** In a session of its own: signals to our process group do not reach it. */
+  /** Starts a new session, so that signals to our process group do not reach the program. */
   readonly isSessionLeader?: boolean;
-  /** The program's descriptor -> ours. Of 0 to 2, those that are missing are /dev/null; nothing else is inherited. */
+  /** Maps the program's descriptors to ours. Missing ones from 0 to 2 are /dev/null, and nothing else is inherited. */
   readonly descriptors: ReadonlyMap<number, number>;
 }
 
 /**
- * Starts a program in the namespaces of the calling thread and answers its pid, which stays taken until it is reaped.
- * @throws SwarmError `failed_precondition` when the program cannot be run.
+ * Starts a program in the calling thread's namespaces and returns its PID, which stays valid until it is reaped.
+ * @throws SwarmError `failed_precondition` if the program cannot be run.
  */
 export function startProgram(request: ProgramRequest): number {
   const actions = Buffer.alloc(STRUCTURE_BYTES);
@@ -56,7 +56,7 @@ export function startProgram(request: ProgramRequest): number {
     if (request.directory !== undefined) {
       fileActions.addChdir(actions, request.directory);
     }
-    // What this process ignores (SIGPIPE) would stay ignored in the program.
+    // Reset signals, because those that this process ignores (SIGPIPE) would stay ignored.
     const session = request.isSessionLeader === true ? POSIX_SPAWN_SETSID : 0;
     spawnAttributes.setFlags(attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK | session);
     spawnAttributes.setSigDefault(attributes, ALL_SIGNALS);
@@ -87,7 +87,7 @@ function spawnFirst(request: ProgramRequest, actions: Buffer, attributes: Buffer
   throw new SwarmError('failed_precondition', `cannot run ${command} (${code})`, { details: { code } });
 }
 
-/** A process would be made for each path that is tried, so only those are that are there. */
+/** Returns only paths that exist, because each attempt creates a process. */
 function candidates(command: string, path: string): readonly string[] {
   return command.includes('/')
     ? [command]
@@ -97,7 +97,7 @@ function candidates(command: string, path: string): readonly string[] {
         .filter((each) => existsSync(each));
 }
 
-/** A pipe whose ends no program inherits unless it is given one. */
+/** Creates a close-on-exec pipe. */
 export function openPipe(): { readonly readEnd: number; readonly writeEnd: number } {
   const ends = [-1, -1];
   if (pipe2(ends, O_CLOEXEC) !== 0) {
@@ -106,7 +106,10 @@ export function openPipe(): { readonly readEnd: number; readonly writeEnd: numbe
   return { readEnd: ends[0] ?? -1, writeEnd: ends[1] ?? -1 };
 }
 
-/** A file without a name that holds `text`, at its beginning: input for a program, of any length, without waiting. */
+/**
+ * Returns a memfd that holds `text`, positioned at the start. Unlike a pipe, it takes input of any length without
+ * blocking.
+ */
 export function memoryFile(text: string): number {
   const fd = createMemoryFile(Buffer.from(text));
   if (fd === undefined) {
@@ -116,18 +119,18 @@ export function memoryFile(text: string): number {
   return fd;
 }
 
-/** How a program ended: by itself, or by a signal (0 when by none). */
+/** A program's exit code or terminating signal (0 if none). */
 export interface ProgramEnd {
   readonly exitCode: number | undefined;
   readonly signal: number;
 }
 
-/** Takes the end of a program that {@link startProgram} started; undefined while it runs. Each end is told once. */
+/** Reaps a program that {@link startProgram} started. Returns undefined while it runs. Each status is returned once. */
 export function takeEnd(pid: number): ProgramEnd | undefined {
   return endOf(pid, WNOHANG);
 }
 
-/** As {@link takeEnd}, for a program that is just ending (its pipes are closed): waits for the last of it. */
+/** Like {@link tryWait}, but blocks. Use it only for a program that is exiting, as when its pipes have closed. */
 export function awaitEnd(pid: number): ProgramEnd {
   return endOf(pid, 0) ?? { exitCode: 1, signal: 0 };
 }
@@ -143,7 +146,7 @@ function endOf(pid: number, options: number): ProgramEnd | undefined {
   return { exitCode: signal === 0 ? (word >> 8) & 0xff : undefined, signal };
 }
 
-/** Reaps a program whose end nobody waits for. */
+/** Reaps a program in the background. */
 export function reapLater(pid: number, attempt = 0): void {
   if (takeEnd(pid) === undefined) {
     const delay = REAP_DELAYS_MS[Math.min(attempt, REAP_DELAYS_MS.length - 1)];

@@ -14,28 +14,30 @@ import { fcntl } from '@skep/io/libc/file';
 import { createMemoryFile } from './memory-file.ts';
 
 const MFD_ALLOW_SEALING = 2;
-/** Since Linux 6.3, which takes a file for one without programs where the host says so; earlier ones refuse it. */
+/**
+ * Since Linux 6.3, where `vm.memfd_noexec` can make a memfd non-executable by default. Earlier kernels reject the flag.
+ */
 const MFD_EXEC = 16;
 const F_ADD_SEALS = 1033;
-/** No further seals, no shrinking, no growing, no writing: exactly these are what the runtime looks for. */
+/** F_SEAL_SEAL, SHRINK, GROW and WRITE: exactly the seals that the runtime checks for. */
 const ALL_SEALS = 0x0f;
 
 /**
- * A program that containers could reach by their `/proc/<pid>/exe`, in a copy that nobody can write to. `crun` makes such
- * a copy of itself at each start and begins anew out of it, unless it finds that it is one already: half of its time.
+ * A sealed memfd copy of a program that containers could otherwise overwrite through `/proc/<pid>/exe`. Unless it
+ * already runs from one, `crun` creates such a copy and re-executes at each start, which takes half of its time.
  */
 export class SealedProgram {
   readonly #source: string;
   readonly #link: string;
   #sealed: { readonly version: string; readonly path: string } | undefined;
 
-  /** `link` is where the copy is to be found, as long as this process lives. */
+  /** @param link a symlink to create for the copy, valid while this process lives. */
   constructor(source: string, link: string) {
     this.#source = source;
     this.#link = link;
   }
 
-  /** What to start: the copy, or the program itself where there can be none. One that was replaced is copied anew. */
+  /** The path to execute: the copy, or the original if it cannot be sealed. A replaced original is copied again. */
   get path(): string {
     const stats = statSync(this.#source, { throwIfNoEntry: false });
     if (stats === undefined) {
@@ -48,7 +50,7 @@ export class SealedProgram {
     return this.#sealed.path;
   }
 
-  /** The copy before stays open: what is just being started may be about to use it. */
+  /** The previous copy stays open, because a starting process may be about to use it. */
   #seal(): string {
     const fd = sealedCopy(this.#source);
     if (fd === undefined) {
@@ -57,13 +59,13 @@ export class SealedProgram {
     try {
       rmSync(this.#link, { force: true });
       symlinkSync(`/proc/${String(process.pid)}/fd/${String(fd)}`, this.#link);
-      // Programs in memory may be forbidden, and /proc may be that of other processes than ours.
+      // Executing a memfd may be forbidden, and /proc may belong to another PID namespace.
       accessSync(this.#link, constants.X_OK);
       if (statSync(this.#link).ino === fstatSync(fd).ino) {
         return this.#link;
       }
     } catch {
-      // The program itself serves as well.
+      // Fall back to the original.
     }
     closeSync(fd);
     return this.#source;

@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 
 import { StateDatabase } from './state-file.ts';
 
-/** Holds the database for a moment longer, as a process does that is being killed. */
+/** Holds the database lock briefly, like a process that is being killed. */
 const FORMER = `
 const { DatabaseSync } = require('node:sqlite');
 const db = new DatabaseSync(process.argv[1]);

@@ -7,7 +7,7 @@ import type { Logger } from 'pino';
 import { errorMessage } from '@skep/kernel';
 import { WriteRetry } from '@skep/oci';
 
-/** How long the former swarmd may hold its files: the kernel still ends one that was killed when the next one starts. */
+/** How long to wait for the lock. A killed swarmd may still be exiting when the next one starts. */
 const FORMER_MS = 10_000;
 /** SQLITE_IOERR (an exceeded quota), SQLITE_FULL and SQLITE_CANTOPEN (no free inode). */
 const NO_SPACE_CODES: ReadonlySet<number> = new Set([10, 13, 14]);
@@ -33,8 +33,8 @@ export interface StateDatabaseOptions {
 }
 
 /**
- * A SQLite database of this process alone that keeps working on a full disk. Writes that do not fit wait in memory, in order,
- * and are retried every second. Reads include them.
+ * A SQLite database, exclusive to this process, that keeps working on a full disk. Writes that do not fit wait in
+ * memory, in order, and are retried every second. Reads include them.
  */
 export class StateDatabase {
   readonly #path: string;
@@ -47,7 +47,7 @@ export class StateDatabase {
   #isOnDisk = true;
   #hasSchema = false;
 
-  /** @throws Error `database is locked` when another process keeps the file. */
+  /** @throws Error `database is locked` if another process holds the lock. */
   constructor(path: string, options: StateDatabaseOptions) {
     this.#path = path;
     this.#options = options;
@@ -64,7 +64,7 @@ export class StateDatabase {
     this.write([]);
   }
 
-  /** The rows of a query, as they are with all deferred writes. */
+  /** Runs a query. The result includes the deferred writes. */
   read(sql: string, ...values: SQLInputValue[]): Record<string, unknown>[] {
     this.#database.exec('BEGIN');
     try {
@@ -187,7 +187,7 @@ export class StateDatabase {
     }
   }
 
-  /** SQLite rolls back by itself after some errors, among them a full disk. */
+  /** SQLite rolls back automatically after some errors, including a full disk. */
   #rollBack(): void {
     if (this.#database.isTransaction) {
       this.#database.exec('ROLLBACK');

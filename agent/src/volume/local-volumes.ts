@@ -25,18 +25,20 @@ export interface LocalVolumesOptions {
   readonly events: EventApi;
   /** Closed with the volumes. */
   readonly pool: ArchivePool;
-  /** Ids of the containers that have a volume, running or not. */
+  /** Returns the IDs of the containers that use a volume, running or not. */
   readonly usersOf: (name: string) => readonly string[];
 }
 
-/** The `local` volume driver: directories under the data root, or what `type`, `device` and `o` say is mounted there. */
+/**
+ * The `local` volume driver: directories under the data root, optionally mounted according to `type`, `device` and `o`.
+ */
 export class LocalVolumes implements VolumeApi {
   readonly gate = new VolumeGate();
   readonly #options: LocalVolumesOptions;
   readonly #records: VolumeRecords;
   readonly #subpaths: SubpathMounts;
   readonly #mutex = new KeyedMutex();
-  /** Containers that run with a volume. */
+  /** The holders of each volume: running containers and file operations. */
   readonly #heldBy = new Map<string, Set<string>>();
 
   private constructor(options: LocalVolumesOptions) {
@@ -95,7 +97,7 @@ export class LocalVolumes implements VolumeApi {
     return this.gate.pass([name], () => this.#mutex.run(name, work));
   }
 
-  /** Ends what is still read or written. */
+  /** Aborts the archive operations in progress. */
   async close(): Promise<void> {
     await this.#options.pool.close();
   }
@@ -266,7 +268,7 @@ export class LocalVolumes implements VolumeApi {
     await this.#within(name, (root) => this.#options.pool.replace({ kind: 'replace', root, path }, source));
   }
 
-  /** Holds a volume while something is done with its files. */
+  /** Holds a volume while `work` accesses its files. */
   async #within<T>(name: string, work: (root: string) => Promise<T>): Promise<T> {
     const holder = newHexId(randomBytes);
     try {
@@ -276,7 +278,7 @@ export class LocalVolumes implements VolumeApi {
     }
   }
 
-  /** The same for as long as a stream is read. */
+  /** Holds a volume until the stream closes. */
   async #stream(name: string, open: (root: string) => Readable): Promise<Readable> {
     const holder = newHexId(randomBytes);
     try {
@@ -330,8 +332,8 @@ export class LocalVolumes implements VolumeApi {
   }
 
   /**
-   * Makes a volume's directory ready for a container: mounts what its options say, then lets `prepare` put something
-   * into it while no other container gets it. Each call wants a {@link release}, even one that failed.
+   * Prepares a volume for a container: mounts it if its options require that, then runs `prepare` under the volume's
+   * lock. Every call needs a {@link release}, even a failed one.
    */
   async acquire(
     name: string,
@@ -357,7 +359,7 @@ export class LocalVolumes implements VolumeApi {
     return this.#subpaths.mount({ volume: name, holder }, this.mountpoint(name), subpath);
   }
 
-  /** The reverse of {@link acquire}; the last user's release unmounts. Idempotent: false when there was nothing to do. */
+  /** Undoes {@link acquire}. The last release unmounts the volume. Idempotent: returns false if it was not held. */
   release(name: string, containerId: string): Promise<boolean> {
     return this.#mutex.run(name, () => {
       this.#subpaths.release({ volume: name, holder: containerId });
@@ -373,7 +375,7 @@ export class LocalVolumes implements VolumeApi {
     });
   }
 
-  /** Unmounts what no container holds; called once when the engine has adopted the containers that run. */
+  /** Unmounts the volumes that no container holds. Called once, after the engine has adopted the running containers. */
   async unmountUnused(): Promise<void> {
     for (const use of this.#subpaths.list()) {
       if (this.#heldBy.get(use.volume)?.has(use.holder) !== true) {
@@ -392,7 +394,7 @@ export class LocalVolumes implements VolumeApi {
     }
   }
 
-  /** Takes over what a running container holds. */
+  /** Records that an already running container holds a volume. */
   adopt(name: string, containerId: string): void {
     if (this.has(name)) {
       this.#heldBy.set(name, (this.#heldBy.get(name) ?? new Set()).add(containerId));
@@ -431,7 +433,7 @@ export class LocalVolumes implements VolumeApi {
   }
 }
 
-/** Bytes of all regular files below a directory; what vanishes meanwhile counts nothing. */
+/** Returns the total size of the regular files below a directory. Files that vanish meanwhile count as zero. */
 export async function directoryBytes(directory: string): Promise<number> {
   let total = 0;
   const pending = [directory];

@@ -27,7 +27,7 @@ export const MOUNT_FLAG = {
 
 const { rec } = MOUNT_FLAG;
 
-/** Words that set bits, and words that clear them. Others are the file system's own affair. */
+/** Keywords that set flags. Keywords in neither table are passed to the file system as data. */
 const SETTING: Readonly<Record<string, number>> = {
   ro: MOUNT_FLAG.rdonly,
   nosuid: MOUNT_FLAG.nosuid,
@@ -67,7 +67,7 @@ const CLEARING: Readonly<Record<string, number>> = {
 };
 
 const PROPAGATION = MOUNT_FLAG.shared | MOUNT_FLAG.private | MOUNT_FLAG.slave | MOUNT_FLAG.unbindable;
-/** What the kernel ignores in the call that makes a bind mount, and takes in a remount of it. */
+/** Flags that the kernel ignores when it creates a bind mount, and accepts in a remount. */
 const PER_MOUNT =
   MOUNT_FLAG.rdonly |
   MOUNT_FLAG.nosuid |
@@ -78,9 +78,9 @@ const PER_MOUNT =
   MOUNT_FLAG.relatime |
   MOUNT_FLAG.strictatime;
 
-/** One call of mount(2); the calls of a volume are made in their order. */
+/** One mount(2) call. A volume's calls run in order. */
 export interface MountStep {
-  /** What failed, in the words of Docker's errors. */
+  /** The operation's name in Docker's error messages. */
   readonly operation: 'mount' | 'remount' | 'remount-ro';
   readonly source: string;
   readonly type: string;
@@ -88,17 +88,17 @@ export interface MountStep {
   readonly data: string;
 }
 
-/** File systems whose server is named by host, while the kernel takes addresses only. */
+/** File systems whose server may be a host name, which the kernel cannot resolve. */
 const REMOTE_TYPES: readonly string[] = ['nfs', 'nfs4', 'cifs'];
 
-/** Whether a volume is more than a directory. */
+/** Whether a volume needs a mount, unlike a plain directory. */
 export function isMountNeeded(options: VolumeOptions): boolean {
   return (options['device'] ?? '') !== '' || (options['type'] ?? '') !== '';
 }
 
 /**
- * The host name that has to be looked up before the mount, or undefined: `addr=` of an NFS or CIFS volume, else the
- * server in its device (`server:/path`, `//server/share`).
+ * Returns the host name to resolve before mounting, if any: `addr=` of an NFS or CIFS volume, else the server in its
+ * device (`server:/path`, `//server/share`).
  */
 export function serverName(options: VolumeOptions): string | undefined {
   if (!REMOTE_TYPES.includes(options['type'] ?? '')) {
@@ -109,8 +109,8 @@ export function serverName(options: VolumeOptions): string | undefined {
 }
 
 /**
- * The calls that mount a volume.
- * @param address what {@link serverName} was found to be; it takes the name's place.
+ * Returns the mount(2) calls for a volume.
+ * @param address the resolved {@link serverName}, which replaces the name.
  */
 export function planMount(options: VolumeOptions, address?: string): readonly MountStep[] {
   const { flags, data } = parseOptions(withAddress(options, address));
@@ -120,7 +120,7 @@ export function planMount(options: VolumeOptions, address?: string): readonly Mo
   const steps: MountStep[] = [{ operation: 'mount', source, type, flags: first, data }];
   const bind = MOUNT_FLAG.bind;
   if ((first & bind) !== 0 && (first & PER_MOUNT) !== 0) {
-    // A bind mount is made with the flags of what it shows; its own come by a second call.
+    // A new bind mount inherits the flags of its source, so changing them takes a remount.
     const operation = (first & MOUNT_FLAG.rdonly) === 0 ? 'remount' : 'remount-ro';
     const again = (first & ~rec) | MOUNT_FLAG.remount;
     steps.push({ operation, source: '', type: '', flags: again, data: '' });
@@ -132,7 +132,7 @@ export function planMount(options: VolumeOptions, address?: string): readonly Mo
   return steps;
 }
 
-/** The text of a failed call in Docker's words; passwords do not leave the host. */
+/** Formats a failed call like Docker, with passwords masked. */
 export function mountErrorText(step: MountStep, target: string, reason: string): string {
   const where = step.source === '' ? target : `${step.source}:${target}`;
   const flags = step.flags === 0 ? '' : `, flags: 0x${step.flags.toString(16)}`;
@@ -173,7 +173,10 @@ function serverOfDevice({ type = '', device = '' }: VolumeOptions): string | und
   return pattern.exec(device)?.[1]?.replace(/^\[(.*)\]$/, '$1');
 }
 
-/** The kernel's NFS client needs `addr=`, which mount.nfs makes of the device; nobody runs that here. */
+/**
+ * The kernel's NFS client needs `addr=`. Normally mount.nfs derives it from the device, but that helper is not used
+ * here.
+ */
 function withAddress(options: VolumeOptions, address: string | undefined): readonly string[] {
   const given = words(options);
   if (!REMOTE_TYPES.includes(options['type'] ?? '')) {

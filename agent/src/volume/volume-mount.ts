@@ -7,10 +7,10 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import { mountInBackground, unmount } from '../engine/runtime/system-calls.ts';
 import { mountErrorText, planMount, serverName, type VolumeOptions } from './mount-options.ts';
 
-/** Mounts that wait for a dead server may not take all threads of this process. */
+/** Mounts that block on a dead server must not use up the thread pool. */
 const inTurn = limitConcurrency(2);
 
-/** Mounts what a volume's options say on its directory. @throws SwarmError `internal`, in Docker's words. */
+/** Mounts a volume on its directory according to its options. @throws SwarmError `internal`, with Docker's message. */
 export async function mountVolume(options: VolumeOptions, target: string): Promise<void> {
   const wrap = (text: string, cause: unknown): SwarmError =>
     new SwarmError('internal', `error while mounting volume '${target}': ${text}`, { cause });
@@ -38,7 +38,7 @@ export async function mountVolume(options: VolumeOptions, target: string): Promi
   }
 }
 
-/** The kernel's reason as mount(8) would print it. */
+/** Returns the errno message as mount(8) would print it. */
 function reasonOf(error: unknown): string {
   const code = isSwarmError(error) ? error.details['errno'] : undefined;
   const errno = Object.entries(constants.errno).find(([key]) => key === code)?.[1];
@@ -46,21 +46,21 @@ function reasonOf(error: unknown): string {
 }
 
 /**
- * Whether something is mounted on a directory. A bind mount of the same file system has the same device number, so
- * only the list of mounts tells.
+ * Whether a directory is a mount point. A bind mount within one file system keeps the device number, so this reads
+ * mountinfo.
  */
 export function isMountPoint(path: string): boolean {
   return mountPoints(readFileSync('/proc/self/mountinfo', 'utf8')).has(realpathSync(path));
 }
 
-/** Where something is mounted, from the text of /proc/<pid>/mountinfo (proc(5)). */
+/** Parses the mount points in /proc/<pid>/mountinfo (proc(5)). */
 export function mountPoints(mountinfo: string): ReadonlySet<string> {
   return new Set(
     mountinfo
       .split('\n')
       .map((line) => line.split(' ')[4] ?? '')
       .filter((path) => path !== '')
-      // Blanks and backslashes are written as octal numbers.
+      // Whitespace and backslashes are escaped in octal.
       .map((path) =>
         path.replaceAll(/\\([0-7]{3})/g, (_, octal: string) =>
           String.fromCharCode(Number.parseInt(octal, 8)),

@@ -21,8 +21,8 @@ export interface VolumeRecord {
   readonly options: Readonly<Record<string, string>>;
   readonly isAnonymous: boolean;
   /**
-   * Who gave the driver options: the mount of a container, or a user who created the volume itself. Absent without options,
-   * and in records of versions up to 0.2.0.
+   * The source of the driver options: a container's mount, or a user who created the volume directly. Absent without
+   * options, and in records of versions up to 0.2.0.
    */
   readonly origin?: 'mount' | 'user';
   /** Identifies this copy among all hosts. */

@@ -3,17 +3,17 @@ import type { VolumeOptions } from './mount-options.ts';
 import type { VolumeSpec } from './volume-api.ts';
 
 const NAME_PATTERN = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/;
-/** Longest name of a directory. */
+/** The limit for a directory name (NAME_MAX). */
 const NAME_LENGTH_MAX = 255;
 const OPTION_NAMES: readonly string[] = ['type', 'device', 'o', 'size'];
-/** What each option is nothing without. */
+/** The options that each option requires. */
 const NEEDED: readonly (readonly [string, readonly string[]])[] = [
   ['device', ['type']],
   ['type', ['device']],
   ['o', ['device', 'type']],
 ];
 
-/** Refuses a volume that cannot be made, in Docker's words. @throws SwarmError `invalid_argument`, `not_found`. */
+/** Validates a new volume, with Docker's error messages. @throws SwarmError `invalid_argument`, `not_found`. */
 export function checkVolumeSpec(name: string, spec: VolumeSpec): void {
   const { driver = '', options = {} } = spec;
   if (driver !== '' && driver !== 'local') {
@@ -70,7 +70,7 @@ function shown(name: string): string {
   return name.slice(0, 80);
 }
 
-/** Whether a volume that exists is what is asked for again: nothing is asked for, or the same options. */
+/** Whether an existing volume satisfies a create request, which has either no options or the same ones. */
 export function isSameVolume(existing: VolumeOptions, asked: VolumeOptions | undefined): boolean {
   const wanted = Object.entries(asked ?? {});
   return (

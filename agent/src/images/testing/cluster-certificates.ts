@@ -7,7 +7,7 @@ import type { NodeTls } from '../../worker/state/identity-store.ts';
 
 const KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
 
-/** An authority of a cluster, which signs for nodes as a manager does: workers' certificates are not for servers. */
+/** A cluster CA that issues node certificates as a manager does. Worker certificates are not valid for servers. */
 export class ClusterCertificates {
   readonly #folder = mkdtempSync(join(tmpdir(), 'skep-cluster-'));
 

@@ -17,7 +17,7 @@ import { ImageDoor } from '../image-door.ts';
 
 const log = pino({ level: 'silent' });
 
-/** What a node of a cluster has for its images, on loopback: a store and its door. */
+/** An image store with its peer image server on loopback. */
 export class ImageHost {
   readonly nodeId: string;
   readonly tls: NodeTls;
@@ -48,7 +48,7 @@ export class ImageHost {
     return host;
   }
 
-  /** An image of layers that nothing can pack, each of so many bytes. */
+  /** Loads an image with incompressible layers of these sizes. */
   async load(name: string, layerBytes: readonly number[]): Promise<StoredImage> {
     const image = buildImage({
       layers: layerBytes.map((size, index) => [
@@ -71,7 +71,7 @@ export class ImageHost {
     this.#door?.renew(tls);
   }
 
-  /** A line to the door on which so many bytes come; then it breaks, and nobody answers there any more. */
+  /** Opens a proxy to the server that fails permanently after `bytesMax` bytes. */
   async openLine(bytesMax: number): Promise<BreakingLine> {
     const line = new BreakingLine(this.addr, bytesMax);
     this.#closings.push(() => line.close());
@@ -88,13 +88,14 @@ export class ImageHost {
   }
 }
 
+/** TCP proxy that drops all connections once it has relayed `bytesMax` bytes from the target. */
 export class BreakingLine {
   readonly #target: string;
   readonly #bytesMax: number;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   addr = '';
-  /** That came from the door. */
+  /** Bytes received from the server. */
   bytes = 0;
 
   constructor(target: string, bytesMax: number) {

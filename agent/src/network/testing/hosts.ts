@@ -17,13 +17,13 @@ import { ClusterFile, StateFile } from '../state/state-file.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
 import type { HostResponse, HostCall, HostCommand, HostCommands } from './host-process.ts';
 
-/** Several hosts on one switch, each a network namespace with a network manager in a process of its own. */
+/** Several hosts on one switch. Each is a network namespace with a network manager in a separate process. */
 export class TestHosts {
   readonly #root = mkdtempSync(join(tmpdir(), 'skep-net-itest-'));
   readonly #netns = new NetnsDirectory(join(this.#root, 'hosts'));
   readonly #hosts: TestHost[] = [];
 
-  /** Makes the switch, `count` hosts (10.88.0.1 and on) and a client (10.88.0.200). */
+  /** Creates the switch, `count` hosts (from 10.88.0.1) and a client (10.88.0.200). */
   static async make(count: number): Promise<TestHosts> {
     const hosts = new TestHosts();
     const lines = ['link add sw type bridge', 'link set sw up'];
@@ -109,7 +109,7 @@ export class TestHost {
     mkdirSync(place.root, { recursive: true });
   }
 
-  /** Starts the manager, as on an older kernel or nft when one is named; it takes over the containers that live. */
+  /** Starts the network manager, optionally as on an older kernel or nft, and adopts the running containers. */
   async start(kernelRelease?: string, nftVersion?: string): Promise<void> {
     const script = fileURLToPath(new URL('./host-process.ts', import.meta.url));
     const child = this.#netns.enter(this.name, () =>
@@ -132,13 +132,13 @@ export class TestHost {
     await this.call('adopt', [...this.containers.values()]);
   }
 
-  /** Waits until the manager would know of these endpoints after a crash: it writes them down a moment after it hears. */
+  /** Waits until the debounced write of the cluster state contains these endpoints. */
   async untilWritten({ endpoints }: Pick<ClusterNetworkState, 'endpoints'>): Promise<void> {
     const file = new StateFile(join(this.#root, 'data'), 'cluster.json', ClusterFile);
     await until('the state is written', () => isDeepEqual(file.read()?.state?.endpoints, endpoints));
   }
 
-  /** SIGKILL of the manager; containers stay. */
+  /** Kills the network manager with SIGKILL. The containers keep running. */
   async crash(): Promise<void> {
     const child = this.#process;
     if (child !== undefined) {
@@ -167,7 +167,7 @@ export class TestHost {
     return value as ReturnType<HostCommands[C]>;
   }
 
-  /** Makes a container's network and says that it runs. */
+  /** Prepares a container's network and marks the container as running. */
   async run(input: ContainerInput): Promise<{ readonly id: string; readonly prepared: PreparedNetwork }> {
     const id = newHexId(randomBytes);
     const request: NetworkRequest = {
@@ -198,7 +198,7 @@ export class TestHost {
     await this.call('release', containerId);
   }
 
-  /** The mount points that this host's network manager has made. */
+  /** Returns the mount points that this host's network manager has created. */
   mounts(): readonly string[] {
     return mountsBelow(this.#root);
   }
@@ -222,7 +222,7 @@ export class TestHost {
     return child;
   }
 
-  /** As {@link serve}, in the host's own namespace. */
+  /** Like {@link serve}, in the host's namespace. */
   serveOnHost(command: string, args: readonly string[]): void {
     this.#programs.push(
       this.#netns.enter(this.name, () => spawn(command, args, { stdio: ['ignore', 'ignore', 'inherit'] })),

@@ -1,4 +1,5 @@
-// Answers each line over TCP, on connections that stay, and each datagram over UDP (IPv4 and IPv6), with its own name. Arguments: port, name.
+// Replies with its name to each line on a persistent TCP connection and to each UDP datagram (IPv4 and IPv6).
+// Arguments: port, name.
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 

@@ -50,7 +50,7 @@ export function freeingWriter(socket: Writable): Writable {
   });
 }
 
-/** Joins small chunks, and delays none by more than a few milliseconds. Each result has a buffer of its own. */
+/** Joins small chunks, and delays none by more than a few milliseconds. Each result has a separate buffer. */
 export function coalesceChunks(): Transform {
   let buffer = Buffer.allocUnsafeSlow(THREAD_CHUNK_BYTES);
   let length = 0;

@@ -91,7 +91,7 @@ export class TreeSync {
       return { digest: digest as string };
     } catch (error: unknown) {
       input.destroy();
-      // The sender's own error says more than that its stream broke off.
+      // The sender's error is more specific than that of a truncated stream.
       throw isSwarmError(inputError) ? inputError : error;
     } finally {
       chunks.destroy();
@@ -106,7 +106,7 @@ export class TreeSync {
     return (await this.#run({ kind: 'catalogDigest', catalogPath })) as string;
   }
 
-  /** Cancels running jobs and ends the threads. */
+  /** Cancels running jobs and stops the threads. */
   async close(): Promise<void> {
     this.#closing.abort();
     await Promise.allSettled(this.#running);

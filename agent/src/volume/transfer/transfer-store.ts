@@ -127,7 +127,7 @@ export class TransferStore {
       if (isErrno(error, 'ENOENT')) {
         return;
       }
-      // A full disk can refuse the rename.
+      // The rename can fail on a full disk.
       for (const volume of readdirSync(path)) {
         await rm(stagingPaths(this.#volumes.root, { transferId: name, volume }).complete, { force: true });
       }
