@@ -13,7 +13,7 @@ test.each([
   ['GET', '/v2/app/blobs/sha256:../../../../etc/passwd', 404],
   ['GET', '/v2/app/blobs/md5:abc', 404],
   ['GET', '/v2/', 404],
-])('%s %s', (method, url, expected) => {
+])('parses %s %s', (method, url, expected) => {
   expect(readBlobRequest(method, url)).toEqual(expected);
 });
 
@@ -29,6 +29,6 @@ test.each([
   ['bytes=50-40', undefined],
   ['bytes=1-2,5-6', undefined],
   ['lines=1-2', undefined],
-])('of 100 bytes %s', (header, expected) => {
+])('resolves the range %s of 100 bytes', (header, expected) => {
   expect(readRange(header, 100)).toEqual(expected);
 });

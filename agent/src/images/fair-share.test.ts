@@ -24,7 +24,7 @@ function aTransfer(share: FairShare, nodeId: string): { readonly sent: () => num
   return { sent: () => sent };
 }
 
-test('nodes get the same, however many connections they have, and all together what is allowed', async () => {
+test('shares the limit equally between nodes, regardless of their number of connections', async () => {
   const share = new FairShare(1_000, processTimers, () => Date.now());
   const greedy = Array.from({ length: 5 }, () => aTransfer(share, 'greedy'));
   const modest = aTransfer(share, 'modest');

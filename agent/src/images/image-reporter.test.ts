@@ -29,7 +29,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test('managers that know of images are told at once, and of many changes in few reports', async () => {
+test('reports at once on connect, and batches later changes', async () => {
   reporter.connected(levelOf('imageSharing'));
   expect(sent).toEqual([{ t: 'images', port: 7946, images }]);
   images.push(anImage('built'));
@@ -57,7 +57,7 @@ test('managers that know of images are told at once, and of many changes in few 
   expect(sent).toHaveLength(before + 1);
 });
 
-test('a name that means another image is told at once: whoever has just built it will use it', () => {
+test('reports a retagged name at once', () => {
   reporter.connected(levelOf('imageSharing'));
   const names = ['docker.io/library/app:latest'];
   for (const id of ['b', 'c']) {
@@ -69,7 +69,7 @@ test('a name that means another image is told at once: whoever has just built it
   expect(sent).toHaveLength(3);
 });
 
-test('an older manager, which would end the session, hears nothing', async () => {
+test('sends nothing to an older manager or while disconnected', async () => {
   reporter.connected(levelOf('imageSharing') - 1);
   reporter.changed();
   reporter.connected(levelOf('imageSharing'));

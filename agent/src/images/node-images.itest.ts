@@ -56,7 +56,7 @@ afterAll(async () => {
   certificates.remove();
 });
 
-test('an image that was built on one node comes to another, with its digests and the name it was asked for', async () => {
+test('pulls an image from a peer with its digests and the requested name', async () => {
   second = await aHost('second');
   const { done, progress } = fetchTo(second, [builder]);
   expect(await done).toMatchObject({ digest: image.manifestDigest, imageId: image.id, isNew: true });
@@ -68,7 +68,7 @@ test('an image that was built on one node comes to another, with its digests and
   expect(second.store.layersOf(image)).toHaveLength(3);
 });
 
-test('several nodes give it at once; what breaks off goes on at another one where it stopped', async () => {
+test('pulls from several peers in parallel and resumes a broken transfer from another one', async () => {
   const broken = await builder.openLine(1.5 * MIB);
   const whole = await second.openLine(Number.POSITIVE_INFINITY);
   const third = await aHost('third');
@@ -87,7 +87,7 @@ test('several nodes give it at once; what breaks off goes on at another one wher
   expect(third.exchange.list()).toMatchObject([{ names: [], digests: [] }]);
 });
 
-test('a node gives on the layers that it has while the rest of the image is still to come', async () => {
+test('serves the layers that it has before its own pull is complete', async () => {
   const early = await aHost('early');
   const { layers } = image.manifest;
   for (const layer of layers) {
@@ -102,7 +102,7 @@ test('a node gives on the layers that it has while the rest of the image is stil
   expect(line.bytes).toBeGreaterThan(Math.min(...layers.map(({ size }) => size)));
 });
 
-test('a node whose content is damaged is found out, and another one gives it', async () => {
+test('detects corrupt content and falls back to another peer', async () => {
   const bad = await aHost('bad');
   await fetchTo(bad, [second]).done;
   for (const { digest, size } of image.manifest.layers) {
@@ -115,7 +115,7 @@ test('a node whose content is damaged is found out, and another one gives it', a
   expect(fourth.store.layersOf(image)).toHaveLength(3);
 });
 
-test('only nodes of the cluster are given anything, and believed', async () => {
+test('serves and trusts only nodes of the cluster', async () => {
   const strangers = new ClusterCertificates();
   const from = [{ nodeId: 'second', addr: second.addr }];
   try {

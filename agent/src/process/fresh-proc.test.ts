@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 
 import { freshProc } from './fresh-proc.ts';
 
-test('shows what /proc shows, however often it is asked for, and leaves nothing open', () => {
+test('matches /proc on every call and leaks no descriptors', () => {
   const parameter = 'sys/net/ipv4/ip_local_port_range';
   const expected = readFileSync(`/proc/${parameter}`, 'utf8');
   freshProc();

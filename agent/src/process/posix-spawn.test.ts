@@ -40,12 +40,12 @@ test('a program gets its arguments, environment and input', () => {
   });
 });
 
-test('exit codes and signals are told apart', () => {
+test('distinguishes exit codes from signals', () => {
   expect(runShell('exit 7').end).toEqual({ exitCode: 7, signal: 0 });
   expect(runShell('kill -9 $$').end).toEqual({ exitCode: undefined, signal: 9 });
 });
 
-test('nothing is inherited but what is given: no descriptor, no ignored signal', () => {
+test('inherits no other descriptors and no ignored signals', () => {
   const kept = openPipe();
   const open = runShell('ls /proc/$$/fd').output.split('\n');
   expect(open).toEqual(expect.arrayContaining(['0', '1', '2']));
@@ -57,7 +57,7 @@ test('nothing is inherited but what is given: no descriptor, no ignored signal',
   closeSync(kept.writeEnd);
 });
 
-test('a session of its own', () => {
+test('starts a program as a session leader', () => {
   const pid = startProgram({
     command: '/bin/sleep',
     args: ['60'],
@@ -75,7 +75,7 @@ test('a session of its own', () => {
   expect(awaitEnd(pid)).toEqual({ exitCode: undefined, signal: 9 });
 });
 
-test('a program that is not there is refused by name', () => {
+test('names a missing program in the error', () => {
   const request = { args: [], environment, descriptors: new Map<number, number>() };
   expect(() => startProgram({ ...request, command: 'no-such-program' })).toThrow(
     'cannot run no-such-program (ENOENT)',

@@ -11,7 +11,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-test('a program runs out of a copy that nobody can write to', () => {
+test('runs a program from a read-only copy', () => {
   const program = new SealedProgram('/bin/cat', join(folder, 'copy'));
   expect(program.path).toBe(join(folder, 'copy'));
   expect(program.path).toBe(join(folder, 'copy'));
@@ -21,7 +21,7 @@ test('a program runs out of a copy that nobody can write to', () => {
   }).toThrow(/EPERM/);
 });
 
-test('a program that is replaced is copied anew; one that is gone is named', () => {
+test('copies a replaced program again, and returns the source path if it is missing', () => {
   const source = join(folder, 'program');
   copyFileSync('/bin/true', source);
   const program = new SealedProgram(source, join(folder, 'link'));

@@ -17,7 +17,7 @@ process.stdout.write('held');
 setTimeout(() => db.exec('COMMIT'), 300);
 `;
 
-test('a database that the former process still holds is waited for', async () => {
+test('waits for a database that the previous process still locks', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-state-'));
   const path = join(folder, 'state.db');
   const former = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', '-e', FORMER, path]);

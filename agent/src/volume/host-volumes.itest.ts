@@ -47,7 +47,7 @@ const isAllowed = (config: ContainerConfig): Promise<boolean> =>
     },
   );
 
-test('a host volume that a task created is refused to tasks without its options', async () => {
+test('a host volume that a task created is denied to tasks without its options', async () => {
   const source = 'of-task';
   const declared = { source, driverOptions: hostDirectory(source), readOnly: true };
   expect(await isAllowed(task(declared))).toBe(true);

@@ -5,7 +5,7 @@ import { MOUNT_FLAG, isMountNeeded, mountErrorText, planMount, serverName } from
 const { bind, rec, rdonly, nosuid, nodev, noexec, remount } = MOUNT_FLAG;
 
 describe('planMount', () => {
-  test('a tmpfs gets its size as data and known words as flags', () => {
+  test('passes tmpfs options as data and known keywords as flags', () => {
     const options = { type: 'tmpfs', device: 'tmpfs', o: 'size=1m,nodev,uid=1000,noexec,defaults' };
     expect(planMount(options)).toEqual([
       {
@@ -40,7 +40,7 @@ describe('planMount', () => {
     ]);
   });
 
-  test('a bind mount takes its own flags by a second call only', () => {
+  test('applies the flags of a bind mount with a remount', () => {
     const options = { type: 'none', device: '/srv/data', o: 'bind' };
     expect(planMount(options)).toEqual([
       { operation: 'mount', source: '/srv/data', type: 'none', flags: bind, data: '' },
@@ -70,7 +70,7 @@ describe('planMount', () => {
     ['rprivate', MOUNT_FLAG.private | rec],
     ['unbindable', MOUNT_FLAG.unbindable],
     ['runbindable', MOUNT_FLAG.unbindable | rec],
-  ])('the propagation "%s" is a call of its own', (word, flags) => {
+  ])('sets the propagation "%s" in a separate call', (word, flags) => {
     const [first, ...more] = planMount({ type: 'none', device: '/srv', o: `bind,${word}` });
     expect((first?.flags ?? 0) & ~rec).toBe(bind);
     expect(more).toEqual([{ operation: 'remount', source: '', type: '', flags, data: '' }]);
@@ -119,7 +119,7 @@ test.each([
   [{ type: 'cifs', device: '//user@files.lan/share' }, 'files.lan'],
   [{ type: 'none', device: '/a', o: 'bind,addr=files.lan' }, undefined],
   [{}, undefined],
-])('the name to look up in %o is %s', (options, expected) => {
+])('the server name to resolve for %o is %s', (options, expected) => {
   expect(serverName(options)).toBe(expected);
 });
 
@@ -128,7 +128,7 @@ test('a volume without a device is a plain directory', () => {
   expect(isMountNeeded({ type: 'tmpfs', device: 'tmpfs' })).toBe(true);
 });
 
-test('errors read as those of Docker, without passwords', () => {
+test("errors match Docker's and mask passwords", () => {
   const [step] = planMount({ type: 'none', device: '/gone', o: 'bind,ro' });
   expect(step && mountErrorText(step, '/v/_data', 'no such file or directory')).toBe(
     'failed to mount local volume: mount /gone:/v/_data, flags: 0x1001: no such file or directory',
@@ -139,7 +139,7 @@ test('errors read as those of Docker, without passwords', () => {
   );
 });
 
-test.each(['pass', 'password2', 'secret'])('the option %s is not in the error of a mount', (name) => {
+test.each(['pass', 'password2', 'secret'])('masks the option %s in mount errors', (name) => {
   const step = {
     operation: 'mount',
     source: '//h/s',

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { isMountPoint, mountPoints } from './volume-mount.ts';
 
-test('mount points are read with blanks in their names, binds of one file system among them', () => {
+test('parses mount points with escaped characters and bind mounts', () => {
   const text = [
     '21 1 254:0 / / rw,relatime - ext4 /dev/vda rw',
     '40 21 254:0 /srv/data /var/lib/skep/volumes/a/_data rw,relatime shared:1 - ext4 /dev/vda rw',
@@ -12,6 +12,6 @@ test('mount points are read with blanks in their names, binds of one file system
   expect([...mountPoints(text)]).toEqual(['/', '/var/lib/skep/volumes/a/_data', '/mnt/with blank\\']);
 });
 
-test('the root and /proc are mount points of this host, a directory is not', () => {
+test('/ and /proc are mount points, and a plain directory is not', () => {
   expect([isMountPoint('/'), isMountPoint('/proc'), isMountPoint('/proc/self')]).toEqual([true, true, false]);
 });

@@ -7,7 +7,7 @@ test.each([
   ['a.b_c-1', { driver: 'local', options: {} }],
   ['fast', { options: { type: 'tmpfs', device: 'tmpfs', o: 'size=1m' } }],
   ['nfs', { options: { type: 'nfs', device: ':/a', o: 'addr=10.0.0.9' } }],
-])('%s is a volume', (name, spec) => {
+])('accepts the volume %s', (name, spec) => {
   expect(() => {
     checkVolumeSpec(name, spec);
   }).not.toThrow();
@@ -33,13 +33,13 @@ test.each([
     'quota size requested but no quota support',
   ],
   ['data', { options: { type: 'cifs', device: '//h:445/s' } }, "include 'port' in 'o='"],
-])('%s %o is refused', (name, spec, message) => {
+])('rejects %s %o', (name, spec, message) => {
   expect(() => {
     checkVolumeSpec(name, spec);
   }).toThrow(message);
 });
 
-test('a volume is the same when nothing else is asked for, whatever the order', () => {
+test('an existing volume matches no options, or equal options in any order', () => {
   const existing = { type: 'tmpfs', device: 'tmpfs' };
   expect(isSameVolume(existing, undefined)).toBe(true);
   expect(isSameVolume(existing, {})).toBe(true);
