@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { readBlobRequest, readRange } from './blob-request.ts';
+import { parseBlobRequest, parseRange } from './blob-request.ts';
 
 const DIGEST = `sha256:${'a'.repeat(64)}`;
 
@@ -14,7 +14,7 @@ test.each([
   ['GET', '/v2/app/blobs/md5:abc', 404],
   ['GET', '/v2/', 404],
 ])('parses %s %s', (method, url, expected) => {
-  expect(readBlobRequest(method, url)).toEqual(expected);
+  expect(parseBlobRequest(method, url)).toEqual(expected);
 });
 
 test.each([
@@ -30,5 +30,5 @@ test.each([
   ['bytes=1-2,5-6', undefined],
   ['lines=1-2', undefined],
 ])('resolves the range %s of 100 bytes', (header, expected) => {
-  expect(readRange(header, 100)).toEqual(expected);
+  expect(parseRange(header, 100)).toEqual(expected);
 });

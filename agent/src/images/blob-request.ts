@@ -17,7 +17,7 @@ export interface ByteRange {
 const PATH = /^\/v2\/[\w./-]{1,255}\/(manifests|blobs)\/([a-z0-9]+:[0-9a-f]+)$/;
 
 /** Parses a request. Returns an HTTP error status if it is not supported. */
-export function readBlobRequest(method: string | undefined, url: string | undefined): BlobRequest | number {
+export function parseBlobRequest(method: string | undefined, url: string | undefined): BlobRequest | number {
   if (method !== 'GET' && method !== 'HEAD') {
     return 405;
   }
@@ -31,7 +31,7 @@ export function readBlobRequest(method: string | undefined, url: string | undefi
  * Parses a `range` header and clamps it to the size. Returns undefined for the entire blob, as for multiple ranges, and
  * `none` if the range is unsatisfiable.
  */
-export function readRange(header: string | undefined, sizeBytes: number): ByteRange | undefined | 'none' {
+export function parseRange(header: string | undefined, sizeBytes: number): ByteRange | undefined | 'none' {
   const [, from = '', to = ''] = /^bytes=(\d{0,15})-(\d{0,15})$/.exec(header ?? '') ?? [];
   if (from === '' && to === '') {
     return undefined;

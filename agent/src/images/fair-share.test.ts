@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { processTimers } from '@skep/io/timers';
 
-import { FairShare } from './fair-share.ts';
+import { BandwidthLimiter } from './fair-share.ts';
 
 beforeEach(() => {
   vi.useFakeTimers();
@@ -12,22 +12,22 @@ afterEach(() => {
 });
 
 /** Starts a transfer that sends as fast as the limiter allows, and counts its bytes. */
-function aTransfer(share: FairShare, nodeId: string): { readonly sent: () => number } {
+function startTransfer(limiter: BandwidthLimiter, nodeId: string): { readonly sent: () => number } {
   let sent = 0;
-  const go = async (): Promise<void> => {
+  const sendForever = async (): Promise<void> => {
     for (;;) {
-      await share.take(nodeId, 10);
+      await limiter.take(nodeId, 10);
       sent += 10;
     }
   };
-  void go();
+  void sendForever();
   return { sent: () => sent };
 }
 
 test('shares the limit equally between nodes, regardless of their number of connections', async () => {
-  const share = new FairShare(1_000, processTimers, () => Date.now());
-  const greedy = Array.from({ length: 5 }, () => aTransfer(share, 'greedy'));
-  const modest = aTransfer(share, 'modest');
+  const limiter = new BandwidthLimiter(1_000, processTimers, () => Date.now());
+  const greedy = Array.from({ length: 5 }, () => startTransfer(limiter, 'greedy'));
+  const modest = startTransfer(limiter, 'modest');
   await vi.advanceTimersByTimeAsync(10_000);
   const sentGreedy = greedy.reduce((sum, { sent }) => sum + sent(), 0);
   expect(sentGreedy + modest.sent()).toBeGreaterThan(9_900);
@@ -36,10 +36,10 @@ test('shares the limit equally between nodes, regardless of their number of conn
 });
 
 test('without a limit every transfer starts at once and no timer is set', async () => {
-  const share = new FairShare(0, processTimers, () => Date.now());
+  const limiter = new BandwidthLimiter(0, processTimers, () => Date.now());
   const started: string[] = [];
   for (const nodeId of ['a', 'a', 'b']) {
-    void share.take(nodeId, 1e9).then(() => started.push(nodeId));
+    void limiter.take(nodeId, 1e9).then(() => started.push(nodeId));
   }
   expect(vi.getTimerCount()).toBe(0);
   await vi.advanceTimersByTimeAsync(0);

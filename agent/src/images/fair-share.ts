@@ -1,19 +1,19 @@
 import type { Timers } from '@skep/kernel';
 
-interface Turn {
+interface Waiter {
   readonly bytes: number;
   readonly begin: () => void;
 }
 
 /** Bandwidth limiter with fair queuing across nodes, regardless of their number of connections. */
-export class FairShare {
+export class BandwidthLimiter {
   readonly #bytesPerSecond: number;
   readonly #timers: Timers;
   readonly #nowMs: () => number;
   /** Queues by node, in round-robin order. */
-  readonly #waiting = new Map<string, Turn[]>();
+  readonly #queues = new Map<string, Waiter[]>();
   #freeAtMs = 0;
-  #isTurnSet = false;
+  #isScheduled = false;
 
   /** @param bytesPerSecond 0 means unlimited. */
   constructor(bytesPerSecond: number, timers: Timers, nowMs: () => number) {
@@ -28,37 +28,37 @@ export class FairShare {
       return;
     }
     await new Promise<void>((begin) => {
-      const turns = this.#waiting.get(nodeId) ?? [];
-      turns.push({ bytes, begin });
-      this.#waiting.set(nodeId, turns);
-      this.#setTurn();
+      const queue = this.#queues.get(nodeId) ?? [];
+      queue.push({ bytes, begin });
+      this.#queues.set(nodeId, queue);
+      this.#schedule();
     });
   }
 
-  #setTurn(): void {
-    if (this.#isTurnSet || this.#waiting.size === 0) {
+  #schedule(): void {
+    if (this.#isScheduled || this.#queues.size === 0) {
       return;
     }
-    this.#isTurnSet = true;
+    this.#isScheduled = true;
     this.#timers.after(Math.max(0, this.#freeAtMs - this.#nowMs()), () => {
-      this.#isTurnSet = false;
-      this.#giveTurn();
-      this.#setTurn();
+      this.#isScheduled = false;
+      this.#grantNext();
+      this.#schedule();
     });
   }
 
-  #giveTurn(): void {
-    const [nodeId, turns = []] = this.#waiting.entries().next().value ?? [''];
-    const turn = turns.shift();
-    this.#waiting.delete(nodeId);
-    if (turns.length > 0) {
+  #grantNext(): void {
+    const [nodeId, queue = []] = this.#queues.entries().next().value ?? [''];
+    const waiter = queue.shift();
+    this.#queues.delete(nodeId);
+    if (queue.length > 0) {
       // Move the node to the back.
-      this.#waiting.set(nodeId, turns);
+      this.#queues.set(nodeId, queue);
     }
-    if (turn !== undefined) {
+    if (waiter !== undefined) {
       const beginMs = Math.max(this.#freeAtMs, this.#nowMs());
-      this.#freeAtMs = beginMs + (turn.bytes / this.#bytesPerSecond) * 1000;
-      turn.begin();
+      this.#freeAtMs = beginMs + (waiter.bytes / this.#bytesPerSecond) * 1000;
+      waiter.begin();
     }
   }
 }

@@ -10,8 +10,8 @@ import { REGISTRY_NAMES_HEADER } from '@skep/oci';
 
 import type { LocalBlob, SharedImages } from '../engine/api/shared-images.ts';
 import type { NodeTls } from '../worker/state/identity-store.ts';
-import { readBlobRequest, readRange, type BlobRequest, type ByteRange } from './blob-request.ts';
-import { FairShare } from './fair-share.ts';
+import { parseBlobRequest, parseRange, type BlobRequest, type ByteRange } from './blob-request.ts';
+import { BandwidthLimiter } from './fair-share.ts';
 import { nodeIdOf } from './node-identity.ts';
 
 const CONNECTIONS_MAX = 256;
@@ -30,7 +30,7 @@ export interface NodeRoute {
   serve(nodeId: string, request: IncomingMessage, response: ServerResponse): Promise<void>;
 }
 
-export interface DoorOptions {
+export interface PeerImageServerOptions {
   readonly routes?: readonly NodeRoute[] | undefined;
   readonly images: Pick<SharedImages, 'findBlob'>;
   /** Limit for all connections together. 0 means unlimited. */
@@ -43,19 +43,19 @@ export interface DoorOptions {
 /**
  * Serves this node's images to authenticated cluster peers. Implements the read-only half of the OCI distribution API.
  */
-export class ImageDoor {
-  readonly #options: DoorOptions;
-  readonly #share: FairShare;
+export class PeerImageServer {
+  readonly #options: PeerImageServerOptions;
+  readonly #limiter: BandwidthLimiter;
   readonly #transfers = new Map<string, number>();
   readonly #server: Server;
   #tls: NodeTls;
 
-  constructor(tls: NodeTls, options: DoorOptions) {
+  constructor(tls: NodeTls, options: PeerImageServerOptions) {
     this.#options = options;
     this.#tls = tls;
-    this.#share = new FairShare(options.bytesPerSecond, options.timers, options.nowMs);
+    this.#limiter = new BandwidthLimiter(options.bytesPerSecond, options.timers, options.nowMs);
     this.#server = createServer({
-      ...secretsOf(tls),
+      ...tlsOptionsOf(tls),
       minVersion: 'TLSv1.3',
       requestCert: true,
       rejectUnauthorized: true,
@@ -94,7 +94,7 @@ export class ImageDoor {
   renew(tls: NodeTls): void {
     if (tls.certificatePem !== this.#tls.certificatePem || tls.caPem !== this.#tls.caPem) {
       this.#tls = tls;
-      this.#server.setSecureContext({ ...secretsOf(tls), minVersion: 'TLSv1.3' });
+      this.#server.setSecureContext({ ...tlsOptionsOf(tls), minVersion: 'TLSv1.3' });
     }
   }
 
@@ -109,9 +109,9 @@ export class ImageDoor {
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const nodeId = this.#nodeOf(request.socket as TLSSocket);
+    const nodeId = this.#authenticate(request.socket as TLSSocket);
     if (nodeId === undefined) {
-      refuse(response, 403);
+      respondWithStatus(response, 403);
       return;
     }
     const route = this.#options.routes?.find(({ prefix }) => request.url?.startsWith(prefix) === true);
@@ -119,30 +119,30 @@ export class ImageDoor {
       await route.serve(nodeId, request, response);
       return;
     }
-    const wanted = readBlobRequest(request.method, request.url);
-    if (typeof wanted === 'number') {
-      refuse(response, wanted);
+    const blobRequest = parseBlobRequest(request.method, request.url);
+    if (typeof blobRequest === 'number') {
+      respondWithStatus(response, blobRequest);
       return;
     }
-    const underWay = this.#transfers.get(nodeId) ?? 0;
-    if (underWay >= TRANSFERS_PER_NODE_MAX) {
-      refuse(response, 503);
+    const active = this.#transfers.get(nodeId) ?? 0;
+    if (active >= TRANSFERS_PER_NODE_MAX) {
+      respondWithStatus(response, 503);
       return;
     }
-    this.#transfers.set(nodeId, underWay + 1);
+    this.#transfers.set(nodeId, active + 1);
     try {
-      await this.#give(wanted, { range: request.headers.range, nodeId, response });
+      await this.#serveBlob(blobRequest, { range: request.headers.range, nodeId, response });
     } finally {
-      const left = (this.#transfers.get(nodeId) ?? 1) - 1;
-      if (left === 0) {
+      const remaining = (this.#transfers.get(nodeId) ?? 1) - 1;
+      if (remaining === 0) {
         this.#transfers.delete(nodeId);
       } else {
-        this.#transfers.set(nodeId, left);
+        this.#transfers.set(nodeId, remaining);
       }
     }
   }
 
-  #nodeOf(socket: TLSSocket): string | undefined {
+  #authenticate(socket: TLSSocket): string | undefined {
     try {
       return nodeIdOf(socket.getPeerX509Certificate(), this.#tls, this.#options.nowMs());
     } catch (error) {
@@ -153,20 +153,20 @@ export class ImageDoor {
     }
   }
 
-  async #give(
+  async #serveBlob(
     { kind, digest, isHead }: BlobRequest,
     to: { readonly range: string | undefined; readonly nodeId: string; readonly response: ServerResponse },
   ): Promise<void> {
     const { response } = to;
     const blob = await this.#options.images.findBlob(digest);
     if (blob === undefined || (kind === 'manifests' && blob.mediaType === undefined)) {
-      refuse(response, 404);
+      respondWithStatus(response, 404);
       return;
     }
-    const range = readRange(to.range, blob.sizeBytes);
+    const range = parseRange(to.range, blob.sizeBytes);
     if (range === 'none') {
       response.setHeader('content-range', `bytes */${String(blob.sizeBytes)}`);
-      refuse(response, 416);
+      respondWithStatus(response, 416);
       return;
     }
     const { first, last } = range ?? { first: 0, last: blob.sizeBytes - 1 };
@@ -199,8 +199,8 @@ export class ImageDoor {
         if (bytesRead === 0) {
           throw new SwarmError('data_loss', `${path} was truncated`);
         }
-        await this.#share.take(nodeId, bytesRead);
-        await sent(response, block.subarray(0, bytesRead));
+        await this.#limiter.take(nodeId, bytesRead);
+        await writeAndFlush(response, block.subarray(0, bytesRead));
         at += bytesRead;
       }
     } finally {
@@ -210,7 +210,7 @@ export class ImageDoor {
 }
 
 /** Resolves when the bytes are flushed and their buffer can be reused. */
-function sent(response: ServerResponse, bytes: Buffer): Promise<void> {
+function writeAndFlush(response: ServerResponse, bytes: Buffer): Promise<void> {
   return new Promise((resolve, reject) => {
     const close = (): void => {
       reject(new SwarmError('cancelled', 'the client disconnected'));
@@ -227,7 +227,7 @@ function sent(response: ServerResponse, bytes: Buffer): Promise<void> {
   });
 }
 
-function secretsOf({ certificatePem: cert, keyPem: key, caPem: ca }: NodeTls): {
+function tlsOptionsOf({ certificatePem: cert, keyPem: key, caPem: ca }: NodeTls): {
   readonly cert: string;
   readonly key: string;
   readonly ca: string;
@@ -245,6 +245,6 @@ function headersOf(digest: string, { mediaType, registryNames = [] }: LocalBlob)
   };
 }
 
-function refuse(response: ServerResponse, status: number): void {
+function respondWithStatus(response: ServerResponse, status: number): void {
   response.writeHead(status, { 'content-length': 0 }).end();
 }

@@ -16,21 +16,21 @@ const aManager = (respond: (request: RpcRequest<'findImage'>) => object): Promis
   ports.open('/images/place', (frame) => respond(decodeFrame(RPC_TABLE.findImage.request, frame)));
 
 test('finds the leader and sends it one request at a time', async () => {
-  let asked = 0;
+  let leaderCalls = 0;
   const leader = await aManager(() => {
-    asked += 1;
-    return asked === 1 ? { t: 'wait', afterMs: 10 } : { t: 'registry' };
+    leaderCalls += 1;
+    return leaderCalls === 1 ? { t: 'wait', afterMs: 10 } : { t: 'registry' };
   });
   const details = { leaderAddr: leader };
-  let followerAsked = 0;
+  let followerCalls = 0;
   const follower = await aManager(() => {
-    followerAsked += 1;
+    followerCalls += 1;
     return refusing(new SwarmError('not_leader', 'not the leader', { details }))();
   });
   const locator = aLocator(await ports.openBroken(), follower);
   expect(await locator.call('findImage', REQUEST)).toEqual({ t: 'wait', afterMs: 10 });
   expect(await locator.call('findImage', REQUEST)).toEqual({ t: 'registry' });
-  expect(followerAsked).toBe(1);
+  expect(followerCalls).toBe(1);
   locator.close();
 });
 

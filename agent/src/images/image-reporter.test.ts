@@ -34,12 +34,12 @@ test('reports at once on connect, and batches later changes', async () => {
   expect(sent).toEqual([{ t: 'images', port: 7946, images }]);
   images.push(anImage('built'));
   reporter.changed();
-  const told = vi.fn();
-  void reporter.told().then(told);
+  const onFlushed = vi.fn();
+  void reporter.told().then(onFlushed);
   await vi.advanceTimersByTimeAsync(90);
-  expect([sent.length, told.mock.calls.length]).toEqual([1, 0]);
+  expect([sent.length, onFlushed.mock.calls.length]).toEqual([1, 0]);
   await vi.advanceTimersByTimeAsync(10);
-  expect([sent.length, told.mock.calls.length]).toEqual([2, 1]);
+  expect([sent.length, onFlushed.mock.calls.length]).toEqual([2, 1]);
   for (let step = 0; step < 300; step += 1) {
     images.push(anImage(String(step)));
     reporter.changed();

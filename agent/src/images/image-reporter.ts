@@ -6,7 +6,7 @@ import { type ImageReport, type NodeImage } from '@skep/wire';
  * Reporting interval. It starts short, because a newly built image may be run on another node right away, and grows
  * while changes continue. A name that points to a new image is reported at once.
  */
-const PACE_MS = { min: 100, max: 2_000 };
+const INTERVAL_MS = { min: 100, max: 2_000 };
 const IMAGES_MAX = 10_000;
 
 export interface ImageReporterPorts {
@@ -21,14 +21,14 @@ export interface ImageReporterPorts {
 /** Reports this node's images to the managers, at the start of each session and after changes. */
 export class ImageReporter {
   readonly #ports: ImageReporterPorts;
-  #isWanted = false;
-  #told: ImageReport | undefined;
+  #isEnabled = false;
+  #lastReport: ImageReport | undefined;
   /** Cancels the timer of the current interval. Undefined if none is running. */
-  #pause: (() => void) | undefined;
+  #cancelTimer: (() => void) | undefined;
   #hasChanged = false;
-  #paceMs = PACE_MS.min;
-  #toldAtMs = Number.NEGATIVE_INFINITY;
-  #awaiting: (() => void)[] = [];
+  #intervalMs = INTERVAL_MS.min;
+  #reportedAtMs = Number.NEGATIVE_INFINITY;
+  #waiters: (() => void)[] = [];
 
   constructor(ports: ImageReporterPorts) {
     this.#ports = ports;
@@ -37,70 +37,72 @@ export class ImageReporter {
   /** Starts reporting on a new session, if the manager's session level supports it. */
   connected(managerLevel: number): void {
     this.disconnected();
-    this.#isWanted = sessionSupports(managerLevel, 'imageSharing');
+    this.#isEnabled = sessionSupports(managerLevel, 'imageSharing');
     this.changed();
   }
 
   /** Resolves when all changes are reported, or the session has ended. */
   async told(): Promise<void> {
     if (this.#hasChanged) {
-      await new Promise<void>((resolve) => this.#awaiting.push(resolve));
+      await new Promise<void>((resolve) => this.#waiters.push(resolve));
     }
   }
 
   disconnected(): void {
-    this.#isWanted = false;
-    this.#told = undefined;
-    this.#pause?.();
-    this.#pause = undefined;
+    this.#isEnabled = false;
+    this.#lastReport = undefined;
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
     this.#settle();
   }
 
   /** Call when images were added, removed or retagged. */
   changed(): void {
-    if (!this.#isWanted) {
+    if (!this.#isEnabled) {
       return;
     }
-    if (this.#pause !== undefined && !this.#hasNewMeaning()) {
+    if (this.#cancelTimer !== undefined && !this.#hasRetaggedName()) {
       this.#hasChanged = true;
       return;
     }
-    this.#pause?.();
-    this.#pause = undefined;
-    this.#tell();
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    this.#report();
     this.#settle();
   }
 
   /** Whether a name points to a different image than in the last report. */
-  #hasNewMeaning(): boolean {
-    const told = new Set(this.#told?.images.flatMap(namesWithImage));
+  #hasRetaggedName(): boolean {
+    const reported = new Set(this.#lastReport?.images.flatMap(namesWithImage));
     const present = this.#ports.images().flatMap(namesWithImage);
-    return present.some((name) => !told.has(name));
+    return present.some((name) => !reported.has(name));
   }
 
   #settle(): void {
     this.#hasChanged = false;
-    this.#awaiting.forEach((resolve) => {
+    this.#waiters.forEach((resolve) => {
       resolve();
     });
-    this.#awaiting = [];
+    this.#waiters = [];
   }
 
-  #tell(): void {
+  #report(): void {
     const port = this.#ports.port();
     const images = this.#ports.images().slice(0, IMAGES_MAX);
     const report: ImageReport = { t: 'images', ...(port === undefined ? {} : { port }), images };
-    if (isDeepEqual(report, this.#told)) {
+    if (isDeepEqual(report, this.#lastReport)) {
       return;
     }
-    this.#told = report;
+    this.#lastReport = report;
     this.#ports.send(report);
     const nowMs = this.#ports.nowMs();
-    const isQuiet = nowMs - this.#toldAtMs > 2 * PACE_MS.max;
-    this.#paceMs = isQuiet ? PACE_MS.min : backoffMs(1, { baseMs: this.#paceMs, maxMs: PACE_MS.max });
-    this.#toldAtMs = nowMs;
-    this.#pause = this.#ports.timers.after(this.#paceMs, () => {
-      this.#pause = undefined;
+    const isQuiet = nowMs - this.#reportedAtMs > 2 * INTERVAL_MS.max;
+    this.#intervalMs = isQuiet
+      ? INTERVAL_MS.min
+      : backoffMs(1, { baseMs: this.#intervalMs, maxMs: INTERVAL_MS.max });
+    this.#reportedAtMs = nowMs;
+    this.#cancelTimer = this.#ports.timers.after(this.#intervalMs, () => {
+      this.#cancelTimer = undefined;
       if (this.#hasChanged) {
         this.changed();
       }

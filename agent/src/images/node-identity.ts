@@ -18,12 +18,8 @@ export function nodeIdOf(
   own: Pick<NodeTls, 'caPem' | 'certificatePem'>,
   nowMs: number,
 ): string {
-  const authority = new X509Certificate(own.caPem);
-  if (
-    certificate === undefined ||
-    !certificate.checkIssued(authority) ||
-    !certificate.verify(authority.publicKey)
-  ) {
+  const ca = new X509Certificate(own.caPem);
+  if (certificate === undefined || !certificate.checkIssued(ca) || !certificate.verify(ca.publicKey)) {
     throw new SwarmError('unauthenticated', "the peer's certificate was not issued by this cluster's CA");
   }
   if (certificate.validToDate.getTime() < nowMs || certificate.validFromDate.getTime() > nowMs) {
@@ -59,11 +55,11 @@ export function sourceNode(
     id: nodeId,
     addr,
     tls,
-    refuse: (socket) => refusal(socket, { nodeId, own, nowMs: nowMs() }),
+    refuse: (socket) => verifyPeer(socket, { nodeId, own, nowMs: nowMs() }),
   };
 }
 
-function refusal(
+function verifyPeer(
   socket: TLSSocket,
   expected: { readonly nodeId: string; readonly own: NodeTls; readonly nowMs: number },
 ): Error | undefined {

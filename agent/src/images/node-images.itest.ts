@@ -20,7 +20,7 @@ let second: ImageHost;
 let image: StoredImage;
 const hosts: ImageHost[] = [];
 
-async function aHost(nodeId: string, tls: NodeTls = certificates.worker(nodeId)): Promise<ImageHost> {
+async function openHost(nodeId: string, tls: NodeTls = certificates.worker(nodeId)): Promise<ImageHost> {
   const host = await ImageHost.open(nodeId, tls);
   hosts.push(host);
   return host;
@@ -47,7 +47,7 @@ function fetchTo(
 
 beforeAll(async () => {
   certificates = new ClusterCertificates();
-  builder = await aHost('builder');
+  builder = await openHost('builder');
   image = await builder.load('app:latest', [2 * MIB, 3 * MIB, 1 * MIB]);
 });
 
@@ -57,7 +57,7 @@ afterAll(async () => {
 });
 
 test('pulls an image from a peer with its digests and the requested name', async () => {
-  second = await aHost('second');
+  second = await openHost('second');
   const { done, progress } = fetchTo(second, [builder]);
   expect(await done).toMatchObject({ digest: image.manifestDigest, imageId: image.id, isNew: true });
   expect(second.exchange.list()).toEqual(builder.exchange.list());
@@ -70,45 +70,45 @@ test('pulls an image from a peer with its digests and the requested name', async
 
 test('pulls from several peers in parallel and resumes a broken transfer from another one', async () => {
   const broken = await builder.openLine(1.5 * MIB);
-  const whole = await second.openLine(Number.POSITIVE_INFINITY);
-  const third = await aHost('third');
+  const healthy = await second.openLine(Number.POSITIVE_INFINITY);
+  const third = await openHost('third');
   const pinned = `docker.io/library/app@${image.manifestDigest}`;
   const from = [
     { nodeId: 'builder', addr: broken.addr },
-    { nodeId: 'second', addr: whole.addr },
+    { nodeId: 'second', addr: healthy.addr },
   ];
   const { done, failed } = fetchTo(third, from, pinned);
   expect((await done).imageId).toBe(image.id);
   expect(failed).toEqual(['builder']);
   expect(broken.bytes).toBeGreaterThan(1.5 * MIB);
   // The bytes received from the first node were not requested again.
-  expect(whole.bytes).toBeLessThan(5.5 * MIB);
+  expect(healthy.bytes).toBeLessThan(5.5 * MIB);
   expect(third.store.find(pinned)?.id).toBe(image.id);
   expect(third.exchange.list()).toMatchObject([{ names: [], digests: [] }]);
 });
 
 test('serves the layers that it has before its own pull is complete', async () => {
-  const early = await aHost('early');
+  const early = await openHost('early');
   const { layers } = image.manifest;
   for (const layer of layers) {
     await early.store.content.ingest(layer, (offset) =>
       Promise.resolve(builder.store.content.openBlob(layer.digest, offset)),
     );
   }
-  const line = await early.openLine(Number.POSITIVE_INFINITY);
-  const { done, failed } = fetchTo(await aHost('late'), [{ nodeId: 'early', addr: line.addr }, builder]);
+  const proxy = await early.openLine(Number.POSITIVE_INFINITY);
+  const { done, failed } = fetchTo(await openHost('late'), [{ nodeId: 'early', addr: proxy.addr }, builder]);
   expect((await done).imageId).toBe(image.id);
   expect(failed).toEqual([]);
-  expect(line.bytes).toBeGreaterThan(Math.min(...layers.map(({ size }) => size)));
+  expect(proxy.bytes).toBeGreaterThan(Math.min(...layers.map(({ size }) => size)));
 });
 
 test('detects corrupt content and falls back to another peer', async () => {
-  const bad = await aHost('bad');
+  const bad = await openHost('bad');
   await fetchTo(bad, [second]).done;
   for (const { digest, size } of image.manifest.layers) {
     await writeFile(bad.store.content.blobPath(digest), Buffer.alloc(size, 'x'));
   }
-  const fourth = await aHost('fourth');
+  const fourth = await openHost('fourth');
   const { done, failed } = fetchTo(fourth, [bad, second]);
   await done;
   expect(failed).toEqual(['bad']);
@@ -119,30 +119,30 @@ test('serves and trusts only nodes of the cluster', async () => {
   const strangers = new ClusterCertificates();
   const from = [{ nodeId: 'second', addr: second.addr }];
   try {
-    const stranger = await aHost('stranger', strangers.worker('stranger'));
+    const stranger = await openHost('stranger', strangers.worker('stranger'));
     await expect(fetchTo(stranger, from).done).rejects.toThrow(/not issued by this cluster's CA/);
-    const other = await aHost('other', certificates.worker('other', 'another-cluster'));
+    const other = await openHost('other', certificates.worker('other', 'another-cluster'));
     await expect(fetchTo(other, from).done).rejects.toThrow(/does not belong to a node of this cluster/);
-    const fifth = await aHost('fifth');
+    const fifth = await openHost('fifth');
     const impostor = [{ nodeId: 'builder', addr: second.addr }];
     await expect(fetchTo(fifth, impostor).done).rejects.toThrow(
       /connected to node second, but expected node builder/,
     );
     const url = `https://${second.addr}/v2/app/manifests/${image.manifestDigest}`;
-    await expect(ask(url, {})).rejects.toThrow();
-    await expect(ask(url, strangers.worker('stranger'))).rejects.toThrow();
-    expect(await ask(url, fifth.tls)).toEqual({ status: 200, certificate: second.tls.certificatePem });
-    expect(await ask(url.replace(/\w{4}$/, '0000'), fifth.tls)).toMatchObject({ status: 404 });
+    await expect(get(url, {})).rejects.toThrow();
+    await expect(get(url, strangers.worker('stranger'))).rejects.toThrow();
+    expect(await get(url, fifth.tls)).toEqual({ status: 200, certificate: second.tls.certificatePem });
+    expect(await get(url.replace(/\w{4}$/, '0000'), fifth.tls)).toMatchObject({ status: 404 });
     const renewed = certificates.worker('second');
     second.renew(renewed);
-    expect(await ask(url, fifth.tls)).toEqual({ status: 200, certificate: renewed.certificatePem });
+    expect(await get(url, fifth.tls)).toEqual({ status: 200, certificate: renewed.certificatePem });
   } finally {
     strangers.remove();
   }
 });
 
 /** Returns the response status and the server's certificate, without verifying it. */
-async function ask(
+async function get(
   url: string,
   { certificatePem, keyPem }: Partial<NodeTls>,
 ): Promise<{ readonly status: number | undefined; readonly certificate: string | undefined }> {

@@ -16,7 +16,7 @@ import type {
 } from '../engine/api/shared-images.ts';
 import type { MembershipState, NodeTls } from '../worker/state/identity-store.ts';
 import { managerClient } from '../worker/rpc/manager-client.ts';
-import { ImageDoor, type NodeRoute } from './image-door.ts';
+import { PeerImageServer, type NodeRoute } from './image-door.ts';
 import { ImageLocator } from './image-locator.ts';
 import { ImageReporter } from './image-reporter.ts';
 import { sourceNode } from './node-identity.ts';
@@ -59,12 +59,12 @@ export interface NodeImagesOptions {
 export class NodeImages implements ClusterImages {
   readonly #options: NodeImagesOptions;
   #reporter: ImageReporter | undefined;
-  #door: { readonly door: ImageDoor; readonly host: string; readonly port: number } | undefined;
+  #listener: { readonly door: PeerImageServer; readonly host: string; readonly port: number } | undefined;
   readonly #opening = new Mutex();
   #isRunning = false;
   #hasWarned = false;
-  #endEvents: () => void = () => undefined;
-  #endChecks: () => void = () => undefined;
+  #unsubscribe: () => void = () => undefined;
+  #stopChecks: () => void = () => undefined;
 
   constructor(options: NodeImagesOptions) {
     this.#options = options;
@@ -76,21 +76,21 @@ export class NodeImages implements ClusterImages {
     this.#isRunning = true;
     const reporter = new ImageReporter({
       images: () => engine.shared.list(),
-      port: () => this.#door?.port,
+      port: () => this.#listener?.port,
       send,
       timers,
       nowMs,
     });
     this.#reporter = reporter;
-    this.#endEvents = engine.events.subscribe(({ kind }) => {
+    this.#unsubscribe = engine.events.subscribe(({ kind }) => {
       if (kind === 'image') {
         reporter.changed();
       }
     });
     engine.shared.join(this);
-    this.#keepDoor();
-    this.#endChecks = every(timers, CHECK_MS, () => {
-      this.#keepDoor();
+    this.#ensureServer();
+    this.#stopChecks = every(timers, CHECK_MS, () => {
+      this.#ensureServer();
     });
   }
 
@@ -99,18 +99,18 @@ export class NodeImages implements ClusterImages {
       return;
     }
     this.#isRunning = false;
-    this.#endEvents();
-    this.#endChecks();
+    this.#unsubscribe();
+    this.#stopChecks();
     this.#reporter?.disconnected();
     this.#options.engine.shared.join(undefined);
     await this.#opening.idle();
-    await this.#door?.door.close();
-    this.#door = undefined;
+    await this.#listener?.door.close();
+    this.#listener = undefined;
   }
 
   connected(managerLevel: number): void {
     // The advertised address may have changed.
-    this.#keepDoor();
+    this.#ensureServer();
     this.#reporter?.connected(managerLevel);
   }
 
@@ -121,7 +121,7 @@ export class NodeImages implements ClusterImages {
   /** The port on which other nodes reach this one; undefined if it is turned off or could not be opened. */
   async listeningPort(): Promise<number | undefined> {
     await this.#opening.idle();
-    return this.#door?.port;
+    return this.#listener?.port;
   }
 
   /** Pulls from the source that the leader chooses. */
@@ -155,8 +155,8 @@ export class NodeImages implements ClusterImages {
         return undefined;
       }
       const found = locator.call('findImage', { image, failedNodes: [], hasRegistryFailed: true });
-      const known = await this.#describe(image, digest, found);
-      return known ?? { digest, mediaType: MEDIA_TYPES.ociManifest, sizeBytes: 0, platforms: [] };
+      const described = await this.#describe(image, digest, found);
+      return described ?? { digest, mediaType: MEDIA_TYPES.ociManifest, sizeBytes: 0, platforms: [] };
     } finally {
       locator.close();
     }
@@ -165,8 +165,8 @@ export class NodeImages implements ClusterImages {
   async spare(imageIds: readonly string[], isRequested = false): Promise<ReadonlySet<string> | undefined> {
     const locator = this.#newLocator();
     try {
-      const answer = await locator.call('spareImages', { images: imageIds.slice(0, 10_000), isRequested });
-      return answer === undefined ? undefined : new Set(answer.images);
+      const response = await locator.call('spareImages', { images: imageIds.slice(0, 10_000), isRequested });
+      return response === undefined ? undefined : new Set(response.images);
     } finally {
       locator.close();
     }
@@ -180,34 +180,34 @@ export class NodeImages implements ClusterImages {
       readonly refusal?: { readonly cause: unknown };
     },
   ): Promise<PullResult> {
-    const { pull, options, refusal } = how;
+    const { pull, options, refusal: registryFailure } = how;
     const locator = this.#newLocator();
-    let hasToldWait = false;
+    let hasReportedWait = false;
     try {
       return await obtainImage(
         image,
         {
-          ask: (question) => {
+          ask: (request) => {
             if (options.signal?.aborted === true) {
               throw new SwarmError('cancelled', 'the transfer was cancelled');
             }
-            return locator.call('findImage', question);
+            return locator.call('findImage', request);
           },
           fetch: (manifest, sources, failed) => {
-            const from = refusal === undefined ? '' : ', because the pull from the registry failed';
+            const from = registryFailure === undefined ? '' : ', because the pull from the registry failed';
             options.onProgress?.({ id: '', status: `Pulling from other nodes in the cluster${from}` });
             return this.#fetch({ image, manifest, sources }, { ...options, failed });
           },
           pull,
           pause: (durationMs) => {
-            if (!hasToldWait) {
-              hasToldWait = true;
+            if (!hasReportedWait) {
+              hasReportedWait = true;
               options.onProgress?.({ id: '', status: 'Waiting for another node to pull the image' });
             }
             return this.#pause(durationMs);
           },
         },
-        refusal,
+        registryFailure,
       );
     } finally {
       // Report the image before closing the connection releases the pull lease, so that waiting nodes find it.
@@ -223,12 +223,12 @@ export class NodeImages implements ClusterImages {
     found: Promise<RpcResponse<'findImage'> | undefined>,
   ): Promise<ResolvedImage | undefined> {
     try {
-      const answer = await found;
-      if (answer?.t !== 'nodes' || answer.manifest !== manifest) {
+      const response = await found;
+      if (response?.t !== 'nodes' || response.manifest !== manifest) {
         return undefined;
       }
-      const image = { image: reference, manifest, sources: answer.sources };
-      return await this.#options.engine.shared.describe(await this.#atNodes(image));
+      const image = { image: reference, manifest, sources: response.sources };
+      return await this.#options.engine.shared.describe(await this.#withSourceNodes(image));
     } catch (error) {
       this.#options.log.debug(
         { image: reference, err: errorMessage(error) },
@@ -244,7 +244,7 @@ export class NodeImages implements ClusterImages {
   ): Promise<PullResult> {
     const { engine, log, nowMs } = this.#options;
     const startMs = nowMs();
-    const fetched = await engine.shared.fetch(await this.#atNodes(image), options);
+    const fetched = await engine.shared.fetch(await this.#withSourceNodes(image), options);
     log.info(
       { image: image.image, nodes: image.sources.map(({ nodeId }) => nodeId), durMs: nowMs() - startMs },
       'pulled image from other nodes',
@@ -252,7 +252,7 @@ export class NodeImages implements ClusterImages {
     return fetched;
   }
 
-  async #atNodes({
+  async #withSourceNodes({
     image,
     manifest,
     sources,
@@ -262,8 +262,8 @@ export class NodeImages implements ClusterImages {
     readonly sources: readonly ImageSource[];
   }): Promise<ImageAtNodes> {
     const { identity, nowMs } = this.#options;
-    const own = await identity();
-    return { reference: image, manifest, nodes: sources.map((source) => sourceNode(source, own, nowMs)) };
+    const tls = await identity();
+    return { reference: image, manifest, nodes: sources.map((source) => sourceNode(source, tls, nowMs)) };
   }
 
   #newLocator(): ImageLocator {
@@ -276,7 +276,7 @@ export class NodeImages implements ClusterImages {
   }
 
   /** Serialized, because an attempt may take longer than the check interval. */
-  #keepDoor(): void {
+  #ensureServer(): void {
     if (this.#options.port === 0) {
       return;
     }
@@ -296,25 +296,25 @@ export class NodeImages implements ClusterImages {
     const { identity, engine, port, state, bytesPerSecond, timers, nowMs, log, routes } = this.#options;
     const tls = await identity();
     const host = state().advertiseAddr;
-    if (this.#door?.host === host) {
-      this.#door.door.renew(tls);
+    if (this.#listener?.host === host) {
+      this.#listener.door.renew(tls);
       return;
     }
     // The advertised address has changed.
-    await this.#door?.door.close();
-    this.#door = undefined;
-    const newDoor = (): ImageDoor =>
-      new ImageDoor(tls, { images: engine.shared, bytesPerSecond, timers, nowMs, log, routes });
-    const door = newDoor();
+    await this.#listener?.door.close();
+    this.#listener = undefined;
+    const newServer = (): PeerImageServer =>
+      new PeerImageServer(tls, { images: engine.shared, bytesPerSecond, timers, nowMs, log, routes });
+    const server = newServer();
     try {
-      this.#door = { door, host, port: await door.listen(port, host) };
+      this.#listener = { door: server, host, port: await server.listen(port, host) };
     } catch (error) {
       if (!(error instanceof Error && 'code' in error && error.code === 'EADDRNOTAVAIL')) {
         throw error;
       }
       // The advertised address is not local, as behind NAT, so listen on all addresses.
-      const open = newDoor();
-      this.#door = { door: open, host, port: await open.listen(port) };
+      const fallback = newServer();
+      this.#listener = { door: fallback, host, port: await fallback.listen(port) };
     }
     this.#hasWarned = false;
     this.#reporter?.changed();

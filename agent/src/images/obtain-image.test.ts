@@ -16,7 +16,7 @@ const PRIVATE = new SwarmError('unauthenticated', 'log in', { details: { reason:
 const GONE = new SwarmError('not_found', 'no node has it any more', { details: { reason: 'image.gone' } });
 const FULL = new SwarmError('resource_exhausted', 'no space left', { details: { noSpace: true } });
 
-interface Setting {
+interface Scenario {
   /** The leader's responses in order. After the last, it is unreachable. */
   readonly answers: readonly (RpcResponse<'findImage'> | SwarmError | undefined)[];
   readonly broken?: readonly string[];
@@ -32,15 +32,15 @@ async function run({
   registry,
   disk,
   image = 'app',
-}: Setting): Promise<readonly string[]> {
+}: Scenario): Promise<readonly string[]> {
   const steps: string[] = [];
-  const left = [...answers];
-  const end = await obtainImage(image, {
-    ask: (question: RpcRequest<'findImage'>) => {
-      const failed = [...question.failedNodes, ...(question.hasRegistryFailed ? ['registry'] : [])];
+  const remaining = [...answers];
+  const outcome = await obtainImage(image, {
+    ask: (request: RpcRequest<'findImage'>) => {
+      const failed = [...request.failedNodes, ...(request.hasRegistryFailed ? ['registry'] : [])];
       steps.push(failed.length === 0 ? 'ask' : `ask without ${failed.join()}`);
-      const answer = left.shift();
-      return answer instanceof SwarmError ? Promise.reject(answer) : Promise.resolve(answer);
+      const response = remaining.shift();
+      return response instanceof SwarmError ? Promise.reject(response) : Promise.resolve(response);
     },
     fetch: (_manifest, sources, failed) => {
       const ids = sources.map(({ nodeId }) => nodeId);
@@ -61,10 +61,10 @@ async function run({
       return Promise.resolve();
     },
   }).catch((error: unknown) => (error instanceof Error ? error.message : ''));
-  return [...steps, end];
+  return [...steps, outcome];
 }
 
-test.each<[string, Setting, readonly string[]]>([
+test.each<[string, Scenario, readonly string[]]>([
   ['nodes have it', { answers: [nodes('a', 'b')] }, ['ask', 'fetch from a,b', 'fetched']],
   ['nobody can be asked', { answers: [] }, ['ask', 'pull', 'pulled']],
   ['it is our turn at the registry', { answers: [REGISTRY] }, ['ask', 'pull', 'pulled']],
@@ -114,6 +114,6 @@ test.each<[string, Setting, readonly string[]]>([
     ['ask', 'pull', 'ask without registry', 'log in'],
   ],
   ['our disk is full', { answers: [nodes('a')], disk: FULL }, ['ask', 'fetch from a', 'no space left']],
-])('%s', async (_, setting, expected) => {
-  expect(await run(setting)).toEqual(expected);
+])('%s', async (_, scenario, expected) => {
+  expect(await run(scenario)).toEqual(expected);
 });

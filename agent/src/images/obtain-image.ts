@@ -5,7 +5,7 @@ import type { ImageSource, RpcRequest, RpcResponse } from '@skep/wire';
 const FAILURES_MAX = 20;
 
 /** The operations by which an image is located and downloaded. */
-export interface ImageWays<T> {
+export interface ImageSources<T> {
   /** Queries the leader. Returns undefined if it is unavailable. */
   ask(question: RpcRequest<'findImage'>): Promise<RpcResponse<'findImage'> | undefined>;
   /** Pulls from peers, and calls `failed` for each one that fails. */
@@ -23,76 +23,80 @@ export interface ImageWays<T> {
  */
 export async function obtainImage<T>(
   image: string,
-  ways: ImageWays<T>,
-  refusal?: { readonly cause: unknown },
+  ports: ImageSources<T>,
+  registryFailure?: { readonly cause: unknown },
 ): Promise<T> {
-  return new Search(image, ways, refusal).run();
+  return new ImageSearch(image, ports, registryFailure).run();
 }
 
-class Search<T> {
+class ImageSearch<T> {
   readonly #image: string;
-  readonly #ways: ImageWays<T>;
+  readonly #ports: ImageSources<T>;
   readonly #failedNodes = new Set<string>();
   /** Set once the registry pull has failed. */
-  #refusal: { readonly cause: unknown } | undefined;
+  #registryFailure: { readonly cause: unknown } | undefined;
   #failures = 0;
   #lastFailure: unknown;
 
-  constructor(image: string, ways: ImageWays<T>, refusal: { readonly cause: unknown } | undefined) {
+  constructor(
+    image: string,
+    ports: ImageSources<T>,
+    registryFailure: { readonly cause: unknown } | undefined,
+  ) {
     this.#image = image;
-    this.#ways = ways;
-    this.#refusal = refusal;
+    this.#ports = ports;
+    this.#registryFailure = registryFailure;
   }
 
   async run(): Promise<T> {
     while (this.#failures < FAILURES_MAX) {
-      const found = await this.#follow(await this.#ask());
+      const found = await this.#follow(await this.#locate());
       if (found !== undefined) {
         return found.image;
       }
     }
-    throw this.#refusal === undefined ? this.#lastFailure : this.#refusal.cause;
+    throw this.#registryFailure === undefined ? this.#lastFailure : this.#registryFailure.cause;
   }
 
-  async #ask(): Promise<RpcResponse<'findImage'> | undefined> {
+  async #locate(): Promise<RpcResponse<'findImage'> | undefined> {
     try {
-      return await this.#ways.ask({
+      return await this.#ports.ask({
         image: this.#image,
         failedNodes: [...this.#failedNodes],
-        hasRegistryFailed: this.#refusal !== undefined,
+        hasRegistryFailed: this.#registryFailure !== undefined,
       });
     } catch (error) {
       // For a tag that no node has, only the registry's error explains why the image is missing.
       const isForRegistry = isSwarmError(error, 'not_found') && !this.#image.includes('@');
-      throw this.#refusal !== undefined && (isForRegistry || hasReason(this.#refusal.cause))
-        ? this.#refusal.cause
+      throw this.#registryFailure !== undefined && (isForRegistry || hasReason(this.#registryFailure.cause))
+        ? this.#registryFailure.cause
         : error;
     }
   }
 
   /** Returns undefined if the leader must be queried again. */
-  async #follow(answer: RpcResponse<'findImage'> | undefined): Promise<{ readonly image: T } | undefined> {
-    if (answer?.t === 'wait') {
-      await this.#ways.pause(answer.afterMs);
+  async #follow(response: RpcResponse<'findImage'> | undefined): Promise<{ readonly image: T } | undefined> {
+    if (response?.t === 'wait') {
+      await this.#ports.pause(response.afterMs);
       return undefined;
     }
-    if (answer?.t === 'nodes') {
-      const sources = answer.sources.filter(({ nodeId }) => !this.#failedNodes.has(nodeId));
+    if (response?.t === 'nodes') {
+      const sources = response.sources.filter(({ nodeId }) => !this.#failedNodes.has(nodeId));
       if (sources.length > 0) {
-        return this.#try(() => this.#fetch(answer.manifest, sources));
+        return this.#try(() => this.#fetch(response.manifest, sources));
       }
     }
-    if (this.#refusal !== undefined) {
-      throw this.#refusal.cause;
+    if (this.#registryFailure !== undefined) {
+      throw this.#registryFailure.cause;
     }
-    return answer?.t === 'registry' ? this.#try(() => this.#pull()) : { image: await this.#ways.pull() };
+    return response?.t === 'registry' ? this.#try(() => this.#pull()) : { image: await this.#ports.pull() };
   }
 
-  async #try(way: () => Promise<T>): Promise<{ readonly image: T } | undefined> {
+  async #try(attempt: () => Promise<T>): Promise<{ readonly image: T } | undefined> {
     try {
-      return { image: await way() };
+      return { image: await attempt() };
     } catch (error) {
-      if (isOurs(error)) {
+      if (isLocalFailure(error)) {
         throw error;
       }
       this.#failures += 1;
@@ -104,7 +108,7 @@ class Search<T> {
   async #fetch(manifest: string, sources: readonly ImageSource[]): Promise<T> {
     const before = this.#failedNodes.size;
     try {
-      return await this.#ways.fetch(manifest, sources, (nodeId) => this.#failedNodes.add(nodeId));
+      return await this.#ports.fetch(manifest, sources, (nodeId) => this.#failedNodes.add(nodeId));
     } catch (error) {
       if (this.#failedNodes.size === before) {
         sources.forEach(({ nodeId }) => this.#failedNodes.add(nodeId));
@@ -115,9 +119,9 @@ class Search<T> {
 
   async #pull(): Promise<T> {
     try {
-      return await this.#ways.pull();
+      return await this.#ports.pull();
     } catch (cause) {
-      this.#refusal = { cause };
+      this.#registryFailure = { cause };
       throw cause;
     }
   }
@@ -129,7 +133,7 @@ function hasReason(error: unknown): boolean {
 }
 
 /** Whether no other source would help: the disk is full or the request was cancelled. */
-function isOurs(error: unknown): boolean {
+function isLocalFailure(error: unknown): boolean {
   return (
     isSwarmError(error, 'cancelled') ||
     (isSwarmError(error, 'resource_exhausted') && error.details['noSpace'] === true)

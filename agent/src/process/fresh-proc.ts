@@ -38,8 +38,8 @@ function mountProc(): number {
     return context;
   }
   try {
-    const made = fsconfig(context, FSCONFIG_CMD_CREATE, null, null, 0);
-    return made < 0 ? made : fsmount(context, CLOEXEC, MOUNT_ATTRIBUTES);
+    const result = fsconfig(context, FSCONFIG_CMD_CREATE, null, null, 0);
+    return result < 0 ? result : fsmount(context, CLOEXEC, MOUNT_ATTRIBUTES);
   } finally {
     closeSync(context);
   }

@@ -22,7 +22,7 @@ export function trimFreeMemory(): void {
 }
 
 /** Returns this process's resident memory that is not file-backed. */
-export function ownMemoryBytes(): number {
+export function anonymousMemoryBytes(): number {
   const [, resident, shared] = readFileSync('/proc/self/statm', 'latin1').split(' ');
   return (Number(resident) - Number(shared)) * PAGE_BYTES;
 }

@@ -1,11 +1,11 @@
 import { closeSync, readFileSync, readSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { awaitEnd, memoryFile, openPipe, startProgram, takeEnd, type ProgramEnd } from './posix-spawn.ts';
+import { waitForExit, memoryFile, openPipe, startProgram, tryWait, type ExitStatus } from './posix-spawn.ts';
 
 const environment = { PATH: '/usr/bin:/bin', GREETING: 'hello' };
 
 /** Runs a shell script and returns its output and exit status. */
-function runShell(script: string, input = ''): { output: string; end: ProgramEnd } {
+function runShell(script: string, input = ''): { output: string; end: ExitStatus } {
   const { readEnd, writeEnd } = openPipe();
   const stdin = memoryFile(input);
   const pid = startProgram({
@@ -20,7 +20,7 @@ function runShell(script: string, input = ''): { output: string; end: ProgramEnd
   closeSync(stdin);
   closeSync(writeEnd);
   const output = readAll(readEnd);
-  return { output, end: awaitEnd(pid) };
+  return { output, end: waitForExit(pid) };
 }
 
 function readAll(fd: number): string {
@@ -46,15 +46,15 @@ test('distinguishes exit codes from signals', () => {
 });
 
 test('inherits no other descriptors and no ignored signals', () => {
-  const kept = openPipe();
+  const unrelated = openPipe();
   const open = runShell('ls /proc/$$/fd').output.split('\n');
   expect(open).toEqual(expect.arrayContaining(['0', '1', '2']));
-  expect(open).not.toContain(String(kept.readEnd));
-  expect(open).not.toContain(String(kept.writeEnd));
+  expect(open).not.toContain(String(unrelated.readEnd));
+  expect(open).not.toContain(String(unrelated.writeEnd));
   const ignored = /^SigIgn:\s+(\w+)$/m.exec(runShell('cat /proc/$$/status').output)?.[1];
   expect(BigInt(`0x${ignored ?? 'f'}`)).toBe(0n);
-  closeSync(kept.readEnd);
-  closeSync(kept.writeEnd);
+  closeSync(unrelated.readEnd);
+  closeSync(unrelated.writeEnd);
 });
 
 test('starts a program as a session leader', () => {
@@ -70,9 +70,9 @@ test('starts a program as a session leader', () => {
     .split(') ')[1]
     ?.split(' ')[3];
   expect(Number(session)).toBe(pid);
-  expect(takeEnd(pid)).toBeUndefined();
+  expect(tryWait(pid)).toBeUndefined();
   process.kill(pid, 'SIGKILL');
-  expect(awaitEnd(pid)).toEqual({ exitCode: undefined, signal: 9 });
+  expect(waitForExit(pid)).toEqual({ exitCode: undefined, signal: 9 });
 });
 
 test('names a missing program in the error', () => {

@@ -120,35 +120,35 @@ export function memoryFile(text: string): number {
 }
 
 /** A program's exit code or terminating signal (0 if none). */
-export interface ProgramEnd {
+export interface ExitStatus {
   readonly exitCode: number | undefined;
   readonly signal: number;
 }
 
 /** Reaps a program that {@link startProgram} started. Returns undefined while it runs. Each status is returned once. */
-export function takeEnd(pid: number): ProgramEnd | undefined {
-  return endOf(pid, WNOHANG);
+export function tryWait(pid: number): ExitStatus | undefined {
+  return reap(pid, WNOHANG);
 }
 
 /** Like {@link tryWait}, but blocks. Use it only for a program that is exiting, as when its pipes have closed. */
-export function awaitEnd(pid: number): ProgramEnd {
-  return endOf(pid, 0) ?? { exitCode: 1, signal: 0 };
+export function waitForExit(pid: number): ExitStatus {
+  return reap(pid, 0) ?? { exitCode: 1, signal: 0 };
 }
 
-function endOf(pid: number, options: number): ProgramEnd | undefined {
+function reap(pid: number, options: number): ExitStatus | undefined {
   const status = [0];
-  const answered = waitpid(pid, status, options);
-  if (answered === 0) {
+  const reapedPid = waitpid(pid, status, options);
+  if (reapedPid === 0) {
     return undefined;
   }
-  const word = answered === pid ? (status[0] ?? 0) : 0x100;
-  const signal = word & 0x7f;
-  return { exitCode: signal === 0 ? (word >> 8) & 0xff : undefined, signal };
+  const waitStatus = reapedPid === pid ? (status[0] ?? 0) : 0x100;
+  const signal = waitStatus & 0x7f;
+  return { exitCode: signal === 0 ? (waitStatus >> 8) & 0xff : undefined, signal };
 }
 
 /** Reaps a program in the background. */
 export function reapLater(pid: number, attempt = 0): void {
-  if (takeEnd(pid) === undefined) {
+  if (tryWait(pid) === undefined) {
     const delay = REAP_DELAYS_MS[Math.min(attempt, REAP_DELAYS_MS.length - 1)];
     setTimeout(() => {
       reapLater(pid, attempt + 1);

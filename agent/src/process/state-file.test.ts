@@ -9,7 +9,7 @@ import { expect, test } from 'vitest';
 import { StateDatabase } from './state-file.ts';
 
 /** Holds the database lock briefly, like a process that is being killed. */
-const FORMER = `
+const PREVIOUS_PROCESS = `
 const { DatabaseSync } = require('node:sqlite');
 const db = new DatabaseSync(process.argv[1]);
 db.exec('BEGIN EXCLUSIVE');
@@ -20,14 +20,19 @@ setTimeout(() => db.exec('COMMIT'), 300);
 test('waits for a database that the previous process still locks', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-state-'));
   const path = join(folder, 'state.db');
-  const former = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', '-e', FORMER, path]);
+  const previous = spawn(process.execPath, [
+    '--disable-warning=ExperimentalWarning',
+    '-e',
+    PREVIOUS_PROCESS,
+    path,
+  ]);
   try {
-    await once(former.stdout, 'data');
+    await once(previous.stdout, 'data');
     const db = new StateDatabase(path, { schema: 'CREATE TABLE IF NOT EXISTS next (id TEXT)' });
     expect(db.read('SELECT count(*) AS count FROM next')).toEqual([{ count: 0 }]);
     db.close();
   } finally {
-    former.kill('SIGKILL');
+    previous.kill('SIGKILL');
     rmSync(folder, { recursive: true });
   }
 });

@@ -8,7 +8,7 @@ import { errorMessage } from '@skep/kernel';
 import { WriteRetry } from '@skep/oci';
 
 /** How long to wait for the lock. A killed swarmd may still be exiting when the next one starts. */
-const FORMER_MS = 10_000;
+const LOCK_TIMEOUT_MS = 10_000;
 /** SQLITE_IOERR (an exceeded quota), SQLITE_FULL and SQLITE_CANTOPEN (no free inode). */
 const NO_SPACE_CODES: ReadonlySet<number> = new Set([10, 13, 14]);
 
@@ -150,7 +150,7 @@ export class StateDatabase {
   }
 
   #connect(): DatabaseSync {
-    const database = new DatabaseSync(this.#path, { timeout: FORMER_MS });
+    const database = new DatabaseSync(this.#path, { timeout: LOCK_TIMEOUT_MS });
     try {
       // An exclusive lock keeps the WAL index on the heap. As a mapped `-shm` file it raises SIGBUS on a full disk.
       database.exec(

@@ -1,6 +1,6 @@
 import { every, type Timers } from '@skep/kernel';
 
-import { limitFreeMemory, ownMemoryBytes, trimFreeMemory } from '../process/native-memory.ts';
+import { limitFreeMemory, anonymousMemoryBytes, trimFreeMemory } from '../process/native-memory.ts';
 
 const CHECK_MS = 30_000;
 /** Event loop utilization that counts as busy. An idle daemon with 100 containers is at 1 to 2%. */
@@ -48,7 +48,7 @@ export function processMemory(timers: Timers): MemoryPorts {
       last = now;
       return utilization;
     },
-    usedBytes: ownMemoryBytes,
+    usedBytes: anonymousMemoryBytes,
     giveBack: () => {
       globalThis.gc?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });
       trimFreeMemory();

@@ -28,8 +28,8 @@ export function originOf({ options, labels }: VolumeSpec, creator: 'mount' | 'us
  * administrator created it on purpose, not as part of a container, stack or Compose project.
  */
 function isSharedVolume({ options, labels, origin }: VolumeRecord): boolean {
-  const isOfProject = labels[STACK_LABEL] !== undefined || labels[COMPOSE_LABEL] !== undefined;
-  return !isHostVolume(options) || origin === 'user' || (origin === undefined && !isOfProject);
+  const belongsToProject = labels[STACK_LABEL] !== undefined || labels[COMPOSE_LABEL] !== undefined;
+  return !isHostVolume(options) || origin === 'user' || (origin === undefined && !belongsToProject);
 }
 
 /**

@@ -236,13 +236,13 @@ export class LocalVolumes implements VolumeApi {
   }
 
   pack(name: string): Promise<Readable> {
-    return this.#stream(name, (root) =>
+    return this.#streamWhileHeld(name, (root) =>
       this.#options.pool.pack({ kind: 'pack', root, path: '/', name: '.', asLayer: false }),
     );
   }
 
   files(name: string, path: string, entriesMax: number): Promise<FolderContent> {
-    return this.#within(name, (root) => this.#options.pool.list({ kind: 'list', root, path, entriesMax }));
+    return this.#whileHeld(name, (root) => this.#options.pool.list({ kind: 'list', root, path, entriesMax }));
   }
 
   async readFile(
@@ -251,25 +251,27 @@ export class LocalVolumes implements VolumeApi {
   ): Promise<Readable> {
     const { pool } = this.#options;
     if (!asTar) {
-      return this.#stream(name, (root) => pool.content({ kind: 'content', root, path }));
+      return this.#streamWhileHeld(name, (root) => pool.content({ kind: 'content', root, path }));
     }
-    const [found] = await this.#within(name, (root) => pool.stat({ kind: 'stat', root, paths: [path] }));
+    const [found] = await this.#whileHeld(name, (root) => pool.stat({ kind: 'stat', root, paths: [path] }));
     if (found === undefined || found.resolvedPath === '') {
       throw new SwarmError('not_found', `${path} not found in this volume`);
     }
     const { resolvedPath } = found;
     const base = posix.basename(resolvedPath) || '.';
-    return this.#stream(name, (root) =>
+    return this.#streamWhileHeld(name, (root) =>
       pool.pack({ kind: 'pack', root, path: resolvedPath, name: base, asLayer: false }),
     );
   }
 
   async writeFile(name: string, path: string, source: Readable): Promise<void> {
-    await this.#within(name, (root) => this.#options.pool.replace({ kind: 'replace', root, path }, source));
+    await this.#whileHeld(name, (root) =>
+      this.#options.pool.replace({ kind: 'replace', root, path }, source),
+    );
   }
 
   /** Holds a volume while `work` accesses its files. */
-  async #within<T>(name: string, work: (root: string) => Promise<T>): Promise<T> {
+  async #whileHeld<T>(name: string, work: (root: string) => Promise<T>): Promise<T> {
     const holder = newHexId(randomBytes);
     try {
       return await work(await this.acquire(name, holder));
@@ -279,7 +281,7 @@ export class LocalVolumes implements VolumeApi {
   }
 
   /** Holds a volume until the stream closes. */
-  async #stream(name: string, open: (root: string) => Readable): Promise<Readable> {
+  async #streamWhileHeld(name: string, open: (root: string) => Readable): Promise<Readable> {
     const holder = newHexId(randomBytes);
     try {
       return open(await this.acquire(name, holder)).on('close', () => void this.release(name, holder));

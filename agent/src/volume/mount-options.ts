@@ -28,7 +28,7 @@ export const MOUNT_FLAG = {
 const { rec } = MOUNT_FLAG;
 
 /** Keywords that set flags. Keywords in neither table are passed to the file system as data. */
-const SETTING: Readonly<Record<string, number>> = {
+const FLAGS_SET: Readonly<Record<string, number>> = {
   ro: MOUNT_FLAG.rdonly,
   nosuid: MOUNT_FLAG.nosuid,
   nodev: MOUNT_FLAG.nodev,
@@ -52,7 +52,7 @@ const SETTING: Readonly<Record<string, number>> = {
   relatime: MOUNT_FLAG.relatime,
   strictatime: MOUNT_FLAG.strictatime,
 };
-const CLEARING: Readonly<Record<string, number>> = {
+const FLAGS_CLEARED: Readonly<Record<string, number>> = {
   rw: MOUNT_FLAG.rdonly,
   suid: MOUNT_FLAG.nosuid,
   dev: MOUNT_FLAG.nodev,
@@ -122,8 +122,8 @@ export function planMount(options: VolumeOptions, address?: string): readonly Mo
   if ((first & bind) !== 0 && (first & PER_MOUNT) !== 0) {
     // A new bind mount inherits the flags of its source, so changing them takes a remount.
     const operation = (first & MOUNT_FLAG.rdonly) === 0 ? 'remount' : 'remount-ro';
-    const again = (first & ~rec) | MOUNT_FLAG.remount;
-    steps.push({ operation, source: '', type: '', flags: again, data: '' });
+    const remountFlags = (first & ~rec) | MOUNT_FLAG.remount;
+    steps.push({ operation, source: '', type: '', flags: remountFlags, data: '' });
   }
   if ((flags & PROPAGATION) !== 0) {
     const propagation = flags & (PROPAGATION | rec);
@@ -143,7 +143,7 @@ export function mountErrorText(step: MountStep, target: string, reason: string):
   return `failed to mount local volume: ${step.operation} ${where}${flags}${data}: ${reason}`;
 }
 
-function words(options: VolumeOptions): string[] {
+function optionList(options: VolumeOptions): string[] {
   return (options['o'] ?? '').split(',').filter((word) => word !== '');
 }
 
@@ -151,10 +151,10 @@ function parseOptions(given: readonly string[]): { readonly flags: number; reado
   let flags = 0;
   const data: string[] = [];
   for (const word of given) {
-    if (Object.hasOwn(SETTING, word)) {
-      flags |= SETTING[word] ?? 0;
-    } else if (Object.hasOwn(CLEARING, word)) {
-      flags &= ~(CLEARING[word] ?? 0);
+    if (Object.hasOwn(FLAGS_SET, word)) {
+      flags |= FLAGS_SET[word] ?? 0;
+    } else if (Object.hasOwn(FLAGS_CLEARED, word)) {
+      flags &= ~(FLAGS_CLEARED[word] ?? 0);
     } else {
       data.push(word);
     }
@@ -163,7 +163,7 @@ function parseOptions(given: readonly string[]): { readonly flags: number; reado
 }
 
 function givenAddress(options: VolumeOptions): string | undefined {
-  return words(options)
+  return optionList(options)
     .find((word) => word.startsWith('addr='))
     ?.slice('addr='.length);
 }
@@ -178,7 +178,7 @@ function serverOfDevice({ type = '', device = '' }: VolumeOptions): string | und
  * here.
  */
 function withAddress(options: VolumeOptions, address: string | undefined): readonly string[] {
-  const given = words(options);
+  const given = optionList(options);
   if (!REMOTE_TYPES.includes(options['type'] ?? '')) {
     return given;
   }

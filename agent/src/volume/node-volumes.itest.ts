@@ -17,9 +17,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { mount, unmount } from '../engine/runtime/system-calls.ts';
 import { EngineFixture } from '../engine/testing/engine-fixture.ts';
-import { ImageDoor } from '../images/image-door.ts';
+import { PeerImageServer } from '../images/image-door.ts';
 import { ClusterCertificates } from '../images/testing/cluster-certificates.ts';
-import { BreakingLine } from '../images/testing/image-host.ts';
+import { FailingProxy } from '../images/testing/image-host.ts';
 import { HostQueryHandler } from '../worker/host-queries.ts';
 import type { NodeTls } from '../worker/state/identity-store.ts';
 import { TASK_ID_LABEL } from '../worker/task/task-container.ts';
@@ -36,7 +36,7 @@ class TestNode {
   readonly fixture: EngineFixture;
   readonly #tls: NodeTls;
   volumes: NodeVolumes;
-  #door: ImageDoor | undefined;
+  #server: PeerImageServer | undefined;
   #port: number | undefined;
 
   constructor(nodeId: string, fixture: EngineFixture, tls: NodeTls) {
@@ -57,14 +57,14 @@ class TestNode {
   async start(): Promise<void> {
     const routes = [this.volumes.route];
     const options = { routes, bytesPerSecond: 0, timers: processTimers, nowMs: () => Date.now(), log };
-    this.#door = new ImageDoor(this.#tls, { ...options, images: this.fixture.engine.shared });
-    this.#port = await this.#door.listen(0, '127.0.0.1');
+    this.#server = new PeerImageServer(this.#tls, { ...options, images: this.fixture.engine.shared });
+    this.#port = await this.#server.listen(0, '127.0.0.1');
     this.volumes.start((report) => this.reports.push(report));
     this.volumes.connected(9);
   }
 
   async stop(): Promise<void> {
-    await this.#door?.close();
+    await this.#server?.close();
     await this.volumes.stop();
   }
 
@@ -176,10 +176,10 @@ test('a move copies the volume, then only the difference, and keeps its data id'
 test('a move resumes after a broken connection and a restart of both nodes', async () => {
   const content = await create('resumed', 24 * MIB);
   await offer('resumed', true);
-  const line = new BreakingLine(source.addr, 18 * MIB);
-  await line.open();
-  await expect(pull('resumed', { addr: line.addr })).rejects.toMatchObject({ code: 'unavailable' });
-  await line.close();
+  const proxy = new FailingProxy(source.addr, 18 * MIB);
+  await proxy.open();
+  await expect(pull('resumed', { addr: proxy.addr })).rejects.toMatchObject({ code: 'unavailable' });
+  await proxy.close();
   await expect(commit('resumed')).rejects.toThrow('no complete copy');
   await Promise.all([source.restart(), target.restart()]);
   await offer('resumed', true);

@@ -46,16 +46,16 @@ export class SubpathMounts {
     try {
       const parent = this.#directoryOf(use);
       const target = join(parent, sha256Hex(Buffer.from(subpath)));
-      const wanted = fstatSync(fd, { bigint: true });
+      const source = fstatSync(fd, { bigint: true });
       const present = statSync(target, { bigint: true, throwIfNoEntry: false });
-      if (present?.ino === wanted.ino && present.dev === wanted.dev) {
+      if (present?.ino === source.ino && present.dev === source.dev) {
         return target;
       }
       if (present !== undefined) {
         removeMountPoint(target);
       }
       mkdirSync(parent, { recursive: true, mode: 0o711 });
-      if (wanted.isDirectory()) {
+      if (source.isDirectory()) {
         mkdirSync(target);
       } else {
         writeFileSync(target, '');

@@ -8,7 +8,7 @@ import { mountInBackground, unmount } from '../engine/runtime/system-calls.ts';
 import { mountErrorText, planMount, serverName, type VolumeOptions } from './mount-options.ts';
 
 /** Mounts that block on a dead server must not use up the thread pool. */
-const inTurn = limitConcurrency(2);
+const limitMounts = limitConcurrency(2);
 
 /** Mounts a volume on its directory according to its options. @throws SwarmError `internal`, with Docker's message. */
 export async function mountVolume(options: VolumeOptions, target: string): Promise<void> {
@@ -27,7 +27,7 @@ export async function mountVolume(options: VolumeOptions, target: string): Promi
   let isMounted = false;
   for (const step of planMount(options, address)) {
     try {
-      await inTurn(() => mountInBackground({ ...step, target }));
+      await limitMounts(() => mountInBackground({ ...step, target }));
       isMounted = true;
     } catch (error: unknown) {
       if (isMounted) {

@@ -7,7 +7,7 @@ const NAME_PATTERN = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/;
 const NAME_LENGTH_MAX = 255;
 const OPTION_NAMES: readonly string[] = ['type', 'device', 'o', 'size'];
 /** The options that each option requires. */
-const NEEDED: readonly (readonly [string, readonly string[]])[] = [
+const REQUIRED_OPTIONS: readonly (readonly [string, readonly string[]])[] = [
   ['device', ['type']],
   ['type', ['device']],
   ['o', ['device', 'type']],
@@ -19,27 +19,27 @@ export function checkVolumeSpec(name: string, spec: VolumeSpec): void {
   if (driver !== '' && driver !== 'local') {
     throw new SwarmError(
       'not_found',
-      `create ${shown(name)}: error looking up volume plugin ${driver}: plugin "${driver}" not found`,
+      `create ${truncated(name)}: error looking up volume plugin ${driver}: plugin "${driver}" not found`,
     );
   }
   checkName(name);
-  const refuse = (reason: string): SwarmError =>
+  const invalid = (reason: string): SwarmError =>
     new SwarmError('invalid_argument', `create ${name}: ${reason}`);
   for (const key of Object.keys(options)) {
     if (!OPTION_NAMES.includes(key)) {
-      throw refuse(`invalid option: ${JSON.stringify(key.slice(0, 60))}`);
+      throw invalid(`invalid option: ${JSON.stringify(key.slice(0, 60))}`);
     }
   }
   if (options['size'] !== undefined) {
-    throw refuse('quota size requested but no quota support');
+    throw invalid('quota size requested but no quota support');
   }
-  const needs = NEEDED.filter(([key]) => options[key] !== undefined).flatMap(([, keys]) => keys);
-  const missing = needs.find((key) => options[key] === undefined);
+  const required = REQUIRED_OPTIONS.filter(([key]) => options[key] !== undefined).flatMap(([, keys]) => keys);
+  const missing = required.find((key) => options[key] === undefined);
   if (missing !== undefined) {
-    throw refuse(`missing required option: "${missing}"`);
+    throw invalid(`missing required option: "${missing}"`);
   }
   if (options['type'] === 'cifs' && /^[^/]*\/\/[^/]*:\d+(\/|$)/.test(options['device'] ?? '')) {
-    throw refuse("port not allowed in CIFS device URL, include 'port' in 'o='");
+    throw invalid("port not allowed in CIFS device URL, include 'port' in 'o='");
   }
 }
 
@@ -53,29 +53,29 @@ function checkName(name: string): void {
   if (!NAME_PATTERN.test(name)) {
     throw new SwarmError(
       'invalid_argument',
-      `create ${shown(name)}: "${shown(name)}" includes invalid characters for a local volume name, only ` +
+      `create ${truncated(name)}: "${truncated(name)}" includes invalid characters for a local volume name, only ` +
         '"[a-zA-Z0-9][a-zA-Z0-9_.-]" are allowed. If you intended to pass a host directory, use absolute path',
     );
   }
   if (name.length > NAME_LENGTH_MAX) {
     throw new SwarmError(
       'invalid_argument',
-      `create ${shown(name)}...: volume name is too long, it has ${String(name.length)} characters; ` +
+      `create ${truncated(name)}...: volume name is too long, it has ${String(name.length)} characters; ` +
         `use at most ${String(NAME_LENGTH_MAX)}`,
     );
   }
 }
 
-function shown(name: string): string {
+function truncated(name: string): string {
   return name.slice(0, 80);
 }
 
 /** Whether an existing volume satisfies a create request, which has either no options or the same ones. */
-export function isSameVolume(existing: VolumeOptions, asked: VolumeOptions | undefined): boolean {
-  const wanted = Object.entries(asked ?? {});
+export function isSameVolume(existing: VolumeOptions, requested: VolumeOptions | undefined): boolean {
+  const entries = Object.entries(requested ?? {});
   return (
-    wanted.length === 0 ||
-    (wanted.length === Object.keys(existing).length &&
-      wanted.every(([key, value]) => existing[key] === value))
+    entries.length === 0 ||
+    (entries.length === Object.keys(existing).length &&
+      entries.every(([key, value]) => existing[key] === value))
   );
 }

@@ -13,7 +13,7 @@ import { pino } from 'pino';
 import { ImageExchange } from '../../engine/image/image-exchange.ts';
 import { EventBus } from '../../engine/state/event-bus.ts';
 import type { NodeTls } from '../../worker/state/identity-store.ts';
-import { ImageDoor } from '../image-door.ts';
+import { PeerImageServer } from '../image-door.ts';
 
 const log = pino({ level: 'silent' });
 
@@ -24,8 +24,8 @@ export class ImageHost {
   readonly store: ImageStore;
   readonly exchange: ImageExchange;
   readonly #root: string;
-  readonly #closings: (() => Promise<void>)[] = [];
-  #door: ImageDoor | undefined;
+  readonly #cleanups: (() => Promise<void>)[] = [];
+  #door: PeerImageServer | undefined;
   addr = '';
 
   private constructor(nodeId: string, tls: NodeTls, { root, store }: { root: string; store: ImageStore }) {
@@ -39,12 +39,12 @@ export class ImageHost {
   static async open(nodeId: string, tls: NodeTls, bytesPerSecond = 0): Promise<ImageHost> {
     const root = await mkdtemp(join(tmpdir(), `skep-${nodeId}-`));
     const host = new ImageHost(nodeId, tls, { root, store: await ImageStore.open(join(root, 'images')) });
-    const door = new ImageDoor(tls, {
+    const server = new PeerImageServer(tls, {
       ...{ images: host.exchange, bytesPerSecond, timers: processTimers, nowMs: () => Date.now(), log },
     });
-    host.#door = door;
-    host.addr = `127.0.0.1:${String(await door.listen(0, '127.0.0.1'))}`;
-    host.#closings.push(() => door.close());
+    host.#door = server;
+    host.addr = `127.0.0.1:${String(await server.listen(0, '127.0.0.1'))}`;
+    host.#cleanups.push(() => server.close());
     return host;
   }
 
@@ -72,15 +72,15 @@ export class ImageHost {
   }
 
   /** Opens a proxy to the server that fails permanently after `bytesMax` bytes. */
-  async openLine(bytesMax: number): Promise<BreakingLine> {
-    const line = new BreakingLine(this.addr, bytesMax);
-    this.#closings.push(() => line.close());
-    await line.open();
-    return line;
+  async openLine(bytesMax: number): Promise<FailingProxy> {
+    const proxy = new FailingProxy(this.addr, bytesMax);
+    this.#cleanups.push(() => proxy.close());
+    await proxy.open();
+    return proxy;
   }
 
   async close(): Promise<void> {
-    for (const close of this.#closings.reverse()) {
+    for (const close of this.#cleanups.reverse()) {
       await close();
     }
     await this.store.close();
@@ -89,7 +89,7 @@ export class ImageHost {
 }
 
 /** TCP proxy that drops all connections once it has relayed `bytesMax` bytes from the target. */
-export class BreakingLine {
+export class FailingProxy {
   readonly #target: string;
   readonly #bytesMax: number;
   readonly #server: Server;
@@ -124,23 +124,23 @@ export class BreakingLine {
       return;
     }
     const [host = '', port] = this.#target.split(':');
-    const door = connect(Number(port), host);
-    for (const each of [socket, door]) {
+    const upstream = connect(Number(port), host);
+    for (const each of [socket, upstream]) {
       this.#sockets.add(each);
       each.on('error', () => undefined);
       each.on('close', () => {
         socket.destroy();
-        door.destroy();
+        upstream.destroy();
       });
     }
-    socket.pipe(door);
-    door.on('data', (chunk) => {
+    socket.pipe(upstream);
+    upstream.on('data', (chunk) => {
       this.bytes += chunk.length;
       if (this.bytes >= this.#bytesMax) {
         this.#break();
       } else if (!socket.write(chunk)) {
-        door.pause();
-        socket.once('drain', () => door.resume());
+        upstream.pause();
+        socket.once('drain', () => upstream.resume());
       }
     });
   }

@@ -3,7 +3,7 @@ import { Socket } from 'node:net';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 
-import { awaitEnd, memoryFile, openPipe, startProgram } from '../../process/posix-spawn.ts';
+import { waitForExit, memoryFile, openPipe, startProgram } from '../../process/posix-spawn.ts';
 
 export interface ChildResult {
   readonly exitCode: number;
@@ -37,7 +37,7 @@ export async function runChild(options: ChildOptions): Promise<ChildResult> {
   }, options.timeoutMs ?? TIMEOUT_MS);
   const [stdout, stderr] = await Promise.all([readAll(child.stdout), readAll(child.stderr)]);
   clearTimeout(timer);
-  const { exitCode, signal } = awaitEnd(child.pid);
+  const { exitCode, signal } = waitForExit(child.pid);
   if (signal === SIGKILL) {
     throw new SwarmError('deadline_exceeded', `${options.command} timed out`);
   }

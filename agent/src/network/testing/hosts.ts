@@ -93,20 +93,20 @@ export class TestHost {
   readonly #netns: NetnsDirectory;
   readonly #root: string;
   readonly #programs: ChildProcess[] = [];
-  readonly #waiting = new Map<number, (answer: HostResponse) => void>();
+  readonly #waiting = new Map<number, (response: HostResponse) => void>();
   #process: ChildProcess | undefined;
   #calls = 0;
 
   constructor(
     netns: NetnsDirectory,
     name: string,
-    place: { readonly address: string; readonly root: string },
+    options: { readonly address: string; readonly root: string },
   ) {
     this.#netns = netns;
     this.name = name;
-    this.address = place.address;
-    this.#root = place.root;
-    mkdirSync(place.root, { recursive: true });
+    this.address = options.address;
+    this.#root = options.root;
+    mkdirSync(options.root, { recursive: true });
   }
 
   /** Starts the network manager, optionally as on an older kernel or nft, and adopts the running containers. */
@@ -117,9 +117,9 @@ export class TestHost {
     );
     this.#process = child;
     child.on('message', (message) => {
-      const answer = message as HostResponse;
-      this.#waiting.get(answer.id)?.(answer);
-      this.#waiting.delete(answer.id);
+      const response = message as HostResponse;
+      this.#waiting.get(response.id)?.(response);
+      this.#waiting.delete(response.id);
     });
     child.on('exit', () => {
       for (const [id, resolve] of this.#waiting) {
@@ -158,9 +158,9 @@ export class TestHost {
     }
     this.#calls += 1;
     const id = this.#calls;
-    const answer = new Promise<HostResponse>((resolve) => this.#waiting.set(id, resolve));
+    const response = new Promise<HostResponse>((resolve) => this.#waiting.set(id, resolve));
     child.send({ id, command, input } satisfies HostCall);
-    const { value, error } = await answer;
+    const { value, error } = await response;
     if (error !== undefined) {
       throw new Error(error);
     }

@@ -37,7 +37,7 @@ export interface CatalogItem {
   readonly entry: Uint8Array;
 }
 
-function damaged(): SwarmError {
+function corruptError(): SwarmError {
   return new SwarmError('data_loss', 'the catalog of the volume copy is corrupt');
 }
 
@@ -120,7 +120,7 @@ export class CatalogReader {
     const signatureBytes = this.#buffer.readUInt8(header + 3);
     const entryBytes = this.#buffer.readUInt32LE(header + 4);
     if (kind === undefined || entryBytes > ENTRY_BYTES_MAX) {
-      throw damaged();
+      throw corruptError();
     }
     const path = this.#read(pathBytes + signatureBytes + entryBytes);
     const signature = path + pathBytes;
@@ -145,7 +145,7 @@ export class CatalogReader {
   /** Consumes bytes and returns their offset in the buffer. */
   #read(count: number): number {
     if (!this.#fill(count)) {
-      throw damaged();
+      throw corruptError();
     }
     this.#start += count;
     return this.#start - count;
@@ -155,11 +155,11 @@ export class CatalogReader {
     if (this.#end - this.#start < count) {
       // A new buffer keeps the views of the old one valid.
       const buffer = Buffer.allocUnsafeSlow(Math.max(count, BUFFER_BYTES));
-      const kept = this.#buffer.copy(buffer, 0, this.#start, this.#end);
-      const added = readSync(this.#fd, buffer, kept, buffer.length - kept, this.#position);
+      const buffered = this.#buffer.copy(buffer, 0, this.#start, this.#end);
+      const added = readSync(this.#fd, buffer, buffered, buffer.length - buffered, this.#position);
       this.#buffer = buffer;
       this.#start = 0;
-      this.#end = kept + added;
+      this.#end = buffered + added;
       this.#position += added;
     }
     return this.#end - this.#start >= count;

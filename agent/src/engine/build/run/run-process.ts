@@ -3,7 +3,7 @@ import { Socket } from 'node:net';
 
 import { SwarmError } from '@skep/kernel';
 
-import { awaitEnd, openPipe, startProgram } from '../../../process/posix-spawn.ts';
+import { waitForExit, openPipe, startProgram } from '../../../process/posix-spawn.ts';
 import type { Owner } from '../files/file-job.ts';
 import type { StepProgress } from '../session/progress.ts';
 
@@ -63,7 +63,7 @@ export async function runRuntimeProcess({
   );
   signal.removeEventListener('abort', kill);
   // `unshare` holds both pipes until it exits.
-  const end = awaitEnd(pid);
+  const end = waitForExit(pid);
   if (signal.aborted) {
     throw new SwarmError('cancelled', 'the build was cancelled');
   }
