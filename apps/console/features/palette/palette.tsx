@@ -18,13 +18,13 @@ import { noteChoice } from './recent-choices.ts';
 const SHOWN_MAX = 12;
 
 interface PaletteProps {
-  /** What was typed before it was here. */
+  /** Text typed while the palette was loading. */
   readonly first: string;
   readonly onClose: () => void;
   readonly onWish: (wish: PaletteCommand) => void;
 }
 
-/** Goes anywhere and does the usual things by a few letters. */
+/** Command palette that finds pages, resources and actions by fuzzy search. */
 export function Palette({ first, onClose, onWish }: PaletteProps) {
   const t = useTranslations('palette');
   const id = useId();
@@ -42,7 +42,7 @@ export function Palette({ first, onClose, onWish }: PaletteProps) {
     if (isLeaving.current) {
       event.preventDefault();
       if (document.activeElement === document.body) {
-        // It goes with its page, and the heading of the next one takes it; where the page stays, it stays too.
+        // Focus the current heading. If the page changes, the new page's heading takes over the focus.
         document.querySelector<HTMLElement>('main h1')?.focus({ preventScroll: true });
       }
     } else {

@@ -1,12 +1,12 @@
 const KEY = 'skep.recent';
 const KEPT_MAX = 4;
 
-/** The choice comes first, and what was chosen longest ago goes. */
+/** Moves a key to the front of the list and drops the oldest key beyond the limit. */
 export function withChoice(recent: readonly string[], key: string): readonly string[] {
   return [key, ...recent.filter((each) => each !== key)].slice(0, KEPT_MAX);
 }
 
-/** What was chosen lately first, the last choice before the others; the rest in its order. */
+/** Moves the recently chosen items to the front, most recent first. */
 export function recentFirst<T extends { readonly key: string }>(
   items: readonly T[],
   recent: readonly string[],
@@ -15,7 +15,7 @@ export function recentFirst<T extends { readonly key: string }>(
   return [...chosen, ...items.filter(({ key }) => !recent.includes(key))];
 }
 
-/** What was chosen in the palette in this window. */
+/** Returns the keys of the items recently chosen in this tab. */
 export function recentChoices(): readonly string[] {
   return (sessionStorage.getItem(KEY) ?? '').split('\n').filter((key) => key !== '');
 }

@@ -11,12 +11,12 @@ import { useMe } from '../session/session.tsx';
 interface OpenDraft {
   readonly key: string;
   readonly kind: 'service' | 'stack';
-  /** Undefined for something new. */
+  /** Undefined for a new service or stack. */
   readonly name: string | undefined;
   readonly href: string;
 }
 
-/** What this person began to edit in this browser and has not applied, with the way back to it. */
+/** Returns the current user's unapplied drafts in this browser, with links to their editors. */
 export function useDrafts(): readonly OpenDraft[] {
   const me = useMe()?.name ?? '';
   const cluster = useRows('cluster')[0]?.id;

@@ -16,7 +16,7 @@ interface ConfigCompareProps {
   readonly line: PayloadLine;
 }
 
-/** What differs between any two versions of a config: at first, what the newest brought. */
+/** Shows the diff between two versions of a config, initially the latest two. */
 export function ConfigCompare({ line }: ConfigCompareProps) {
   const t = useTranslations('payloads');
   const newest = line.payload.id;
@@ -28,7 +28,7 @@ export function ConfigCompare({ line }: ConfigCompareProps) {
     );
     return { before: one?.data ?? '', after: other?.data ?? '', isMasked: one?.isMasked === true };
   });
-  // Never the difference of the two that were chosen before.
+  // Undefined while loading, so that the previous pair's diff is never shown.
   const pair = answerOf(asked);
   return (
     <section aria-label={t('compare')} className="space-y-3">
@@ -43,7 +43,7 @@ export function ConfigCompare({ line }: ConfigCompareProps) {
   );
 }
 
-/** Of two values in base64. */
+/** Shows the diff of two base64 values. */
 function Difference({
   before,
   after,

@@ -11,7 +11,7 @@ import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
-/** The content of a config. */
+/** Dialog that shows the content of a config. */
 export function ConfigDialog({
   config,
   onClose,

@@ -16,7 +16,7 @@ interface CreatePayloadProps {
   readonly onClose: () => void;
 }
 
-/** Text or a file becomes a secret or config. The value of a secret lives in this form only, and asks before it is lost. */
+/** Dialog that creates a secret or config from text or a file. The value is never saved as a draft. */
 export function CreatePayload({ kind, onClose }: CreatePayloadProps) {
   const t = useTranslations('payloads');
   const c = useTranslations('common');

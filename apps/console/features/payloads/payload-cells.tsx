@@ -10,7 +10,7 @@ import { EntityLink } from '../../ui/layout/page.tsx';
 import type { Column } from '../../ui/table/data-table.tsx';
 import { allUsers, type Payload, type PayloadKind, type PayloadLine } from './versions.ts';
 
-/** What a table says of secrets or configs. */
+/** Returns the table columns for secrets or configs. */
 export function usePayloadColumns(
   kind: PayloadKind,
   onRead: (config: ConfigRow) => void,
@@ -67,7 +67,7 @@ interface PayloadNameProps {
   readonly onRead: (config: ConfigRow) => void;
 }
 
-/** That of a config opens its text; secrets have none to show. */
+/** Shows the name. A config's name is a button that opens its content. */
 function PayloadName({ kind, payload, onRead }: PayloadNameProps) {
   return kind === 'config' ? (
     <button
@@ -86,11 +86,11 @@ function PayloadName({ kind, payload, onRead }: PayloadNameProps) {
 
 interface PayloadCardProps extends Omit<PayloadNameProps, 'payload'> {
   readonly line: PayloadLine;
-  /** What can be done with it. */
+  /** Action buttons. */
   readonly children: ReactNode;
 }
 
-/** How it looks on a phone. */
+/** Card that replaces the table row on a phone. */
 export function PayloadCard({ kind, line, onRead, children }: PayloadCardProps) {
   const t = useTranslations('payloads');
   const { payload } = line;

@@ -10,7 +10,7 @@ import { Bytes } from '../../ui/format/quantity.tsx';
 
 export interface PayloadValue {
   readonly bytes: Uint8Array;
-  /** Something was typed or chosen that would be lost. */
+  /** Whether there is unsaved input. */
   readonly isFilled: boolean;
   readonly text: string;
   readonly setText: (text: string) => void;
@@ -20,7 +20,10 @@ export interface PayloadValue {
   readonly setTrimmed: (isTrimmed: boolean) => void;
 }
 
-/** The value of a secret or config: text or a file. It lives in the form only, and asks before it is lost. */
+/**
+ * Holds the value of a secret or config, as text or a file. It is never persisted, so leaving the page needs
+ * confirmation.
+ */
 export function usePayloadValue(kind: 'secret' | 'config', initial = ''): PayloadValue {
   const [text, setText] = useState(initial);
   const [file, setFile] = useState<PayloadValue['file']>();
@@ -36,7 +39,7 @@ export function usePayloadValue(kind: 'secret' | 'config', initial = ''): Payloa
 interface PayloadValueFieldsProps {
   readonly kind: 'secret' | 'config';
   readonly value: PayloadValue;
-  /** Told the name of a chosen file. */
+  /** Called with the name of the selected file. */
   readonly onFile?: (name: string) => void;
 }
 
@@ -78,7 +81,7 @@ export function PayloadValueFields({ kind, value, onFile }: PayloadValueFieldsPr
             className="w-full text-sm text-muted file:mr-3 file:h-7 file:rounded-sm file:border file:border-control/70 file:bg-surface file:px-2.5 file:text-text"
             onChange={(event) => {
               const chosen = event.target.files?.[0];
-              // The box above names it. A field that kept it would not tell when the same file is chosen again.
+              // Reset the input, or selecting the same file again would fire no change event.
               event.target.value = '';
               void chosen?.arrayBuffer().then((buffer) => {
                 setFile({ name: chosen.name, bytes: new Uint8Array(buffer) });

@@ -39,7 +39,7 @@ function factsOf(line: PayloadLine): Facts {
   return { name, stack: stackOf(labels), service: allUsers(line).map((service) => service.spec.name) };
 }
 
-/** Secrets, which are written and never read; and configs, which are both. */
+/** Page that lists secrets, which are write-only, or configs. */
 export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
   const t = useTranslations('payloads');
   const isLoaded = useIsLoaded();
@@ -61,7 +61,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
     [kind, payloads, services],
   );
   const list = useTextFilter(all, factsOf);
-  // A new version has an id of its own: the dialog that made it keeps the line it was opened on.
+  // A rotation changes the id, so the open dialog keeps its last known entry.
   const [last, setLast] = useState<PayloadLine>();
   const found = opened === undefined ? undefined : all.find(({ payload }) => payload.id === opened.id);
   if (found !== undefined && found !== last) {

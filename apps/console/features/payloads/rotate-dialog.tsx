@@ -24,7 +24,7 @@ interface RotateDialogProps {
   readonly onClose: () => void;
 }
 
-/** A new value, the services that get it, and then their updates in the same place. A config begins with its text. */
+/** Dialog that rotates a secret or config and then shows the service updates. A config starts with its current text. */
 export function RotateDialog(props: RotateDialogProps) {
   const { kind, line, onClose } = props;
   const t = useTranslations('payloads');
@@ -42,16 +42,16 @@ export function RotateDialog(props: RotateDialogProps) {
 }
 
 interface RotateFormProps extends RotateDialogProps {
-  /** What a config is now, in base64; nobody reads a secret. */
+  /** The config's current value in base64. Secrets cannot be read. */
   readonly present: string | undefined;
-  /** Why a config could not be read. */
+  /** Error from reading the config. */
   readonly error: unknown;
 }
 
 function RotateForm({ kind, line, onClose, present, error }: RotateFormProps) {
   const t = useTranslations('payloads');
   const { name, labels } = line.payload.spec;
-  // The line changes with the first update; who is asked about does not.
+  // Snapshot, because the entry's users change with the first update.
   const [users] = useState(() => allUsers(line));
   const [left, setLeft] = useState<ReadonlySet<string>>(new Set());
   const [newestId, setNewestId] = useState<string>();
@@ -141,7 +141,7 @@ interface RotatingProps {
   readonly onClose: () => void;
 }
 
-/** The value is stored, and the services follow. It stays until they have it, or somebody says that the rest shall not. */
+/** Shows the service updates after the new value is stored. It stays open until they finish or the user stops them. */
 function Rotating({ kind, name, newestId, services, onClose }: RotatingProps) {
   const t = useTranslations('payloads');
   const rotation = useRotation({ kind, newestId, services });

@@ -30,9 +30,9 @@ interface RotationStep {
 
 export interface Rotation {
   readonly steps: readonly RotationStep[];
-  /** Services wait for their turn, which comes only while this is open. */
+  /** Whether services are still queued. The queue advances only while the hook is mounted. */
   readonly isUnderWay: boolean;
-  /** Why a service was not given it. */
+  /** Error from updating a service. */
   readonly error: unknown;
   readonly retry: () => void;
 }
@@ -40,13 +40,13 @@ export interface Rotation {
 interface RotationOptions {
   readonly kind: PayloadKind;
   readonly newestId: string;
-  /** Ids, in the order of their turns. */
+  /** Service ids in update order. */
   readonly services: readonly string[];
 }
 
 /**
- * Gives services the newest version one after the other, each when the one before runs with it. What has been done is
- * read from the services themselves: whoever leaves the page can go on later.
+ * Updates services to the newest version one at a time, each after the previous update has completed.
+ * Progress is derived from the services, so a rotation can be resumed after leaving the page.
  */
 export function useRotation({ kind, newestId, services }: RotationOptions): Rotation {
   const rows = useRows('services');
@@ -81,7 +81,7 @@ export function useRotation({ kind, newestId, services }: RotationOptions): Rota
   return { steps, isUnderWay: goesOn, error, retry: clear };
 }
 
-/** How far each service is. Their names lead to them only when nothing is lost by going there. */
+/** Shows each service's progress. Names become links only once navigating away cannot interrupt the rotation. */
 export function RotationSteps({ rotation }: { readonly rotation: Rotation }) {
   const t = useTranslations('payloads');
   const c = useTranslations('common');
@@ -109,7 +109,7 @@ export function RotationSteps({ rotation }: { readonly rotation: Rotation }) {
   );
 }
 
-/** Closes what shows a rotation. While services wait it says that they get nothing then. */
+/** Button that closes a rotation dialog. While services are queued, its label warns that they will be skipped. */
 export function CloseRotation({
   rotation,
   onClose,

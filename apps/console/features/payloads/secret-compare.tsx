@@ -13,13 +13,13 @@ import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
 import { VersionSelect } from './version-select.tsx';
 import type { PayloadLine } from './versions.ts';
 
-/** In the place of a version: something that is typed. */
+/** Option value for comparing with an entered value instead of a version. */
 const TYPED = '';
 
-/** The secret, what it is compared with, and all that makes a typed value. */
+/** The inputs of a comparison: the secret, the other version and the entered value. */
 type Question = readonly unknown[];
 
-/** Whether a secret has a value that somebody has at hand, or that of another version. The value itself stays unread. */
+/** Form that checks whether a secret equals an entered value or another version, without revealing it. */
 export function SecretCompare({ line }: { readonly line: PayloadLine }) {
   const t = useTranslations('payloads');
   const blocked = useBlocked('secret.write');
@@ -37,7 +37,7 @@ export function SecretCompare({ line }: { readonly line: PayloadLine }) {
     });
     setAnswer({ to: question, isEqual });
   });
-  // An answer holds for what was asked: another choice or one more letter is another question.
+  // The result is valid only while the inputs are unchanged.
   const isSame =
     answer?.to.length === question.length && answer.to.every((part, at) => part === question[at])
       ? answer.isEqual

@@ -8,14 +8,14 @@ import type { PayloadLine } from './versions.ts';
 interface VersionSelectProps {
   readonly label: string;
   readonly line: PayloadLine;
-  /** The id of a version, or the value of one of `more`. */
+  /** A version id, or the value of an extra option. */
   readonly value: string;
   readonly onChange: (value: string) => void;
-  /** Options before the versions. */
+  /** Options listed before the versions. */
   readonly more?: ReactNode;
 }
 
-/** One of the versions of a secret or config, the newest first. */
+/** Selects a version of a secret or config, newest first. */
 export function VersionSelect({ label, line, value, onChange, more }: VersionSelectProps) {
   return (
     <Field label={label} className="min-w-40 flex-1">

@@ -26,7 +26,7 @@ interface VersionsDialogProps {
   readonly onClose: () => void;
 }
 
-/** Every version there is, who uses it, and the way to be rid of the former ones. */
+/** Dialog that lists all versions with their services, and removes unused ones. */
 export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
   const t = useTranslations('payloads');
   const c = useTranslations('common');

@@ -38,7 +38,7 @@ test('former versions stand below the newest, each with the services that have i
 
 test.each([
   ['waiting', service('a', 'pw.1'), false],
-  // Of an update long ago.
+  // The status is from an earlier update.
   ['waiting', service('a', 'pw.1', 'rollback_completed'), false],
   ['updating', service('a', 'pw', 'updating'), true],
   ['done', service('a', 'pw', 'completed'), true],
@@ -62,7 +62,7 @@ test('one service at a time, and none after one that did not come up', () => {
 test.each([
   [true, ['updating', 'waiting']],
   [true, ['waiting']],
-  // The update of the last one goes on by itself.
+  // The last update completes without the console.
   [false, ['done', 'updating']],
   [false, ['stopped', 'waiting']],
   [false, ['done', 'gone']],

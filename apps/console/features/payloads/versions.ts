@@ -5,7 +5,7 @@ import type { ConfigRow, SecretRow, ServiceRow } from '../../live/rows.ts';
 export type PayloadKind = 'secret' | 'config';
 export type Payload = SecretRow | ConfigRow;
 
-/** On a former version: the name that it had, which the newest has now. */
+/** Label on a former version that holds its original name. */
 const FORMER_LABEL = 'skep.former';
 
 export interface PayloadVersion {
@@ -13,7 +13,7 @@ export interface PayloadVersion {
   readonly users: readonly ServiceRow[];
 }
 
-/** A secret or config with all that it has been. */
+/** A secret or config with its former versions. */
 export interface PayloadLine extends PayloadVersion {
   /** Newest first. */
   readonly former: readonly PayloadVersion[];
@@ -26,7 +26,9 @@ export function usesPayload(kind: PayloadKind, id: string, { spec }: ServiceRow)
     : configs.some(({ configId }) => configId === id);
 }
 
-/** Former versions go to the one that has their name now; where that is gone they stand for themselves. */
+/**
+ * Groups former versions under the current one. A former version whose current one was removed is listed separately.
+ */
 export function groupVersions(
   kind: PayloadKind,
   payloads: readonly Payload[],
@@ -53,7 +55,7 @@ export function groupVersions(
     }));
 }
 
-/** Services with any version of it, by name. */
+/** Returns the services that use any version, sorted by name. */
 export function allUsers({ users, former }: PayloadLine): readonly ServiceRow[] {
   const all = [...users, ...former.flatMap((version) => version.users)];
   return [...new Map(all.map((service) => [service.id, service])).values()].toSorted((a, b) =>
@@ -64,8 +66,7 @@ export function allUsers({ users, former }: PayloadLine): readonly ServiceRow[] 
 export type StepState = 'waiting' | 'updating' | 'done' | 'stopped' | 'gone';
 
 /**
- * How far a service is with the newest version of a secret or config. One that was given it and does not have it any more
- * was rolled back, by itself or by somebody.
+ * Returns a service's progress in a rotation. A service that was updated but lacks the newest version was rolled back.
  */
 export function stepOf(
   kind: PayloadKind,
@@ -85,7 +86,7 @@ export function stepOf(
   return state === 'updating' || state === 'rollback_started' ? 'updating' : 'done';
 }
 
-/** The service whose turn it is: the first that waits, while none is under way and none has stopped. */
+/** Returns the next service to update: the first waiting one, unless an update is running or has stopped. */
 export function nextInTurn<T>(
   steps: readonly { readonly key: T; readonly state: StepState }[],
 ): T | undefined {
@@ -93,12 +94,12 @@ export function nextInTurn<T>(
   return isHeld ? undefined : steps.find(({ state }) => state === 'waiting')?.key;
 }
 
-/** Services wait for their turn, and nothing keeps it from coming. */
+/** Whether services are queued and no update has stopped. */
 export function isUnderWay(steps: readonly { readonly state: StepState }[]): boolean {
   return steps.some(({ state }) => state === 'waiting') && steps.every(({ state }) => state !== 'stopped');
 }
 
-/** What a new value does, in the form of every other plan. */
+/** Builds the plan of a rotation in the API's plan format. */
 export function planRotation(
   kind: PayloadKind,
   name: string,

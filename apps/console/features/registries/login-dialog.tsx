@@ -12,9 +12,9 @@ import { placeOf } from './registry-place.ts';
 const WAYS = ['password', 'helper'] as const;
 
 interface LoginDialogProps {
-  /** What is known of the login already. */
+  /** Initial registry address. */
   readonly place: string;
-  /** A login that is changed stays at its place. */
+  /** Existing credentials cannot move to another registry. */
   readonly isPlaceFixed: boolean;
   readonly username: string;
   readonly helper: string;
@@ -22,7 +22,7 @@ interface LoginDialogProps {
   readonly onSaved: () => void;
 }
 
-/** Sets a login of the cluster, in place of the one there was. */
+/** Dialog that sets or replaces the cluster's credentials for a registry. */
 export function LoginDialog({ place, isPlaceFixed, username, helper, onClose, onSaved }: LoginDialogProps) {
   const t = useTranslations('registries');
   const [address, setAddress] = useState(place);

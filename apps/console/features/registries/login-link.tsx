@@ -9,7 +9,7 @@ import { useCan } from '../session/session.tsx';
 
 const WANTS_LOGIN: ReadonlySet<string | undefined> = new Set(['image.login', 'image.auth']);
 
-/** The way out for a task whose image nobody gave to its node; nothing for other tasks, and for who may not set logins. */
+/** Links to the registry credentials if a task's pull failed authentication and the user may set them. */
 export function LoginLink({ task }: { readonly task: TaskRow }) {
   const t = useTranslations('registries');
   const canLogIn = useCan('cluster.write');

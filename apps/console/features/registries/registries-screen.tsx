@@ -28,17 +28,17 @@ const LoginDialog = lazy(() =>
 
 interface Line {
   readonly login: RegistryLoginView;
-  /** Whose login it is; undefined for those of the whole cluster. */
+  /** The service that the credentials belong to. Undefined for cluster-wide credentials. */
   readonly service: ServiceRow | undefined;
 }
 
-/** Who the cluster is to private registries. */
+/** Page that lists the credentials for private registries. */
 export function RegistriesScreen() {
   const t = useTranslations('registries');
   const asked = useAsk('logins', (signal) => call('listRegistryLogins', { signal }));
   const services = useRows('services');
   const blocked = useBlocked('cluster.write');
-  // A task whose image needs a login leads here with its registry.
+  // A task whose pull failed authentication links here with its registry.
   const [wanted, setWanted] = useQueryState('login');
   const [isAdding, setAdding] = useState(false);
   const [changing, setChanging] = useState<RegistryLoginView>();

@@ -1,13 +1,10 @@
-/** A registry, or some of its repositories. */
+/** A registry, or a repository prefix in it. */
 interface RegistryPlace {
   readonly registry: string;
   readonly repositories?: string | undefined;
 }
 
-/**
- * What people paste for a registry: `registry.example.com/team`, an address with its scheme, or Docker's own
- * `https://index.docker.io/v1/`.
- */
+/** Parses a registry address such as `registry.example.com/team`, a URL, or Docker's `https://index.docker.io/v1/`. */
 export function placeOf(text: string): RegistryPlace {
   const address = text.trim();
   const plain = address.replace(/^https?:\/\//, '').replace(/\/+$/, '');

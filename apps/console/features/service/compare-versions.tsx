@@ -15,13 +15,13 @@ import { numberOf } from './version-number.ts';
 interface CompareVersionsProps {
   readonly name: string;
   readonly revisions: readonly ServiceRevisionView[];
-  /** The two that are compared first. */
+  /** The initial pair. */
   readonly from: ServiceRevisionView;
   readonly to: ServiceRevisionView;
   readonly onClose: () => void;
 }
 
-/** Any two versions of a service, field by field. */
+/** Dialog that compares two revisions of a service field by field. */
 export function CompareVersions({ name, revisions, from, to, onClose }: CompareVersionsProps) {
   const t = useTranslations('versions');
   const [pair, setPair] = useState({ from: String(from.revision), to: String(to.revision) });

@@ -1,14 +1,13 @@
 import type { FieldChange, Plan } from '@skep/contract';
 
-/** In what a service is other than the text of its stack says. */
+/** The difference between a service and its stack's Compose file. */
 export type Drift =
   | { readonly kind: 'fields'; readonly changes: readonly FieldChange[] }
-  /** Deploying the text again would remove it. */
+  /** The Compose file does not define the service, so a redeploy would remove it. */
   | { readonly kind: 'unnamed' };
 
 /**
- * Reads it from the plan that brings a stack back to its text. What that plan cannot say is not told here: the stack's own
- * page says why.
+ * Derives a service's drift from the plan that resets its stack. A blocked plan yields none; the stack page reports it.
  */
 export function driftOf({ actions, blockers }: Plan, service: string): Drift | undefined {
   const action = actions.find(({ kind, name }) => kind === 'service' && name === service);

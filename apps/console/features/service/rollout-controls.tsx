@@ -18,7 +18,7 @@ interface RolloutControlsProps {
   readonly isRunning: boolean;
 }
 
-/** Stop here, go on, or go back. Pausing asks nothing: the way back is the button that takes its place. */
+/** Buttons that pause, resume or roll back an update. Pausing needs no confirmation, because resuming undoes it. */
 export function RolloutControls({ service, isRunning }: RolloutControlsProps) {
   const t = useTranslations('service');
   const s = useTranslations('services');

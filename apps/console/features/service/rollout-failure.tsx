@@ -15,11 +15,11 @@ import type { RolloutFailure, RolloutReport } from './rollout-report.ts';
 
 interface FirstFailureProps {
   readonly failure: RolloutFailure;
-  /** The task that the page explains already. */
+  /** The task whose failure the page already explains. */
   readonly culprit: ServiceSummary['culprit'];
 }
 
-/** The sentence of the first task that failed, and what it wrote last. */
+/** Shows the error and the last log lines of the first failed task. */
 function FirstFailure({ failure: { first }, culprit }: FirstFailureProps) {
   const t = useTranslations('service');
   const why = useWhy();
@@ -29,13 +29,13 @@ function FirstFailure({ failure: { first }, culprit }: FirstFailureProps) {
       <p className="text-muted">
         {t('culprit', { slot: first.slot })} <RelTime atMs={first.status.atMs} />
       </p>
-      {/* Another attempt of the same version, told above, has written the same. */}
+      {/* The page already shows the logs of another task of this version. */}
       {culprit?.specVersion === first.specVersion ? null : <LastLines task={first} />}
     </>
   );
 }
 
-/** How many may fail before the policy acts, and what it does then. */
+/** Describes the failure threshold and the failure action. */
 function Allowance({ report: { allowed, onFailure } }: { readonly report: RolloutReport }) {
   const t = useTranslations('service');
   switch (onFailure) {
@@ -53,7 +53,7 @@ interface RolloutNoteProps {
   readonly culprit: ServiceSummary['culprit'];
 }
 
-/** What fails in a rollout. */
+/** Banner that reports the failed tasks of an update. */
 export function RolloutFailing({ report, culprit }: RolloutNoteProps) {
   const t = useTranslations('service');
   const { failure } = report;
@@ -67,7 +67,7 @@ export function RolloutFailing({ report, culprit }: RolloutNoteProps) {
   );
 }
 
-/** That the service went back by itself, and why. */
+/** Banner that reports an automatic rollback and its cause. */
 export function WentBack({
   service,
   report: { isAutomatic, isOver, cause },

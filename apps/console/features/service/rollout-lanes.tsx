@@ -24,7 +24,7 @@ interface Tile {
   readonly state: ViewState;
 }
 
-/** How many tasks are in each state, those of which there are most first. */
+/** Shows the number of tasks in each state, largest count first. */
 function Counts({ tiles }: { readonly tiles: readonly Tile[] }) {
   const byState = Map.groupBy(tiles, ({ state }) => state.label);
   const groups = [...byState.values()].toSorted((a, b) => b.length - a.length);
@@ -97,7 +97,7 @@ function Lane({ title, tasks, isOld }: LaneProps) {
   );
 }
 
-/** What has to go beside what comes, both in the order of their places. */
+/** Shows the old and the new tasks side by side, in slot order. */
 export function RolloutLanes({ report: { isBack, old, fresh } }: { readonly report: RolloutReport }) {
   const t = useTranslations('service');
   return (

@@ -14,72 +14,72 @@ import {
 import { leastRolloutMs, paceMs, type RolloutPolicy } from '../../live/rollout-time.ts';
 import type { ServiceRow, TaskRow } from '../../live/rows.ts';
 
-/** What a rollout waits for now. */
+/** The condition that an update is currently waiting for. */
 export type RolloutWait =
-  /** New tasks that do not run yet. */
+  /** New tasks are not running yet. */
   | { readonly kind: 'starting'; readonly count: number }
-  /** Old tasks that have to end before those in their place start. */
+  /** Old tasks must stop before their replacements start. */
   | { readonly kind: 'stopping'; readonly count: number }
-  /** New tasks run, and are watched before it goes on or is done. */
+  /** New tasks are running and in their monitor period. */
   | { readonly kind: 'watching'; readonly leftMs: number }
-  /** The pause between two batches. */
+  /** The delay between two batches. */
   | { readonly kind: 'delay'; readonly leftMs: number }
-  /** Nothing but the managers, who replace the next or say that it is done. */
+  /** The leader is about to start the next batch or complete the update. */
   | { readonly kind: 'next' | 'finishing' }
-  /** Another service has to be ready first, or has failed. */
+  /** A dependency is not ready or has failed. */
   | { readonly kind: 'dependency' | 'blocked'; readonly service: string }
   | { readonly kind: 'paused'; readonly by: string | undefined };
 
 export interface RolloutFailure {
-  /** The first task that failed, as far as it is kept. */
+  /** The earliest failed task that is still retained. */
   readonly first: TaskRow;
-  /** Places in which one did. */
+  /** Number of slots with a failed task. */
   readonly count: number;
 }
 
 export interface RolloutReport {
   readonly isBack: boolean;
-  /** The managers went back because the new version failed: nobody asked for it. */
+  /** Whether the managers rolled back because the new version failed. */
   readonly isAutomatic: boolean;
   readonly isOver: boolean;
   readonly policy: RolloutPolicy;
-  /** Tasks of the wanted version and those that have to go, both in the order of their places. */
+  /** Tasks of the desired version, and outdated tasks. Both are in slot order. */
   readonly fresh: readonly TaskRow[];
   readonly old: readonly TaskRow[];
-  /** Fresh ones that run and are healthy. */
+  /** Number of new tasks that are healthy or have completed. */
   readonly done: number;
-  /** Absent where everything is replaced in one go. */
+  /** Undefined if there is only one batch. */
   readonly batch: { readonly at: number; readonly of: number } | undefined;
   readonly wait: RolloutWait | undefined;
-  /** It cannot end sooner than after this long; absent where `wait` says it all. */
+  /** Lower bound of the remaining time. Undefined if it is unknown or `wait` already covers it. */
   readonly leastLeftMs: number | undefined;
-  /** What fails in it, while it runs or when it has ended so. */
+  /** Task failures during the update. */
   readonly failure: RolloutFailure | undefined;
-  /** In how many places new tasks may fail before the policy acts. */
+  /** Number of slots that may fail before the failure action applies. */
   readonly allowed: number;
-  /** What managers do when more fail. */
+  /** The effective failure action. */
   readonly onFailure: RolloutPolicy['failureAction'];
-  /** What failed in the version that the managers left by themselves. */
+  /** The failure that triggered an automatic rollback. */
   readonly cause: RolloutFailure | undefined;
 }
 
 export interface RolloutFacts {
   readonly service: ServiceRow;
-  /** All tasks of the service, ended ones too. */
+  /** All tasks of the service, including ended ones. */
   readonly tasks: readonly TaskRow[];
-  /** How many tasks the service should have. */
+  /** Desired number of tasks. */
   readonly desired: number;
   readonly nodeOf: NodeLookup;
   readonly nowMs: number;
 }
 
-/** One place of the service, as the rollout sees it. */
+/** The state of one slot in an update. */
 interface Place {
-  /** What this rollout has made there, the newest first. */
+  /** Tasks that this update created in the slot, newest first. */
   readonly made: readonly TaskRow[];
   readonly fresh: TaskRow | undefined;
   readonly old: readonly TaskRow[];
-  /** When it was known what becomes of the first new task. */
+  /** When the first new task started or ended. */
   readonly doneAtMs: number | undefined;
   /** The first new task that failed. */
   readonly failed: TaskRow | undefined;
@@ -95,8 +95,8 @@ const hasSucceeded = (service: ServiceRow, task: TaskRow) =>
 const toMs = (nanoseconds: number) => nanoseconds / 1e6;
 
 /**
- * What can be said of the rollout of a service from what the console knows live. Managers decide by the same facts
- * (`update-plan.ts` of the orchestrator); undefined when the service has had no rollout.
+ * Derives the progress of a service's update from live state, or returns undefined if it was never updated.
+ * The orchestrator's `update-plan.ts` decides from the same data.
  */
 export function rolloutReport(facts: RolloutFacts): RolloutReport | undefined {
   const { service, tasks } = facts;
@@ -129,7 +129,7 @@ export function rolloutReport(facts: RolloutFacts): RolloutReport | undefined {
     leastLeftMs: wait === undefined ? undefined : leastLeftOf(places, wait, policy),
     failure: isOver && failedSlots(service) === 0 ? undefined : failureOf(places),
     allowed: Math.floor((policy.maxFailurePerMille * facts.desired) / 1000),
-    // Where there is no way back, they stop.
+    // Without a spec to roll back to, the managers pause.
     onFailure:
       policy.failureAction === 'rollback' && (isBack || service.previousSpec === undefined)
         ? 'pause'
@@ -146,7 +146,7 @@ function placeOf(slot: Slot, { service, nodeOf }: RolloutFacts, policy: RolloutP
   const known = ends.filter((atMs) => atMs !== undefined);
   return {
     made,
-    // One that failed and is not followed by another stands for its place.
+    // A failed task represents its slot until it is replaced.
     fresh:
       tasks.find((task) => isOnVersion(service, task) && isActive(task)) ??
       (tasks.some((task) => isActive(task)) ? undefined : made.find(hasEndedByItself)),
@@ -159,13 +159,13 @@ function placeOf(slot: Slot, { service, nodeOf }: RolloutFacts, policy: RolloutP
   };
 }
 
-/** A new task that ended by itself before it had run for the monitor period. */
+/** Whether a new task exited before the end of the monitor period. */
 function isFailure(task: TaskRow, { monitorNs }: RolloutPolicy): boolean {
   const { startedAtMs, endedAtMs = 0 } = task;
   return hasEndedByItself(task) && (startedAtMs === undefined || endedAtMs - startedAtMs <= toMs(monitorNs));
 }
 
-/** Still to be replaced. */
+/** Whether the slot's task still has to be replaced. */
 const isDirty = ({ fresh, old }: Place) => fresh === undefined && old.some((task) => isActive(task));
 
 function waitOf(
@@ -200,7 +200,7 @@ function waitOf(
     .flatMap((place) => turnOf(place, policy, isLast) ?? [])
     .filter(({ untilMs }) => untilMs > nowMs)
     .toSorted((a, b) => a.untilMs - b.untilMs);
-  // The last ones are waited for to the end; before that, each that is done makes room for another.
+  // The last batch is monitored to the end. Before that, each finished slot frees capacity for another.
   const hasRoom = policy.parallelism === 0 || busy.length < policy.parallelism;
   const next = isLast ? busy.at(-1) : hasRoom ? undefined : busy[0];
   return next === undefined
@@ -213,7 +213,7 @@ interface Turn {
   readonly untilMs: number;
 }
 
-/** Until when a place that has its new task counts among those being replaced, and why. */
+/** Returns until when an updated slot counts against the parallelism, and why. */
 function turnOf({ doneAtMs, old }: Place, policy: RolloutPolicy, isLast: boolean): Turn | undefined {
   if (doneAtMs === undefined) {
     return undefined;
@@ -238,13 +238,13 @@ function leastLeftOf(places: readonly Place[], wait: RolloutWait, policy: Rollou
   if (wait.kind === 'paused' || 'service' in wait || dirty === 0) {
     return undefined;
   }
-  // A batch of which nothing runs yet has all of its pause before it.
+  // If no task of the batch is running yet, its full delay is still ahead.
   const isWholeBatch = 'count' in wait && wait.count >= policy.parallelism;
   const untilNextMs = 'leftMs' in wait ? wait.leftMs : isWholeBatch ? paceMs(policy) : 0;
   return untilNextMs + leastRolloutMs(dirty, policy);
 }
 
-/** The first to fail of `tasks`, by when it ended. */
+/** Returns the task that ended first. */
 const firstOf = (tasks: readonly TaskRow[]) =>
   tasks.toSorted((a, b) => (a.endedAtMs ?? 0) - (b.endedAtMs ?? 0))[0];
 

@@ -18,10 +18,10 @@ import { RolloutLanes } from './rollout-lanes.tsx';
 import { rolloutReport, type RolloutReport } from './rollout-report.ts';
 import { RolloutWords } from './rollout-words.tsx';
 
-/** A finished rollout stays on the page this long. */
+/** How long a finished update stays visible. */
 const AFTERGLOW_MS = 60_000;
 
-/** How a rollout has ended. Only one in which nothing failed is a success. */
+/** Returns the final state of an update. Only an update without failures is a success. */
 function endState({ isBack, isAutomatic, failure }: RolloutReport): ViewState {
   if (isBack) {
     return {
@@ -41,8 +41,8 @@ interface RolloutStripProps {
 }
 
 /**
- * The rollout while it runs, is paused, or has just ended: what it does, what fails, old and new tasks, and the way
- * back. That a service went back by itself stays until the next change: who was away has to learn of it.
+ * Shows an update that is running, paused or just finished: its progress, failures, tasks and controls.
+ * An automatic rollback stays visible until the next change, so that users do not miss it.
  */
 export function RolloutStrip({ service, summary }: RolloutStripProps) {
   const nowMs = useNow(1_000);

@@ -7,7 +7,7 @@ import { useDuration } from '../../ui/format/quantity.tsx';
 import type { RolloutReport, RolloutWait } from './rollout-report.ts';
 import { UpdatePolicy } from './update-policy.tsx';
 
-/** Whole seconds, so that the last one is not told in thousandths. */
+/** Rounds up, so that the last second is not shown in milliseconds. */
 const wholeSeconds = (milliseconds: number) => Math.ceil(milliseconds / 1_000) * 1_000;
 
 function useWaitText(): (wait: RolloutWait) => string {
@@ -37,7 +37,7 @@ function useWaitText(): (wait: RolloutWait) => string {
   };
 }
 
-/** Which batch it is at, what it waits for, how long it takes at the least, and by which policy. */
+/** Describes the current batch, what the update waits for, its minimum remaining time and its policy. */
 export function RolloutWords({
   report,
   spec,

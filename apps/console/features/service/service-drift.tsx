@@ -15,16 +15,16 @@ import { driftOf } from './drift.ts';
 
 interface ServiceDriftProps {
   readonly service: ServiceRow;
-  /** Name of its stack. */
+  /** Name of the service's stack. */
   readonly stack: string;
 }
 
-/** Says that a service was changed since its stack was deployed, and in what. Only for those who may see the text. */
+/** Banner that shows how a service differs from its stack's Compose file. It needs the `stack.write` permission. */
 export function ServiceDrift({ service, stack }: ServiceDriftProps) {
   const t = useTranslations('service.drift');
   const forbidden = useForbidden('stack.write');
   const revision = useRows('stacks').find(({ name }) => name === stack)?.revision;
-  // The spec alone counts: the rest of a service changes with each step of a rollout.
+  // Key on the spec only, because the rest of a service changes with every step of an update.
   const { data: plan, error } = useAsk(
     revision === undefined || forbidden !== undefined
       ? undefined

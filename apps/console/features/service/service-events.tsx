@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import { EventsTab } from '../history/events-tab.tsx';
 
-/** Events of tasks have the name of their service. A stack or a node may have that name too. */
+/** Task events carry their service's name. A stack or node can have the same name, so filter by kind. */
 const KINDS = ['service', 'task'];
 
 export function ServiceEvents({ name }: { readonly name: string }) {

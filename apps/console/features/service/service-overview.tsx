@@ -40,6 +40,7 @@ interface ServiceOverviewProps {
   readonly summary: ServiceSummary;
 }
 
+/** Tab that shows a service's problems, update, usage, slots and main settings. */
 export function ServiceOverview({ service, summary }: ServiceOverviewProps) {
   const t = useTranslations('service');
   const s = useTranslations('services');
@@ -181,7 +182,7 @@ function SlotLine({ slot, nodeOf }: SlotLineProps) {
   );
 }
 
-/** The last five attempts of a slot, the newest right. On a phone their room is for logs and shell. */
+/** Shows the states of a slot's last five tasks, oldest first. Hidden on a phone to leave space for the actions. */
 function HistoryDots({ history }: { readonly history: readonly TaskRow[] }) {
   const t = useTranslations('service');
   const label = useStateLabel();

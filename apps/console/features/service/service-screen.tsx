@@ -60,6 +60,7 @@ const UsageCharts = lazy(() =>
 const TABS = ['overview', 'tasks', 'logs', 'metrics', 'versions', 'config', 'yaml', 'events'] as const;
 type TabKey = (typeof TABS)[number];
 
+/** Detail page of a service. */
 export function ServiceScreen() {
   return (
     <ServiceActions>
@@ -68,7 +69,7 @@ export function ServiceScreen() {
   );
 }
 
-/** The service by name, and its last state when it was removed while the page was open. */
+/** Looks up a service by name or id. It keeps the last known state if the service is removed. */
 function useNamedService(name: string): {
   readonly service: ServiceRow | undefined;
   readonly isGone: boolean;

@@ -32,7 +32,7 @@ import { numberOf } from './version-number.ts';
 const REVISIONS_MAX = 50;
 const CHANGES_SHOWN = 3;
 
-/** Every version the service has had: who made it, what it changed, and the way back to it. */
+/** Tab that lists a service's revisions with their authors and changes, and offers a rollback to each. */
 export function ServiceVersions({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('versions');
   const { deps } = useConnection();
@@ -114,7 +114,7 @@ interface VersionLineProps {
   readonly isFirst: boolean;
   readonly isCurrent: boolean;
   readonly onBack: () => void;
-  /** Absent where there is no other to compare it with. */
+  /** Undefined if there is only one revision. */
   readonly onCompare: (() => void) | undefined;
 }
 
@@ -192,7 +192,7 @@ interface BackDialogProps {
   readonly onClose: () => void;
 }
 
-/** What going back would change, and the button that does it. */
+/** Dialog that previews and applies a rollback to a revision. */
 function BackDialog({ service, revision, onClose }: BackDialogProps) {
   const t = useTranslations('versions');
   const p = useTranslations('plan');
@@ -212,7 +212,7 @@ function BackDialog({ service, revision, onClose }: BackDialogProps) {
     await settled(rev);
     return true;
   });
-  // The service may change while this is open, and the plan with it.
+  // The service can change while the dialog is open, which invalidates the plan.
   const planned = answerOf(plan);
   const isHeld = planned === undefined || planned.blockers.length > 0;
   return (

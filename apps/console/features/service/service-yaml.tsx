@@ -21,7 +21,7 @@ import { useForbidden } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
 import { TextEditor, type TextDraft } from './text-editor.tsx';
 
-/** The compose file that makes the service as it is. Whoever may change the service can do it here. */
+/** Tab that shows a service as a Compose file. It is editable with the `service.write` permission. */
 export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service');
   const s = useTranslations('stacks');
@@ -44,7 +44,7 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
   if (live === undefined || draft.value === undefined) {
     return <Pending query={{ error, reload }} errorTitle={t('yamlFailed')} />;
   }
-  // Until something is typed, the text is that of the service as it is.
+  // The text follows the live service until the user edits it.
   const isEdited = draft.value.text !== draft.value.from;
   const value = isEdited ? draft.value : { text: live, from: live };
   const label = t('yamlLabel', { name });
@@ -106,7 +106,7 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
   );
 }
 
-/** What a change here means for the stack that the service is of, and the way to the stack's own text. */
+/** Banner that explains the effect of an edit on the service's stack and links to the stack's editor. */
 function OfStack({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service');
   const forbidden = useForbidden('stack.write');

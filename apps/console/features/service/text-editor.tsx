@@ -25,7 +25,7 @@ const PLAN_AFTER_MS = 600;
 
 export interface TextDraft {
   readonly text: string;
-  /** What the text was when the first change was made. */
+  /** The text at the time of the first edit. */
   readonly from: string;
 }
 
@@ -39,7 +39,7 @@ interface TextEditorProps {
   readonly onDone: () => void;
 }
 
-/** The text of one service beside the plan of what was changed in it. */
+/** YAML editor for one service, beside the plan of the changes. */
 export function TextEditor(props: TextEditorProps) {
   const { service, label, value, isEdited, actions, onChange, onDone } = props;
   const t = useTranslations('service');
@@ -66,7 +66,7 @@ export function TextEditor(props: TextEditorProps) {
     if (spec === undefined) {
       return false;
     }
-    // A change that somebody made since the plan refuses this one, and the plan is made anew.
+    // The version check rejects the update if the service changed after the plan, which is then recomputed.
     const { rev } = await call('putService', {
       params: { service: service.id },
       query: { version },

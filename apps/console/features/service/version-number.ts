@@ -1,6 +1,6 @@
 import type { ServiceRevisionView } from '@skep/contract';
 
-/** What people call a version. Managers of an earlier build give no number of that kind. */
+/** Returns a revision's display number. Older managers do not send `number`. */
 export function numberOf({ number, revision }: ServiceRevisionView): number {
   return number ?? revision;
 }

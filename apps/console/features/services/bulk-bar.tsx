@@ -16,7 +16,9 @@ interface BulkBarProps {
   readonly onClear: () => void;
 }
 
-/** What can be done with all services that are selected. Above the rows it would push them from under the pointer. */
+/**
+ * Toolbar with actions for the selected services. It is below the rows, so that it does not shift them when it appears.
+ */
 export function BulkBar({ chosen, onAsk, onClear }: BulkBarProps) {
   const t = useTranslations('services');
   const operate = useBlocked('service.operate');

@@ -47,20 +47,20 @@ function commandFor(verb: BulkVerb, names: readonly string[], replicas: number):
     : `swarm service ${verb === 'remove' ? 'rm' : verb} ${names.join(' ')}`;
 }
 
-/** One plan for all, and the names of those that were refused. */
+/** Dialog that previews and applies an action to several services, and lists those that failed. */
 export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
   const t = useTranslations('services');
   const c = useTranslations('common');
   const p = useTranslations('plan');
   const say = useProblemText();
   const settled = useSettled();
-  // What is left to do: all, and after a refusal those that were refused.
+  // Initially all services. After an attempt, those that failed.
   const [left, setLeft] = useState(services);
   const [failures, setFailures] = useState<readonly Failure<SummarisedService>[]>([]);
   const [replicas, setReplicas] = useState(() =>
     Math.max(1, ...services.map(({ summary }) => summary.desired)),
   );
-  // Keys lead here too, past the buttons that say why not.
+  // Shortcuts open the dialog even if its button is disabled, so check again.
   const isScalable = services.every(({ service }) => service.spec.mode.type === 'replicated');
   const mayNot = useBlocked(verb === 'remove' ? 'service.write' : 'service.operate');
   const forbidden = verb === 'scale' && !isScalable ? t('bulkScaleNot') : mayNot;

@@ -1,6 +1,6 @@
 import type { Plan, PlanAction } from '@skep/contract';
 
-/** Plans of single changes as one: what happens to each service, and to all tasks together. */
+/** Merges plans by concatenating their actions and summing their impact. */
 export function mergePlans(plans: readonly Plan[]): Plan {
   const sum = (of: (impact: Plan['impact']) => number) =>
     plans.reduce((total, { impact }) => total + of(impact), 0);
@@ -18,7 +18,7 @@ export function mergePlans(plans: readonly Plan[]): Plan {
   };
 }
 
-/** The plan of a restart or a removal, which are the same for every service. */
+/** Builds the plan of a restart or removal locally, because it depends only on the task counts. */
 export function planOfAll(
   verb: 'restart' | 'remove',
   services: readonly { readonly name: string; readonly tasks: number }[],
@@ -45,7 +45,7 @@ export interface Failure<T> {
   readonly error: unknown;
 }
 
-/** Does the same with each, one after the other. One that is refused keeps none of the others from it. */
+/** Runs an action on each item in sequence. It continues after a failure and returns all failures. */
 export async function doWithEach<T>(
   items: readonly T[],
   act: (item: T) => Promise<void>,

@@ -1,6 +1,6 @@
 import type { ServiceRow } from '../../live/rows.ts';
 
-/** Whether an address is the page of a service, which goes with it. Lists stay, with the filter that somebody set. */
+/** Whether a URL is the service's detail page, which the user must leave when the service is removed. */
 export function isPageOf(
   { id, spec }: ServiceRow,
   { pathname, search }: Pick<Location, 'pathname' | 'search'>,

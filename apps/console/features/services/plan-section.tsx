@@ -16,11 +16,11 @@ const PLAN_AFTER_MS = 250;
 export interface PlannedChange {
   /** Undefined while there is nothing to plan. */
   readonly asked: Asked<Plan> | undefined;
-  /** Why the change has to wait: what is in sight is the plan of another, or none yet. */
+  /** Reason to disable the submit button while the plan is missing or stale. */
   readonly waits: string | undefined;
 }
 
-/** Asks for the plan of a change a moment after it stopped changing. */
+/** Fetches the plan of a change, debounced. */
 export function usePlan(request: BodyOf<'createPlan'> | undefined): PlannedChange {
   const t = useTranslations('plan');
   const asked = usePlanned<Plan>(
@@ -41,11 +41,11 @@ export function usePlan(request: BodyOf<'createPlan'> | undefined): PlannedChang
 
 interface PlanSectionProps {
   readonly planned: PlannedChange;
-  /** The way back has a policy of its own, so that the time of an update is not told. */
+  /** Hides the duration estimate, because a rollback uses a different policy. */
   readonly isBack?: boolean;
 }
 
-/** What a change of a service would do, as long as there is one to plan. The plan of a former choice is dim. */
+/** Shows the plan of a service change, if there is one. A stale plan is dimmed. */
 export function PlanSection({ planned: { asked }, isBack = false }: PlanSectionProps) {
   const t = useTranslations('plan');
   if (asked === undefined) {

@@ -18,7 +18,7 @@ interface PullDialogProps {
   readonly onClose: () => void;
 }
 
-/** Deploys what the registry has now under the same tag; where that runs already it says so, and nothing changes. */
+/** Dialog that updates a service to the registry's current image for its tag, or reports that it is up to date. */
 export function PullDialog({ service, onClose }: PullDialogProps) {
   const t = useTranslations('services');
   const c = useTranslations('common');

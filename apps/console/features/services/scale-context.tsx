@@ -8,7 +8,7 @@ import type { Present } from './scale-decision.ts';
 import { ScaleSteps, type Scaling } from './scale-steps.ts';
 import { offerScaleBack, sendScale } from './scale.ts';
 
-/** Clicks that follow each other within this time are one change. */
+/** Clicks within this time are merged into one change. */
 const PAUSE_MS = 600;
 
 const ScaleContext = createContext<ScaleSteps | undefined>(undefined);
@@ -20,7 +20,9 @@ function presentOf(service: ServiceRow | undefined): Present | undefined {
     : { name: service.spec.name, replicas: mode.replicas, version: service.version };
 }
 
-/** Keeps the steps of all rows. Who leaves within the pause has scaled all the same; a question ends with the page. */
+/**
+ * Provides the scaling state of all rows. A debounced change is sent even after unmount; an unconfirmed one is dropped.
+ */
 export function ScaleProvider({ children }: { readonly children: ReactNode }) {
   const { store } = useLive();
   const settled = useSettled();
@@ -53,29 +55,29 @@ export function useScaleSteps(): ScaleSteps {
   return steps;
 }
 
-/** One value of the steps; the component is drawn again when it changes, and only then. */
+/** Selects a value from the store and re-renders only when it changes. */
 function useStepsValue<T>(read: (steps: ScaleSteps) => T): T {
   const steps = useScaleSteps();
   const get = () => read(steps);
   return useSyncExternalStore(steps.subscribe, get, get);
 }
 
-/** Where the steps of a service stand. */
+/** Returns a service's pending scale operation. */
 export function useScaling(id: string): Scaling | undefined {
   return useStepsValue((steps) => steps.of(id));
 }
 
-/** The number of replicas that is on its way. */
+/** Returns a service's pending replica count. */
 export function useWanted(id: string): number | undefined {
   return useStepsValue((steps) => steps.wantedOf(id));
 }
 
-/** Services whose steps have a question or a refusal to show. */
+/** Returns the ids of the services that have a confirmation or an error to show. */
 export function useTold(): ReadonlySet<string> {
   return useStepsValue((steps) => steps.told);
 }
 
-/** The service that is being stepped, for those who hear the number instead of seeing it. */
+/** Returns the id of the service that was scaled last, for screen reader announcements. */
 export function useLatestSteps(): string | undefined {
   return useStepsValue((steps) => steps.latest);
 }

@@ -1,23 +1,23 @@
-/** As many as the API takes. */
+/** The API's limit. */
 const REPLICAS_MAX = 100_000;
-/** A change by a larger share of what runs is shown before it is made. */
+/** A change by more than this fraction of the replicas needs confirmation. */
 const SHARE_UNASKED = 0.5;
 
-/** Steps that follow each other, as the one change that they are together. */
+/** Consecutive steps, merged into one change. */
 export interface Steps {
-  /** Replicas when the first step was taken. */
+  /** Replica count before the first step. */
   readonly before: number;
   readonly wanted: number;
 }
 
-/** The service as it is now. */
+/** The service's current state. */
 export interface Present {
   readonly name: string;
   readonly replicas: number;
   readonly version: number;
 }
 
-/** What becomes of steps after the last one. `refuse`: somebody else scaled the service meanwhile. */
+/** The outcome after the last step. `refuse` means that the service was scaled concurrently. */
 type Decision =
   | { readonly act: 'nothing' | 'ask' | 'refuse' }
   | { readonly act: 'send'; readonly name: string; readonly version: number };
@@ -31,8 +31,9 @@ function isLarge({ before, wanted }: Steps): boolean {
 }
 
 /**
- * The change goes out against the version of now, not that of the first step: a rollout makes new versions all the time.
- * What must not have changed meanwhile is the number that the person saw.
+ * Decides whether to send a change. It uses the current version, because a running update changes the version
+ * constantly.
+ * Conflicts are detected by comparing the replica count with the one that the user saw.
  */
 export function decide(steps: Steps, now: Present | undefined, isAgreed: boolean): Decision {
   const { before, wanted } = steps;

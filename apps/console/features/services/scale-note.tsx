@@ -10,12 +10,12 @@ import { useBlocked } from '../session/blocked.ts';
 import { PlanSection, usePlan } from './plan-section.tsx';
 import { useScaleSteps, useScaling } from './scale-context.tsx';
 
-/** Back to the row, or on a phone to its first step: the note goes, and the focus would go with it. */
+/** Moves the focus to the row, or to its first step button on a phone, before the note unmounts. */
 function focusRow(id: string): void {
   document.querySelector<HTMLElement>(`tr[data-row="${id}"], [data-step="${id}"]`)?.focus();
 }
 
-/** Under the row of a service: what a large change would do, before it is made, or why one was refused. */
+/** Shows the confirmation of a large change, or the error of a failed one, below a service's row. */
 export function ScaleNote({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('services');
   const c = useTranslations('common');

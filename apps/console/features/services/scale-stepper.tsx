@@ -13,10 +13,10 @@ import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useLatestSteps, useScaleSteps, useWanted } from './scale-context.tsx';
 
-/** With more slots than this, the bar is wider than its room unless they move closer. */
+/** Above this slot count, the bar needs smaller gaps to fit. */
 const ROOMY_UP_TO = 19;
 
-/** The slots of a service, with a step down and up where the number of its tasks is a person's to choose. */
+/** Shows a service's slots, with scale buttons if it is replicated. */
 export function TasksStepper({ row: { service, summary } }: { readonly row: SummarisedService }) {
   return service.spec.mode.type === 'replicated' ? (
     <Steps id={service.id} name={service.spec.name} summary={summary} />
@@ -27,13 +27,13 @@ export function TasksStepper({ row: { service, summary } }: { readonly row: Summ
 
 interface SlotsProps {
   readonly summary: ServiceSummary;
-  /** Replicas that are on their way. */
+  /** Pending replica count. */
   readonly wanted?: number | undefined;
   readonly less?: ReactNode;
   readonly more?: ReactNode;
 }
 
-/** The numbers stand in one column, whether there are buttons beside them or not, and the buttons stay where they are. */
+/** Shows the slot bar and the task count. The layout keeps the counts aligned with and without buttons. */
 function Slots({ summary, wanted, less, more }: SlotsProps) {
   const t = useTranslations('services');
   const { bar, healthy, desired } = summary;
@@ -90,7 +90,7 @@ function Steps({ id, name, summary }: StepsProps) {
   return <Slots summary={summary} wanted={wanted} less={button(-1)} more={button(1)} />;
 }
 
-/** Says the number that steps lead to, for those who do not see it. */
+/** Announces the pending replica count to screen readers. */
 export function StepsSaid() {
   const t = useTranslations('services');
   const id = useLatestSteps();

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ScaleSteps } from './scale-steps.ts';
 import type { ScaleChange } from './scale.ts';
 
-/** A service `web` whose manager answers when it is told to, and a pause that ends when the test says so. */
+/** Sets up a service `web`. The test controls the manager's response and the end of the debounce. */
 function setUp(replicas: number) {
   const web = { name: 'web', replicas, version: 1 };
   const sent: ScaleChange[] = [];

@@ -2,25 +2,25 @@ import { ApiError } from '../../api/http.ts';
 import { decide, stepped, type Present, type Steps } from './scale-decision.ts';
 import type { ScaleChange } from './scale.ts';
 
-/** Steps from the first click until the service has the number that they lead to. */
+/** A scale operation, from the first click until the service has the target count. */
 export interface Scaling extends Steps {
   readonly phase: 'collecting' | 'asking' | 'sending' | 'refused';
-  /** Why it was refused. */
+  /** Set in the `refused` phase. */
   readonly error?: unknown;
 }
 
 interface ScaleStepsOptions {
-  /** `undefined` for what is gone, or has no replicas to choose. */
+  /** Returns undefined if the service was removed or is not replicated. */
   readonly presentOf: (id: string) => Present | undefined;
-  /** Resolves when the change is seen to be made. */
+  /** Resolves when the change is visible in the live store. */
   readonly send: (change: ScaleChange) => Promise<void>;
-  /** Calls back after a moment; what it answers ends the wait. */
+  /** Starts the debounce timer and returns a function that cancels it. */
   readonly wait: (done: () => void) => () => void;
 }
 
 /**
- * Scales services step by step: clicks that follow each other become one change. A large one waits for somebody to agree.
- * What is said of a service is the same value until it changes, so that a click draws one row.
+ * Store for stepwise scaling. It debounces clicks into one change and holds a large change for confirmation.
+ * Each service's state keeps its identity until it changes, so a click re-renders one row.
  */
 export class ScaleSteps {
   readonly #options: ScaleStepsOptions;
@@ -41,12 +41,12 @@ export class ScaleSteps {
     };
   };
 
-  /** Services that have a question or a refusal to show. */
+  /** Ids of the services that have a confirmation or an error to show. */
   get told(): ReadonlySet<string> {
     return this.#told;
   }
 
-  /** The service that was stepped last, until it is scaled. */
+  /** Id of the service that was stepped last, until its change is applied. */
   get latest(): string | undefined {
     return this.#latest;
   }
@@ -55,7 +55,7 @@ export class ScaleSteps {
     return this.#scalings.get(id);
   }
 
-  /** The number on its way, while there is one. */
+  /** Returns the pending replica count, if any. */
   wantedOf(id: string): number | undefined {
     const scaling = this.of(id);
     return scaling?.phase === 'refused' ? undefined : scaling?.wanted;
@@ -84,12 +84,12 @@ export class ScaleSteps {
     }
   }
 
-  /** Makes the change that was asked about. */
+  /** Sends the change that awaits confirmation. */
   agree(id: string): void {
     this.#proceed(id, true);
   }
 
-  /** Forgets the steps, or what was said of them. */
+  /** Discards the pending steps or the error. */
   drop(id: string): void {
     this.#waits.get(id)?.();
     this.#waits.delete(id);
@@ -144,7 +144,7 @@ export class ScaleSteps {
     if (wanted === after) {
       this.#set(id, undefined);
     } else {
-      // Steps that were taken meanwhile are the next change.
+      // Steps made during the request become the next change.
       this.#set(id, { before: after, wanted, phase: 'collecting' });
       this.#collect(id);
     }

@@ -1,7 +1,7 @@
 import { call } from '../../api/call.ts';
 import { offerUndo } from '../undo/offer.ts';
 
-/** A new number of replicas, and the version of the service that it was decided on. */
+/** A replica change, with the service version that it is based on. */
 export interface ScaleChange {
   readonly id: string;
   readonly name: string;
@@ -14,7 +14,7 @@ export function sendScale({ id, after, version }: ScaleChange): Promise<{ readon
   return call('scaleService', { params: { service: id }, query: { version }, body: { replicas: after } });
 }
 
-/** For when the change is seen to be made. */
+/** Offers to undo a change once it is applied. */
 export function offerScaleBack({ id, name, before, after }: ScaleChange): void {
   offerUndo({ name, done: { kind: 'scale', id, before, after } });
 }

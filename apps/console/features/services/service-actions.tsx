@@ -16,11 +16,12 @@ interface Wanted {
 
 const AskContext = createContext<(verb: ServiceVerb, service: ServiceRow) => void>(() => undefined);
 
-/** Opens the dialog of a verb for a service; the same from the list, the detail and the keyboard. */
+/** Returns the function that opens an action's dialog. The list, the detail page and the shortcuts share it. */
 export function useServiceVerb(): (verb: ServiceVerb, service: ServiceRow) => void {
   return useContext(AskContext);
 }
 
+/** Provides the service action dialogs to its children. */
 export function ServiceActions({ children }: { readonly children: ReactNode }) {
   const [wanted, setWanted] = useState<Wanted>();
   const ask = useMemo(

@@ -32,7 +32,9 @@ interface ServiceActionDialogProps {
   readonly confirm: string;
   readonly tone?: 'primary' | 'danger';
   readonly command: string;
-  /** Asked for here too: a key opens the dialog of a verb whose button is blocked. */
+  /**
+   * Required permission. It is checked here too, because a shortcut opens the dialog even if its button is disabled.
+   */
   readonly needs: 'service.operate' | 'service.write';
   readonly blocked?: string | undefined;
   readonly act: () => Promise<{ readonly rev: number }>;
@@ -40,7 +42,7 @@ interface ServiceActionDialogProps {
   readonly children?: ReactNode;
 }
 
-/** The common shape: what, its plan, the command that does the same, and the button named after the effect. */
+/** Shared frame of the service dialogs: description, plan, equivalent CLI command and confirm button. */
 function ServiceActionDialog(props: ServiceActionDialogProps) {
   const { needs, act, onDone, onClose, ...dialog } = props;
   const settled = useSettled();
@@ -232,7 +234,7 @@ const DIALOGS = {
   remove: RemoveDialog,
 } as const;
 
-/** The dialog of one verb. */
+/** Shows the dialog for a service action. */
 export function ServiceDialog({ verb, ...props }: DialogProps & { readonly verb: ServiceVerb }) {
   const Verb = DIALOGS[verb];
   return <Verb {...props} />;

@@ -34,7 +34,7 @@ import { runningTask, useServiceShell } from './service-shell.ts';
 
 const ScaleNote = lazy(() => import('./scale-note.tsx').then((module) => ({ default: module.ScaleNote })));
 
-/** What can be done with a service, from its row. */
+/** Shows the action buttons and menu of a service row. */
 export const RowVerbs = memo(function RowVerbs({ row }: { readonly row: SummarisedService }) {
   const t = useTranslations('services');
   const tasks = useTranslations('tasks');
@@ -141,7 +141,7 @@ export const RowVerbs = memo(function RowVerbs({ row }: { readonly row: Summaris
   );
 });
 
-/** Below a row: the question that a large scale waits for, or why one was refused. */
+/** Lazily loads the scale confirmation or error below a row. */
 export function StepsNote({ service }: { readonly service: ServiceRow }) {
   return (
     <Suspense>
@@ -150,7 +150,7 @@ export function StepsNote({ service }: { readonly service: ServiceRow }) {
   );
 }
 
-/** How a service looks on a phone. */
+/** Card that replaces a service's row on a phone. */
 export const ServiceCard = memo(function ServiceCard({ row }: { readonly row: SummarisedService }) {
   const { service, summary } = row;
   const cause = useCause();

@@ -8,12 +8,12 @@ import { askDock } from '../../components/dock/dock-door.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { shellName } from '../../live/rows.ts';
 
-/** The first task of a service that a shell can be opened in. */
+/** Returns the service's first running task. */
 export function runningTask({ slots }: ServiceSummary): Slot['current'] {
   return slots.find(({ current }) => current?.status.state === 'running')?.current;
 }
 
-/** Opens a shell in a running task of a service, where there is one. */
+/** Returns a function that opens a shell in a running task of a service, if there is one. */
 export function useServiceShell(): (summary: ServiceSummary) => void {
   const nodeOf = useNodeOf();
   return useCallback(

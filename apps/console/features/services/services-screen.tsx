@@ -39,6 +39,7 @@ import { useServiceShell } from './service-shell.ts';
 
 const BulkDialog = lazy(() => import('./bulk-dialog.tsx').then((module) => ({ default: module.BulkDialog })));
 
+/** Page that lists the services, with row and bulk actions. */
 export function ServicesScreen() {
   return (
     <ServiceActions>
@@ -110,7 +111,7 @@ function useColumns(
         cell: ({ service }) => (
           <span className="flex items-center justify-end gap-2">
             <Sparkline values={trends.get(service.id)?.cpusUsed} className="h-4 w-10 shrink-0" />
-            {/* As wide as most figures, so that the lines stand below one another. */}
+            {/* A minimum width keeps the sparklines aligned. */}
             <span className="min-w-14 text-right">
               <UsedCpus use={usage.of(service.id)?.usage} />
             </span>
@@ -194,9 +195,9 @@ function Services() {
     readonly verb: BulkVerb;
     readonly services: readonly SummarisedService[];
   }>();
-  // What a filter hides is not acted on.
+  // Actions skip selected rows that the filter hides.
   const chosen = useMemo(() => shown.filter(({ service }) => selected.has(service.id)), [shown, selected]);
-  /** A verb means all that are selected, or the row with the focus when none is. */
+  /** Applies an action to the selection, or to the focused row if nothing is selected. */
   const askFor = (verb: 'restart' | 'scale', { service }: SummarisedService) => {
     if (chosen.length > 0) {
       setBulk({ verb, services: chosen });
@@ -204,7 +205,7 @@ function Services() {
       ask(verb, service);
     }
   };
-  /** One key, one replica. The dialog has the plan for several services, and the reason where it cannot be done. */
+  /** Scales the focused row by one. It opens the dialog instead for a selection or if scaling is not possible. */
   const step = (by: 1 | -1) => (row: SummarisedService) => {
     const isScalable = row.service.spec.mode.type === 'replicated' && mayNotScale === undefined;
     if (chosen.length === 0 && isScalable) {
@@ -287,7 +288,7 @@ function Services() {
             }}
             onClear={() => {
               setSelected(new Set());
-              // The bar goes, and the focus would go with it: back to the row that has the keys.
+              // Return the focus to the active row before the bar unmounts.
               document.querySelector<HTMLElement>('tr[data-row][tabindex="0"]')?.focus();
             }}
           />

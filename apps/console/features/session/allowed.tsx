@@ -5,14 +5,14 @@ import type { ReactNode } from 'react';
 import { Empty } from '../../ui/layout/states.tsx';
 
 interface AllowedProps {
-  /** What this person cannot do, in a few words. */
+  /** Title of the permission error. */
   readonly title: string;
-  /** Which right that needs, from `useForbidden`; `undefined` when they have it. */
+  /** Result of `useForbidden`: the message for a missing permission, or undefined. */
   readonly forbidden: string | undefined;
   readonly children: ReactNode;
 }
 
-/** A part of a page, or why this person does not see it. */
+/** Shows its children, or a message if the user lacks the permission. */
 export function Allowed({ title, forbidden, children }: AllowedProps) {
   return forbidden === undefined ? children : <Empty title={title}>{forbidden}</Empty>;
 }

@@ -7,7 +7,7 @@ import type { Permission } from '@skep/contract';
 import { useConnection } from '../../live/live.tsx';
 import { useMe } from './session.tsx';
 
-/** Why something is not shown to this person, in one sentence; `undefined` when it is. */
+/** Returns a message if the user lacks the permission, otherwise undefined. */
 export function useForbidden(permission: Permission): string | undefined {
   const t = useTranslations('shell');
   const me = useMe();
@@ -16,7 +16,9 @@ export function useForbidden(permission: Permission): string | undefined {
     : t('blocked.permission', { permission, role: t(`roles.${me.role}`) });
 }
 
-/** Why a change cannot be made now, in one sentence; `undefined` when it can. */
+/**
+ * Returns the reason why a change is not possible (no quorum, disconnected or missing permission), otherwise undefined.
+ */
 export function useBlocked(permission: Permission): string | undefined {
   const t = useTranslations('shell.blocked');
   const forbidden = useForbidden(permission);

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import type { ManagerAddress } from '../../live/protocol.ts';
 import { otherManagers, samePageOn } from './managers.ts';
 
-/** "Continue on manager-2": other origins, so they ask for a sign-in of their own. */
+/** Links to the same page on the other managers. They are different origins, so each needs its own sign-in. */
 export function ManagerLinks({ managers }: { readonly managers: readonly ManagerAddress[] }) {
   const t = useTranslations('shell');
   const others = otherManagers(managers);

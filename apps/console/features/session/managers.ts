@@ -2,7 +2,7 @@ import type { ManagerAddress } from '../../live/protocol.ts';
 
 const MANAGERS_KEY = 'skep.managers';
 
-/** Keeps the addresses of the managers in this browser, so that there is a way on when this one is gone. */
+/** Stores the managers' addresses in the browser, to offer alternatives when this manager is down. */
 export function rememberManagers(managers: readonly ManagerAddress[]): void {
   if (managers.length === 0) {
     return;
@@ -13,7 +13,7 @@ export function rememberManagers(managers: readonly ManagerAddress[]): void {
       JSON.stringify(managers.map(({ id, name, url }) => ({ id, name, url }))),
     );
   } catch {
-    // Without storage there are only the addresses of this visit.
+    // Without storage, only the addresses from this visit are available.
   }
 }
 
@@ -30,7 +30,7 @@ export function rememberedManagers(): readonly ManagerAddress[] {
   }
 }
 
-/** Managers other than the one that served this page, with an address to open. */
+/** Returns the managers that have a URL, except the one that served this page. */
 export function otherManagers(
   managers: readonly ManagerAddress[],
 ): readonly (ManagerAddress & { readonly url: string })[] {
@@ -43,7 +43,7 @@ export function otherManagers(
   });
 }
 
-/** The same page on another manager. */
+/** Returns the URL of the current page on another manager. */
 export function samePageOn(url: string): string {
   return new URL(`${window.location.pathname}${window.location.search}`, url).href;
 }

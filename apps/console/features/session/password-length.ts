@@ -1,2 +1,2 @@
-/** What the managers take at least; said before they refuse. */
+/** The managers' minimum, for client-side validation. */
 export const PASSWORD_LENGTH_MIN = 12;

@@ -10,7 +10,7 @@ import { useLive } from '../../live/live.tsx';
 
 type Bootstrap = ResponseOf<'getBootstrap'>;
 
-/** Whether someone is signed in at this manager; `unreachable` when it does not answer at all. */
+/** Authentication state at this manager. `unreachable` means that it does not respond. */
 export type SessionState =
   | { readonly kind: 'asking' }
   | { readonly kind: 'setup' }
@@ -21,7 +21,7 @@ export type SessionState =
 interface Session {
   readonly state: SessionState;
   readonly bootstrap: Bootstrap | undefined;
-  /** Whether the sign-in dialog must be shown over the page. */
+  /** Whether the sign-in dialog is open. */
   readonly isAsking: boolean;
   readonly signedIn: () => Promise<void>;
   readonly signedOut: () => void;
@@ -51,8 +51,8 @@ async function ask(): Promise<Answer> {
 }
 
 /**
- * Knows who is signed in. A session that ends while someone works opens a dialog over the page; the requests that
- * were refused wait for it, so nothing on the page is lost.
+ * Provides the current session. If it expires, a sign-in dialog opens over the page.
+ * Rejected requests wait for the new session, so no page state is lost.
  */
 export function SessionProvider({ children }: { readonly children: ReactNode }) {
   const { client } = useLive();
@@ -98,7 +98,8 @@ export function SessionProvider({ children }: { readonly children: ReactNode }) 
     );
     let wasLost = false;
     return client.subscribe(() => {
-      // A socket refused for want of a session looks like any other loss: ask, and the 401 opens the dialog.
+      // A socket rejected for a missing session looks like any other disconnect. A 401 from this request opens the
+      // dialog.
       const isLost = client.connection.freshness === 'reconnecting';
       if (isLost && !wasLost) {
         void call('getMe').catch(() => undefined);
@@ -142,7 +143,7 @@ export function useMe(): MeView | undefined {
   return state.kind === 'signed-in' ? state.me : undefined;
 }
 
-/** Whether the person holds a permission. Managers decide; this only says so before they have to. */
+/** Whether the user holds a permission. This only adapts the UI; the managers enforce access. */
 export function useCan(permission: Permission): boolean {
   return useMe()?.permissions.includes(permission) ?? false;
 }

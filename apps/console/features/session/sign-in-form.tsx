@@ -10,7 +10,7 @@ import { TextField } from '../../ui/controls/field.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useSession } from './session.tsx';
 
-/** Name and password. Paste and password managers are welcome. */
+/** Username and password form. It supports paste and password managers. */
 export function SignInForm({ name = '', onDone }: { readonly name?: string; readonly onDone?: () => void }) {
   const t = useTranslations('session');
   const { signedIn } = useSession();

@@ -6,7 +6,7 @@ import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { useMe } from './session.tsx';
 import { SignInForm } from './sign-in-form.tsx';
 
-/** Asks again in place when the session ended; the page behind keeps everything. */
+/** Dialog that asks for a sign-in after the session expired. The page behind it keeps its state. */
 export function SignInDialog({ open }: { readonly open: boolean }) {
   const t = useTranslations('session');
   const me = useMe();

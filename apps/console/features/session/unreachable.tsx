@@ -8,7 +8,7 @@ import { ManagerLinks } from './manager-links.tsx';
 import { rememberedManagers } from './managers.ts';
 import { useSession } from './session.tsx';
 
-/** The manager that served the page does not answer its first question: say so, keep trying, offer the others. */
+/** Shown if the manager does not respond to the first request. It offers a retry and links to the other managers. */
 export function Unreachable() {
   const t = useTranslations('shell');
   const { signedIn } = useSession();

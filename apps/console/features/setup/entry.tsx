@@ -2,7 +2,7 @@ import type { ReactNode } from 'react';
 
 import { Mark } from '../../ui/status/slot-bar.tsx';
 
-/** The frame of the pages before sign-in. */
+/** Layout of the pages before sign-in. */
 export function Entry({ title, children }: { readonly title: string; readonly children: ReactNode }) {
   return (
     <main className="flex min-h-dvh items-start justify-center px-4 pt-[14vh] pb-8">

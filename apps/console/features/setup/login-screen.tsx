@@ -10,7 +10,7 @@ import { SignInForm } from '../session/sign-in-form.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
 import { Entry } from './entry.tsx';
 
-/** Only addresses of this console are gone back to. */
+/** Allows only same-origin paths, to prevent an open redirect. */
 function safeNext(next: string | null): string {
   return next !== null && /^\/(?![/\\])/.test(next) ? next : routes.overview();
 }

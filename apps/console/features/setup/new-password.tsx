@@ -8,12 +8,12 @@ import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
 
 interface NewPassword {
   readonly password: string;
-  /** Characters that it still lacks. */
+  /** Number of characters below the minimum length. */
   readonly missing: number;
   readonly fields: ReactNode;
 }
 
-/** A password that somebody chooses for themselves, with a word on its length as they type. */
+/** Returns the fields for choosing a password, with live feedback on its length. */
 export function useNewPassword(): NewPassword {
   const t = useTranslations('session');
   const [password, setPassword] = useState('');

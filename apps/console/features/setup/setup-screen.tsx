@@ -19,10 +19,11 @@ import { Entry } from './entry.tsx';
 import { useNewPassword } from './new-password.tsx';
 import { takeFragment } from './taken-fragment.ts';
 
-/** Run on a manager's host, where the local socket needs no sign-in. */
+/** Runs on a manager's host, where the local socket needs no authentication. */
 const NEW_LINK_COMMAND =
   'curl -sX POST --unix-socket /run/skep/skep.sock http://localhost/api/v1/bootstrap/setup-token';
 
+/** Page that creates the first administrator with a setup token. */
 export function SetupScreen() {
   const t = useTranslations('session');
   const { state } = useSession();

@@ -1,6 +1,9 @@
 let taken: URLSearchParams | undefined;
 
-/** What stands behind `#`, so that no server log ever sees it; it leaves the address bar at once. */
+/**
+ * Returns the parameters in the URL fragment, which never reaches server logs, and removes a token from the address
+ * bar.
+ */
 export function takeFragment(): URLSearchParams {
   if (taken !== undefined) {
     return taken;

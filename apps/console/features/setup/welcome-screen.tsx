@@ -17,7 +17,7 @@ import { Entry } from './entry.tsx';
 import { useNewPassword } from './new-password.tsx';
 import { takeFragment } from './taken-fragment.ts';
 
-/** Where a one-time link leads: somebody chooses their password, and is signed in. */
+/** Page for a one-time link. The user sets a password and is signed in. */
 export function WelcomeScreen() {
   const t = useTranslations('session');
   const router = useRouter();
@@ -71,7 +71,7 @@ export function WelcomeScreen() {
         {name === '' ? null : (
           <>
             <p className="text-muted">{t('welcomeIntro', { name })}</p>
-            {/* For programs that keep passwords. */}
+            {/* For password managers. */}
             <input type="text" name="username" autoComplete="username" value={name} readOnly hidden />
           </>
         )}

@@ -19,15 +19,15 @@ const ASKED = 50;
 const REFRESH_MS = 20_000;
 
 interface ActivityBellProps {
-  /** How an entry of a phone's bar looks: there it has its name below. */
+  /** Class name for the labeled variant in the phone's bottom bar. */
   readonly barEntry?: string;
 }
 
-/** How much has happened since somebody looked, and the way to it. Its drawer comes when it is first pointed at. */
+/** Button that shows the unread event count and opens the activity drawer. It preloads the drawer on hover or focus. */
 export function ActivityBell({ barEntry }: ActivityBellProps) {
   const t = useTranslations('notifications');
   const { seenIndex } = usePreferences();
-  // Where the look began: what was new then stays marked while the drawer is open.
+  // The read marker when the drawer opened, so that new events stay marked while it is open.
   const [openedAt, setOpenedAt] = useState<number>();
   const { data } = useEventRows({ limit: ASKED, action: ACTIVITY, refreshMs: REFRESH_MS });
   const newest = data?.items[0]?.logIndex ?? 0;

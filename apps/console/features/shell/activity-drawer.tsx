@@ -20,12 +20,12 @@ const PAGE = 50;
 const ASKED_MAX = 500;
 
 interface ActivityDrawerProps {
-  /** The newest happening that was looked at before. */
+  /** Log index of the newest event that the user has seen. */
   readonly seenIndex: number;
   readonly onClose: () => void;
 }
 
-/** The latest rollouts, failures and joins, and who was told of them. */
+/** Drawer that lists recent updates, failures and joins, and their notifications. */
 export function ActivityDrawer({ seenIndex, onClose }: ActivityDrawerProps) {
   const t = useTranslations('notifications');
   const [scope, setScope] = useState<'all' | 'mine'>('all');
@@ -104,7 +104,7 @@ function Section({
   );
 }
 
-/** The browser asks whether it may when this is switched on, and never before. */
+/** Toggles browser notifications for updates. It requests the permission only when the user enables them. */
 function TellRollouts() {
   const t = useTranslations('notifications');
   const { tellRollouts } = usePreferences();

@@ -1,6 +1,8 @@
 import { Mark } from '../../ui/status/slot-bar.tsx';
 
-/** What the static page shows before the bundle speaks: the frame, without words. */
+/**
+ * Skeleton that the static page shows until the bundle has loaded. It has no text, because the locale is not known yet.
+ */
 export function Boot() {
   return (
     <div aria-busy="true" className="flex min-h-dvh">

@@ -9,7 +9,7 @@ import { CopyButton } from '../../ui/controls/copy.tsx';
 const RELOADED_KEY = 'skep.reloaded';
 const RELOAD_GUARD_MS = 60_000;
 
-/** A page of another build may be missing its chunks: one reload, guarded, then this. */
+/** Error page. After a chunk load error, which an upgrade can cause, it reloads the page at most once a minute. */
 export function Crash({ error, onRetry }: { readonly error: Error; readonly onRetry: () => void }) {
   const t = useTranslations('shell');
   useEffect(() => {

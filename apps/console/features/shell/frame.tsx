@@ -23,7 +23,7 @@ import { SystemBars } from './system-bars.tsx';
 
 const Dock = lazy(() => import('../dock/dock.tsx').then((module) => ({ default: module.Dock })));
 
-/** The place of the dock below every page. It loads with the first thing that is put there. */
+/** Mounts the dock below the page. It is loaded on the first request. */
 function DockPlace() {
   const [isWanted, setWanted] = useState(() => sessionStorage.getItem(DOCK_KEY) !== null);
   const [isForShell, setForShell] = useState(false);
@@ -38,7 +38,7 @@ function DockPlace() {
         askDock({ kind: 'toggle' });
       }
     };
-    // Before the terminal, which would type it.
+    // Capture phase, so that the terminal does not receive the key.
     window.addEventListener('keydown', onKey, { capture: true });
     return () => {
       stop();
@@ -60,17 +60,16 @@ const KeysHere = lazy(() =>
   import('../me/shortcuts-dialog.tsx').then((module) => ({ default: module.ShortcutsDialog })),
 );
 
-/** After this, nothing of the page itself is loading any more. */
+/** Delay that lets the page finish loading first. */
 const PARTS_AFTER_MS = 2_000;
 
 /**
- * Brings what menus and tips show before somebody needs it: the first one opens at once, also when a newer version has
- * replaced the files meanwhile.
+ * Preloads the menu and tooltip chunks, so that they open immediately, even after an upgrade has replaced the files.
  */
 function useEarlyParts(): void {
   useEffect(() => {
     const timer = setTimeout(() => {
-      // Whether a part that did not come matters is known when somebody needs it.
+      // A failed preload is reported when the chunk is needed.
       void Promise.all([import('../../ui/popups/menu-list.tsx'), import('../../ui/popups/tip.tsx')]).catch(
         () => undefined,
       );
@@ -81,7 +80,7 @@ function useEarlyParts(): void {
   }, []);
 }
 
-/** The frame around every signed-in page. Shows the page only to someone who is signed in. */
+/** Layout of all pages that need a session. It redirects users who are not signed in. */
 export function Frame({ children }: { readonly children: ReactNode }) {
   const { state, isAsking } = useSession();
   const router = useRouter();

@@ -27,7 +27,7 @@ const DOTS = {
   offline: 'bg-bad',
 } as const;
 
-/** How far the page may be trusted: a green dot when live, words when not. Announced politely. */
+/** Shows the state of the live connection in a polite live region. */
 function FreshnessPill() {
   const t = useTranslations('shell.freshness');
   const format = useFormatter();
@@ -51,7 +51,7 @@ function FreshnessPill() {
   );
 }
 
-/** Which cluster, through which manager, how fresh, and who is looking. */
+/** Shows the cluster name, the serving manager, the connection state and the user menu. */
 export function Header() {
   const t = useTranslations('shell');
   const cluster = useRows('cluster')[0];

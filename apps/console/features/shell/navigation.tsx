@@ -27,7 +27,7 @@ export interface Badge {
 
 export type Badges = Partial<Record<EntryKey, Badge>>;
 
-/** Counts that need someone: services and nodes that are not well. The same object while they are the same. */
+/** Returns the counts of unhealthy services and nodes. The object keeps its identity until a count changes. */
 export function useBadges(): Badges {
   const { servicesDown, servicesDegraded, nodesDown } = verdictOf(useCluster());
   return useMemo(() => {
@@ -50,7 +50,7 @@ export function Navigation() {
   return <SideBar badges={useBadges()} />;
 }
 
-/** Tasks change many times a second; the links beside them are drawn again when a count does. */
+/** Memoized, because tasks change many times per second and only the counts matter here. */
 const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
   const t = useTranslations('shell');
   const pathname = usePathname();

@@ -13,13 +13,13 @@ import { Menu } from '../../ui/popups/menu.tsx';
 import { ActivityBell } from './activity-bell.tsx';
 import { useBadges, useEntries, type Badge, type Badges } from './navigation.tsx';
 
-/** What somebody who is called at night looks at first. */
+/** The pages that an on-call engineer needs first. */
 const PHONE_KEYS: readonly EntryKey[] = ['overview', 'services', 'logs'];
 
 const ITEM =
   'relative flex h-14 min-w-16 flex-auto flex-col items-center justify-center gap-0.5 text-2xs font-medium whitespace-nowrap focus-visible:outline-offset-[-2px]';
 
-/** Navigation of a phone: three places, what has happened, and the rest behind "More". */
+/** Bottom navigation on a phone: three pages, the activity drawer and a menu with the rest. */
 export function BottomBar() {
   return <PhoneBar badges={useBadges()} />;
 }
@@ -86,7 +86,7 @@ const PhoneBar = memo(function PhoneBar({ badges }: { readonly badges: Badges })
   );
 });
 
-/** What needs someone behind "More", as grave as the gravest of it. */
+/** Sums the badges for the "More" menu, with the highest severity among them. */
 function sumOf(badges: readonly (Badge | undefined)[]): Badge | undefined {
   const there = badges.filter((badge) => badge !== undefined);
   return there.length === 0

@@ -12,12 +12,12 @@ import { useClickCapture } from '../../ui/browser/click-capture.ts';
 import { paintPreferences, preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { Boot } from './boot.tsx';
 
-/** The manager closes with it when the session has ended (`SOCKET_CLOSE` of the contract). */
+/** WebSocket close code for an expired session. It equals the one in `SOCKET_CLOSE` of the contract. */
 const SIGNED_OUT = 4401;
 const HIDDEN_COMMIT_MS = 1_000;
 const IDLE_AFTER_MS = 5 * 60_000;
 
-/** Once per frame while seen; once a second while hidden, when frames do not come. */
+/** Commits once per frame, or once per second in a hidden tab, which gets no animation frames. */
 function scheduleCommit(commit: () => void): void {
   if (document.hidden) {
     setTimeout(commit, HIDDEN_COMMIT_MS);
@@ -32,7 +32,7 @@ function socketAddress(path: string): string {
   return url.href;
 }
 
-/** A browser's socket whose handlers fall silent once it is closed from this side. */
+/** Opens a WebSocket whose handlers are not called after a local close. */
 function openSocket(subprotocol: string, handlers: SocketHandlers): Socket {
   const socket = new WebSocket(socketAddress('/api/v1/stream'), subprotocol);
   let isDropped = false;
@@ -50,7 +50,7 @@ function openSocket(subprotocol: string, handlers: SocketHandlers): Socket {
     if (!isDropped) {
       isDropped = true;
       if (code === SIGNED_OUT) {
-        // Its 401 opens the dialog to sign in again.
+        // A 401 from this request opens the sign-in dialog.
         void call('getMe').catch(() => undefined);
       }
       handlers.onClose();
@@ -88,7 +88,10 @@ function createLive(): Live {
   return { store, client };
 }
 
-/** Reconnects when the network or the reader returns, and saves the managers' work while nobody looks. */
+/**
+ * Reconnects when the tab is visible or online again, and idles the stream in a hidden tab to reduce the managers'
+ * load.
+ */
 function useTabAttention({ client }: Live): void {
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -115,7 +118,7 @@ function useTabAttention({ client }: Live): void {
   }, [client]);
 }
 
-/** Everything that lives as long as the tab: the store, the socket, the language. */
+/** Provides the state that lives as long as the tab: the live store, the socket and the locale. */
 export function Providers({ children }: { readonly children: ReactNode }) {
   const [live] = useState(createLive);
   useTabAttention(live);
