@@ -24,7 +24,7 @@ const service = (name: string, secretId: string, state?: string) =>
     ...(state === undefined ? {} : { updateStatus: { state } }),
   }) as unknown as ServiceRow;
 
-test('former versions stand below the newest, each with the services that have it', () => {
+test('groups former versions under the newest, each with its services', () => {
   const payloads = [secret('pw.1', 1, 'pw'), secret('pw', 3), secret('pw.2', 2, 'pw'), secret('x.1', 1, 'x')];
   const services = [service('web', 'pw'), service('api', 'pw.1')];
   const lines = groupVersions('secret', payloads, services);
@@ -46,11 +46,11 @@ test.each([
   ['stopped', service('a', 'pw', 'paused'), true],
   ['stopped', service('a', 'pw.1', 'rollback_started'), true],
   ['gone', undefined, true],
-] as const)('a service is %s', (state, row, wasGiven) => {
+] as const)('derives the step state %s', (state, row, wasGiven) => {
   expect(stepOf('secret', 'pw', { service: row, wasGiven })).toBe(state);
 });
 
-test('one service at a time, and none after one that did not come up', () => {
+test('updates one service at a time and stops after a failed update', () => {
   const steps = (...states: readonly ReturnType<typeof stepOf>[]) =>
     states.map((state, key) => ({ key, state }));
   expect(nextInTurn(steps('done', 'waiting', 'waiting'))).toBe(1);
@@ -67,11 +67,11 @@ test.each([
   [false, ['stopped', 'waiting']],
   [false, ['done', 'gone']],
   [false, []],
-] as const)('somebody has to stay: %s, with %j', (isNeeded, states: readonly StepState[]) => {
+] as const)('in progress is %s for the steps %j', (isNeeded, states: readonly StepState[]) => {
   expect(isUnderWay(states.map((state) => ({ state })))).toBe(isNeeded);
 });
 
-test('the plan names the new version, and the tasks of each service', () => {
+test("the plan lists the new version and each service's restarted tasks", () => {
   const { actions, impact } = planRotation('secret', 'pw', [
     { name: 'web', tasks: 3 },
     { name: 'api', tasks: 2 },

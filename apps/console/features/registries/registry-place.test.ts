@@ -8,7 +8,7 @@ test.each([
   ['registry.example.com/team/app', 'registry.example.com', 'team/app'],
   ['https://index.docker.io/v1/', 'index.docker.io', undefined],
   ['registry.example.com/v1', 'registry.example.com', 'v1'],
-])('%s is the registry %s', (text, registry, repositories) => {
+])('parses %s as the registry %s', (text, registry, repositories) => {
   const place = placeOf(text);
   expect([place.registry, place.repositories]).toEqual([registry, repositories]);
   expect(placeOf(placeTitle(place))).toEqual(place);

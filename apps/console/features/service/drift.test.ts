@@ -17,17 +17,17 @@ const CASES: readonly (readonly [string, Partial<PlanAction>, unknown])[] = [
   ['not in the text', { op: 'remove' }, { kind: 'unnamed' }],
 ];
 
-test.each(CASES)('a service that is %s', (_what, action, drift) => {
+test.each(CASES)('reports the drift of a service that is %s', (_what, action, drift) => {
   const other: Partial<PlanAction> = { kind: 'service', name: 'shop_web', op: 'update', changes };
   const asked: Partial<PlanAction> = { kind: 'service', name: 'shop_api', ...action };
   expect(driftOf(plan([other, asked]), 'shop_api')).toEqual(drift);
 });
 
-test('a network of the same name is another thing', () => {
+test('ignores a network with the same name', () => {
   expect(driftOf(plan([{ kind: 'network', name: 'shop_api', op: 'remove' }]), 'shop_api')).toBeUndefined();
 });
 
-test('a text that cannot be deployed again tells nothing', () => {
+test('reports no drift if the plan has blockers', () => {
   const blocker = { path: 'services.api.image', code: 'missing', message: 'there is no image' };
   const changed: Partial<PlanAction> = { kind: 'service', name: 'shop_api', op: 'update', changes };
   expect(driftOf(plan([changed], [blocker]), 'shop_api')).toBeUndefined();

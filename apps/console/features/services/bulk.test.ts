@@ -7,7 +7,7 @@ const services = [
   { name: 'api', tasks: 2 },
 ];
 
-test('one plan tells of each service and of all tasks', () => {
+test('a merged plan lists every service and sums the task counts', () => {
   const restart = planOfAll('restart', services);
   expect(restart.actions.map(({ op, name, tasksRestarted }) => [op, name, tasksRestarted])).toEqual([
     ['update', 'web', 3],
@@ -19,7 +19,7 @@ test('one plan tells of each service and of all tasks', () => {
   expect(both.actions).toHaveLength(4);
 });
 
-test('one that is refused is told by name, and keeps no other from its turn', async () => {
+test('collects a failure and continues with the other items', async () => {
   const done: string[] = [];
   const refusal = new Error('in use');
   const failures = await doWithEach(['a', 'b', 'c'], (name) => {

@@ -14,6 +14,6 @@ test.each([
   [false, routes.services({ q: 'web' })],
   [false, `${routes.services()}?name=web`],
   [false, routes.overview()],
-])('is the page of web: %s, %s', (isIts, address) => {
+])('returns %s for the service web at %s', (isIts, address) => {
   expect(isPageOf(web, new URL(address, 'https://console.example'))).toBe(isIts);
 });

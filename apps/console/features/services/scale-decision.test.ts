@@ -15,21 +15,21 @@ test.each([
   { what: 'twice as many', before: 1, wanted: 2, decision: { act: 'ask' } },
   { what: 'the first', before: 0, wanted: 1, decision: { act: 'ask' } },
   { what: 'there and back', before: 4, wanted: 4, decision: { act: 'nothing' } },
-])('$what: $before to $wanted', ({ before, wanted, decision }) => {
+])('decides on scaling from $before to $wanted ($what)', ({ before, wanted, decision }) => {
   expect(decide({ before, wanted }, web(before), false)).toEqual(decision);
 });
 
-test('a large change that was agreed to is made', () => {
+test('sends a large change after confirmation', () => {
   expect(decide({ before: 4, wanted: 0 }, web(4), true)).toEqual(send);
 });
 
-test.each([false, true])('what somebody else scaled meanwhile is left alone (agreed: %s)', (isAgreed) => {
+test.each([false, true])('does not overwrite a concurrent scale (confirmed: %s)', (isAgreed) => {
   expect(decide({ before: 4, wanted: 5 }, web(9), isAgreed)).toEqual({ act: 'refuse' });
   expect(decide({ before: 4, wanted: 5 }, web(5), isAgreed)).toEqual({ act: 'nothing' });
   expect(decide({ before: 4, wanted: 5 }, undefined, isAgreed)).toEqual({ act: 'nothing' });
 });
 
-test('steps end at none and at what the API takes', () => {
+test("clamps steps to zero and the API's limit", () => {
   expect(stepped({ before: 1, wanted: 0 }, -1)).toEqual({ before: 1, wanted: 0 });
   expect(stepped({ before: 1, wanted: 100_000 }, 1)).toEqual({ before: 1, wanted: 100_000 });
   expect(stepped({ before: 1, wanted: 2 }, 1)).toEqual({ before: 1, wanted: 3 });

@@ -47,7 +47,7 @@ function setUp(replicas: number) {
   };
 }
 
-test('steps that follow each other are one change, shown until it is made', async () => {
+test('merges consecutive steps into one change and shows it until it is applied', async () => {
   const { steps, sent, endPause, apply } = setUp(10);
   steps.step('w', 1);
   steps.step('w', 1);
@@ -61,7 +61,7 @@ test('steps that follow each other are one change, shown until it is made', asyn
   expect(steps.of('w')).toBeUndefined();
 });
 
-test('steps taken while a change is made are the next one, on what it left', async () => {
+test('steps during a request become the next change', async () => {
   const { steps, sent, endPause, apply } = setUp(10);
   steps.step('w', 1);
   endPause();
@@ -74,7 +74,7 @@ test('steps taken while a change is made are the next one, on what it left', asy
   expect(sent[1]).toEqual({ id: 'w', name: 'web', before: 11, after: 12, version: 2 });
 });
 
-test('a large change waits until somebody agrees, and goes on counting meanwhile', () => {
+test('a large change waits for confirmation and accepts further steps', () => {
   const { steps, sent, endPause } = setUp(2);
   const before = steps.told;
   steps.step('w', 1);
@@ -90,7 +90,7 @@ test('a large change waits until somebody agrees, and goes on counting meanwhile
   expect([...steps.told]).toEqual([]);
 });
 
-test('the way back to where it was ends the question', () => {
+test('stepping back to the original count cancels the confirmation', () => {
   const { steps, endPause } = setUp(1);
   steps.step('w', -1);
   endPause();
@@ -100,7 +100,7 @@ test('the way back to where it was ends the question', () => {
   expect(steps.told.has('w')).toBe(false);
 });
 
-test('a refusal is told, and the next step begins with what is there', async () => {
+test('reports a failure, and the next step starts from the current count', async () => {
   const { steps, endPause, refuse } = setUp(10);
   const error = new Error('no majority');
   steps.step('w', 1);
@@ -112,7 +112,7 @@ test('a refusal is told, and the next step begins with what is there', async () 
   expect(steps.of('w')).toEqual({ before: 10, wanted: 11, phase: 'collecting' });
 });
 
-test('what a colleague scaled meanwhile stays as they want it', () => {
+test('reports a conflict instead of overwriting a concurrent scale', () => {
   const { steps, web, sent, endPause } = setUp(10);
   steps.step('w', 1);
   web.replicas = 20;
