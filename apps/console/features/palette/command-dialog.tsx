@@ -3,11 +3,11 @@
 import type { NodeRow, ServiceRow } from '../../live/rows.ts';
 import { ShortcutsDialog } from '../me/shortcuts-dialog.tsx';
 import { NodeDialog, type NodeAction } from '../nodes/node-dialog.tsx';
-import { ServiceDialog, type ServiceVerb } from '../services/service-dialogs.tsx';
+import { ServiceDialog, type ServiceAction } from '../services/service-dialogs.tsx';
 
 /** A palette command that opens a dialog. */
 export type PaletteCommand =
-  | { readonly verb: ServiceVerb; readonly service: ServiceRow }
+  | { readonly verb: ServiceAction; readonly service: ServiceRow }
   | { readonly verb: NodeAction; readonly node: NodeRow }
   | 'keys';
 

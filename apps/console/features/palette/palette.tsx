@@ -13,7 +13,7 @@ import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { usePaletteItems, type PaletteItem } from './palette-items.ts';
 import { PREFIXES, parseQuery } from './palette-query.ts';
 import type { PaletteCommand } from './command-dialog.tsx';
-import { noteChoice } from './recent-choices.ts';
+import { recordChoice } from './recent-choices.ts';
 
 const SHOWN_MAX = 12;
 
@@ -31,14 +31,14 @@ export function Palette({ first, onClose, onWish }: PaletteProps) {
   const items = usePaletteItems(onWish);
   const [query, setQuery] = useState(first);
   const [active, setActive] = useState(0);
-  const found = useMemo(() => {
+  const matches = useMemo(() => {
     const { text, sort } = parseQuery(query);
-    const wanted = sort === undefined ? items : items.filter((item) => item.sort === sort);
-    return fuzzyBest(text, wanted, { textOf: ({ label }) => label, limit: SHOWN_MAX });
+    const candidates = sort === undefined ? items : items.filter((item) => item.sort === sort);
+    return fuzzyBest(text, candidates, { textOf: ({ label }) => label, limit: SHOWN_MAX });
   }, [query, items]);
   const returnFocus = useReturnFocus();
   const isLeaving = useRef(false);
-  const giveFocus = (event: Event) => {
+  const restoreFocus = (event: Event) => {
     if (isLeaving.current) {
       event.preventDefault();
       if (document.activeElement === document.body) {
@@ -49,11 +49,11 @@ export function Palette({ first, onClose, onWish }: PaletteProps) {
       returnFocus(event);
     }
   };
-  const at = Math.min(active, Math.max(0, found.length - 1));
+  const at = Math.min(active, Math.max(0, matches.length - 1));
   const choose = (item: PaletteItem | undefined) => {
     if (item !== undefined && item.blocked === undefined) {
       isLeaving.current = item.isPage === true;
-      noteChoice(item.key);
+      recordChoice(item.key);
       onClose();
       item.run();
     }
@@ -62,11 +62,11 @@ export function Palette({ first, onClose, onWish }: PaletteProps) {
     const step = event.key === 'ArrowDown' ? 1 : event.key === 'ArrowUp' ? -1 : 0;
     if (step !== 0) {
       event.preventDefault();
-      setActive((at + step + found.length) % Math.max(1, found.length));
+      setActive((at + step + matches.length) % Math.max(1, matches.length));
     }
     if (event.key === 'Enter') {
       event.preventDefault();
-      choose(found[at]);
+      choose(matches[at]);
     }
   };
   return (
@@ -76,7 +76,7 @@ export function Palette({ first, onClose, onWish }: PaletteProps) {
         <Primitive.Content
           aria-describedby={undefined}
           onOpenAutoFocus={focusContent}
-          onCloseAutoFocus={giveFocus}
+          onCloseAutoFocus={restoreFocus}
           className="fixed inset-x-3 top-[8vh] z-50 mx-auto flex max-h-[76vh] max-w-xl animate-rise flex-col overflow-hidden rounded-lg border border-line bg-surface shadow-float"
         >
           <Primitive.Title className="sr-only">{t('title')}</Primitive.Title>
@@ -84,7 +84,7 @@ export function Palette({ first, onClose, onWish }: PaletteProps) {
             role="combobox"
             aria-expanded="true"
             aria-controls={`${id}-list`}
-            aria-activedescendant={found[at] === undefined ? undefined : `${id}-${String(at)}`}
+            aria-activedescendant={matches[at] === undefined ? undefined : `${id}-${String(at)}`}
             aria-label={t('title')}
             placeholder={t('title')}
             autoComplete="off"
@@ -103,7 +103,7 @@ export function Palette({ first, onClose, onWish }: PaletteProps) {
             aria-label={t('title')}
             className="min-h-0 flex-1 overflow-y-auto p-1.5"
           >
-            {found.map((item, index) => (
+            {matches.map((item, index) => (
               <li
                 key={item.key}
                 id={`${id}-${String(index)}`}
@@ -141,7 +141,7 @@ export function Palette({ first, onClose, onWish }: PaletteProps) {
               </li>
             ))}
           </ul>
-          {found.length === 0 ? <p className="px-4 pb-4 text-muted">{t('nothing')}</p> : null}
+          {matches.length === 0 ? <p className="px-4 pb-4 text-muted">{t('nothing')}</p> : null}
           <p className="flex flex-wrap gap-x-4 gap-y-1 border-t border-line px-4 py-2 text-xs text-muted max-sm:hidden">
             {Object.entries(PREFIXES).map(([prefix, sort]) => (
               <span key={prefix}>

@@ -1,9 +1,9 @@
 const KEY = 'skep.recent';
-const KEPT_MAX = 4;
+const RECENT_MAX = 4;
 
 /** Moves a key to the front of the list and drops the oldest key beyond the limit. */
 export function withChoice(recent: readonly string[], key: string): readonly string[] {
-  return [key, ...recent.filter((each) => each !== key)].slice(0, KEPT_MAX);
+  return [key, ...recent.filter((each) => each !== key)].slice(0, RECENT_MAX);
 }
 
 /** Moves the recently chosen items to the front, most recent first. */
@@ -20,6 +20,6 @@ export function recentChoices(): readonly string[] {
   return (sessionStorage.getItem(KEY) ?? '').split('\n').filter((key) => key !== '');
 }
 
-export function noteChoice(key: string): void {
+export function recordChoice(key: string): void {
   sessionStorage.setItem(KEY, withChoice(recentChoices(), key).join('\n'));
 }

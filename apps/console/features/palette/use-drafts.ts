@@ -39,21 +39,21 @@ export function useDrafts(): readonly OpenDraft[] {
   return useMemo(
     () =>
       keys.flatMap((key): OpenDraft[] => {
-        const place = owner === undefined ? undefined : draftPlace(owner, key);
-        switch (place?.kind) {
+        const target = owner === undefined ? undefined : draftPlace(owner, key);
+        switch (target?.kind) {
           case 'deploy':
             return [{ key, kind: 'service', name: undefined, href: routes.deploy() }];
           case 'stack':
-            return place.name === ''
+            return target.name === ''
               ? [{ key, kind: 'stack', name: undefined, href: routes.newStack() }]
-              : [{ key, kind: 'stack', name: place.name, href: routes.newStack({ from: place.name }) }];
+              : [{ key, kind: 'stack', name: target.name, href: routes.newStack({ from: target.name }) }];
           case 'service':
           case 'text': {
-            const name = services.find(({ id }) => id === place.id)?.spec.name;
+            const name = services.find(({ id }) => id === target.id)?.spec.name;
             if (name === undefined) {
               return [];
             }
-            const isText = place.kind === 'text';
+            const isText = target.kind === 'text';
             const href = isText ? routes.service({ name, tab: 'yaml' }) : routes.deploy({ service: name });
             return [{ key, kind: 'service', name, href }];
           }

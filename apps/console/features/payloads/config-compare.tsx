@@ -10,10 +10,10 @@ import { textOfBase64 } from '../../edit/files/base64.ts';
 import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { VersionSelect } from './version-select.tsx';
-import type { PayloadLine } from './versions.ts';
+import type { VersionedPayload } from './versions.ts';
 
 interface ConfigCompareProps {
-  readonly line: PayloadLine;
+  readonly line: VersionedPayload;
 }
 
 /** Shows the diff between two versions of a config, initially the latest two. */
@@ -22,23 +22,23 @@ export function ConfigCompare({ line }: ConfigCompareProps) {
   const newest = line.payload.id;
   const [before, setBefore] = useState(line.former[0]?.payload.id ?? newest);
   const [after, setAfter] = useState(newest);
-  const asked = useAsk(`${before} ${after}`, async (signal) => {
+  const query = useAsk(`${before} ${after}`, async (signal) => {
     const [one, other] = await Promise.all(
       [before, after].map((config) => call('getConfig', { params: { config }, signal })),
     );
     return { before: one?.data ?? '', after: other?.data ?? '', isMasked: one?.isMasked === true };
   });
   // Undefined while loading, so that the previous pair's diff is never shown.
-  const pair = answerOf(asked);
+  const pair = answerOf(query);
   return (
     <section aria-label={t('compare')} className="space-y-3">
       <div className="flex flex-wrap gap-3">
         <VersionSelect label={t('compareFrom')} line={line} value={before} onChange={setBefore} />
         <VersionSelect label={t('compareTo')} line={line} value={after} onChange={setAfter} />
       </div>
-      {asked.isLoading ? <Loading rows={3} /> : null}
+      {query.isLoading ? <Loading rows={3} /> : null}
       {pair === undefined ? null : <Difference {...pair} />}
-      <InlineProblem error={asked.error} />
+      <InlineProblem error={query.error} />
     </section>
   );
 }

@@ -8,13 +8,13 @@ import { routes } from '../../navigation/routes.ts';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import type { Column } from '../../ui/table/data-table.tsx';
-import { allUsers, type Payload, type PayloadKind, type PayloadLine } from './versions.ts';
+import { allUsers, type Payload, type PayloadKind, type VersionedPayload } from './versions.ts';
 
 /** Returns the table columns for secrets or configs. */
 export function usePayloadColumns(
   kind: PayloadKind,
   onRead: (config: ConfigRow) => void,
-): readonly Column<PayloadLine>[] {
+): readonly Column<VersionedPayload>[] {
   const t = useTranslations('payloads');
   return useMemo(
     () => [
@@ -85,7 +85,7 @@ function PayloadName({ kind, payload, onRead }: PayloadNameProps) {
 }
 
 interface PayloadCardProps extends Omit<PayloadNameProps, 'payload'> {
-  readonly line: PayloadLine;
+  readonly line: VersionedPayload;
   /** Action buttons. */
   readonly children: ReactNode;
 }

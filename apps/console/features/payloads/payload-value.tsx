@@ -80,12 +80,12 @@ export function PayloadValueFields({ kind, value, onFile }: PayloadValueFieldsPr
             type="file"
             className="w-full text-sm text-muted file:mr-3 file:h-7 file:rounded-sm file:border file:border-control/70 file:bg-surface file:px-2.5 file:text-text"
             onChange={(event) => {
-              const chosen = event.target.files?.[0];
+              const selected = event.target.files?.[0];
               // Reset the input, or selecting the same file again would fire no change event.
               event.target.value = '';
-              void chosen?.arrayBuffer().then((buffer) => {
-                setFile({ name: chosen.name, bytes: new Uint8Array(buffer) });
-                onFile?.(chosen.name);
+              void selected?.arrayBuffer().then((buffer) => {
+                setFile({ name: selected.name, bytes: new Uint8Array(buffer) });
+                onFile?.(selected.name);
               });
             }}
           />

@@ -18,7 +18,13 @@ import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { DataTable } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { PayloadCard, usePayloadColumns } from './payload-cells.tsx';
-import { allUsers, groupVersions, type Payload, type PayloadKind, type PayloadLine } from './versions.ts';
+import {
+  allUsers,
+  groupVersions,
+  type Payload,
+  type PayloadKind,
+  type VersionedPayload,
+} from './versions.ts';
 
 const ConfigDialog = lazy(() =>
   import('./config-dialog.tsx').then((module) => ({ default: module.ConfigDialog })),
@@ -34,7 +40,7 @@ const VersionsDialog = lazy(() =>
   import('./versions-dialog.tsx').then((module) => ({ default: module.VersionsDialog })),
 );
 
-function factsOf(line: PayloadLine): Facts {
+function factsOf(line: VersionedPayload): Facts {
   const { name, labels } = line.payload.spec;
   return { name, stack: stackOf(labels), service: allUsers(line).map((service) => service.spec.name) };
 }
@@ -62,7 +68,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
   );
   const list = useTextFilter(all, factsOf);
   // A rotation changes the id, so the open dialog keeps its last known entry.
-  const [last, setLast] = useState<PayloadLine>();
+  const [last, setLast] = useState<VersionedPayload>();
   const found = opened === undefined ? undefined : all.find(({ payload }) => payload.id === opened.id);
   if (found !== undefined && found !== last) {
     setLast(found);
@@ -82,7 +88,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
       await settled(rev);
     },
   }));
-  const removeButton = ({ payload, users }: PayloadLine) => (
+  const removeButton = ({ payload, users }: VersionedPayload) => (
     <RemoveButton
       label={t('removeOf', { name: payload.spec.name })}
       blocked={blocked ?? (users.length > 0 ? t('inUse', { count: users.length }) : undefined)}

@@ -16,11 +16,11 @@ import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
 import { CloseRotation, RotationSteps, useRotation } from './rotation-steps.tsx';
-import { allUsers, planRotation, type PayloadKind, type PayloadLine } from './versions.ts';
+import { allUsers, planRotation, type PayloadKind, type VersionedPayload } from './versions.ts';
 
 interface RotateDialogProps {
   readonly kind: PayloadKind;
-  readonly line: PayloadLine;
+  readonly line: VersionedPayload;
   readonly onClose: () => void;
 }
 
@@ -53,14 +53,14 @@ function RotateForm({ kind, line, onClose, present, error }: RotateFormProps) {
   const { name, labels } = line.payload.spec;
   // Snapshot, because the entry's users change with the first update.
   const [users] = useState(() => allUsers(line));
-  const [left, setLeft] = useState<ReadonlySet<string>>(new Set());
+  const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set());
   const [newestId, setNewestId] = useState<string>();
   const text = present === undefined ? undefined : textOfBase64(present);
   const initial = text ?? '';
   const value = usePayloadValue(kind, initial);
   const settled = useSettled();
   const summaries = useSummaries();
-  const chosen = users.filter(({ id }) => !left.has(id));
+  const selected = users.filter(({ id }) => !excluded.has(id));
   const stack = stackOf(labels);
   const action = useAction(async () => {
     const body = { data: toBase64(value.bytes) };
@@ -77,11 +77,13 @@ function RotateForm({ kind, line, onClose, present, error }: RotateFormProps) {
   const plan = planRotation(
     kind,
     name,
-    chosen.map(({ id, spec }) => ({ name: spec.name, tasks: tasksOf(id) })),
+    selected.map(({ id, spec }) => ({ name: spec.name, tasks: tasksOf(id) })),
   );
   if (newestId !== undefined) {
-    const services = chosen.map(({ id }) => id);
-    return <Rotating kind={kind} name={name} newestId={newestId} services={services} onClose={onClose} />;
+    const services = selected.map(({ id }) => id);
+    return (
+      <RotationProgress kind={kind} name={name} newestId={newestId} services={services} onClose={onClose} />
+    );
   }
   const isSame = present !== undefined && (!value.isFilled || isSameData(value.bytes, present));
   return (
@@ -89,7 +91,7 @@ function RotateForm({ kind, line, onClose, present, error }: RotateFormProps) {
       isModal={value.isFilled}
       title={t('rotateTitle', { name })}
       description={t('rotateText')}
-      confirm={t('rotateApply', { count: chosen.length })}
+      confirm={t('rotateApply', { count: selected.length })}
       blocked={value.bytes.length === 0 ? t('valueEmpty') : isSame ? t('valueSame') : undefined}
       action={action}
       command={`swarm ${kind} rotate ${name} ./file`}
@@ -109,11 +111,11 @@ function RotateForm({ kind, line, onClose, present, error }: RotateFormProps) {
             <Checkbox
               key={id}
               label={spec.name}
-              checked={!left.has(id)}
-              onChange={(isChosen) => {
-                setLeft((old) => {
+              checked={!excluded.has(id)}
+              onChange={(isSelected) => {
+                setExcluded((old) => {
                   const next = new Set(old);
-                  if (isChosen) {
+                  if (isSelected) {
                     next.delete(id);
                   } else {
                     next.add(id);
@@ -133,7 +135,7 @@ function RotateForm({ kind, line, onClose, present, error }: RotateFormProps) {
   );
 }
 
-interface RotatingProps {
+interface RotationProgressProps {
   readonly kind: PayloadKind;
   readonly name: string;
   readonly newestId: string;
@@ -142,7 +144,7 @@ interface RotatingProps {
 }
 
 /** Shows the service updates after the new value is stored. It stays open until they finish or the user stops them. */
-function Rotating({ kind, name, newestId, services, onClose }: RotatingProps) {
+function RotationProgress({ kind, name, newestId, services, onClose }: RotationProgressProps) {
   const t = useTranslations('payloads');
   const rotation = useRotation({ kind, newestId, services });
   return (

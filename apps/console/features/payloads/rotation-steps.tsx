@@ -12,9 +12,9 @@ import { Button } from '../../ui/controls/button.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { isUnderWay, nextInTurn, stepOf, type PayloadKind, type StepState } from './versions.ts';
+import { isInProgress, nextToUpdate, stepOf, type PayloadKind, type StepState } from './versions.ts';
 
-const LOOKS = {
+const STEP_GLYPHS = {
   waiting: { glyph: 'pending', family: 'wait' },
   updating: { glyph: 'updating', family: 'go' },
   done: { glyph: 'complete', family: 'ok' },
@@ -51,13 +51,13 @@ interface RotationOptions {
 export function useRotation({ kind, newestId, services }: RotationOptions): Rotation {
   const rows = useRows('services');
   const settled = useSettled();
-  const [given, setGiven] = useState<readonly string[]>([]);
+  const [updated, setUpdated] = useState<readonly string[]>([]);
   const steps = services.map((key) => {
     const service = rows.find(({ id }) => id === key);
     return {
       key,
       name: service?.spec.name ?? key,
-      state: stepOf(kind, newestId, { service, wasGiven: given.includes(key) }),
+      state: stepOf(kind, newestId, { service, wasGiven: updated.includes(key) }),
     };
   });
   const { run, isBusy, error, clear } = useAction(async (service: string) => {
@@ -67,18 +67,18 @@ export function useRotation({ kind, newestId, services }: RotationOptions): Rota
         ? await call('rotateSecret', { params: { secret: newestId }, body })
         : await call('rotateConfig', { params: { config: newestId }, body });
     await settled(rev);
-    setGiven((old) => [...old, service]);
+    setUpdated((old) => [...old, service]);
   });
-  const next = nextInTurn(steps);
-  const isHeld = isBusy || error !== undefined;
+  const next = nextToUpdate(steps);
+  const isBlocked = isBusy || error !== undefined;
   useEffect(() => {
-    if (next !== undefined && !isHeld) {
+    if (next !== undefined && !isBlocked) {
       void run(next);
     }
-  }, [next, isHeld, run]);
-  const goesOn = error === undefined && isUnderWay(steps);
-  useLeaveGuard(goesOn);
-  return { steps, isUnderWay: goesOn, error, retry: clear };
+  }, [next, isBlocked, run]);
+  const inProgress = error === undefined && isInProgress(steps);
+  useLeaveGuard(inProgress);
+  return { steps, isUnderWay: inProgress, error, retry: clear };
 }
 
 /** Shows each service's progress. Names become links only once navigating away cannot interrupt the rotation. */
@@ -91,7 +91,7 @@ export function RotationSteps({ rotation }: { readonly rotation: Rotation }) {
       <ul className="space-y-1">
         {steps.map(({ key, name, state }) => (
           <li key={key} className="flex items-center gap-2">
-            <StateGlyph {...LOOKS[state]} />
+            <StateGlyph {...STEP_GLYPHS[state]} />
             {rotation.isUnderWay ? (
               <span className="font-medium">{name}</span>
             ) : (

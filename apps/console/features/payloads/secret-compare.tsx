@@ -11,36 +11,36 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
 import { VersionSelect } from './version-select.tsx';
-import type { PayloadLine } from './versions.ts';
+import type { VersionedPayload } from './versions.ts';
 
 /** Option value for comparing with an entered value instead of a version. */
 const TYPED = '';
 
 /** The inputs of a comparison: the secret, the other version and the entered value. */
-type Question = readonly unknown[];
+type Inputs = readonly unknown[];
 
 /** Form that checks whether a secret equals an entered value or another version, without revealing it. */
-export function SecretCompare({ line }: { readonly line: PayloadLine }) {
+export function SecretCompare({ line }: { readonly line: VersionedPayload }) {
   const t = useTranslations('payloads');
   const blocked = useBlocked('secret.write');
   const [secret, setSecret] = useState(line.payload.id);
   const [other, setOther] = useState(TYPED);
-  const [answer, setAnswer] = useState<{ readonly to: Question; readonly isEqual: boolean }>();
+  const [result, setResult] = useState<{ readonly to: Inputs; readonly isEqual: boolean }>();
   const value = usePayloadValue('secret');
   const { text, file, isTrimmed } = value;
-  const question: Question = other === TYPED ? [secret, other, text, file, isTrimmed] : [secret, other];
+  const inputs: Inputs = other === TYPED ? [secret, other, text, file, isTrimmed] : [secret, other];
   const action = useAction(async () => {
-    setAnswer(undefined);
+    setResult(undefined);
     const { isEqual } = await call('compareSecret', {
       params: { secret },
       body: other === TYPED ? { data: toBase64(value.bytes) } : { secret: other },
     });
-    setAnswer({ to: question, isEqual });
+    setResult({ to: inputs, isEqual });
   });
   // The result is valid only while the inputs are unchanged.
   const isSame =
-    answer?.to.length === question.length && answer.to.every((part, at) => part === question[at])
-      ? answer.isEqual
+    result?.to.length === inputs.length && result.to.every((part, at) => part === inputs[at])
+      ? result.isEqual
       : undefined;
   return (
     <form

@@ -3,11 +3,11 @@
 import type { ReactNode } from 'react';
 
 import { Field, Select } from '../../ui/controls/field.tsx';
-import type { PayloadLine } from './versions.ts';
+import type { VersionedPayload } from './versions.ts';
 
 interface VersionSelectProps {
   readonly label: string;
-  readonly line: PayloadLine;
+  readonly line: VersionedPayload;
   /** A version id, or the value of an extra option. */
   readonly value: string;
   readonly onChange: (value: string) => void;

@@ -16,13 +16,13 @@ import { useBlocked } from '../session/blocked.ts';
 import { ConfigCompare } from './config-compare.tsx';
 import { CloseRotation, RotationSteps, useRotation } from './rotation-steps.tsx';
 import { SecretCompare } from './secret-compare.tsx';
-import type { PayloadKind, PayloadLine } from './versions.ts';
+import type { PayloadKind, VersionedPayload } from './versions.ts';
 
 const NONE: readonly string[] = [];
 
 interface VersionsDialogProps {
   readonly kind: PayloadKind;
-  readonly line: PayloadLine;
+  readonly line: VersionedPayload;
   readonly onClose: () => void;
 }
 
@@ -36,7 +36,7 @@ export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
   const [moving, setMoving] = useState<readonly string[]>();
   const [isComparing, setComparing] = useState(false);
   const rotation = useRotation({ kind, newestId: line.payload.id, services: moving ?? NONE });
-  const behind = [...new Set(line.former.flatMap(({ users }) => users.map(({ id }) => id)))];
+  const outdated = [...new Set(line.former.flatMap(({ users }) => users.map(({ id }) => id)))];
   const removal = useAction(async (id: string) => {
     const { rev } =
       kind === 'secret'
@@ -92,14 +92,14 @@ export function VersionsDialog({ kind, line, onClose }: VersionsDialogProps) {
         </ul>
         <InlineProblem error={removal.error} />
         {moving === undefined ? null : <RotationSteps rotation={rotation} />}
-        {moving !== undefined || behind.length === 0 ? null : (
+        {moving !== undefined || outdated.length === 0 ? null : (
           <Button
             blocked={blocked ?? write}
             onClick={() => {
-              setMoving(behind);
+              setMoving(outdated);
             }}
           >
-            {t('moveAll', { count: behind.length })}
+            {t('moveAll', { count: outdated.length })}
           </Button>
         )}
         {isComparing && kind === 'config' ? <ConfigCompare line={line} /> : null}

@@ -4,8 +4,8 @@ import type { SecretRow, ServiceRow } from '../../live/rows.ts';
 import {
   allUsers,
   groupVersions,
-  isUnderWay,
-  nextInTurn,
+  isInProgress,
+  nextToUpdate,
   planRotation,
   stepOf,
   type StepState,
@@ -53,10 +53,10 @@ test.each([
 test('updates one service at a time and stops after a failed update', () => {
   const steps = (...states: readonly ReturnType<typeof stepOf>[]) =>
     states.map((state, key) => ({ key, state }));
-  expect(nextInTurn(steps('done', 'waiting', 'waiting'))).toBe(1);
-  expect(nextInTurn(steps('gone', 'updating', 'waiting'))).toBeUndefined();
-  expect(nextInTurn(steps('stopped', 'waiting'))).toBeUndefined();
-  expect(nextInTurn(steps('done', 'done'))).toBeUndefined();
+  expect(nextToUpdate(steps('done', 'waiting', 'waiting'))).toBe(1);
+  expect(nextToUpdate(steps('gone', 'updating', 'waiting'))).toBeUndefined();
+  expect(nextToUpdate(steps('stopped', 'waiting'))).toBeUndefined();
+  expect(nextToUpdate(steps('done', 'done'))).toBeUndefined();
 });
 
 test.each([
@@ -67,8 +67,8 @@ test.each([
   [false, ['stopped', 'waiting']],
   [false, ['done', 'gone']],
   [false, []],
-] as const)('in progress is %s for the steps %j', (isNeeded, states: readonly StepState[]) => {
-  expect(isUnderWay(states.map((state) => ({ state })))).toBe(isNeeded);
+] as const)('in progress is %s for the steps %j', (expected, states: readonly StepState[]) => {
+  expect(isInProgress(states.map((state) => ({ state })))).toBe(expected);
 });
 
 test("the plan lists the new version and each service's restarted tasks", () => {

@@ -14,7 +14,7 @@ export interface PayloadVersion {
 }
 
 /** A secret or config with its former versions. */
-export interface PayloadLine extends PayloadVersion {
+export interface VersionedPayload extends PayloadVersion {
   /** Newest first. */
   readonly former: readonly PayloadVersion[];
 }
@@ -33,7 +33,7 @@ export function groupVersions(
   kind: PayloadKind,
   payloads: readonly Payload[],
   services: readonly ServiceRow[],
-): readonly PayloadLine[] {
+): readonly VersionedPayload[] {
   const names = new Set(payloads.map(({ spec }) => spec.name));
   const headOf = ({ spec }: Payload): string => {
     const name = spec.labels?.[FORMER_LABEL];
@@ -56,7 +56,7 @@ export function groupVersions(
 }
 
 /** Returns the services that use any version, sorted by name. */
-export function allUsers({ users, former }: PayloadLine): readonly ServiceRow[] {
+export function allUsers({ users, former }: VersionedPayload): readonly ServiceRow[] {
   const all = [...users, ...former.flatMap((version) => version.users)];
   return [...new Map(all.map((service) => [service.id, service])).values()].toSorted((a, b) =>
     a.spec.name < b.spec.name ? -1 : 1,
@@ -87,15 +87,15 @@ export function stepOf(
 }
 
 /** Returns the next service to update: the first waiting one, unless an update is running or has stopped. */
-export function nextInTurn<T>(
+export function nextToUpdate<T>(
   steps: readonly { readonly key: T; readonly state: StepState }[],
 ): T | undefined {
-  const isHeld = steps.some(({ state }) => state === 'updating' || state === 'stopped');
-  return isHeld ? undefined : steps.find(({ state }) => state === 'waiting')?.key;
+  const isBlocked = steps.some(({ state }) => state === 'updating' || state === 'stopped');
+  return isBlocked ? undefined : steps.find(({ state }) => state === 'waiting')?.key;
 }
 
 /** Whether services are queued and no update has stopped. */
-export function isUnderWay(steps: readonly { readonly state: StepState }[]): boolean {
+export function isInProgress(steps: readonly { readonly state: StepState }[]): boolean {
   return steps.some(({ state }) => state === 'waiting') && steps.every(({ state }) => state !== 'stopped');
 }
 

@@ -7,11 +7,11 @@ import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { Field, Select, TextField, TextInput } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
-import { placeOf } from './registry-place.ts';
+import { parseScope } from './registry-place.ts';
 
-const WAYS = ['password', 'helper'] as const;
+const METHODS = ['password', 'helper'] as const;
 
-interface LoginDialogProps {
+interface CredentialsDialogProps {
   /** Initial registry address. */
   readonly place: string;
   /** Existing credentials cannot move to another registry. */
@@ -23,18 +23,25 @@ interface LoginDialogProps {
 }
 
 /** Dialog that sets or replaces the cluster's credentials for a registry. */
-export function LoginDialog({ place, isPlaceFixed, username, helper, onClose, onSaved }: LoginDialogProps) {
+export function CredentialsDialog({
+  place,
+  isPlaceFixed,
+  username,
+  helper,
+  onClose,
+  onSaved,
+}: CredentialsDialogProps) {
   const t = useTranslations('registries');
   const [address, setAddress] = useState(place);
-  const [way, setWay] = useState<(typeof WAYS)[number]>(helper === '' ? 'password' : 'helper');
+  const [method, setMethod] = useState<(typeof METHODS)[number]>(helper === '' ? 'password' : 'helper');
   const [user, setUser] = useState(username);
   const [password, setPassword] = useState('');
   const [program, setProgram] = useState(helper);
   const action = useAction(async () => {
     await call('createRegistryLogin', {
       body: {
-        ...placeOf(address),
-        ...(way === 'helper'
+        ...parseScope(address),
+        ...(method === 'helper'
           ? { helper: program.trim().replace(/^docker-credential-/, '') }
           : { credentials: { username: user.trim(), password } }),
       },
@@ -44,7 +51,7 @@ export function LoginDialog({ place, isPlaceFixed, username, helper, onClose, on
   const missing =
     address.trim() === ''
       ? t('addressMissing')
-      : way === 'helper'
+      : method === 'helper'
         ? program.trim() === ''
           ? t('helperMissing')
           : undefined
@@ -72,14 +79,14 @@ export function LoginDialog({ place, isPlaceFixed, username, helper, onClose, on
         value={address}
         onChange={setAddress}
       />
-      <Field label={t('way')} hint={t(`wayText.${way}`)}>
+      <Field label={t('way')} hint={t(`wayText.${method}`)}>
         {(control) => (
           <Select
             {...control}
-            value={way}
-            onChange={(event) => setWay(event.target.value === 'helper' ? 'helper' : 'password')}
+            value={method}
+            onChange={(event) => setMethod(event.target.value === 'helper' ? 'helper' : 'password')}
           >
-            {WAYS.map((each) => (
+            {METHODS.map((each) => (
               <option key={each} value={each}>
                 {t(`ways.${each}`)}
               </option>
@@ -87,7 +94,7 @@ export function LoginDialog({ place, isPlaceFixed, username, helper, onClose, on
           </Select>
         )}
       </Field>
-      {way === 'helper' ? (
+      {method === 'helper' ? (
         <Field label={t('helper')}>
           {(control) => (
             <span className="flex items-center gap-1">

@@ -20,13 +20,13 @@ import { EntityLink } from '../../ui/layout/page.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { placeTitle } from './registry-place.ts';
+import { formatScope } from './registry-place.ts';
 
-const LoginDialog = lazy(() =>
-  import('./login-dialog.tsx').then((module) => ({ default: module.LoginDialog })),
+const CredentialsDialog = lazy(() =>
+  import('./login-dialog.tsx').then((module) => ({ default: module.CredentialsDialog })),
 );
 
-interface Line {
+interface CredentialsItem {
   readonly login: RegistryLoginView;
   /** The service that the credentials belong to. Undefined for cluster-wide credentials. */
   readonly service: ServiceRow | undefined;
@@ -35,53 +35,53 @@ interface Line {
 /** Page that lists the credentials for private registries. */
 export function RegistriesScreen() {
   const t = useTranslations('registries');
-  const asked = useAsk('logins', (signal) => call('listRegistryLogins', { signal }));
+  const query = useAsk('logins', (signal) => call('listRegistryLogins', { signal }));
   const services = useRows('services');
   const blocked = useBlocked('cluster.write');
   // A task whose pull failed authentication links here with its registry.
-  const [wanted, setWanted] = useQueryState('login');
+  const [requestedRegistry, setRequestedRegistry] = useQueryState('login');
   const [isAdding, setAdding] = useState(false);
-  const [changing, setChanging] = useState<RegistryLoginView>();
-  const lines = useMemo<readonly Line[]>(
+  const [editing, setEditing] = useState<RegistryLoginView>();
+  const items = useMemo<readonly CredentialsItem[]>(
     () =>
-      (asked.data?.items ?? [])
+      (query.data?.items ?? [])
         .map((login) => ({ login, service: services.find(({ id }) => id === login.serviceId) }))
         .toSorted(
           (a, b) =>
             Number(a.login.serviceId !== undefined) - Number(b.login.serviceId !== undefined) ||
-            placeTitle(a.login).localeCompare(placeTitle(b.login)),
+            formatScope(a.login).localeCompare(formatScope(b.login)),
         ),
-    [asked.data, services],
+    [query.data, services],
   );
   const columns = useColumns();
-  const isOpen = blocked === undefined && (isAdding || wanted !== '' || changing !== undefined);
+  const isOpen = blocked === undefined && (isAdding || requestedRegistry !== '' || editing !== undefined);
   const close = () => {
     setAdding(false);
-    setChanging(undefined);
-    setWanted('');
+    setEditing(undefined);
+    setRequestedRegistry('');
   };
   const removal = useConfirmation((target: RegistryLoginView) => ({
-    title: t('removeTitle', { place: placeTitle(target) }),
+    title: t('removeTitle', { place: formatScope(target) }),
     text: t('removeText'),
-    command: `swarm registry logout ${placeTitle(target)}`,
+    command: `swarm registry logout ${formatScope(target)}`,
     act: async () => {
       await call('removeRegistryLogin', { params: { login: target.id } });
-      asked.reload();
+      query.reload();
     },
   }));
-  const verbs = ({ login }: Line) => (
+  const rowActions = ({ login }: CredentialsItem) => (
     <>
       {login.serviceId === undefined ? (
         <IconButton
-          label={t('changeOf', { place: placeTitle(login) })}
+          label={t('changeOf', { place: formatScope(login) })}
           blocked={blocked}
-          onClick={() => setChanging(login)}
+          onClick={() => setEditing(login)}
         >
           <Pencil size={14} />
         </IconButton>
       ) : null}
       <RemoveButton
-        label={t('removeOf', { place: placeTitle(login) })}
+        label={t('removeOf', { place: formatScope(login) })}
         blocked={blocked}
         onClick={() => removal.open(login)}
       />
@@ -97,10 +97,10 @@ export function RegistriesScreen() {
       }
     >
       <QueryFrame
-        query={asked}
+        query={query}
         errorTitle={t('failed')}
         rows={4}
-        isEmpty={lines.length === 0}
+        isEmpty={items.length === 0}
         empty={
           <Empty title={t('empty')} command="swarm registry login --username ada registry.example.com">
             {t('emptyText')}
@@ -111,13 +111,13 @@ export function RegistriesScreen() {
         <DataTable
           label={t('title')}
           columns={columns}
-          rows={lines}
+          rows={items}
           rowKey={({ login }) => login.id}
-          verbs={verbs}
+          verbs={rowActions}
           card={(line) => (
             <div className="flex items-center gap-2">
               <div className="min-w-0 flex-1">
-                <p className="mono font-medium break-all">{placeTitle(line.login)}</p>
+                <p className="mono font-medium break-all">{formatScope(line.login)}</p>
                 <p className="text-xs text-muted">
                   <Account login={line.login} />
                 </p>
@@ -125,22 +125,22 @@ export function RegistriesScreen() {
                   <Users line={line} />
                 </p>
               </div>
-              {verbs(line)}
+              {rowActions(line)}
             </div>
           )}
         />
       </QueryFrame>
       <Suspense>
         {isOpen ? (
-          <LoginDialog
-            place={changing === undefined ? wanted : placeTitle(changing)}
-            isPlaceFixed={changing !== undefined}
-            username={changing?.username ?? ''}
-            helper={changing?.helper ?? ''}
+          <CredentialsDialog
+            place={editing === undefined ? requestedRegistry : formatScope(editing)}
+            isPlaceFixed={editing !== undefined}
+            username={editing?.username ?? ''}
+            helper={editing?.helper ?? ''}
             onClose={close}
             onSaved={() => {
               close();
-              asked.reload();
+              query.reload();
             }}
           />
         ) : null}
@@ -163,7 +163,7 @@ function Account({ login }: { readonly login: RegistryLoginView }) {
   return login.username ?? <span className="text-muted">{t('token')}</span>;
 }
 
-function Users({ line: { login, service } }: { readonly line: Line }) {
+function Users({ line: { login, service } }: { readonly line: CredentialsItem }) {
   const t = useTranslations('registries');
   if (login.serviceId === undefined) {
     return t('allServices');
@@ -177,7 +177,7 @@ function Users({ line: { login, service } }: { readonly line: Line }) {
   );
 }
 
-function useColumns(): readonly Column<Line>[] {
+function useColumns(): readonly Column<CredentialsItem>[] {
   const t = useTranslations('registries');
   return useMemo(
     () => [
@@ -192,7 +192,7 @@ function useColumns(): readonly Column<Line>[] {
             )}
           </span>
         ),
-        sort: ({ login }) => placeTitle(login),
+        sort: ({ login }) => formatScope(login),
       },
       {
         key: 'account',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { placeOf, placeTitle } from './registry-place.ts';
+import { parseScope, formatScope } from './registry-place.ts';
 
 test.each([
   ['registry.example.com', 'registry.example.com', undefined],
@@ -9,7 +9,7 @@ test.each([
   ['https://index.docker.io/v1/', 'index.docker.io', undefined],
   ['registry.example.com/v1', 'registry.example.com', 'v1'],
 ])('parses %s as the registry %s', (text, registry, repositories) => {
-  const place = placeOf(text);
-  expect([place.registry, place.repositories]).toEqual([registry, repositories]);
-  expect(placeOf(placeTitle(place))).toEqual(place);
+  const scope = parseScope(text);
+  expect([scope.registry, scope.repositories]).toEqual([registry, repositories]);
+  expect(parseScope(formatScope(scope))).toEqual(scope);
 });

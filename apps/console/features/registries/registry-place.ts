@@ -1,11 +1,11 @@
 /** A registry, or a repository prefix in it. */
-interface RegistryPlace {
+interface RegistryScope {
   readonly registry: string;
   readonly repositories?: string | undefined;
 }
 
 /** Parses a registry address such as `registry.example.com/team`, a URL, or Docker's `https://index.docker.io/v1/`. */
-export function placeOf(text: string): RegistryPlace {
+export function parseScope(text: string): RegistryScope {
   const address = text.trim();
   const plain = address.replace(/^https?:\/\//, '').replace(/\/+$/, '');
   const [registry = '', ...path] = plain.split('/');
@@ -13,6 +13,6 @@ export function placeOf(text: string): RegistryPlace {
   return path.length === 0 || isVersion ? { registry } : { registry, repositories: path.join('/') };
 }
 
-export function placeTitle({ registry, repositories }: RegistryPlace): string {
+export function formatScope({ registry, repositories }: RegistryScope): string {
   return repositories === undefined ? registry : `${registry}/${repositories}`;
 }

@@ -10,7 +10,7 @@ import { specChanges } from '../../edit/changes/patch.ts';
 import { splitImage } from '../../live/rows.ts';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { numberOf } from './version-number.ts';
+import { revisionNumber } from './version-number.ts';
 
 interface CompareVersionsProps {
   readonly name: string;
@@ -32,7 +32,7 @@ export function CompareVersions({ name, revisions, from, to, onClose }: CompareV
     return revision === undefined
       ? id
       : t('option', {
-          version: numberOf(revision),
+          version: revisionNumber(revision),
           image: splitImage(revision.spec.task.container.image).name,
         });
   };
@@ -46,8 +46,8 @@ export function CompareVersions({ name, revisions, from, to, onClose }: CompareV
             value={pair.from}
             values={values}
             name={label}
-            onChange={(chosen) => {
-              setPair({ ...pair, from: chosen });
+            onChange={(selected) => {
+              setPair({ ...pair, from: selected });
             }}
           />
           <Choice
@@ -55,8 +55,8 @@ export function CompareVersions({ name, revisions, from, to, onClose }: CompareV
             value={pair.to}
             values={values}
             name={label}
-            onChange={(chosen) => {
-              setPair({ ...pair, to: chosen });
+            onChange={(selected) => {
+              setPair({ ...pair, to: selected });
             }}
           />
         </div>

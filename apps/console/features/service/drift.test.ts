@@ -19,8 +19,8 @@ const CASES: readonly (readonly [string, Partial<PlanAction>, unknown])[] = [
 
 test.each(CASES)('reports the drift of a service that is %s', (_what, action, drift) => {
   const other: Partial<PlanAction> = { kind: 'service', name: 'shop_web', op: 'update', changes };
-  const asked: Partial<PlanAction> = { kind: 'service', name: 'shop_api', ...action };
-  expect(driftOf(plan([other, asked]), 'shop_api')).toEqual(drift);
+  const target: Partial<PlanAction> = { kind: 'service', name: 'shop_api', ...action };
+  expect(driftOf(plan([other, target]), 'shop_api')).toEqual(drift);
 });
 
 test('ignores a network with the same name', () => {

@@ -9,7 +9,7 @@ import { useSettled } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { useServiceVerb } from '../services/service-actions.tsx';
+import { useServiceDialog } from '../services/service-actions.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { offerUndo } from '../undo/offer.ts';
 
@@ -22,7 +22,7 @@ interface RolloutControlsProps {
 export function RolloutControls({ service, isRunning }: RolloutControlsProps) {
   const t = useTranslations('service');
   const s = useTranslations('services');
-  const ask = useServiceVerb();
+  const openDialog = useServiceDialog();
   const operate = useBlocked('service.operate');
   const settled = useSettled();
   const state = service.updateStatus?.state ?? '';
@@ -56,7 +56,7 @@ export function RolloutControls({ service, isRunning }: RolloutControlsProps) {
           icon={<History size={14} strokeWidth={1.75} />}
           blocked={operate}
           onClick={() => {
-            ask('rollback', service);
+            openDialog('rollback', service);
           }}
         >
           {s('rollback')}

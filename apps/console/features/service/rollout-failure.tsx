@@ -22,10 +22,10 @@ interface FirstFailureProps {
 /** Shows the error and the last log lines of the first failed task. */
 function FirstFailure({ failure: { first }, culprit }: FirstFailureProps) {
   const t = useTranslations('service');
-  const why = useWhy();
+  const reasonOf = useWhy();
   return (
     <>
-      <p className="break-words">{why(first)}</p>
+      <p className="break-words">{reasonOf(first)}</p>
       <p className="text-muted">
         {t('culprit', { slot: first.slot })} <RelTime atMs={first.status.atMs} />
       </p>
@@ -36,7 +36,7 @@ function FirstFailure({ failure: { first }, culprit }: FirstFailureProps) {
 }
 
 /** Describes the failure threshold and the failure action. */
-function Allowance({ report: { allowed, onFailure } }: { readonly report: RolloutReport }) {
+function FailurePolicy({ report: { allowed, onFailure } }: { readonly report: RolloutReport }) {
   const t = useTranslations('service');
   switch (onFailure) {
     case 'pause':
@@ -54,13 +54,13 @@ interface RolloutNoteProps {
 }
 
 /** Banner that reports the failed tasks of an update. */
-export function RolloutFailing({ report, culprit }: RolloutNoteProps) {
+export function RolloutFailureBanner({ report, culprit }: RolloutNoteProps) {
   const t = useTranslations('service');
   const { failure } = report;
   return failure === undefined ? null : (
     <Banner tone="bad">
       <p className="font-semibold">
-        {t('rolloutFailed', { count: failure.count })} <Allowance report={report} />
+        {t('rolloutFailed', { count: failure.count })} <FailurePolicy report={report} />
       </p>
       <FirstFailure failure={failure} culprit={culprit} />
     </Banner>
@@ -68,7 +68,7 @@ export function RolloutFailing({ report, culprit }: RolloutNoteProps) {
 }
 
 /** Banner that reports an automatic rollback and its cause. */
-export function WentBack({
+export function AutoRollbackBanner({
   service,
   report: { isAutomatic, isOver, cause },
   culprit,

@@ -55,8 +55,8 @@ function Lane({ title, tasks, isOld }: LaneProps) {
   const stateOf = useTaskState();
   const tiles = tasks.map((task): Tile => {
     const node = task.nodeId === undefined ? undefined : nodeOf(task.nodeId);
-    const place = node === undefined ? '·' : nodeName(node);
-    return { task, name: task.slot > 0 ? `.${String(task.slot)}` : place, state: stateOf(task, node) };
+    const nodeLabel = node === undefined ? '·' : nodeName(node);
+    return { task, name: task.slot > 0 ? `.${String(task.slot)}` : nodeLabel, state: stateOf(task, node) };
   });
   return (
     <div className="min-w-0 flex-1 basis-64">

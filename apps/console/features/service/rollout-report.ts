@@ -63,7 +63,7 @@ export interface RolloutReport {
   readonly cause: RolloutFailure | undefined;
 }
 
-export interface RolloutFacts {
+export interface RolloutInput {
   readonly service: ServiceRow;
   /** All tasks of the service, including ended ones. */
   readonly tasks: readonly TaskRow[];
@@ -74,7 +74,7 @@ export interface RolloutFacts {
 }
 
 /** The state of one slot in an update. */
-interface Place {
+interface SlotState {
   /** Tasks that this update created in the slot, newest first. */
   readonly made: readonly TaskRow[];
   readonly fresh: TaskRow | undefined;
@@ -85,7 +85,7 @@ interface Place {
   readonly failed: TaskRow | undefined;
 }
 
-const hasEndedByItself = ({ status: { state } }: TaskRow) =>
+const hasExited = ({ status: { state } }: TaskRow) =>
   state === 'failed' || state === 'rejected' || state === 'complete';
 
 /** A one-shot task that exited with code 0. */
@@ -98,8 +98,8 @@ const toMs = (nanoseconds: number) => nanoseconds / 1e6;
  * Derives the progress of a service's update from live state, or returns undefined if it was never updated.
  * The orchestrator's `update-plan.ts` decides from the same data.
  */
-export function rolloutReport(facts: RolloutFacts): RolloutReport | undefined {
-  const { service, tasks } = facts;
+export function rolloutReport(input: RolloutInput): RolloutReport | undefined {
+  const { service, tasks } = input;
   const { updateStatus, spec } = service;
   if (updateStatus === undefined) {
     return undefined;
@@ -109,68 +109,68 @@ export function rolloutReport(facts: RolloutFacts): RolloutReport | undefined {
   const isOver = state === 'completed' || state === 'rollback_completed';
   const isAutomatic = isBack && service.previousSpec === undefined;
   const policy = effectiveUpdateConfig(isBack ? spec.rollback : spec.update);
-  const places = slotsOf(tasks).map((slot) => placeOf(slot, facts, policy));
-  const wait = isOver ? undefined : waitOf(places, facts, policy);
-  const fresh = places.flatMap((place) => place.fresh ?? []);
+  const slots = slotsOf(tasks).map((slot) => slotStateOf(slot, input, policy));
+  const wait = isOver ? undefined : waitOf(slots, input, policy);
+  const fresh = slots.flatMap((slot) => slot.fresh ?? []);
   return {
     isBack,
     isAutomatic,
     isOver,
     policy,
     fresh,
-    old: places.flatMap(({ old }) => old),
+    old: slots.flatMap(({ old }) => old),
     done: fresh.filter(
       (task) =>
         hasSucceeded(service, task) ||
-        (isActive(task) && taskStateAt(task, undefined, facts.nowMs).family === 'ok'),
+        (isActive(task) && taskStateAt(task, undefined, input.nowMs).family === 'ok'),
     ).length,
-    batch: isOver ? undefined : batchOf(places, policy),
+    batch: isOver ? undefined : batchOf(slots, policy),
     wait,
-    leastLeftMs: wait === undefined ? undefined : leastLeftOf(places, wait, policy),
-    failure: isOver && failedSlots(service) === 0 ? undefined : failureOf(places),
-    allowed: Math.floor((policy.maxFailurePerMille * facts.desired) / 1000),
+    leastLeftMs: wait === undefined ? undefined : minRemainingOf(slots, wait, policy),
+    failure: isOver && failedSlots(service) === 0 ? undefined : failureOf(slots),
+    allowed: Math.floor((policy.maxFailurePerMille * input.desired) / 1000),
     // Without a spec to roll back to, the managers pause.
     onFailure:
       policy.failureAction === 'rollback' && (isBack || service.previousSpec === undefined)
         ? 'pause'
         : policy.failureAction,
-    cause: isAutomatic ? causeOf(facts) : undefined,
+    cause: isAutomatic ? causeOf(input) : undefined,
   };
 }
 
-function placeOf(slot: Slot, { service, nodeOf }: RolloutFacts, policy: RolloutPolicy): Place {
+function slotStateOf(slot: Slot, { service, nodeOf }: RolloutInput, policy: RolloutPolicy): SlotState {
   const tasks = [slot.current, ...slot.history].filter((task) => task !== undefined);
-  const made = tasks.filter(({ specVersion }) => specVersion === service.specVersion);
+  const created = tasks.filter(({ specVersion }) => specVersion === service.specVersion);
   const isLost = ({ nodeId }: TaskRow) => nodeId !== undefined && nodeOf(nodeId)?.status.state !== 'ready';
-  const ends = made.map(({ startedAtMs, endedAtMs }) => startedAtMs ?? endedAtMs);
-  const known = ends.filter((atMs) => atMs !== undefined);
+  const ends = created.map(({ startedAtMs, endedAtMs }) => startedAtMs ?? endedAtMs);
+  const times = ends.filter((atMs) => atMs !== undefined);
   return {
-    made,
+    made: created,
     // A failed task represents its slot until it is replaced.
     fresh:
       tasks.find((task) => isOnVersion(service, task) && isActive(task)) ??
-      (tasks.some((task) => isActive(task)) ? undefined : made.find(hasEndedByItself)),
+      (tasks.some((task) => isActive(task)) ? undefined : created.find(hasExited)),
     old: tasks.filter(
       (task) =>
         !isOnVersion(service, task) && (isActive(task) || (task.status.state === 'running' && !isLost(task))),
     ),
-    doneAtMs: known.length === 0 ? undefined : Math.min(...known),
-    failed: made.findLast((task) => isFailure(task, policy) && !hasSucceeded(service, task)),
+    doneAtMs: times.length === 0 ? undefined : Math.min(...times),
+    failed: created.findLast((task) => isFailure(task, policy) && !hasSucceeded(service, task)),
   };
 }
 
 /** Whether a new task exited before the end of the monitor period. */
 function isFailure(task: TaskRow, { monitorNs }: RolloutPolicy): boolean {
   const { startedAtMs, endedAtMs = 0 } = task;
-  return hasEndedByItself(task) && (startedAtMs === undefined || endedAtMs - startedAtMs <= toMs(monitorNs));
+  return hasExited(task) && (startedAtMs === undefined || endedAtMs - startedAtMs <= toMs(monitorNs));
 }
 
 /** Whether the slot's task still has to be replaced. */
-const isDirty = ({ fresh, old }: Place) => fresh === undefined && old.some((task) => isActive(task));
+const isDirty = ({ fresh, old }: SlotState) => fresh === undefined && old.some((task) => isActive(task));
 
 function waitOf(
-  places: readonly Place[],
-  { service, nowMs }: RolloutFacts,
+  slots: readonly SlotState[],
+  { service, nowMs }: RolloutInput,
   policy: RolloutPolicy,
 ): RolloutWait {
   if (service.updateStatus?.state.endsWith('paused') === true) {
@@ -183,64 +183,68 @@ function waitOf(
       service: (failure ?? service.waitingFor).service,
     };
   }
-  const rising = places.filter(
-    ({ made, fresh, failed }) =>
-      made.length > 0 &&
+  const starting = slots.filter(
+    ({ made: created, fresh, failed }) =>
+      created.length > 0 &&
       failed === undefined &&
       fresh !== undefined &&
       fresh.status.state !== 'running' &&
       !hasSucceeded(service, fresh),
   );
-  if (rising.length > 0) {
-    const isHeld = ({ fresh, old }: Place) => fresh?.desiredState === 'ready' && old.length > 0;
-    return { kind: rising.every(isHeld) ? 'stopping' : 'starting', count: rising.length };
+  if (starting.length > 0) {
+    const isHeld = ({ fresh, old }: SlotState) => fresh?.desiredState === 'ready' && old.length > 0;
+    return { kind: starting.every(isHeld) ? 'stopping' : 'starting', count: starting.length };
   }
-  const isLast = !places.some(isDirty);
-  const busy = places
-    .flatMap((place) => turnOf(place, policy, isLast) ?? [])
+  const isLast = !slots.some(isDirty);
+  const busy = slots
+    .flatMap((slot) => holdOf(slot, policy, isLast) ?? [])
     .filter(({ untilMs }) => untilMs > nowMs)
     .toSorted((a, b) => a.untilMs - b.untilMs);
   // The last batch is monitored to the end. Before that, each finished slot frees capacity for another.
-  const hasRoom = policy.parallelism === 0 || busy.length < policy.parallelism;
-  const next = isLast ? busy.at(-1) : hasRoom ? undefined : busy[0];
+  const hasCapacity = policy.parallelism === 0 || busy.length < policy.parallelism;
+  const next = isLast ? busy.at(-1) : hasCapacity ? undefined : busy[0];
   return next === undefined
     ? { kind: isLast ? 'finishing' : 'next' }
     : { kind: next.kind, leftMs: next.untilMs - nowMs };
 }
 
-interface Turn {
+interface Hold {
   readonly kind: 'watching' | 'delay';
   readonly untilMs: number;
 }
 
 /** Returns until when an updated slot counts against the parallelism, and why. */
-function turnOf({ doneAtMs, old }: Place, policy: RolloutPolicy, isLast: boolean): Turn | undefined {
+function holdOf({ doneAtMs, old }: SlotState, policy: RolloutPolicy, isLast: boolean): Hold | undefined {
   if (doneAtMs === undefined) {
     return undefined;
   }
-  const watchedAtMs = doneAtMs + toMs(policy.monitorNs);
-  const delayedAtMs = doneAtMs + toMs(policy.delayNs);
+  const monitorEndMs = doneAtMs + toMs(policy.monitorNs);
+  const delayEndMs = doneAtMs + toMs(policy.delayNs);
   const isBesideOld = policy.order === 'start-first' && old.some((task) => isActive(task));
-  return isLast || (isBesideOld && watchedAtMs >= delayedAtMs)
-    ? { kind: 'watching', untilMs: watchedAtMs }
-    : { kind: 'delay', untilMs: delayedAtMs };
+  return isLast || (isBesideOld && monitorEndMs >= delayEndMs)
+    ? { kind: 'watching', untilMs: monitorEndMs }
+    : { kind: 'delay', untilMs: delayEndMs };
 }
 
-function batchOf(places: readonly Place[], { parallelism }: RolloutPolicy): RolloutReport['batch'] {
-  const made = places.filter((place) => place.made.length > 0).length;
-  const all = made + places.filter(isDirty).length;
+function batchOf(slots: readonly SlotState[], { parallelism }: RolloutPolicy): RolloutReport['batch'] {
+  const created = slots.filter((slot) => slot.made.length > 0).length;
+  const all = created + slots.filter(isDirty).length;
   const of = parallelism === 0 ? 1 : Math.ceil(all / parallelism);
-  return of < 2 ? undefined : { at: Math.max(1, Math.ceil(made / parallelism)), of };
+  return of < 2 ? undefined : { at: Math.max(1, Math.ceil(created / parallelism)), of };
 }
 
-function leastLeftOf(places: readonly Place[], wait: RolloutWait, policy: RolloutPolicy): number | undefined {
-  const dirty = places.filter(isDirty).length;
+function minRemainingOf(
+  slots: readonly SlotState[],
+  wait: RolloutWait,
+  policy: RolloutPolicy,
+): number | undefined {
+  const dirty = slots.filter(isDirty).length;
   if (wait.kind === 'paused' || 'service' in wait || dirty === 0) {
     return undefined;
   }
   // If no task of the batch is running yet, its full delay is still ahead.
-  const isWholeBatch = 'count' in wait && wait.count >= policy.parallelism;
-  const untilNextMs = 'leftMs' in wait ? wait.leftMs : isWholeBatch ? paceMs(policy) : 0;
+  const isFullBatch = 'count' in wait && wait.count >= policy.parallelism;
+  const untilNextMs = 'leftMs' in wait ? wait.leftMs : isFullBatch ? paceMs(policy) : 0;
   return untilNextMs + leastRolloutMs(dirty, policy);
 }
 
@@ -248,17 +252,15 @@ function leastLeftOf(places: readonly Place[], wait: RolloutWait, policy: Rollou
 const firstOf = (tasks: readonly TaskRow[]) =>
   tasks.toSorted((a, b) => (a.endedAtMs ?? 0) - (b.endedAtMs ?? 0))[0];
 
-function failureOf(places: readonly Place[]): RolloutFailure | undefined {
-  const failed = places.flatMap((place) => place.failed ?? []);
+function failureOf(slots: readonly SlotState[]): RolloutFailure | undefined {
+  const failed = slots.flatMap((slot) => slot.failed ?? []);
   const first = firstOf(failed);
   return first === undefined ? undefined : { first, count: failed.length };
 }
 
-function causeOf({ service, tasks }: RolloutFacts): RolloutFailure | undefined {
-  const failed = tasks.filter(
-    (task) => task.specVersion === service.previousSpecVersion && hasEndedByItself(task),
-  );
+function causeOf({ service, tasks }: RolloutInput): RolloutFailure | undefined {
+  const failed = tasks.filter((task) => task.specVersion === service.previousSpecVersion && hasExited(task));
   const first = firstOf(failed);
-  const places = new Set(failed.map(({ slot, nodeId }) => (slot > 0 ? slot : nodeId)));
-  return first === undefined ? undefined : { first, count: places.size };
+  const slots = new Set(failed.map(({ slot, nodeId }) => (slot > 0 ? slot : nodeId)));
+  return first === undefined ? undefined : { first, count: slots.size };
 }

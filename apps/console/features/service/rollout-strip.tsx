@@ -13,13 +13,13 @@ import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { Spoken } from '../../ui/status/spoken.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { RolloutControls } from './rollout-controls.tsx';
-import { RolloutFailing, WentBack } from './rollout-failure.tsx';
+import { RolloutFailureBanner, AutoRollbackBanner } from './rollout-failure.tsx';
 import { RolloutLanes } from './rollout-lanes.tsx';
 import { rolloutReport, type RolloutReport } from './rollout-report.ts';
-import { RolloutWords } from './rollout-words.tsx';
+import { RolloutStatus } from './rollout-words.tsx';
 
 /** How long a finished update stays visible. */
-const AFTERGLOW_MS = 60_000;
+const LINGER_MS = 60_000;
 
 /** Returns the final state of an update. Only an update without failures is a success. */
 function endState({ isBack, isAutomatic, failure }: RolloutReport): ViewState {
@@ -49,7 +49,7 @@ export function RolloutStrip({ service, summary }: RolloutStripProps) {
   const nodeOf = useNodeOf();
   const tasks = useTasksOf('service', service.id);
   const { completedAtMs, state } = service.updateStatus ?? {};
-  const isPast = completedAtMs !== undefined && nowMs - completedAtMs > AFTERGLOW_MS;
+  const isPast = completedAtMs !== undefined && nowMs - completedAtMs > LINGER_MS;
   if (isPast && (state === 'completed' || service.previousSpec !== undefined)) {
     return null;
   }
@@ -58,7 +58,7 @@ export function RolloutStrip({ service, summary }: RolloutStripProps) {
     return null;
   }
   return isPast ? (
-    <WentBack service={service} report={report} culprit={summary.culprit} />
+    <AutoRollbackBanner service={service} report={report} culprit={summary.culprit} />
   ) : (
     <Rollout service={service} summary={summary} report={report} nowMs={nowMs} />
   );
@@ -80,7 +80,7 @@ function Rollout({ service, summary, report, nowMs }: RolloutProps) {
     ...counts,
     elapsed: duration((isOver ? completedAtMs : nowMs) - startedAtMs),
   });
-  const said = [
+  const announcements = [
     t('rolloutSaid', { way: isBack ? 'rollback' : 'update', ...counts }),
     ...(isAutomatic ? [isOver ? t('wentBack') : t('goesBack')] : []),
     ...(failure === undefined ? [] : [t('rolloutFailed', { count: failure.count })]),
@@ -103,11 +103,11 @@ function Rollout({ service, summary, report, nowMs }: RolloutProps) {
           label={progress}
           size="large"
         />
-        <RolloutWords report={report} spec={service.spec} />
-        <WentBack service={service} report={report} culprit={summary.culprit} />
-        <RolloutFailing report={report} culprit={summary.culprit} />
+        <RolloutStatus report={report} spec={service.spec} />
+        <AutoRollbackBanner service={service} report={report} culprit={summary.culprit} />
+        <RolloutFailureBanner report={report} culprit={summary.culprit} />
         <RolloutLanes report={report} />
-        <Spoken text={said.join(' ')} />
+        <Spoken text={announcements.join(' ')} />
       </div>
     </section>
   );

@@ -8,7 +8,7 @@ import type { RolloutReport, RolloutWait } from './rollout-report.ts';
 import { UpdatePolicy } from './update-policy.tsx';
 
 /** Rounds up, so that the last second is not shown in milliseconds. */
-const wholeSeconds = (milliseconds: number) => Math.ceil(milliseconds / 1_000) * 1_000;
+const ceilToSeconds = (milliseconds: number) => Math.ceil(milliseconds / 1_000) * 1_000;
 
 function useWaitText(): (wait: RolloutWait) => string {
   const t = useTranslations('service.rolloutWait');
@@ -20,9 +20,9 @@ function useWaitText(): (wait: RolloutWait) => string {
       case 'stopping':
         return t('stopping', { count: wait.count });
       case 'watching':
-        return t('watching', { left: duration(wholeSeconds(wait.leftMs)) });
+        return t('watching', { left: duration(ceilToSeconds(wait.leftMs)) });
       case 'delay':
-        return t('delay', { left: duration(wholeSeconds(wait.leftMs)) });
+        return t('delay', { left: duration(ceilToSeconds(wait.leftMs)) });
       case 'dependency':
         return t('dependency', { service: wait.service });
       case 'blocked':
@@ -38,7 +38,7 @@ function useWaitText(): (wait: RolloutWait) => string {
 }
 
 /** Describes the current batch, what the update waits for, its minimum remaining time and its policy. */
-export function RolloutWords({
+export function RolloutStatus({
   report,
   spec,
 }: {
@@ -47,17 +47,17 @@ export function RolloutWords({
 }) {
   const t = useTranslations('service');
   const duration = useDuration();
-  const tell = useWaitText();
+  const formatWait = useWaitText();
   const { batch, wait, leastLeftMs, policy } = report;
   return (
     <div>
       {wait === undefined ? null : (
         <p className="figures">
           {batch === undefined ? null : `${t('rolloutBatch', batch)} `}
-          {tell(wait)}
+          {formatWait(wait)}
           {leastLeftMs === undefined
             ? null
-            : ` ${t('rolloutLeast', { left: duration(wholeSeconds(leastLeftMs)) })}`}
+            : ` ${t('rolloutLeast', { left: duration(ceilToSeconds(leastLeftMs)) })}`}
         </p>
       )}
       <p className="text-xs text-muted">

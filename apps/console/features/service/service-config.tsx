@@ -27,10 +27,10 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
           <code>{container.image}</code>
         </Fact>
         <Fact name={t('entrypoint')}>
-          <Words words={container.command} />
+          <CommandLine words={container.command} />
         </Fact>
         <Fact name={t('arguments')}>
-          <Words words={container.args} />
+          <CommandLine words={container.args} />
         </Fact>
         <Fact name={t('user')}>{container.user ?? <FromImage />}</Fact>
         <Fact name={t('directory')}>{container.dir ?? <FromImage />}</Fact>
@@ -82,7 +82,7 @@ function Section({ title, children }: { readonly title: string; readonly childre
   );
 }
 
-function Words({ words }: { readonly words: readonly string[] | undefined }) {
+function CommandLine({ words }: { readonly words: readonly string[] | undefined }) {
   if (words?.includes(MASK) === true) {
     return <Masked />;
   }
@@ -114,7 +114,7 @@ function HealthSection({ health }: { readonly health: Container['healthcheck'] }
       ) : (
         <>
           <Fact name={t('test')}>
-            <Words words={health.test} />
+            <CommandLine words={health.test} />
           </Fact>
           <Fact name={t('interval')}>{duration((health.intervalNs ?? 30e9) / 1e6)}</Fact>
           <Fact name={t('timeout')}>{duration((health.timeoutNs ?? 30e9) / 1e6)}</Fact>

@@ -29,7 +29,7 @@ import { Page, PageRest, Tabs } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { ServiceActions, useServiceVerb } from '../services/service-actions.tsx';
+import { ServiceActions, useServiceDialog } from '../services/service-actions.tsx';
 import { useServiceShell } from '../services/service-shell.ts';
 import { useBlocked } from '../session/blocked.ts';
 import { ServiceOverview } from './service-overview.tsx';
@@ -64,7 +64,7 @@ type TabKey = (typeof TABS)[number];
 export function ServiceScreen() {
   return (
     <ServiceActions>
-      <Service />
+      <ServiceLookup />
     </ServiceActions>
   );
 }
@@ -83,7 +83,7 @@ function useNamedService(name: string): {
   return { service, isGone: found === undefined && service !== undefined };
 }
 
-function Service() {
+function ServiceLookup() {
   const t = useTranslations('service');
   const search = useSearchParams();
   const name = search.get('name') ?? '';
@@ -104,21 +104,21 @@ function Service() {
       />
     );
   }
-  return <Known service={service} summary={summary} tab={tab} isGone={isGone} />;
+  return <ServicePage service={service} summary={summary} tab={tab} isGone={isGone} />;
 }
 
-interface KnownProps {
+interface ServicePageProps {
   readonly service: ServiceRow;
   readonly summary: ServiceSummary;
   readonly tab: TabKey;
   readonly isGone: boolean;
 }
 
-function Known({ service, summary, tab, isGone }: KnownProps) {
+function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
   const t = useTranslations('service');
   const s = useTranslations('services');
   const { name } = service.spec;
-  const ask = useServiceVerb();
+  const openDialog = useServiceDialog();
   const openShell = useServiceShell();
   const router = useRouter();
   const { freshness } = useConnection();
@@ -127,11 +127,11 @@ function Known({ service, summary, tab, isGone }: KnownProps) {
     tabRef.current = tab;
   });
   useKeys({
-    s: () => ask('scale', service),
-    '+': () => ask('scale', service),
-    '-': () => ask('scale', service),
-    r: () => ask('restart', service),
-    b: () => ask('rollback', service),
+    s: () => openDialog('scale', service),
+    '+': () => openDialog('scale', service),
+    '-': () => openDialog('scale', service),
+    r: () => openDialog('restart', service),
+    b: () => openDialog('rollback', service),
     e: () => router.push(routes.deploy({ service: name })),
     x: () => openShell(summary),
     ...Object.fromEntries(
@@ -162,7 +162,7 @@ function Known({ service, summary, tab, isGone }: KnownProps) {
           <PortsCell service={service} />
         </span>
       }
-      actions={isGone ? null : <Verbs service={service} />}
+      actions={isGone ? null : <HeaderActions service={service} />}
       tabs={<Tabs tabs={tabs} current={tab} label={t('tabsLabel')} />}
     >
       {isGone ? (
@@ -203,10 +203,10 @@ function Known({ service, summary, tab, isGone }: KnownProps) {
   );
 }
 
-function Verbs({ service }: { readonly service: ServiceRow }) {
+function HeaderActions({ service }: { readonly service: ServiceRow }) {
   const s = useTranslations('services');
   const router = useRouter();
-  const ask = useServiceVerb();
+  const openDialog = useServiceDialog();
   const operate = useBlocked('service.operate');
   const write = useBlocked('service.write');
   const isScalable = service.spec.mode.type === 'replicated';
@@ -217,7 +217,7 @@ function Verbs({ service }: { readonly service: ServiceRow }) {
         icon={<ImageUp size={14} strokeWidth={1.75} />}
         blocked={write}
         onClick={() => {
-          ask('image', service);
+          openDialog('image', service);
         }}
       >
         {s('imageNew')}
@@ -226,7 +226,7 @@ function Verbs({ service }: { readonly service: ServiceRow }) {
         icon={<Scaling size={14} strokeWidth={1.75} />}
         blocked={isScalable ? operate : s('scaleNot')}
         onClick={() => {
-          ask('scale', service);
+          openDialog('scale', service);
         }}
       >
         {s('scale')}
@@ -254,7 +254,7 @@ function Verbs({ service }: { readonly service: ServiceRow }) {
             icon: <RefreshCw size={14} />,
             blocked: write,
             onSelect: () => {
-              ask('pull', service);
+              openDialog('pull', service);
             },
           },
           {
@@ -264,7 +264,7 @@ function Verbs({ service }: { readonly service: ServiceRow }) {
             icon: <RotateCw size={14} />,
             blocked: operate,
             onSelect: () => {
-              ask('restart', service);
+              openDialog('restart', service);
             },
           },
           {
@@ -274,7 +274,7 @@ function Verbs({ service }: { readonly service: ServiceRow }) {
             icon: <History size={14} />,
             blocked: hasVersions ? operate : s('rollbackNone'),
             onSelect: () => {
-              ask('rollback', service);
+              openDialog('rollback', service);
             },
           },
           {
@@ -293,7 +293,7 @@ function Verbs({ service }: { readonly service: ServiceRow }) {
             icon: <Trash2 size={14} />,
             blocked: write,
             onSelect: () => {
-              ask('remove', service);
+              openDialog('remove', service);
             },
           },
         ]}

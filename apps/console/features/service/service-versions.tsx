@@ -27,7 +27,7 @@ import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { CompareVersions } from './compare-versions.tsx';
-import { numberOf } from './version-number.ts';
+import { revisionNumber } from './version-number.ts';
 
 const REVISIONS_MAX = 50;
 const CHANGES_SHOWN = 3;
@@ -36,30 +36,30 @@ const CHANGES_SHOWN = 3;
 export function ServiceVersions({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('versions');
   const { deps } = useConnection();
-  const [wanted, setWanted] = useState<ServiceRevisionView>();
+  const [rollbackTarget, setRollbackTarget] = useState<ServiceRevisionView>();
   const [compared, setCompared] = useState<ServiceRevisionView>();
   const isWritten = useWritten(service.version);
-  const asked = useAsk(`${service.id} ${String(service.version)} ${deps.db} ${String(isWritten)}`, (signal) =>
+  const query = useAsk(`${service.id} ${String(service.version)} ${deps.db} ${String(isWritten)}`, (signal) =>
     call('listServiceRevisions', {
       params: { service: service.id },
       query: { limit: REVISIONS_MAX },
       signal,
     }),
   );
-  if (asked.data === undefined) {
-    return toProblem(asked.error).code === 'unavailable' ? (
+  if (query.data === undefined) {
+    return toProblem(query.error).code === 'unavailable' ? (
       <div className="px-4 py-4 sm:px-6">
-        <Banner tone="warn" role="status" actions={<Button onClick={asked.reload}>{t('askAgain')}</Button>}>
+        <Banner tone="warn" role="status" actions={<Button onClick={query.reload}>{t('askAgain')}</Button>}>
           <p className="font-semibold">{t('databaseDown')}</p>
           <p className="text-muted">{t('databaseDownText')}</p>
         </Banner>
       </div>
     ) : (
-      <Pending query={asked} errorTitle={t('failed')} />
+      <Pending query={query} errorTitle={t('failed')} />
     );
   }
-  const revisions = asked.data.items;
-  const [current, former] = revisions;
+  const revisions = query.data.items;
+  const [current, previous] = revisions;
   return (
     <>
       <ol aria-label={t('title')} className="divide-y divide-line/60 border-b border-line bg-surface">
@@ -68,13 +68,13 @@ export function ServiceVersions({ service }: { readonly service: ServiceRow }) {
             key={revision.revision}
             revision={revision}
             before={revisions[at + 1]}
-            isFirst={at === revisions.length - 1 && asked.data?.next === undefined}
+            isFirst={at === revisions.length - 1 && query.data?.next === undefined}
             isCurrent={at === 0}
             onBack={() => {
-              setWanted(revision);
+              setRollbackTarget(revision);
             }}
             onCompare={
-              former === undefined
+              previous === undefined
                 ? undefined
                 : () => {
                     setCompared(revision);
@@ -84,23 +84,23 @@ export function ServiceVersions({ service }: { readonly service: ServiceRow }) {
         ))}
       </ol>
       {revisions.length > 0 ? null : <p className="px-4 py-8 text-muted sm:px-6">{t('empty')}</p>}
-      {compared === undefined || current === undefined || former === undefined ? null : (
+      {compared === undefined || current === undefined || previous === undefined ? null : (
         <CompareVersions
           name={service.spec.name}
           revisions={revisions}
-          from={compared.revision === current.revision ? former : compared}
+          from={compared.revision === current.revision ? previous : compared}
           to={current}
           onClose={() => {
             setCompared(undefined);
           }}
         />
       )}
-      {wanted === undefined ? null : (
-        <BackDialog
+      {rollbackTarget === undefined ? null : (
+        <RollbackDialog
           service={service}
-          revision={wanted}
+          revision={rollbackTarget}
           onClose={() => {
-            setWanted(undefined);
+            setRollbackTarget(undefined);
           }}
         />
       )}
@@ -124,7 +124,7 @@ function VersionLine({ revision, before, isFirst, isCurrent, onBack, onCompare }
   const changes = before === undefined ? [] : specChanges(before.spec, revision.spec);
   return (
     <li className="grid grid-cols-[auto_minmax(0,1fr)] items-start gap-x-4 gap-y-1 px-4 py-2.5 sm:grid-cols-[4rem_minmax(0,1fr)_auto] sm:px-6">
-      <span className="mono pt-0.5 font-semibold">#{numberOf(revision)}</span>
+      <span className="mono pt-0.5 font-semibold">#{revisionNumber(revision)}</span>
       <div className="min-w-0 space-y-1">
         <p className="flex flex-wrap items-baseline gap-x-3">
           <ImageName image={revision.spec.task.container.image} max={48} />
@@ -159,7 +159,7 @@ function VersionLine({ revision, before, isFirst, isCurrent, onBack, onCompare }
         {onCompare === undefined ? null : (
           <Button
             tone="ghost"
-            aria-label={t('compareWith', { version: numberOf(revision) })}
+            aria-label={t('compareWith', { version: revisionNumber(revision) })}
             icon={<GitCompare size={14} strokeWidth={1.75} />}
             onClick={onCompare}
           >
@@ -173,7 +173,7 @@ function VersionLine({ revision, before, isFirst, isCurrent, onBack, onCompare }
           </span>
         ) : (
           <Button
-            aria-label={t('backTo', { version: numberOf(revision) })}
+            aria-label={t('backTo', { version: revisionNumber(revision) })}
             icon={<History size={14} strokeWidth={1.75} />}
             blocked={operate}
             onClick={onBack}
@@ -186,14 +186,14 @@ function VersionLine({ revision, before, isFirst, isCurrent, onBack, onCompare }
   );
 }
 
-interface BackDialogProps {
+interface RollbackDialogProps {
   readonly service: ServiceRow;
   readonly revision: ServiceRevisionView;
   readonly onClose: () => void;
 }
 
 /** Dialog that previews and applies a rollback to a revision. */
-function BackDialog({ service, revision, onClose }: BackDialogProps) {
+function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
   const t = useTranslations('versions');
   const p = useTranslations('plan');
   const settled = useSettled();
@@ -214,14 +214,14 @@ function BackDialog({ service, revision, onClose }: BackDialogProps) {
   });
   // The service can change while the dialog is open, which invalidates the plan.
   const planned = answerOf(plan);
-  const isHeld = planned === undefined || planned.blockers.length > 0;
+  const isBlocked = planned === undefined || planned.blockers.length > 0;
   return (
     <ConfirmDialog
       width="wide"
-      title={t('dialog', { name: service.spec.name, version: numberOf(revision) })}
+      title={t('dialog', { name: service.spec.name, version: revisionNumber(revision) })}
       description={t('dialogText')}
-      confirm={t('backTo', { version: numberOf(revision) })}
-      blocked={isHeld ? (plan.isLoading ? p('planning') : t('planFailed')) : undefined}
+      confirm={t('backTo', { version: revisionNumber(revision) })}
+      blocked={isBlocked ? (plan.isLoading ? p('planning') : t('planFailed')) : undefined}
       busy={action.isBusy}
       onConfirm={() => {
         void action.run().then((isDone) => {

@@ -64,7 +64,7 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
   );
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
-      <OfStack service={service} />
+      <StackBanner service={service} />
       {isEdited && draft.restoredAtMs !== undefined ? <RestoredDraft savedAtMs={draft.restoredAtMs} /> : null}
       {isEdited && value.from !== live ? (
         <Banner tone="warn" role="status">
@@ -107,7 +107,7 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
 }
 
 /** Banner that explains the effect of an edit on the service's stack and links to the stack's editor. */
-function OfStack({ service }: { readonly service: ServiceRow }) {
+function StackBanner({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service');
   const forbidden = useForbidden('stack.write');
   const stack = stackOf(service.spec.labels);

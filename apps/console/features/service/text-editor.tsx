@@ -21,7 +21,7 @@ import { useBlocked } from '../session/blocked.ts';
 import { useLiveNames } from '../stacks/use-live-names.ts';
 import { remarksOf } from '../stacks/use-stack-plan.ts';
 
-const PLAN_AFTER_MS = 600;
+const PLAN_DEBOUNCE_MS = 600;
 
 export interface TextDraft {
   readonly text: string;
@@ -50,13 +50,13 @@ export function TextEditor(props: TextEditorProps) {
   const names = useLiveNames();
   const editor = useRef<YamlEditorHandle>(null);
   const { text, from } = value;
-  const planned = usePlanned<ResponseOf<'planService'>>(
+  const planQuery = usePlanned<ResponseOf<'planService'>>(
     isEdited ? JSON.stringify([service.id, service.version, text, from]) : undefined,
     (signal) =>
       call('planService', { params: { service: service.id }, body: { source: text, from }, signal }),
-    PLAN_AFTER_MS,
+    PLAN_DEBOUNCE_MS,
   );
-  const plan = planned.data;
+  const plan = planQuery.data;
   const remarks = useMemo(
     () => [...remarksOf(plan?.blockers ?? [], 'error'), ...remarksOf(plan?.warnings ?? [], 'warning')],
     [plan],
@@ -76,7 +76,7 @@ export function TextEditor(props: TextEditorProps) {
     return true;
   });
   const apply = async () => {
-    if (plan === undefined || planned.isLoading || action.isBusy || blocked !== undefined) {
+    if (plan === undefined || planQuery.isLoading || action.isBusy || blocked !== undefined) {
       return;
     }
     const [first] = plan.blockers;
@@ -106,19 +106,19 @@ export function TextEditor(props: TextEditorProps) {
         <div className="space-y-3">
           <div
             aria-live="polite"
-            aria-busy={planned.isLoading}
-            className={planned.isLoading ? 'space-y-3 opacity-60' : 'space-y-3'}
+            aria-busy={planQuery.isLoading}
+            className={planQuery.isLoading ? 'space-y-3 opacity-60' : 'space-y-3'}
           >
             {isEdited ? null : <p className="text-muted">{t('yamlUntouched')}</p>}
             {plan === undefined ? null : <PlanPanel plan={plan} onGo={goTo} />}
-            <InlineProblem error={planned.error} />
+            <InlineProblem error={planQuery.error} />
           </div>
           <InlineProblem error={action.error} />
           <Button
             tone="primary"
             className="h-9! w-full"
             blocked={blocked ?? (isEdited ? undefined : d('nothingChanged'))}
-            busy={action.isBusy || planned.isLoading}
+            busy={action.isBusy || planQuery.isLoading}
             onClick={() => void apply()}
           >
             {d('applyChanges')}

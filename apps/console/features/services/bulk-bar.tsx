@@ -8,11 +8,11 @@ import type { SummarisedService } from '@skep/reasons';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
-export type BulkVerb = 'restart' | 'scale' | 'remove';
+export type BulkAction = 'restart' | 'scale' | 'remove';
 
 interface BulkBarProps {
   readonly chosen: readonly SummarisedService[];
-  readonly onAsk: (verb: BulkVerb) => void;
+  readonly onAsk: (verb: BulkAction) => void;
   readonly onClear: () => void;
 }
 

@@ -14,19 +14,19 @@ import { Field, Stepper } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import type { BulkVerb } from './bulk-bar.tsx';
-import { doWithEach, mergePlans, planOfAll, type Failure } from './bulk.ts';
+import type { BulkAction } from './bulk-bar.tsx';
+import { runForEach, mergePlans, bulkPlan, type Failure } from './bulk.ts';
 
-const PLAN_AFTER_MS = 250;
+const PLAN_DEBOUNCE_MS = 250;
 
 interface BulkDialogProps {
-  readonly verb: BulkVerb;
+  readonly verb: BulkAction;
   readonly services: readonly SummarisedService[];
   readonly onClose: () => void;
 }
 
 function applyTo(
-  verb: BulkVerb,
+  verb: BulkAction,
   { service }: SummarisedService,
   replicas: number,
 ): Promise<{ readonly rev: number }> {
@@ -41,7 +41,7 @@ function applyTo(
   }
 }
 
-function commandFor(verb: BulkVerb, names: readonly string[], replicas: number): string {
+function commandFor(verb: BulkAction, names: readonly string[], replicas: number): string {
   return verb === 'scale'
     ? `swarm service scale ${names.map((name) => `${name}=${String(replicas)}`).join(' ')}`
     : `swarm service ${verb === 'remove' ? 'rm' : verb} ${names.join(' ')}`;
@@ -52,56 +52,56 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
   const t = useTranslations('services');
   const c = useTranslations('common');
   const p = useTranslations('plan');
-  const say = useProblemText();
+  const problemText = useProblemText();
   const settled = useSettled();
   // Initially all services. After an attempt, those that failed.
-  const [left, setLeft] = useState(services);
+  const [remaining, setRemaining] = useState(services);
   const [failures, setFailures] = useState<readonly Failure<SummarisedService>[]>([]);
   const [replicas, setReplicas] = useState(() =>
     Math.max(1, ...services.map(({ summary }) => summary.desired)),
   );
   // Shortcuts open the dialog even if its button is disabled, so check again.
   const isScalable = services.every(({ service }) => service.spec.mode.type === 'replicated');
-  const mayNot = useBlocked(verb === 'remove' ? 'service.write' : 'service.operate');
-  const forbidden = verb === 'scale' && !isScalable ? t('bulkScaleNot') : mayNot;
-  const names = left.map(({ service }) => service.spec.name);
-  const scaling = usePlanned(
+  const blocked = useBlocked(verb === 'remove' ? 'service.write' : 'service.operate');
+  const forbidden = verb === 'scale' && !isScalable ? t('bulkScaleNot') : blocked;
+  const names = remaining.map(({ service }) => service.spec.name);
+  const planQuery = usePlanned(
     verb === 'scale' && isScalable ? `${String(replicas)} ${names.join(' ')}` : undefined,
     async (signal) => {
       const plans = [];
-      for (const { service } of left) {
+      for (const { service } of remaining) {
         plans.push(
           await call('createPlan', { body: { kind: 'scale', service: service.id, replicas }, signal }),
         );
       }
       return mergePlans(plans);
     },
-    PLAN_AFTER_MS,
+    PLAN_DEBOUNCE_MS,
   );
-  const waits = scaling.isLoading ? p('planning') : undefined;
+  const pendingReason = planQuery.isLoading ? p('planning') : undefined;
   const plan =
     verb === 'scale'
-      ? scaling.data
-      : planOfAll(
+      ? planQuery.data
+      : bulkPlan(
           verb,
-          left.map(({ service, summary }) => ({ name: service.spec.name, tasks: summary.desired })),
+          remaining.map(({ service, summary }) => ({ name: service.spec.name, tasks: summary.desired })),
         );
   const action = useAction(async () => {
     let latest = 0;
-    const refused = await doWithEach(left, async (each) => {
+    const failed = await runForEach(remaining, async (each) => {
       latest = Math.max(latest, (await applyTo(verb, each, replicas)).rev);
     });
     await settled(latest);
-    setFailures(refused);
-    setLeft(refused.map(({ item }) => item));
-    if (refused.length === 0) {
+    setFailures(failed);
+    setRemaining(failed.map(({ item }) => item));
+    if (failed.length === 0) {
       onClose();
     }
   });
   return (
     <ActionDialog
       width="wide"
-      title={t(`bulkTitle.${verb}`, { count: left.length })}
+      title={t(`bulkTitle.${verb}`, { count: remaining.length })}
       {...(verb === 'remove' ? { description: t('removeText') } : {})}
       confirm={
         failures.length > 0
@@ -111,8 +111,8 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
             : t(verb === 'restart' ? 'restart' : 'remove')
       }
       tone={verb === 'remove' || (verb === 'scale' && replicas === 0) ? 'danger' : 'primary'}
-      blocked={forbidden ?? waits}
-      action={{ ...action, error: scaling.error ?? action.error }}
+      blocked={forbidden ?? pendingReason}
+      action={{ ...action, error: planQuery.error ?? action.error }}
       command={commandFor(verb, names, replicas)}
       onClose={onClose}
     >
@@ -122,7 +122,8 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
           <ul className="mt-1 space-y-1">
             {failures.map(({ item, error }) => (
               <li key={item.service.id}>
-                <code className="font-semibold">{item.service.spec.name}</code> {say(toProblem(error))}
+                <code className="font-semibold">{item.service.spec.name}</code>{' '}
+                {problemText(toProblem(error))}
               </li>
             ))}
           </ul>
@@ -142,8 +143,16 @@ export function BulkDialog({ verb, services, onClose }: BulkDialogProps) {
           )}
         </Field>
       ) : null}
-      <div aria-live="polite" aria-busy={scaling.isLoading} className={scaling.isLoading ? 'opacity-60' : ''}>
-        {plan === undefined ? <p className="text-muted">{forbidden ?? waits}</p> : <PlanPanel plan={plan} />}
+      <div
+        aria-live="polite"
+        aria-busy={planQuery.isLoading}
+        className={planQuery.isLoading ? 'opacity-60' : ''}
+      >
+        {plan === undefined ? (
+          <p className="text-muted">{forbidden ?? pendingReason}</p>
+        ) : (
+          <PlanPanel plan={plan} />
+        )}
       </div>
     </ActionDialog>
   );

@@ -19,7 +19,7 @@ export function mergePlans(plans: readonly Plan[]): Plan {
 }
 
 /** Builds the plan of a restart or removal locally, because it depends only on the task counts. */
-export function planOfAll(
+export function bulkPlan(
   verb: 'restart' | 'remove',
   services: readonly { readonly name: string; readonly tasks: number }[],
 ): Plan {
@@ -46,14 +46,14 @@ export interface Failure<T> {
 }
 
 /** Runs an action on each item in sequence. It continues after a failure and returns all failures. */
-export async function doWithEach<T>(
+export async function runForEach<T>(
   items: readonly T[],
-  act: (item: T) => Promise<void>,
+  run: (item: T) => Promise<void>,
 ): Promise<readonly Failure<T>[]> {
   const failures: Failure<T>[] = [];
   for (const item of items) {
     try {
-      await act(item);
+      await run(item);
     } catch (error: unknown) {
       failures.push({ item, error });
     }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { isPageOf } from './page-of.ts';
+import { isServicePage } from './page-of.ts';
 
 const web = { id: 'abc123', spec: { name: 'web' } } as unknown as ServiceRow;
 
@@ -14,6 +14,6 @@ test.each([
   [false, routes.services({ q: 'web' })],
   [false, `${routes.services()}?name=web`],
   [false, routes.overview()],
-])('returns %s for the service web at %s', (isIts, address) => {
-  expect(isPageOf(web, new URL(address, 'https://console.example'))).toBe(isIts);
+])('returns %s for the service web at %s', (expected, address) => {
+  expect(isServicePage(web, new URL(address, 'https://console.example'))).toBe(expected);
 });

@@ -11,7 +11,7 @@ import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { PlanTime } from '../../components/changes/plan-time.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
-const PLAN_AFTER_MS = 250;
+const PLAN_DEBOUNCE_MS = 250;
 
 export interface PlannedChange {
   /** Undefined while there is nothing to plan. */
@@ -23,7 +23,7 @@ export interface PlannedChange {
 /** Fetches the plan of a change, debounced. */
 export function usePlan(request: BodyOf<'createPlan'> | undefined): PlannedChange {
   const t = useTranslations('plan');
-  const asked = usePlanned<Plan>(
+  const query = usePlanned<Plan>(
     request === undefined ? undefined : JSON.stringify(request),
     async (signal) => {
       if (request === undefined) {
@@ -31,11 +31,11 @@ export function usePlan(request: BodyOf<'createPlan'> | undefined): PlannedChang
       }
       return call('createPlan', { body: request, signal });
     },
-    PLAN_AFTER_MS,
+    PLAN_DEBOUNCE_MS,
   );
   return {
-    asked: request === undefined ? undefined : asked,
-    waits: asked.isLoading ? t('planning') : undefined,
+    asked: request === undefined ? undefined : query,
+    waits: query.isLoading ? t('planning') : undefined,
   };
 }
 
@@ -46,25 +46,25 @@ interface PlanSectionProps {
 }
 
 /** Shows the plan of a service change, if there is one. A stale plan is dimmed. */
-export function PlanSection({ planned: { asked }, isBack = false }: PlanSectionProps) {
+export function PlanSection({ planned: { asked: query }, isBack = false }: PlanSectionProps) {
   const t = useTranslations('plan');
-  if (asked === undefined) {
+  if (query === undefined) {
     return null;
   }
   return (
     <section
       aria-live="polite"
-      aria-busy={asked.isLoading}
+      aria-busy={query.isLoading}
       className="rounded-sm border border-line bg-bg px-3 py-2"
     >
-      {asked.error !== undefined ? <InlineProblem error={asked.error} /> : null}
-      {asked.data === undefined && asked.error === undefined ? (
+      {query.error !== undefined ? <InlineProblem error={query.error} /> : null}
+      {query.data === undefined && query.error === undefined ? (
         <p className="text-muted">{t('planning')}</p>
       ) : null}
-      {asked.data === undefined ? null : (
-        <div className={asked.isLoading ? 'opacity-60' : ''}>
-          <PlanPanel plan={asked.data} />
-          {isBack ? null : <PlanTime plan={asked.data} />}
+      {query.data === undefined ? null : (
+        <div className={query.isLoading ? 'opacity-60' : ''}>
+          <PlanPanel plan={query.data} />
+          {isBack ? null : <PlanTime plan={query.data} />}
         </div>
       )}
     </section>

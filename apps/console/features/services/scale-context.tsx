@@ -4,16 +4,16 @@ import { createContext, useContext, useMemo, useSyncExternalStore, type ReactNod
 
 import { useLive, useSettled } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import type { Present } from './scale-decision.ts';
+import type { ScaleState } from './scale-decision.ts';
 import { ScaleSteps, type Scaling } from './scale-steps.ts';
-import { offerScaleBack, sendScale } from './scale.ts';
+import { offerScaleUndo, sendScale } from './scale.ts';
 
 /** Clicks within this time are merged into one change. */
-const PAUSE_MS = 600;
+const DEBOUNCE_MS = 600;
 
 const ScaleContext = createContext<ScaleSteps | undefined>(undefined);
 
-function presentOf(service: ServiceRow | undefined): Present | undefined {
+function scaleStateOf(service: ServiceRow | undefined): ScaleState | undefined {
   const mode = service?.spec.mode;
   return service === undefined || mode?.type !== 'replicated'
     ? undefined
@@ -29,14 +29,14 @@ export function ScaleProvider({ children }: { readonly children: ReactNode }) {
   const steps = useMemo(
     () =>
       new ScaleSteps({
-        presentOf: (id) => presentOf(store.get('services', id) as unknown as ServiceRow | undefined),
+        presentOf: (id) => scaleStateOf(store.get('services', id) as unknown as ServiceRow | undefined),
         send: async (change) => {
           const { rev } = await sendScale(change);
           await settled(rev);
-          offerScaleBack(change);
+          offerScaleUndo(change);
         },
         wait: (done) => {
-          const timer = setTimeout(done, PAUSE_MS);
+          const timer = setTimeout(done, DEBOUNCE_MS);
           return () => {
             clearTimeout(timer);
           };
@@ -68,12 +68,12 @@ export function useScaling(id: string): Scaling | undefined {
 }
 
 /** Returns a service's pending replica count. */
-export function useWanted(id: string): number | undefined {
+export function usePendingReplicas(id: string): number | undefined {
   return useStepsValue((steps) => steps.wantedOf(id));
 }
 
 /** Returns the ids of the services that have a confirmation or an error to show. */
-export function useTold(): ReadonlySet<string> {
+export function useScaleNotices(): ReadonlySet<string> {
   return useStepsValue((steps) => steps.told);
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { decide, stepped } from './scale-decision.ts';
+import { decide, applyStep } from './scale-decision.ts';
 
 const web = (replicas: number) => ({ name: 'web', replicas, version: 7 });
 const send = { act: 'send', name: 'web', version: 7 };
@@ -23,14 +23,14 @@ test('sends a large change after confirmation', () => {
   expect(decide({ before: 4, wanted: 0 }, web(4), true)).toEqual(send);
 });
 
-test.each([false, true])('does not overwrite a concurrent scale (confirmed: %s)', (isAgreed) => {
-  expect(decide({ before: 4, wanted: 5 }, web(9), isAgreed)).toEqual({ act: 'refuse' });
-  expect(decide({ before: 4, wanted: 5 }, web(5), isAgreed)).toEqual({ act: 'nothing' });
-  expect(decide({ before: 4, wanted: 5 }, undefined, isAgreed)).toEqual({ act: 'nothing' });
+test.each([false, true])('does not overwrite a concurrent scale (confirmed: %s)', (isConfirmed) => {
+  expect(decide({ before: 4, wanted: 5 }, web(9), isConfirmed)).toEqual({ act: 'refuse' });
+  expect(decide({ before: 4, wanted: 5 }, web(5), isConfirmed)).toEqual({ act: 'nothing' });
+  expect(decide({ before: 4, wanted: 5 }, undefined, isConfirmed)).toEqual({ act: 'nothing' });
 });
 
 test("clamps steps to zero and the API's limit", () => {
-  expect(stepped({ before: 1, wanted: 0 }, -1)).toEqual({ before: 1, wanted: 0 });
-  expect(stepped({ before: 1, wanted: 100_000 }, 1)).toEqual({ before: 1, wanted: 100_000 });
-  expect(stepped({ before: 1, wanted: 2 }, 1)).toEqual({ before: 1, wanted: 3 });
+  expect(applyStep({ before: 1, wanted: 0 }, -1)).toEqual({ before: 1, wanted: 0 });
+  expect(applyStep({ before: 1, wanted: 100_000 }, 1)).toEqual({ before: 1, wanted: 100_000 });
+  expect(applyStep({ before: 1, wanted: 2 }, 1)).toEqual({ before: 1, wanted: 3 });
 });

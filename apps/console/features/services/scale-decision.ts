@@ -1,7 +1,7 @@
 /** The API's limit. */
 const REPLICAS_MAX = 100_000;
 /** A change by more than this fraction of the replicas needs confirmation. */
-const SHARE_UNASKED = 0.5;
+const CONFIRM_THRESHOLD = 0.5;
 
 /** Consecutive steps, merged into one change. */
 export interface Steps {
@@ -11,7 +11,7 @@ export interface Steps {
 }
 
 /** The service's current state. */
-export interface Present {
+export interface ScaleState {
   readonly name: string;
   readonly replicas: number;
   readonly version: number;
@@ -22,12 +22,12 @@ type Decision =
   | { readonly act: 'nothing' | 'ask' | 'refuse' }
   | { readonly act: 'send'; readonly name: string; readonly version: number };
 
-export function stepped({ before, wanted }: Steps, by: number): Steps {
+export function applyStep({ before, wanted }: Steps, by: number): Steps {
   return { before, wanted: Math.min(REPLICAS_MAX, Math.max(0, wanted + by)) };
 }
 
 function isLarge({ before, wanted }: Steps): boolean {
-  return wanted === 0 || Math.abs(wanted - before) > before * SHARE_UNASKED;
+  return wanted === 0 || Math.abs(wanted - before) > before * CONFIRM_THRESHOLD;
 }
 
 /**
@@ -35,16 +35,16 @@ function isLarge({ before, wanted }: Steps): boolean {
  * constantly.
  * Conflicts are detected by comparing the replica count with the one that the user saw.
  */
-export function decide(steps: Steps, now: Present | undefined, isAgreed: boolean): Decision {
+export function decide(steps: Steps, current: ScaleState | undefined, isConfirmed: boolean): Decision {
   const { before, wanted } = steps;
-  if (now === undefined || wanted === before || wanted === now.replicas) {
+  if (current === undefined || wanted === before || wanted === current.replicas) {
     return { act: 'nothing' };
   }
-  if (now.replicas !== before) {
+  if (current.replicas !== before) {
     return { act: 'refuse' };
   }
-  if (isLarge(steps) && !isAgreed) {
+  if (isLarge(steps) && !isConfirmed) {
     return { act: 'ask' };
   }
-  return { act: 'send', name: now.name, version: now.version };
+  return { act: 'send', name: current.name, version: current.version };
 }

@@ -43,7 +43,7 @@ export function ScaleNote({ service }: { readonly service: ServiceRow }) {
           <Button onClick={close}>{c('close')}</Button>
         </>
       ) : (
-        <ScaleQuestion
+        <ScaleConfirmation
           service={service}
           wanted={wanted}
           onAgree={() => {
@@ -57,14 +57,14 @@ export function ScaleNote({ service }: { readonly service: ServiceRow }) {
   );
 }
 
-interface ScaleQuestionProps {
+interface ScaleConfirmationProps {
   readonly service: ServiceRow;
   readonly wanted: number;
   readonly onAgree: () => void;
   readonly onClose: () => void;
 }
 
-function ScaleQuestion({ service: { id, spec }, wanted, onAgree, onClose }: ScaleQuestionProps) {
+function ScaleConfirmation({ service: { id, spec }, wanted, onAgree, onClose }: ScaleConfirmationProps) {
   const t = useTranslations('services');
   const c = useTranslations('common');
   const blocked = useBlocked('service.operate');

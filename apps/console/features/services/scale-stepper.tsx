@@ -11,10 +11,10 @@ import { useRow } from '../../live/live.tsx';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { useLatestSteps, useScaleSteps, useWanted } from './scale-context.tsx';
+import { useLatestSteps, useScaleSteps, usePendingReplicas } from './scale-context.tsx';
 
 /** Above this slot count, the bar needs smaller gaps to fit. */
-const ROOMY_UP_TO = 19;
+const WIDE_GAP_SLOTS_MAX = 19;
 
 /** Shows a service's slots, with scale buttons if it is replicated. */
 export function TasksStepper({ row: { service, summary } }: { readonly row: SummarisedService }) {
@@ -42,7 +42,7 @@ function Slots({ summary, wanted, less, more }: SlotsProps) {
       <SlotBar
         slots={bar}
         label={t('tasksOf', { healthy, desired })}
-        className={clsx('w-24 shrink-0', bar.length > ROOMY_UP_TO && 'gap-px!')}
+        className={clsx('w-24 shrink-0', bar.length > WIDE_GAP_SLOTS_MAX && 'gap-px!')}
       />
       <span className="flex items-center gap-0.5">
         {less ?? <span className="w-6 shrink-0 max-sm:hidden" />}
@@ -71,9 +71,9 @@ interface StepsProps {
 function Steps({ id, name, summary }: StepsProps) {
   const t = useTranslations('services');
   const steps = useScaleSteps();
-  const wanted = useWanted(id);
+  const target = usePendingReplicas(id);
   const blocked = useBlocked('service.operate');
-  const isNone = (wanted ?? summary.desired) === 0;
+  const isNone = (target ?? summary.desired) === 0;
   const button = (by: 1 | -1) => (
     <IconButton
       data-step={id}
@@ -87,15 +87,15 @@ function Steps({ id, name, summary }: StepsProps) {
       {by > 0 ? <Plus size={12} /> : <Minus size={12} />}
     </IconButton>
   );
-  return <Slots summary={summary} wanted={wanted} less={button(-1)} more={button(1)} />;
+  return <Slots summary={summary} wanted={target} less={button(-1)} more={button(1)} />;
 }
 
 /** Announces the pending replica count to screen readers. */
-export function StepsSaid() {
+export function ScaleAnnouncer() {
   const t = useTranslations('services');
   const id = useLatestSteps();
   const service = useRow('services', id);
-  const replicas = useWanted(id ?? '');
+  const replicas = usePendingReplicas(id ?? '');
   return (
     <p role="status" className="sr-only">
       {service === undefined || replicas === undefined

@@ -8,13 +8,13 @@ function setUp(replicas: number) {
   const web = { name: 'web', replicas, version: 1 };
   const sent: ScaleChange[] = [];
   let pause: (() => void) | undefined;
-  let answer: { readonly resolve: () => void; readonly reject: (error: Error) => void } | undefined;
+  let response: { readonly resolve: () => void; readonly reject: (error: Error) => void } | undefined;
   const steps = new ScaleSteps({
     presentOf: (id) => (id === 'w' ? { ...web } : undefined),
     send: (change) => {
       sent.push(change);
       return new Promise<void>((resolve, reject) => {
-        answer = { resolve, reject };
+        response = { resolve, reject };
       });
     },
     wait: (done) => {
@@ -35,12 +35,12 @@ function setUp(replicas: number) {
     },
     apply: async () => {
       Object.assign(web, { replicas: sent.at(-1)?.after, version: web.version + 1 });
-      answer?.resolve();
+      response?.resolve();
       await Promise.resolve();
       await Promise.resolve();
     },
     refuse: async (error: Error) => {
-      answer?.reject(error);
+      response?.reject(error);
       await Promise.resolve();
       await Promise.resolve();
     },

@@ -1,5 +1,5 @@
 import { ApiError } from '../../api/http.ts';
-import { decide, stepped, type Present, type Steps } from './scale-decision.ts';
+import { decide, applyStep, type ScaleState, type Steps } from './scale-decision.ts';
 import type { ScaleChange } from './scale.ts';
 
 /** A scale operation, from the first click until the service has the target count. */
@@ -11,7 +11,7 @@ export interface Scaling extends Steps {
 
 interface ScaleStepsOptions {
   /** Returns undefined if the service was removed or is not replicated. */
-  readonly presentOf: (id: string) => Present | undefined;
+  readonly presentOf: (id: string) => ScaleState | undefined;
   /** Resolves when the change is visible in the live store. */
   readonly send: (change: ScaleChange) => Promise<void>;
   /** Starts the debounce timer and returns a function that cancels it. */
@@ -25,9 +25,9 @@ interface ScaleStepsOptions {
 export class ScaleSteps {
   readonly #options: ScaleStepsOptions;
   readonly #scalings = new Map<string, Scaling>();
-  readonly #waits = new Map<string, () => void>();
+  readonly #cancelTimers = new Map<string, () => void>();
   readonly #listeners = new Set<() => void>();
-  #told: ReadonlySet<string> = new Set();
+  #notices: ReadonlySet<string> = new Set();
   #latest: string | undefined;
 
   constructor(options: ScaleStepsOptions) {
@@ -43,7 +43,7 @@ export class ScaleSteps {
 
   /** Ids of the services that have a confirmation or an error to show. */
   get told(): ReadonlySet<string> {
-    return this.#told;
+    return this.#notices;
   }
 
   /** Id of the service that was stepped last, until its change is applied. */
@@ -62,17 +62,17 @@ export class ScaleSteps {
   }
 
   step(id: string, by: number): void {
-    const now = this.#options.presentOf(id);
-    if (now === undefined) {
+    const current = this.#options.presentOf(id);
+    if (current === undefined) {
       return;
     }
-    const { replicas } = now;
+    const { replicas } = current;
     const last = this.of(id);
     const from: Scaling =
       last === undefined || last.phase === 'refused'
         ? { before: replicas, wanted: replicas, phase: 'collecting' }
         : last;
-    const scaling = { ...from, ...stepped(from, by) };
+    const scaling = { ...from, ...applyStep(from, by) };
     this.#latest = id;
     if (scaling.phase === 'asking' && scaling.wanted === scaling.before) {
       this.drop(id);
@@ -80,7 +80,7 @@ export class ScaleSteps {
     }
     this.#set(id, scaling);
     if (scaling.phase === 'collecting') {
-      this.#collect(id);
+      this.#debounce(id);
     }
   }
 
@@ -91,29 +91,29 @@ export class ScaleSteps {
 
   /** Discards the pending steps or the error. */
   drop(id: string): void {
-    this.#waits.get(id)?.();
-    this.#waits.delete(id);
+    this.#cancelTimers.get(id)?.();
+    this.#cancelTimers.delete(id);
     this.#set(id, undefined);
   }
 
-  #collect(id: string): void {
-    this.#waits.get(id)?.();
-    this.#waits.set(
+  #debounce(id: string): void {
+    this.#cancelTimers.get(id)?.();
+    this.#cancelTimers.set(
       id,
       this.#options.wait(() => {
-        this.#waits.delete(id);
+        this.#cancelTimers.delete(id);
         this.#proceed(id, false);
       }),
     );
   }
 
-  #proceed(id: string, isAgreed: boolean): void {
+  #proceed(id: string, isConfirmed: boolean): void {
     const scaling = this.of(id);
     if (scaling === undefined) {
       return;
     }
     const { before, wanted } = scaling;
-    const decision = decide(scaling, this.#options.presentOf(id), isAgreed);
+    const decision = decide(scaling, this.#options.presentOf(id), isConfirmed);
     switch (decision.act) {
       case 'nothing':
         this.#set(id, undefined);
@@ -122,7 +122,7 @@ export class ScaleSteps {
         this.#set(id, { before, wanted, phase: 'asking' });
         break;
       case 'refuse':
-        this.#refuse(id, new ApiError({ title: 'Conflict', status: 409, code: 'version_conflict' }));
+        this.#fail(id, new ApiError({ title: 'Conflict', status: 409, code: 'version_conflict' }));
         break;
       case 'send': {
         const { name, version } = decision;
@@ -137,7 +137,7 @@ export class ScaleSteps {
     try {
       await this.#options.send(change);
     } catch (error: unknown) {
-      this.#refuse(id, error);
+      this.#fail(id, error);
       return;
     }
     const wanted = this.of(id)?.wanted ?? after;
@@ -146,11 +146,11 @@ export class ScaleSteps {
     } else {
       // Steps made during the request become the next change.
       this.#set(id, { before: after, wanted, phase: 'collecting' });
-      this.#collect(id);
+      this.#debounce(id);
     }
   }
 
-  #refuse(id: string, error: unknown): void {
+  #fail(id: string, error: unknown): void {
     const { before, wanted } = this.of(id) ?? { before: 0, wanted: 0 };
     this.#set(id, { before, wanted, phase: 'refused', error });
   }
@@ -162,10 +162,10 @@ export class ScaleSteps {
     } else {
       this.#scalings.set(id, scaling);
     }
-    const isTold = scaling?.phase === 'asking' || scaling?.phase === 'refused';
-    if (isTold !== this.#told.has(id)) {
-      const others = [...this.#told].filter((other) => other !== id);
-      this.#told = new Set(isTold ? [...others, id] : others);
+    const hasNotice = scaling?.phase === 'asking' || scaling?.phase === 'refused';
+    if (hasNotice !== this.#notices.has(id)) {
+      const others = [...this.#notices].filter((other) => other !== id);
+      this.#notices = new Set(hasNotice ? [...others, id] : others);
     }
     this.#listeners.forEach((listener) => {
       listener();

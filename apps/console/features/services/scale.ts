@@ -15,6 +15,6 @@ export function sendScale({ id, after, version }: ScaleChange): Promise<{ readon
 }
 
 /** Offers to undo a change once it is applied. */
-export function offerScaleBack({ id, name, before, after }: ScaleChange): void {
+export function offerScaleUndo({ id, name, before, after }: ScaleChange): void {
   offerUndo({ name, done: { kind: 'scale', id, before, after } });
 }

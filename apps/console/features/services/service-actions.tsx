@@ -3,46 +3,46 @@
 import { Suspense, createContext, lazy, useContext, useMemo, useState, type ReactNode } from 'react';
 
 import type { ServiceRow } from '../../live/rows.ts';
-import type { ServiceVerb } from './service-dialogs.tsx';
+import type { ServiceAction } from './service-dialogs.tsx';
 
 const ServiceDialog = lazy(() =>
   import('./service-dialogs.tsx').then((module) => ({ default: module.ServiceDialog })),
 );
 
-interface Wanted {
-  readonly verb: ServiceVerb;
+interface OpenDialog {
+  readonly verb: ServiceAction;
   readonly service: ServiceRow;
 }
 
-const AskContext = createContext<(verb: ServiceVerb, service: ServiceRow) => void>(() => undefined);
+const OpenDialogContext = createContext<(verb: ServiceAction, service: ServiceRow) => void>(() => undefined);
 
 /** Returns the function that opens an action's dialog. The list, the detail page and the shortcuts share it. */
-export function useServiceVerb(): (verb: ServiceVerb, service: ServiceRow) => void {
-  return useContext(AskContext);
+export function useServiceDialog(): (verb: ServiceAction, service: ServiceRow) => void {
+  return useContext(OpenDialogContext);
 }
 
 /** Provides the service action dialogs to its children. */
 export function ServiceActions({ children }: { readonly children: ReactNode }) {
-  const [wanted, setWanted] = useState<Wanted>();
-  const ask = useMemo(
-    () => (verb: ServiceVerb, service: ServiceRow) => {
-      setWanted({ verb, service });
+  const [dialog, setDialog] = useState<OpenDialog>();
+  const openDialog = useMemo(
+    () => (verb: ServiceAction, service: ServiceRow) => {
+      setDialog({ verb, service });
     },
     [],
   );
   return (
-    <AskContext value={ask}>
+    <OpenDialogContext value={openDialog}>
       {children}
-      {wanted === undefined ? null : (
+      {dialog === undefined ? null : (
         <Suspense>
           <ServiceDialog
-            {...wanted}
+            {...dialog}
             onClose={() => {
-              setWanted(undefined);
+              setDialog(undefined);
             }}
           />
         </Suspense>
       )}
-    </AskContext>
+    </OpenDialogContext>
   );
 }

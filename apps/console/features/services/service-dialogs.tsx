@@ -13,12 +13,12 @@ import { routes } from '../../navigation/routes.ts';
 import { Field, Stepper, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { isPageOf } from './page-of.ts';
+import { isServicePage } from './page-of.ts';
 import { PlanSection, usePlan } from './plan-section.tsx';
 import { PullDialog } from './pull-dialog.tsx';
-import { offerScaleBack, sendScale } from './scale.ts';
+import { offerScaleUndo, sendScale } from './scale.ts';
 
-export type ServiceVerb = 'scale' | 'image' | 'pull' | 'restart' | 'rollback' | 'remove';
+export type ServiceAction = 'scale' | 'image' | 'pull' | 'restart' | 'rollback' | 'remove';
 
 interface DialogProps {
   readonly service: ServiceRow;
@@ -95,7 +95,7 @@ function ScaleDialog({ service, onClose }: DialogProps) {
       }
       act={() => sendScale(change)}
       onDone={() => {
-        offerScaleBack(change);
+        offerScaleUndo(change);
       }}
     >
       <Field label={t('replicas')}>
@@ -217,7 +217,7 @@ function RemoveDialog({ service, onClose }: DialogProps) {
       command={`swarm service rm ${name}`}
       act={() => call('removeService', { params: { service: service.id } })}
       onDone={() => {
-        if (isPageOf(service, window.location)) {
+        if (isServicePage(service, window.location)) {
           router.push(routes.services());
         }
       }}
@@ -235,7 +235,7 @@ const DIALOGS = {
 } as const;
 
 /** Shows the dialog for a service action. */
-export function ServiceDialog({ verb, ...props }: DialogProps & { readonly verb: ServiceVerb }) {
-  const Verb = DIALOGS[verb];
-  return <Verb {...props} />;
+export function ServiceDialog({ verb, ...props }: DialogProps & { readonly verb: ServiceAction }) {
+  const Component = DIALOGS[verb];
+  return <Component {...props} />;
 }

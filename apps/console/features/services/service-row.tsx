@@ -27,19 +27,19 @@ import { EntityLink } from '../../ui/layout/page.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { useTold } from './scale-context.tsx';
+import { useScaleNotices } from './scale-context.tsx';
 import { TasksStepper } from './scale-stepper.tsx';
-import { useServiceVerb } from './service-actions.tsx';
+import { useServiceDialog } from './service-actions.tsx';
 import { runningTask, useServiceShell } from './service-shell.ts';
 
 const ScaleNote = lazy(() => import('./scale-note.tsx').then((module) => ({ default: module.ScaleNote })));
 
 /** Shows the action buttons and menu of a service row. */
-export const RowVerbs = memo(function RowVerbs({ row }: { readonly row: SummarisedService }) {
+export const RowActions = memo(function RowActions({ row }: { readonly row: SummarisedService }) {
   const t = useTranslations('services');
   const tasks = useTranslations('tasks');
   const router = useRouter();
-  const ask = useServiceVerb();
+  const openDialog = useServiceDialog();
   const openShell = useServiceShell();
   const operate = useBlocked('service.operate');
   const write = useBlocked('service.write');
@@ -86,21 +86,21 @@ export const RowVerbs = memo(function RowVerbs({ row }: { readonly row: Summaris
             shortcut: 's',
             icon: <Scaling size={14} />,
             blocked: isScalable ? operate : t('scaleNot'),
-            onSelect: () => ask('scale', service),
+            onSelect: () => openDialog('scale', service),
           },
           {
             key: 'image',
             label: t('imageNew'),
             icon: <ImageUp size={14} />,
             blocked: write,
-            onSelect: () => ask('image', service),
+            onSelect: () => openDialog('image', service),
           },
           {
             key: 'pull',
             label: t('pull'),
             icon: <RefreshCw size={14} />,
             blocked: write,
-            onSelect: () => ask('pull', service),
+            onSelect: () => openDialog('pull', service),
           },
           {
             key: 'edit',
@@ -116,7 +116,7 @@ export const RowVerbs = memo(function RowVerbs({ row }: { readonly row: Summaris
             shortcut: 'r',
             icon: <RotateCw size={14} />,
             blocked: operate,
-            onSelect: () => ask('restart', service),
+            onSelect: () => openDialog('restart', service),
           },
           {
             key: 'rollback',
@@ -124,7 +124,7 @@ export const RowVerbs = memo(function RowVerbs({ row }: { readonly row: Summaris
             shortcut: 'b',
             icon: <History size={14} />,
             blocked: service.previousSpec === undefined ? t('rollbackNone') : operate,
-            onSelect: () => ask('rollback', service),
+            onSelect: () => openDialog('rollback', service),
           },
           'line',
           {
@@ -133,7 +133,7 @@ export const RowVerbs = memo(function RowVerbs({ row }: { readonly row: Summaris
             tone: 'danger',
             icon: <Trash2 size={14} />,
             blocked: write,
-            onSelect: () => ask('remove', service),
+            onSelect: () => openDialog('remove', service),
           },
         ]}
       />
@@ -154,7 +154,7 @@ export function StepsNote({ service }: { readonly service: ServiceRow }) {
 export const ServiceCard = memo(function ServiceCard({ row }: { readonly row: SummarisedService }) {
   const { service, summary } = row;
   const cause = useCause();
-  const isTold = useTold().has(service.id);
+  const hasNotice = useScaleNotices().has(service.id);
   return (
     <div className="flex items-start gap-2">
       <div className="min-w-0 flex-1 space-y-1">
@@ -174,9 +174,9 @@ export const ServiceCard = memo(function ServiceCard({ row }: { readonly row: Su
             <RelTime atMs={service.updatedAtMs} />
           </span>
         </div>
-        {isTold ? <StepsNote service={service} /> : null}
+        {hasNotice ? <StepsNote service={service} /> : null}
       </div>
-      <RowVerbs row={row} />
+      <RowActions row={row} />
     </div>
   );
 });

@@ -30,11 +30,11 @@ import { stateOrder } from '../../ui/status/state-order.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useCan } from '../session/session.tsx';
-import { BulkBar, type BulkVerb } from './bulk-bar.tsx';
-import { ScaleProvider, useScaleSteps, useTold } from './scale-context.tsx';
-import { StepsSaid, TasksStepper } from './scale-stepper.tsx';
-import { ServiceActions, useServiceVerb } from './service-actions.tsx';
-import { RowVerbs, ServiceCard, StepsNote } from './service-row.tsx';
+import { BulkBar, type BulkAction } from './bulk-bar.tsx';
+import { ScaleProvider, useScaleSteps, useScaleNotices } from './scale-context.tsx';
+import { ScaleAnnouncer, TasksStepper } from './scale-stepper.tsx';
+import { ServiceActions, useServiceDialog } from './service-actions.tsx';
+import { RowActions, ServiceCard, StepsNote } from './service-row.tsx';
 import { useServiceShell } from './service-shell.ts';
 
 const BulkDialog = lazy(() => import('./bulk-dialog.tsx').then((module) => ({ default: module.BulkDialog })));
@@ -148,7 +148,7 @@ function useColumns(
   );
 }
 
-const CHOSEN_BY = ['state', 'stack'];
+const FACETS = ['state', 'stack'];
 
 function useVisible(): Filtered<SummarisedService> {
   const all = useSummaries();
@@ -163,7 +163,7 @@ function useVisible(): Filtered<SummarisedService> {
     }),
     [label],
   );
-  const { shown: found, ...filtered } = useFiltered(all, factsOf, CHOSEN_BY);
+  const { shown: found, ...filtered } = useFiltered(all, factsOf, FACETS);
   const shown = useMemo(
     () =>
       found.toSorted(
@@ -182,40 +182,43 @@ function Services() {
   const isLoaded = useIsLoaded();
   const cause = useCause();
   const columns = useColumns(useServiceUsage(), useTrends('services', useCan('cluster.read')));
-  const ask = useServiceVerb();
+  const openDialog = useServiceDialog();
   const openShell = useServiceShell();
   const steps = useScaleSteps();
-  const told = useTold();
-  const mayNotScale = useBlocked('service.operate');
+  const notices = useScaleNotices();
+  const scaleBlocked = useBlocked('service.operate');
   const list = useVisible();
   const { shown } = list;
   useKeys({ n: () => router.push(routes.deploy()) });
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [bulk, setBulk] = useState<{
-    readonly verb: BulkVerb;
+    readonly verb: BulkAction;
     readonly services: readonly SummarisedService[];
   }>();
   // Actions skip selected rows that the filter hides.
-  const chosen = useMemo(() => shown.filter(({ service }) => selected.has(service.id)), [shown, selected]);
+  const selectedRows = useMemo(
+    () => shown.filter(({ service }) => selected.has(service.id)),
+    [shown, selected],
+  );
   /** Applies an action to the selection, or to the focused row if nothing is selected. */
-  const askFor = (verb: 'restart' | 'scale', { service }: SummarisedService) => {
-    if (chosen.length > 0) {
-      setBulk({ verb, services: chosen });
+  const startAction = (verb: 'restart' | 'scale', { service }: SummarisedService) => {
+    if (selectedRows.length > 0) {
+      setBulk({ verb, services: selectedRows });
     } else {
-      ask(verb, service);
+      openDialog(verb, service);
     }
   };
   /** Scales the focused row by one. It opens the dialog instead for a selection or if scaling is not possible. */
   const step = (by: 1 | -1) => (row: SummarisedService) => {
-    const isScalable = row.service.spec.mode.type === 'replicated' && mayNotScale === undefined;
-    if (chosen.length === 0 && isScalable) {
+    const isScalable = row.service.spec.mode.type === 'replicated' && scaleBlocked === undefined;
+    if (selectedRows.length === 0 && isScalable) {
       steps.step(row.service.id, by);
     } else {
-      askFor('scale', row);
+      startAction('scale', row);
     }
   };
   const note = (row: SummarisedService) =>
-    told.has(row.service.id) ? (
+    notices.has(row.service.id) ? (
       <StepsNote service={row.service} />
     ) : row.summary.culprit === undefined ? null : (
       <span className="flex gap-1.5 text-muted">
@@ -233,7 +236,7 @@ function Services() {
         </LinkButton>
       }
     >
-      <StepsSaid />
+      <ScaleAnnouncer />
       <ListScreen
         isLoaded={isLoaded}
         list={list}
@@ -266,25 +269,25 @@ function Services() {
           rowKey={({ service }) => service.id}
           rowHref={({ service }) => routes.service({ name: service.spec.name })}
           note={note}
-          verbs={(row) => <RowVerbs row={row} />}
+          verbs={(row) => <RowActions row={row} />}
           card={(row) => <ServiceCard row={row} />}
           keys={{
             l: ({ service }) => router.push(routes.service({ name: service.spec.name, tab: 'logs' })),
-            s: (row) => askFor('scale', row),
+            s: (row) => startAction('scale', row),
             x: ({ summary }) => openShell(summary),
             '+': step(1),
             '-': step(-1),
-            r: (row) => askFor('restart', row),
-            b: ({ service }) => ask('rollback', service),
+            r: (row) => startAction('restart', row),
+            b: ({ service }) => openDialog('rollback', service),
             e: ({ service }) => router.push(routes.deploy({ service: service.spec.name })),
           }}
           isDim={({ summary }) => summary.state.family === 'off'}
         />
-        {chosen.length === 0 ? null : (
+        {selectedRows.length === 0 ? null : (
           <BulkBar
-            chosen={chosen}
+            chosen={selectedRows}
             onAsk={(verb) => {
-              setBulk({ verb, services: chosen });
+              setBulk({ verb, services: selectedRows });
             }}
             onClear={() => {
               setSelected(new Set());

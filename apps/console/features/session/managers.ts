@@ -34,12 +34,12 @@ export function rememberedManagers(): readonly ManagerAddress[] {
 export function otherManagers(
   managers: readonly ManagerAddress[],
 ): readonly (ManagerAddress & { readonly url: string })[] {
-  const here = window.location.origin;
+  const origin = window.location.origin;
   return managers.flatMap((manager) => {
     if (manager.url === undefined || manager.url === '') {
       return [];
     }
-    return new URL(manager.url, here).origin === here ? [] : [{ ...manager, url: manager.url }];
+    return new URL(manager.url, origin).origin === origin ? [] : [{ ...manager, url: manager.url }];
   });
 }
 

@@ -29,14 +29,14 @@ interface Session {
 
 const SessionContext = createContext<Session | undefined>(undefined);
 
-let waiting: (() => void)[] = [];
+let signInWaiters: (() => void)[] = [];
 
-interface Answer {
+interface SessionResult {
   readonly state: SessionState;
   readonly bootstrap: Bootstrap | undefined;
 }
 
-async function ask(): Promise<Answer> {
+async function fetchSession(): Promise<SessionResult> {
   let bootstrap: Bootstrap | undefined;
   try {
     bootstrap = await call('getBootstrap');
@@ -58,16 +58,16 @@ export function SessionProvider({ children }: { readonly children: ReactNode }) 
   const { client } = useLive();
   const [state, setState] = useState<SessionState>({ kind: 'asking' });
   const [bootstrap, setBootstrap] = useState<Bootstrap>();
-  const [isAsking, setAsking] = useState(false);
+  const [isSignInOpen, setSignInOpen] = useState(false);
 
   const accept = useCallback(
-    (found: Answer) => {
-      setBootstrap(found.bootstrap);
-      setState(found.state);
-      if (found.state.kind === 'signed-in') {
-        setAsking(false);
-        const resolve = waiting;
-        waiting = [];
+    (result: SessionResult) => {
+      setBootstrap(result.bootstrap);
+      setState(result.state);
+      if (result.state.kind === 'signed-in') {
+        setSignInOpen(false);
+        const resolve = signInWaiters;
+        signInWaiters = [];
         for (const each of resolve) {
           each();
         }
@@ -77,11 +77,11 @@ export function SessionProvider({ children }: { readonly children: ReactNode }) 
     [client],
   );
   const refresh = useCallback(async () => {
-    accept(await ask());
+    accept(await fetchSession());
   }, [accept]);
 
   useEffect(() => {
-    void ask().then(accept);
+    void fetchSession().then(accept);
   }, [accept]);
 
   useEffect(() => {
@@ -92,8 +92,8 @@ export function SessionProvider({ children }: { readonly children: ReactNode }) 
     onUnauthenticated(
       () =>
         new Promise((resolve) => {
-          waiting.push(resolve);
-          setAsking(true);
+          signInWaiters.push(resolve);
+          setSignInOpen(true);
         }),
     );
     let wasLost = false;
@@ -124,8 +124,8 @@ export function SessionProvider({ children }: { readonly children: ReactNode }) 
   }, [client]);
 
   const session = useMemo(
-    () => ({ state, bootstrap, isAsking, signedIn: refresh, signedOut }),
-    [state, bootstrap, isAsking, refresh, signedOut],
+    () => ({ state, bootstrap, isAsking: isSignInOpen, signedIn: refresh, signedOut }),
+    [state, bootstrap, isSignInOpen, refresh, signedOut],
   );
   return <SessionContext value={session}>{children}</SessionContext>;
 }

@@ -3,7 +3,7 @@ import type { ReactNode } from 'react';
 import { Mark } from '../../ui/status/slot-bar.tsx';
 
 /** Layout of the pages before sign-in. */
-export function Entry({ title, children }: { readonly title: string; readonly children: ReactNode }) {
+export function AuthLayout({ title, children }: { readonly title: string; readonly children: ReactNode }) {
   return (
     <main className="flex min-h-dvh items-start justify-center px-4 pt-[14vh] pb-8">
       <div className="w-full max-w-sm">

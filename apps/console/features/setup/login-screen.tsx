@@ -8,7 +8,7 @@ import { routes } from '../../navigation/routes.ts';
 import { useSession } from '../session/session.tsx';
 import { SignInForm } from '../session/sign-in-form.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
-import { Entry } from './entry.tsx';
+import { AuthLayout } from './entry.tsx';
 
 /** Allows only same-origin paths, to prevent an open redirect. */
 function safeNext(next: string | null): string {
@@ -35,11 +35,11 @@ export function LoginScreen() {
     return <Unreachable />;
   }
   return (
-    <Entry title={t('signInTitle')}>
+    <AuthLayout title={t('signInTitle')}>
       <p className="-mt-3 mb-4 text-muted">
         {bootstrap === undefined ? '\u00a0' : t('signInTo', { cluster: bootstrap.clusterName })}
       </p>
       <SignInForm />
-    </Entry>
+    </AuthLayout>
   );
 }

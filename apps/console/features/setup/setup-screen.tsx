@@ -15,7 +15,7 @@ import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
-import { Entry } from './entry.tsx';
+import { AuthLayout } from './entry.tsx';
 import { useNewPassword } from './new-password.tsx';
 import { takeFragment } from './taken-fragment.ts';
 
@@ -36,50 +36,50 @@ export function SetupScreen() {
   }
   if (state.kind === 'signed-out' || state.kind === 'signed-in') {
     return (
-      <Entry title={t('setupTitle')}>
+      <AuthLayout title={t('setupTitle')}>
         <div className="space-y-4">
           <p>{t('alreadyReady')}</p>
           <LinkButton href={state.kind === 'signed-in' ? routes.overview() : routes.login()} tone="primary">
             {t('signIn')}
           </LinkButton>
         </div>
-      </Entry>
+      </AuthLayout>
     );
   }
-  return <Create token={token} />;
+  return <CreateAdministrator token={token} />;
 }
 
-function Create({ token }: { readonly token: string }) {
+function CreateAdministrator({ token }: { readonly token: string }) {
   const t = useTranslations('session');
   const router = useRouter();
   const { bootstrap, signedIn } = useSession();
   const [username, setUsername] = useState('admin');
-  const chosen = useNewPassword();
+  const newPassword = useNewPassword();
   const action = useAction(async () => {
     await call('setUp', {
       body: {
         token,
         username: username.trim(),
-        password: chosen.password,
+        password: newPassword.password,
         locale: resolveLocale(preferences().locale, navigator.languages),
       },
     });
     await signedIn();
     router.replace(routes.overview());
   });
-  const { missing } = chosen;
+  const { missing } = newPassword;
   const problem = action.error === undefined ? undefined : toProblem(action.error);
-  const isTokenRefused =
+  const isTokenRejected =
     problem !== undefined && ['permission_denied', 'unauthenticated', 'not_found'].includes(problem.code);
   const hasNoToken = token === '';
   return (
-    <Entry title={t('setupTitle')}>
+    <AuthLayout title={t('setupTitle')}>
       {bootstrap === undefined ? null : (
         <p className="mb-4 text-muted">
           {t('setupIntro', { cluster: bootstrap.clusterName, node: bootstrap.nodeName })}
         </p>
       )}
-      {hasNoToken || isTokenRefused ? (
+      {hasNoToken || isTokenRejected ? (
         <div className="mb-4 space-y-3">
           <Banner tone="warn" role="alert">
             {hasNoToken ? t('invalidSetup') : t('setupRefused')}
@@ -106,8 +106,8 @@ function Create({ token }: { readonly token: string }) {
           value={username}
           onChange={setUsername}
         />
-        {chosen.fields}
-        {isTokenRefused ? null : <InlineProblem error={action.error} />}
+        {newPassword.fields}
+        {isTokenRejected ? null : <InlineProblem error={action.error} />}
         <Button
           type="submit"
           tone="primary"
@@ -118,6 +118,6 @@ function Create({ token }: { readonly token: string }) {
           {t('toCluster')}
         </Button>
       </form>
-    </Entry>
+    </AuthLayout>
   );
 }

@@ -13,7 +13,7 @@ import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
-import { Entry } from './entry.tsx';
+import { AuthLayout } from './entry.tsx';
 import { useNewPassword } from './new-password.tsx';
 import { takeFragment } from './taken-fragment.ts';
 
@@ -23,7 +23,7 @@ export function WelcomeScreen() {
   const router = useRouter();
   const { state, signedIn } = useSession();
   const [fragment] = useState(takeFragment);
-  const chosen = useNewPassword();
+  const newPassword = useNewPassword();
   useEffect(() => {
     document.title = `${t('welcomeTitle')} · Skep`;
   }, [t]);
@@ -33,7 +33,7 @@ export function WelcomeScreen() {
     await call('choosePassword', {
       body: {
         token,
-        password: chosen.password,
+        password: newPassword.password,
         locale: resolveLocale(preferences().locale, navigator.languages),
       },
     });
@@ -43,19 +43,19 @@ export function WelcomeScreen() {
   if (state.kind === 'unreachable') {
     return <Unreachable />;
   }
-  const isRefused = action.error !== undefined && toProblem(action.error).code === 'unauthenticated';
+  const isRejected = action.error !== undefined && toProblem(action.error).code === 'unauthenticated';
   const blocked =
     token === ''
       ? t('welcomeNoToken')
-      : chosen.missing > 0
-        ? t('fewer', { count: chosen.missing })
+      : newPassword.missing > 0
+        ? t('fewer', { count: newPassword.missing })
         : undefined;
   return (
-    <Entry title={t('welcomeTitle')}>
-      {token === '' || isRefused ? (
+    <AuthLayout title={t('welcomeTitle')}>
+      {token === '' || isRejected ? (
         <div className="mb-4">
           <Banner tone="warn" role="alert">
-            {isRefused ? t('welcomeRefused') : t('welcomeNoToken')}
+            {isRejected ? t('welcomeRefused') : t('welcomeNoToken')}
           </Banner>
         </div>
       ) : null}
@@ -75,12 +75,12 @@ export function WelcomeScreen() {
             <input type="text" name="username" autoComplete="username" value={name} readOnly hidden />
           </>
         )}
-        {chosen.fields}
-        {isRefused ? null : <InlineProblem error={action.error} />}
+        {newPassword.fields}
+        {isRejected ? null : <InlineProblem error={action.error} />}
         <Button type="submit" tone="primary" busy={action.isBusy} blocked={blocked} className="h-9! w-full">
           {t('toConsole')}
         </Button>
       </form>
-    </Entry>
+    </AuthLayout>
   );
 }

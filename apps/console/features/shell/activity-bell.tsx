@@ -15,7 +15,7 @@ import { useRolloutNews } from './rollout-news.ts';
 const loadDrawer = () =>
   import('./activity-drawer.tsx').then((module) => ({ default: module.ActivityDrawer }));
 const ActivityDrawer = lazy(loadDrawer);
-const ASKED = 50;
+const EVENTS_LIMIT = 50;
 const REFRESH_MS = 20_000;
 
 interface ActivityBellProps {
@@ -29,7 +29,7 @@ export function ActivityBell({ barEntry }: ActivityBellProps) {
   const { seenIndex } = usePreferences();
   // The read marker when the drawer opened, so that new events stay marked while it is open.
   const [openedAt, setOpenedAt] = useState<number>();
-  const { data } = useEventRows({ limit: ASKED, action: ACTIVITY, refreshMs: REFRESH_MS });
+  const { data } = useEventRows({ limit: EVENTS_LIMIT, action: ACTIVITY, refreshMs: REFRESH_MS });
   const newest = data?.items[0]?.logIndex ?? 0;
   const isOpen = openedAt !== undefined;
   useRolloutNews();
@@ -39,23 +39,23 @@ export function ActivityBell({ barEntry }: ActivityBellProps) {
     }
   }, [newest, isOpen, seenIndex]);
   const count = unseenCount(data?.items ?? [], seenIndex);
-  const shown = count >= ASKED ? `${String(ASKED)}+` : String(count);
+  const shown = count >= EVENTS_LIMIT ? `${String(EVENTS_LIMIT)}+` : String(count);
   const label = count === 0 ? t('bell') : t('bellUnread', { count: shown });
   const open = () => setOpenedAt(seenIndex);
   useKeys({ a: open });
-  const opening = {
+  const triggerProps = {
     'aria-haspopup': 'dialog',
     onPointerEnter: () => void loadDrawer(),
     onFocus: () => void loadDrawer(),
     onClick: open,
   } as const;
-  const unread = (place: string) =>
+  const unread = (position: string) =>
     count === 0 ? null : (
       <span
         aria-hidden={barEntry === undefined}
         className={clsx(
           'absolute rounded-full bg-accent px-1 text-2xs leading-4 font-semibold text-on-accent figures',
-          place,
+          position,
         )}
       >
         {shown}
@@ -65,12 +65,12 @@ export function ActivityBell({ barEntry }: ActivityBellProps) {
   return (
     <>
       {barEntry === undefined ? (
-        <IconButton label={label} {...opening} className="relative">
+        <IconButton label={label} {...triggerProps} className="relative">
           <Bell size={16} strokeWidth={1.75} aria-hidden="true" />
           {unread('-top-1 -right-1')}
         </IconButton>
       ) : (
-        <button type="button" {...opening} className={barEntry}>
+        <button type="button" {...triggerProps} className={barEntry}>
           <Bell size={20} strokeWidth={1.75} aria-hidden="true" />
           {t('bell')}
           {unread('top-1.5 left-1/2 ml-2')}

@@ -16,8 +16,8 @@ import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
 import { Drawer } from '../../ui/dialogs/drawer.tsx';
 import { Empty, Pending } from '../../ui/layout/states.tsx';
 
-const PAGE = 50;
-const ASKED_MAX = 500;
+const PAGE_SIZE = 50;
+const LIMIT_MAX = 500;
 
 interface ActivityDrawerProps {
   /** Log index of the newest event that the user has seen. */
@@ -29,18 +29,18 @@ interface ActivityDrawerProps {
 export function ActivityDrawer({ seenIndex, onClose }: ActivityDrawerProps) {
   const t = useTranslations('notifications');
   const [scope, setScope] = useState<'all' | 'mine'>('all');
-  const [limit, setLimit] = useState(PAGE);
+  const [limit, setLimit] = useState(PAGE_SIZE);
   const { data, error, reload } = useEvents({ limit, action: ACTIVITY, mine: scope === 'mine' });
   const events = data?.items ?? [];
   const isNew = ({ logIndex }: EventRow) => seenIndex > 0 && logIndex > seenIndex;
-  const fresh = events.filter(isNew);
+  const unread = events.filter(isNew);
   return (
     <Drawer
       title={t('activity')}
       onClose={onClose}
       footer={
         <>
-          <TellRollouts />
+          <BrowserNotificationsToggle />
           <Link
             href={routes.events()}
             prefetch={false}
@@ -69,16 +69,16 @@ export function ActivityDrawer({ seenIndex, onClose }: ActivityDrawerProps) {
       {data !== undefined && events.length === 0 ? (
         <Empty title={t(scope === 'mine' ? 'nothingMine' : 'nothing')} />
       ) : null}
-      {fresh.length > 0 ? <Section title={t('new')} events={fresh} /> : null}
-      {events.length > fresh.length ? (
+      {unread.length > 0 ? <Section title={t('new')} events={unread} /> : null}
+      {events.length > unread.length ? (
         <Section
-          title={fresh.length > 0 ? t('earlier') : undefined}
+          title={unread.length > 0 ? t('earlier') : undefined}
           events={events.filter((event) => !isNew(event))}
         />
       ) : null}
-      {data?.next !== undefined && limit < ASKED_MAX ? (
+      {data?.next !== undefined && limit < LIMIT_MAX ? (
         <div className="px-4 py-3">
-          <Button onClick={() => setLimit((old) => Math.min(old * 2, ASKED_MAX))}>{t('older')}</Button>
+          <Button onClick={() => setLimit((old) => Math.min(old * 2, LIMIT_MAX))}>{t('older')}</Button>
         </div>
       ) : null}
     </Drawer>
@@ -105,7 +105,7 @@ function Section({
 }
 
 /** Toggles browser notifications for updates. It requests the permission only when the user enables them. */
-function TellRollouts() {
+function BrowserNotificationsToggle() {
   const t = useTranslations('notifications');
   const { tellRollouts } = usePreferences();
   const [isDenied, setDenied] = useState(
@@ -119,9 +119,9 @@ function TellRollouts() {
       label={t('browser')}
       hint={t(isDenied ? 'browserDenied' : 'browserHint')}
       checked={tellRollouts && !isDenied}
-      onChange={(isWanted) => {
-        setPreferences({ tellRollouts: isWanted });
-        if (isWanted) {
+      onChange={(isEnabled) => {
+        setPreferences({ tellRollouts: isEnabled });
+        if (isEnabled) {
           void Notification.requestPermission().then((permission) => {
             setDenied(permission === 'denied');
           });

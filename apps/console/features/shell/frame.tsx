@@ -24,12 +24,12 @@ import { SystemBars } from './system-bars.tsx';
 const Dock = lazy(() => import('../dock/dock.tsx').then((module) => ({ default: module.Dock })));
 
 /** Mounts the dock below the page. It is loaded on the first request. */
-function DockPlace() {
-  const [isWanted, setWanted] = useState(() => sessionStorage.getItem(DOCK_KEY) !== null);
+function LazyDock() {
+  const [isRequested, setRequested] = useState(() => sessionStorage.getItem(DOCK_KEY) !== null);
   const [isForShell, setForShell] = useState(false);
   useEffect(() => {
     const stop = onDockRequest((request) => {
-      setWanted(true);
+      setRequested(true);
       setForShell(request.kind === 'shell' && request.session === undefined);
     });
     const onKey = (event: KeyboardEvent) => {
@@ -45,7 +45,7 @@ function DockPlace() {
       window.removeEventListener('keydown', onKey, { capture: true });
     };
   }, []);
-  return isWanted ? (
+  return isRequested ? (
     <Suspense fallback={isForShell ? <TypeAheadBuffer /> : null}>
       <Dock />
     </Suspense>
@@ -56,24 +56,24 @@ const SignInDialog = lazy(() =>
   import('../session/sign-in.tsx').then((module) => ({ default: module.SignInDialog })),
 );
 
-const KeysHere = lazy(() =>
+const ShortcutsDialog = lazy(() =>
   import('../me/shortcuts-dialog.tsx').then((module) => ({ default: module.ShortcutsDialog })),
 );
 
 /** Delay that lets the page finish loading first. */
-const PARTS_AFTER_MS = 2_000;
+const PRELOAD_DELAY_MS = 2_000;
 
 /**
  * Preloads the menu and tooltip chunks, so that they open immediately, even after an upgrade has replaced the files.
  */
-function useEarlyParts(): void {
+function usePreloadPopups(): void {
   useEffect(() => {
     const timer = setTimeout(() => {
       // A failed preload is reported when the chunk is needed.
       void Promise.all([import('../../ui/popups/menu-list.tsx'), import('../../ui/popups/tip.tsx')]).catch(
         () => undefined,
       );
-    }, PARTS_AFTER_MS);
+    }, PRELOAD_DELAY_MS);
     return () => {
       clearTimeout(timer);
     };
@@ -89,7 +89,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
   const { freshness, managers } = useConnection();
   const { navigation } = usePreferences();
   const [isShowingKeys, setShowingKeys] = useState(false);
-  useEarlyParts();
+  usePreloadPopups();
 
   useEffect(() => {
     if (state.kind === 'signed-out') {
@@ -143,7 +143,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
           {children}
         </main>
         <UndoBar />
-        <DockPlace />
+        <LazyDock />
       </div>
       <BottomBar />
       {isAsking ? (
@@ -153,7 +153,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
       ) : null}
       {isShowingKeys ? (
         <Suspense>
-          <KeysHere onClose={() => setShowingKeys(false)} />
+          <ShortcutsDialog onClose={() => setShowingKeys(false)} />
         </Suspense>
       ) : null}
     </div>

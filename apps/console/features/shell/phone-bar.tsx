@@ -88,12 +88,12 @@ const PhoneBar = memo(function PhoneBar({ badges }: { readonly badges: Badges })
 
 /** Sums the badges for the "More" menu, with the highest severity among them. */
 function sumOf(badges: readonly (Badge | undefined)[]): Badge | undefined {
-  const there = badges.filter((badge) => badge !== undefined);
-  return there.length === 0
+  const present = badges.filter((badge) => badge !== undefined);
+  return present.length === 0
     ? undefined
     : {
-        count: there.reduce((sum, { count }) => sum + count, 0),
-        family: there.some(({ family }) => family === 'bad') ? 'bad' : 'warn',
+        count: present.reduce((sum, { count }) => sum + count, 0),
+        family: present.some(({ family }) => family === 'bad') ? 'bad' : 'warn',
       };
 }
 

@@ -92,7 +92,7 @@ function createLive(): Live {
  * Reconnects when the tab is visible or online again, and idles the stream in a hidden tab to reduce the managers'
  * load.
  */
-function useTabAttention({ client }: Live): void {
+function useTabVisibility({ client }: Live): void {
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
     const onVisibility = () => {
@@ -121,7 +121,7 @@ function useTabAttention({ client }: Live): void {
 /** Provides the state that lives as long as the tab: the live store, the socket and the locale. */
 export function Providers({ children }: { readonly children: ReactNode }) {
   const [live] = useState(createLive);
-  useTabAttention(live);
+  useTabVisibility(live);
   useClickCapture();
   useEffect(() => {
     paintPreferences();

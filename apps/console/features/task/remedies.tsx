@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import type { TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
-import { LoginLink } from '../registries/login-link.tsx';
+import { CredentialsLink } from '../registries/login-link.tsx';
 
 type Remedy =
   | 'image'
@@ -95,7 +95,7 @@ export function Remedies({ task }: { readonly task: TaskRow }) {
   const remedies = REMEDIES[code] ?? OTHERS;
   return (
     <>
-      <LoginLink task={task} />
+      <CredentialsLink task={task} />
       {remedies.map((remedy) => (
         <LinkButton key={remedy} href={hrefOf(remedy, task)}>
           {t(`remedies.${remedy}`)}
