@@ -4,8 +4,8 @@ import type { UpdateConfig } from '@skep/model';
 import { pauseRollout, updateService } from '@skep/orchestrator';
 import { taskFacts } from '@skep/reasons';
 
-import { rolloutReport } from '../features/service/rollout-report.ts';
-import type { RolloutReport } from '../features/service/rollout-report.ts';
+import { rolloutReport } from '../features/service/rollout/rollout-report.ts';
+import type { RolloutReport } from '../features/service/rollout/rollout-report.ts';
 import { World } from './fake-manager/world.ts';
 
 const SECOND_NS = 1e9;

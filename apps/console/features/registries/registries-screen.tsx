@@ -20,10 +20,10 @@ import { EntityLink } from '../../ui/layout/page.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { formatScope } from './registry-place.ts';
+import { formatScope } from './registry-scope.ts';
 
 const CredentialsDialog = lazy(() =>
-  import('./login-dialog.tsx').then((module) => ({ default: module.CredentialsDialog })),
+  import('./credentials-dialog.tsx').then((module) => ({ default: module.CredentialsDialog })),
 );
 
 interface CredentialsItem {

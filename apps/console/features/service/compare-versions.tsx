@@ -10,7 +10,7 @@ import { specChanges } from '../../edit/changes/patch.ts';
 import { splitImage } from '../../live/rows.ts';
 import { Choice } from '../../ui/controls/choice.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
-import { revisionNumber } from './version-number.ts';
+import { revisionNumber } from './revision-number.ts';
 
 interface CompareVersionsProps {
   readonly name: string;

@@ -25,8 +25,8 @@ import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { Remedies } from '../task/remedies.tsx';
 import { WhyDetails } from '../task/why-card.tsx';
-import { RolloutStrip } from './rollout-strip.tsx';
-import { UpdatePolicy } from './update-policy.tsx';
+import { RolloutStrip } from './rollout/rollout-strip.tsx';
+import { UpdatePolicy } from './rollout/update-policy.tsx';
 
 const ServiceDrift = lazy(() =>
   import('./service-drift.tsx').then((module) => ({ default: module.ServiceDrift })),

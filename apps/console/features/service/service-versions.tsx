@@ -27,7 +27,7 @@ import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { CompareVersions } from './compare-versions.tsx';
-import { revisionNumber } from './version-number.ts';
+import { revisionNumber } from './revision-number.ts';
 
 const REVISIONS_MAX = 50;
 const CHANGES_SHOWN = 3;

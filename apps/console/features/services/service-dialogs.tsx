@@ -13,10 +13,10 @@ import { routes } from '../../navigation/routes.ts';
 import { Field, Stepper, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { isServicePage } from './page-of.ts';
+import { isServicePage } from './is-service-page.ts';
 import { PlanSection, usePlan } from './plan-section.tsx';
 import { PullDialog } from './pull-dialog.tsx';
-import { offerScaleUndo, sendScale } from './scale.ts';
+import { offerScaleUndo, sendScale } from './scale/scale-change.ts';
 
 export type ServiceAction = 'scale' | 'image' | 'pull' | 'restart' | 'rollback' | 'remove';
 

@@ -27,12 +27,14 @@ import { EntityLink } from '../../ui/layout/page.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { useScaleNotices } from './scale-context.tsx';
-import { TasksStepper } from './scale-stepper.tsx';
+import { useScaleNotices } from './scale/scale-context.tsx';
+import { TasksStepper } from './scale/scale-stepper.tsx';
 import { useServiceDialog } from './service-actions.tsx';
 import { runningTask, useServiceShell } from './service-shell.ts';
 
-const ScaleNote = lazy(() => import('./scale-note.tsx').then((module) => ({ default: module.ScaleNote })));
+const ScaleNote = lazy(() =>
+  import('./scale/scale-note.tsx').then((module) => ({ default: module.ScaleNote })),
+);
 
 /** Shows the action buttons and menu of a service row. */
 export const RowActions = memo(function RowActions({ row }: { readonly row: SummarisedService }) {

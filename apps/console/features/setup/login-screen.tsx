@@ -8,7 +8,7 @@ import { routes } from '../../navigation/routes.ts';
 import { useSession } from '../session/session.tsx';
 import { SignInForm } from '../session/sign-in-form.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
-import { AuthLayout } from './entry.tsx';
+import { AuthLayout } from './auth-layout.tsx';
 
 /** Allows only same-origin paths, to prevent an open redirect. */
 function safeNext(next: string | null): string {

@@ -15,9 +15,9 @@ import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
-import { AuthLayout } from './entry.tsx';
+import { AuthLayout } from './auth-layout.tsx';
 import { useNewPassword } from './new-password.tsx';
-import { takeFragment } from './taken-fragment.ts';
+import { takeFragment } from './url-fragment.ts';
 
 /** Runs on a manager's host, where the local socket needs no authentication. */
 const NEW_LINK_COMMAND =

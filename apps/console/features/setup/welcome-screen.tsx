@@ -13,9 +13,9 @@ import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
-import { AuthLayout } from './entry.tsx';
+import { AuthLayout } from './auth-layout.tsx';
 import { useNewPassword } from './new-password.tsx';
-import { takeFragment } from './taken-fragment.ts';
+import { takeFragment } from './url-fragment.ts';
 
 /** Page for a one-time link. The user sets a password and is signed in. */
 export function WelcomeScreen() {

@@ -53,7 +53,7 @@ function LazyDock() {
 }
 
 const SignInDialog = lazy(() =>
-  import('../session/sign-in.tsx').then((module) => ({ default: module.SignInDialog })),
+  import('../session/sign-in-dialog.tsx').then((module) => ({ default: module.SignInDialog })),
 );
 
 const ShortcutsDialog = lazy(() =>

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import type { TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
-import { CredentialsLink } from '../registries/login-link.tsx';
+import { CredentialsLink } from '../registries/credentials-link.tsx';
 
 type Remedy =
   | 'image'

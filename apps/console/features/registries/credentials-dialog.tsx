@@ -7,7 +7,7 @@ import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { Field, Select, TextField, TextInput } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
-import { parseScope } from './registry-place.ts';
+import { parseScope } from './registry-scope.ts';
 
 const METHODS = ['password', 'helper'] as const;
 

@@ -4,13 +4,13 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
 
-import { useWhy } from '../../components/cluster/why.tsx';
-import type { ServiceRow } from '../../live/rows.ts';
-import { routes } from '../../navigation/routes.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
-import { Banner } from '../../ui/layout/panel.tsx';
-import { LastLines } from '../task/last-lines.tsx';
+import { useWhy } from '../../../components/cluster/why.tsx';
+import type { ServiceRow } from '../../../live/rows.ts';
+import { routes } from '../../../navigation/routes.ts';
+import { LinkButton } from '../../../ui/controls/button.tsx';
+import { RelTime } from '../../../ui/format/quantity.tsx';
+import { Banner } from '../../../ui/layout/panel.tsx';
+import { LastLines } from '../../task/last-lines.tsx';
 import type { RolloutFailure, RolloutReport } from './rollout-report.ts';
 
 interface FirstFailureProps {

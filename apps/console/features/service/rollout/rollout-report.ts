@@ -11,8 +11,8 @@ import {
   type Slot,
 } from '@skep/reasons';
 
-import { leastRolloutMs, paceMs, type RolloutPolicy } from '../../live/rollout-time.ts';
-import type { ServiceRow, TaskRow } from '../../live/rows.ts';
+import { leastRolloutMs, paceMs, type RolloutPolicy } from '../../../live/rollout-time.ts';
+import type { ServiceRow, TaskRow } from '../../../live/rows.ts';
 
 /** The condition that an update is currently waiting for. */
 export type RolloutWait =

@@ -2,11 +2,11 @@
 
 import { createContext, useContext, useMemo, useSyncExternalStore, type ReactNode } from 'react';
 
-import { useLive, useSettled } from '../../live/live.tsx';
-import type { ServiceRow } from '../../live/rows.ts';
+import { useLive, useSettled } from '../../../live/live.tsx';
+import type { ServiceRow } from '../../../live/rows.ts';
 import type { ScaleState } from './scale-decision.ts';
 import { ScaleSteps, type Scaling } from './scale-steps.ts';
-import { offerScaleUndo, sendScale } from './scale.ts';
+import { offerScaleUndo, sendScale } from './scale-change.ts';
 
 /** Clicks within this time are merged into one change. */
 const DEBOUNCE_MS = 600;

@@ -3,15 +3,15 @@
 import { History, Pause, Play } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
-import { useSettled } from '../../live/live.tsx';
-import type { ServiceRow } from '../../live/rows.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
-import { useServiceDialog } from '../services/service-actions.tsx';
-import { useBlocked } from '../session/blocked.ts';
-import { offerUndo } from '../undo/offer.ts';
+import { call } from '../../../api/call.ts';
+import { useAction } from '../../../api/use-call.ts';
+import { useSettled } from '../../../live/live.tsx';
+import type { ServiceRow } from '../../../live/rows.ts';
+import { Button } from '../../../ui/controls/button.tsx';
+import { InlineProblem } from '../../../ui/status/problem.tsx';
+import { useServiceDialog } from '../../services/service-actions.tsx';
+import { useBlocked } from '../../session/blocked.ts';
+import { offerUndo } from '../../undo/offer.ts';
 
 interface RolloutControlsProps {
   readonly service: ServiceRow;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { isServicePage } from './page-of.ts';
+import { isServicePage } from './is-service-page.ts';
 
 const web = { id: 'abc123', spec: { name: 'web' } } as unknown as ServiceRow;
 

@@ -7,10 +7,10 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary, SummarisedService } from '@skep/reasons';
 
-import { useRow } from '../../live/live.tsx';
-import { IconButton } from '../../ui/controls/button.tsx';
-import { SlotBar } from '../../ui/status/slot-bar.tsx';
-import { useBlocked } from '../session/blocked.ts';
+import { useRow } from '../../../live/live.tsx';
+import { IconButton } from '../../../ui/controls/button.tsx';
+import { SlotBar } from '../../../ui/status/slot-bar.tsx';
+import { useBlocked } from '../../session/blocked.ts';
 import { useLatestSteps, useScaleSteps, usePendingReplicas } from './scale-context.tsx';
 
 /** Above this slot count, the bar needs smaller gaps to fit. */

@@ -1,5 +1,5 @@
-import { call } from '../../api/call.ts';
-import { offerUndo } from '../undo/offer.ts';
+import { call } from '../../../api/call.ts';
+import { offerUndo } from '../../undo/offer.ts';
 
 /** A replica change, with the service version that it is based on. */
 export interface ScaleChange {

@@ -2,9 +2,9 @@
 
 import { useTranslations } from 'use-intl';
 
-import type { ServiceRow } from '../../live/rows.ts';
-import { updateOrder } from '../../live/update-order.ts';
-import { useDuration } from '../../ui/format/quantity.tsx';
+import type { ServiceRow } from '../../../live/rows.ts';
+import { updateOrder } from '../../../live/update-order.ts';
+import { useDuration } from '../../../ui/format/quantity.tsx';
 
 interface UpdatePolicyProps {
   readonly spec: ServiceRow['spec'];

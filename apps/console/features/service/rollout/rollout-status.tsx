@@ -2,8 +2,8 @@
 
 import { useTranslations } from 'use-intl';
 
-import type { ServiceRow } from '../../live/rows.ts';
-import { useDuration } from '../../ui/format/quantity.tsx';
+import type { ServiceRow } from '../../../live/rows.ts';
+import { useDuration } from '../../../ui/format/quantity.tsx';
 import type { RolloutReport, RolloutWait } from './rollout-report.ts';
 import { UpdatePolicy } from './update-policy.tsx';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { parseScope, formatScope } from './registry-place.ts';
+import { parseScope, formatScope } from './registry-scope.ts';
 
 test.each([
   ['registry.example.com', 'registry.example.com', undefined],

@@ -6,13 +6,13 @@ import { useTranslations } from 'use-intl';
 
 import type { ViewState } from '@skep/reasons';
 
-import { useNodeOf } from '../../live/live.tsx';
-import { nodeName, type TaskRow } from '../../live/rows.ts';
-import { useTaskState } from '../../live/task-state.ts';
-import { routes } from '../../navigation/routes.ts';
-import { SlotBar } from '../../ui/status/slot-bar.tsx';
-import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
-import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { useNodeOf } from '../../../live/live.tsx';
+import { nodeName, type TaskRow } from '../../../live/rows.ts';
+import { useTaskState } from '../../../live/task-state.ts';
+import { routes } from '../../../navigation/routes.ts';
+import { SlotBar } from '../../../ui/status/slot-bar.tsx';
+import { StateBadge, useStateLabel } from '../../../ui/status/state-badge.tsx';
+import { FAMILY_TEXT, StateGlyph } from '../../../ui/status/state-glyph.tsx';
 import type { RolloutReport } from './rollout-report.ts';
 
 const TILES_MAX = 60;

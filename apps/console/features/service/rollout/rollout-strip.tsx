@@ -4,19 +4,19 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary, ViewState } from '@skep/reasons';
 
-import { useNow } from '../../live/clock.ts';
-import { useNodeOf, useTasksOf } from '../../live/live.tsx';
-import type { ServiceRow } from '../../live/rows.ts';
-import { useTaskState } from '../../live/task-state.ts';
-import { useDuration } from '../../ui/format/quantity.tsx';
-import { SlotBar } from '../../ui/status/slot-bar.tsx';
-import { Spoken } from '../../ui/status/spoken.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useNow } from '../../../live/clock.ts';
+import { useNodeOf, useTasksOf } from '../../../live/live.tsx';
+import type { ServiceRow } from '../../../live/rows.ts';
+import { useTaskState } from '../../../live/task-state.ts';
+import { useDuration } from '../../../ui/format/quantity.tsx';
+import { SlotBar } from '../../../ui/status/slot-bar.tsx';
+import { Spoken } from '../../../ui/status/spoken.tsx';
+import { StateBadge } from '../../../ui/status/state-badge.tsx';
 import { RolloutControls } from './rollout-controls.tsx';
 import { RolloutFailureBanner, AutoRollbackBanner } from './rollout-failure.tsx';
 import { RolloutLanes } from './rollout-lanes.tsx';
 import { rolloutReport, type RolloutReport } from './rollout-report.ts';
-import { RolloutStatus } from './rollout-words.tsx';
+import { RolloutStatus } from './rollout-status.tsx';
 
 /** How long a finished update stays visible. */
 const LINGER_MS = 60_000;
