@@ -2,7 +2,7 @@ import type { Source, Step } from './build-plan.ts';
 import type { ConfigState } from './config-instructions.ts';
 import type { Variables } from './expand-word.ts';
 
-/** What a RUN, COPY or ADD instruction is planned with. */
+/** The context for planning a RUN, COPY or ADD instruction. */
 export interface StepScope extends ConfigState {
   /** The arguments that the stage has declared so far. */
   readonly argNames: readonly string[];

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 
-/** The first or the last bytes of several streams together; the rest is read and dropped. */
+/** Collects the first or last bytes of several streams, and discards the rest. */
 export class BoundedOutput {
   readonly #bytesMax: number;
   readonly #keepsLast: boolean;
@@ -31,7 +31,7 @@ export class BoundedOutput {
     });
   }
 
-  /** Lets go of the oldest chunks that are not needed any more. */
+  /** Appends a chunk and drops the oldest chunks beyond the limit. */
   #append(chunk: Buffer): void {
     this.#chunks.push(chunk);
     this.#size += chunk.length;

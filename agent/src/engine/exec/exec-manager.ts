@@ -26,7 +26,7 @@ const EXECS_MAX = 10_000;
 const ENDED_KEPT_MS = 5 * 60_000;
 const PASSWD_BYTES_MAX = 1024 * 1024;
 const OUTPUT_BYTES_MAX_DEFAULT = 64 * 1024;
-/** A program that passes over the end of its terminal is killed after this. */
+/** Grace period after SIGHUP before the processes are killed. */
 const HANG_UP_MS = 5_000;
 /** How long a signal waits for the runtime to start the process. */
 const START_MS_MAX = 10_000;
@@ -45,7 +45,7 @@ interface ExecEntry {
   resizeTo: { rows: number; columns: number } | undefined;
 }
 
-/** Execs of running containers. They are not kept on disk: an exec ends with its container or is forgotten after it. */
+/** Runs execs in containers. Their state is kept only in memory. */
 export class ExecManager implements ExecApi {
   readonly #context: EngineContext;
   readonly #execs = new Map<string, ExecEntry>();
@@ -170,14 +170,14 @@ export class ExecManager implements ExecApi {
     }
   }
 
-  /** Ids of a container's execs that run or wait to be started. */
+  /** Returns the IDs of a container's created and running execs. */
   idsOf(containerId: string): readonly string[] {
     return [...this.#execs.values()]
       .filter((exec) => exec.containerId === containerId && exec.status !== 'ended')
       .map((exec) => exec.id);
   }
 
-  /** The container has ended, and all its execs with it. */
+  /** Drops the unstarted execs of a container that has exited. */
   containerEnded(containerId: string): void {
     for (const exec of [...this.#execs.values()]) {
       if (exec.containerId === containerId && exec.status === 'created') {

@@ -9,7 +9,7 @@ import { resolveUser, type ResolvedUser, type UserDatabase } from '../state/user
 
 export interface ExecProcessInput {
   readonly config: ExecConfig;
-  /** The container's own process, as its runtime configuration has it. */
+  /** The container's main process, from its OCI spec. */
   readonly container: OciProcess;
   /** The container's `--group-add`, which applies to every user. */
   readonly groupAdd?: readonly string[];
@@ -20,7 +20,7 @@ export interface ExecProcessInput {
   readonly consoleSize?: { readonly rows: number; readonly columns: number };
 }
 
-/** The process of an exec: the container's, with what the exec says laid over it. */
+/** Builds an exec's OCI process: the container's process with the exec's overrides. */
 export function buildExecProcess(input: ExecProcessInput): Result<OciProcess> {
   const { config, container, consoleSize } = input;
   if (config.cmd.length === 0 || config.cmd[0] === '') {

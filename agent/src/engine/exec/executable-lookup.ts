@@ -17,14 +17,13 @@ export interface ExecutableQuestion {
   readonly args: readonly string[];
   readonly env: readonly string[];
   readonly cwd: string;
-  /** Looks a file up as the container sees it; undefined when there is none. */
+  /** Stats a path in the container. Returns undefined if it does not exist. */
   readonly find: (path: string) => FoundFile | undefined;
 }
 
 /**
- * Why a command cannot be run in a container, in Docker's words, by which its clients choose the exit code; undefined
- * when nothing speaks against it. Asked before the runtime is started, because the runtime would tell it on the
- * command's own standard error.
+ * Returns Docker's error if a command cannot run in a container. Clients derive their exit code from its message. The
+ * check precedes the runtime, which would print the error on the command's stderr.
  */
 export function executableFault(question: ExecutableQuestion): SwarmError | undefined {
   const { args, cwd, find } = question;

@@ -26,7 +26,7 @@ async function idsOf(): Promise<string[]> {
   return (await fixture.engine.images.list()).map((image) => image.id).sort();
 }
 
-/** An image with a layer of its own: one whose layers a container has all is not collected either. */
+/** Loads an image with a unique layer. An image whose layers are all pinned by a container is never collected. */
 function load(name: string, content: string): Promise<string> {
   return fixture.loadBusybox(name, { files: [{ path: 'marker', type: 'file', content }] });
 }
@@ -109,7 +109,7 @@ test('in a cluster, images that no registry has go when it says so, and are foun
   expect(await fixture.engine.collectImages()).toEqual([spread]);
   expect(asked.splice(0).sort()).toEqual([alone, spread].sort());
 
-  // A service names it by its digest, and the node that built it has it under that name too.
+  // A service pins the image by digest, which also resolves on the node that built it.
   const pinned = `alone:1@${manifestDigest}`;
   const platforms = [
     { os: 'linux', architecture: platformFromNodeArch(process.arch).architecture, variant: '' },

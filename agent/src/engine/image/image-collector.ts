@@ -4,23 +4,26 @@ import type { EngineContext } from '../state/engine-context.ts';
 import { nextToCollect, usedPercent, type CollectableImage, type Watermarks } from './next-to-collect.ts';
 import { imageIdsOf } from '../state/container-record.ts';
 
-/** Those of these images that the cluster can do without here; undefined when nobody answers. */
+/** Returns the images whose local copy the cluster does not need, or undefined if no leader responds. */
 type SpareImages = (imageIds: readonly string[]) => Promise<ReadonlySet<string> | undefined>;
 
 export const WATERMARKS_DEFAULT: Watermarks = { highPercent: 90, lowPercent: 80, minAgeMs: 10 * 60_000 };
 
-/** Removes images nobody needs when the disk fills, until there is room again. */
+/**
+ * Image garbage collector. Removes unused images when disk usage exceeds the high watermark, until it reaches the low
+ * one.
+ */
 export class ImageCollector {
   readonly #context: EngineContext;
   readonly #watermarks: Watermarks;
   readonly #measure: () => Promise<number>;
   readonly #spare: SpareImages;
   readonly #pruneBuildCache: () => Promise<unknown>;
-  /** Image id -> when a container was last seen with it. */
+  /** When each image was last seen in use by a container, by image ID. */
   readonly #usedAtMs = new Map<string, number>();
   #running: Promise<readonly string[]> | undefined;
 
-  /** `measure` answers how full the disk is, in percent; the data root's own when absent. */
+  /** `measure` returns the disk usage in percent. By default it measures the data root. */
   constructor(
     context: EngineContext,
     watermarks: Watermarks,
@@ -41,7 +44,7 @@ export class ImageCollector {
     this.#measure = measure ?? (async () => usedPercent(await statfs(context.paths.dataRoot)));
   }
 
-  /** Collects when the disk is fuller than the high watermark. Answers the ids of the images that went. */
+  /** Collects if disk usage is above the high watermark. Returns the IDs of the removed images. */
   async run(): Promise<readonly string[]> {
     this.#noteUse();
     this.#running ??= this.#collect().finally(() => {
@@ -59,7 +62,7 @@ export class ImageCollector {
     }
     const spare = await this.#askCluster();
     while ((await this.#measure()) > lowPercent) {
-      // Chosen and taken off the list in one step: a container that is created meanwhile finds it, or finds it gone.
+      // No await between choosing and unlisting the image, so that container creation cannot race with the removal.
       const chosen = nextToCollect(this.#candidates(spare), { nowMs: Date.now(), minAgeMs });
       if (chosen === undefined) {
         log.warn({ lowPercent }, 'disk usage is above the low threshold, but no image can be removed');
@@ -80,7 +83,7 @@ export class ImageCollector {
     return removed;
   }
 
-  /** Of the images that no registry has, those that the cluster can do without here; undefined when nobody knows. */
+  /** Returns the local-only images that the cluster does not need on this node, or undefined if unknown. */
   async #askCluster(): Promise<ReadonlySet<string> | undefined> {
     const alone = this.#candidates(undefined).filter(
       ({ id, isInUse }) => !isInUse && !this.#context.images.canPullAgain(id),
@@ -104,7 +107,7 @@ export class ImageCollector {
     }));
   }
 
-  /** Containers that are there keep their image fresh, also for a while after they are gone. */
+  /** Updates the last-use time of the containers' images, and drops the entries of removed images. */
   #noteUse(): void {
     const nowMs = Date.now();
     for (const { record } of this.#context.containers.list()) {

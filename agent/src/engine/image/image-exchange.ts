@@ -25,7 +25,7 @@ import type {
 import type { EngineContext } from '../state/engine-context.ts';
 import { isOfNodesOnly, mayNodesHelp, namesOfFetched, toNodeImage } from './shared-image.ts';
 
-/** What this engine gives to other nodes, and takes from them. */
+/** Serves this engine's images to other nodes and pulls images from them. */
 export class ImageExchange implements SharedImages {
   readonly #context: Pick<EngineContext, 'images' | 'events'>;
   #cluster: ClusterImages | undefined;
@@ -60,7 +60,7 @@ export class ImageExchange implements SharedImages {
     if (cluster === undefined || ids.length === 0) {
       return { ids: [], isConfirmed: true };
     }
-    // The leader never calls an image spare that it has not heard of.
+    // The leader considers an image spare only after it has been reported.
     await cluster.told();
     const spare = await cluster.spare(ids, true);
     return { ids: ids.filter((id) => spare?.has(id) !== true), isConfirmed: spare !== undefined };
@@ -116,8 +116,8 @@ export class ImageExchange implements SharedImages {
   }
 
   /**
-   * From other nodes of the cluster, what a registry did not give.
-   * @throws why it did not, when they cannot help.
+   * Pulls an image from other nodes after the registry pull failed.
+   * @throws the registry's error if the nodes cannot provide the image.
    */
   async pullInstead(text: string, options: PullOptions, error: unknown): Promise<PullResult> {
     if (this.#cluster === undefined || !mayNodesHelp(error, options, platformFromNodeArch(process.arch))) {
@@ -142,8 +142,8 @@ export class ImageExchange implements SharedImages {
   }
 
   /**
-   * What all nodes are to run under a name, when no registry can say: an image that was built or loaded here, or on another
-   * node. Undefined when the registry is to be asked, as always outside a swarm.
+   * Resolves a reference that no registry has: an image that was built or loaded on this or another node. Returns
+   * undefined if the registry should resolve it, which is always the case outside a swarm.
    */
   async resolve(text: string): Promise<ResolvedImage | undefined> {
     const { images } = this.#context;
@@ -159,7 +159,7 @@ export class ImageExchange implements SharedImages {
     if (!isOfNodesOnly(reference, images.registryNamesOf(image.id))) {
       return undefined;
     }
-    // Other nodes are about to ask for it.
+    // Other nodes are about to request it.
     await cluster.told();
     return this.#describeOwn(image);
   }

@@ -16,7 +16,7 @@ import {
 import type { ImportOptions } from '../api/image-api.ts';
 import { applyChanges } from './dockerfile-changes.ts';
 
-/** Makes an image out of a base and one more layer, which comes as a tar. */
+/** Creates an image from a base image and one more layer, given as a tar stream. */
 export async function addImageLayer(
   images: ImageStore,
   made: {
@@ -25,7 +25,6 @@ export async function addImageLayer(
     readonly options: ImportOptions;
     readonly layers: StoredImage['manifest']['layers'];
     readonly createdBy: string;
-    /** Who made the layer; empty: nobody is named. */
     readonly author?: string;
   },
 ): Promise<StoredImage> {
@@ -51,7 +50,7 @@ export async function addImageLayer(
       diffIds.map(() => () => Promise.resolve({ archivePath: path, diffId })),
     );
     const created = new Date().toISOString();
-    // As Docker does, who and why are those of the last change alone, never the base image's.
+    // As in Docker, the author and comment describe the last change and are never inherited from the base image.
     const { author = '' } = made;
     const comment = options.message ?? '';
     const history = { created, createdBy: made.createdBy, author, comment, isEmptyLayer: false };

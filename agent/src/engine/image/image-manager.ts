@@ -66,7 +66,7 @@ export interface ImageManagerHooks {
   readonly exchange: ImageExchange;
 }
 
-/** The images of one engine. */
+/** Implements {@link ImageApi} on top of the image store and registry clients. */
 export class ImageManager implements ImageApi {
   readonly #context: EngineContext;
   readonly #registries: RegistryConfig;
@@ -480,7 +480,7 @@ function familiar(name: string): string {
   return parsed.ok ? familiarReference(parsed.value) : name;
 }
 
-/** Removes what broken loads and removals left, and makes the directory. */
+/** Creates the scratch directory, and removes the leftovers of interrupted loads and removals. */
 export async function emptyScratch(scratch: string): Promise<void> {
   // The directory stays, because it could not be created again on a full disk.
   await mkdir(scratch, { recursive: true, mode: 0o700 });

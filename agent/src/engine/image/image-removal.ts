@@ -38,7 +38,7 @@ function planByName(
   { ref, isForced, imageId, names, containers }: RemovalRequest,
   name: string,
 ): Result<RemovalPlan> {
-  // The last tag of a repository takes the digests of that repository with it.
+  // Removing a repository's last tag also removes its digest references.
   const siblings = names.filter((each) => each !== name && repositoryOf(each) === repositoryOf(name));
   const untag = isTag(name) && !siblings.some(isTag) ? [name, ...siblings] : [name];
   const isLast = untag.length === names.length;

@@ -10,7 +10,7 @@ export interface ImageFacts {
   readonly containers: number;
 }
 
-/** One line of `docker images`. */
+/** Returns an image's entry in `docker images`. */
 export function toImageSummary(image: StoredImage, facts: ImageFacts): ImageSummary {
   const names = facts.references.toSorted().flatMap((name) => {
     const parsed = parseReferenceParts(name);
@@ -33,7 +33,7 @@ export function toImageSummary(image: StoredImage, facts: ImageFacts): ImageSumm
   };
 }
 
-/** `docker image inspect`. */
+/** Returns the result of `docker image inspect`. */
 export function toImageDetails(image: StoredImage, summary: ImageSummary): ImageDetails {
   const { config } = image;
   return {

@@ -1,28 +1,28 @@
-/** What decides whether an image may be collected. */
+/** A candidate for garbage collection. */
 export interface CollectableImage {
   readonly id: string;
-  /** A container has it, or something is being made of it. */
+  /** A container uses it, or an operation has pinned it. */
   readonly isInUse: boolean;
   /** It has no tag. */
   readonly isDangling: boolean;
-  /** A registry holds it: what is collected can be pulled again. */
+  /** It can be pulled again from a registry. */
   readonly isFetchable: boolean;
-  /** For an image that no registry has: whether the cluster can do without it here. Undefined when nobody has said. */
+  /** For an image that no registry has: whether the cluster can spare the local copy. Undefined if unknown. */
   readonly isSpare?: boolean | undefined;
-  /** When it was pulled, tagged, or last made a container of. */
+  /** When it was last pulled, tagged or used by a container. */
   readonly lastUsedAtMs: number;
 }
 
 export interface Watermarks {
-  /** Share of the disk in use, in percent, at which collection begins. 0: never. */
+  /** Disk usage at which collection starts. 0 disables collection. */
   readonly highPercent: number;
-  /** And at which it ends. */
+  /** Disk usage at which collection stops. */
   readonly lowPercent: number;
-  /** Images used less long ago than this stay. */
+  /** Images that were used within this time are kept. */
   readonly minAgeMs: number;
 }
 
-/** Share of a disk that is in use, as df(1) counts it, in percent. */
+/** Returns the disk usage in percent, as df(1) computes it. */
 export function usedPercent(disk: {
   readonly blocks: number;
   readonly bfree: number;
@@ -34,9 +34,9 @@ export function usedPercent(disk: {
 }
 
 /**
- * The image to collect next: dangling ones first, then the longest unused. Undefined when none may go: one that is in
- * use, one that was used a moment ago, one that no registry has and the cluster needs here; when the cluster says nothing, one
- * that no registry has and that has a name.
+ * Selects the next image to collect: dangling images first, then the least recently used. Skips images that are in use
+ * or were used recently. An image that no registry has is eligible only if the cluster can spare it or, without a
+ * response from the cluster, if it is dangling.
  */
 export function nextToCollect(
   images: readonly CollectableImage[],

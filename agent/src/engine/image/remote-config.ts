@@ -48,7 +48,7 @@ export async function readRemoteImage(
   return { manifest, configBytes: await client.getDocument(manifest.config.digest, signal) };
 }
 
-/** What an index names; an image of one platform only says it in its configuration. What is no image has none. */
+/** Returns the platforms of an index, or the one in a single image's config. A non-image artifact has none. */
 export async function platformsOf(
   client: RegistryClient,
   manifest: ImageManifest | ImageIndex,

@@ -16,7 +16,7 @@ import type { NodeImage } from '@skep/wire';
 const NAMES_MAX = 1000;
 const NAME_LENGTH_MAX = 1024;
 
-/** An image as the managers hear of it. */
+/** Converts an image to the form that is reported to the managers. */
 export function toNodeImage(
   image: StoredImage,
   names: { readonly all: readonly string[]; readonly registry: readonly string[] },
@@ -37,8 +37,9 @@ export function toNodeImage(
 }
 
 /**
- * What an image from another node is called here: what it was asked for by, and as the registry of that name has it. By its
- * own manifest it is called so too, but then no registry need have it: it may have been built on a node.
+ * Returns the local names of an image from another node: the requested reference, plus the registry's digest references
+ * in the same repository. A reference to the image's manifest is marked as local unless a registry has it, because the
+ * image may have been built on a node.
  */
 export function namesOfFetched(
   asked: ImageReference,
@@ -58,7 +59,7 @@ export function namesOfFetched(
   const name = `${repository}@${digest}`;
   return inRegistry.some((each) => each.name === name)
     ? inRegistry
-    : // An index is a registry's: an engine makes none.
+    : // An index digest always comes from a registry, because engines create no indexes.
       [{ name, digest, ...(digest === manifest ? { isLocal: true } : {}) }, ...inRegistry];
 }
 
@@ -71,8 +72,8 @@ const REFUSALS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Whether other nodes may have what a registry did not give. Registries do not tell a missing image from a private one, and
- * nodes have images of their own platform.
+ * Whether to try other nodes after a failed registry pull. Registries do not distinguish a missing image from a private
+ * one, and nodes have images only for their own platform.
  */
 export function mayNodesHelp(
   error: unknown,
@@ -90,7 +91,7 @@ export function mayNodesHelp(
   );
 }
 
-/** Whether an image that was found by its digest is only there under names of other repositories. */
+/** Whether an image that was found by digest has names only in other repositories. */
 export function isOfOthers(reference: ImageReference, names: readonly string[]): boolean {
   const repository = repositoryName(reference);
   return (
@@ -100,7 +101,7 @@ export function isOfOthers(reference: ImageReference, names: readonly string[]):
   );
 }
 
-/** Whether the repository of a name is not known to be in any registry, so that only nodes can tell what it means. */
+/** Whether no registry is known to have the image in this repository, so that only nodes can resolve the reference. */
 export function isOfNodesOnly(reference: ImageReference, registryNames: readonly string[]): boolean {
   return !registryNames.some((name) => name.startsWith(`${repositoryName(reference)}@`));
 }

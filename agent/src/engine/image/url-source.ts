@@ -6,12 +6,12 @@ import { sendRequest } from '@skep/io/http';
 import type { ProxySettings } from '@skep/io/proxy';
 import { SwarmError, VERSION, errorMessage, fail, formatBytes, ok, type Result } from '@skep/kernel';
 
-/** Nothing has come for this long: the server has gone. */
+/** A download fails after this long without data. */
 const SILENCE_MS = 60_000;
 const REDIRECTS_MAX = 10;
 const BYTES_MAX = 64 * 1024 ** 3;
 
-/** Takes the address of an archive or a Dockerfile; repositories have their own way. */
+/** Parses the HTTP or HTTPS URL of an archive or a Dockerfile. For git URLs, see `parseGitUrl`. */
 export function parseSourceUrl(text: string): Result<URL> {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   return url !== undefined && ['http:', 'https:'].includes(url.protocol)
@@ -29,7 +29,7 @@ export async function fetchSource(
     silence.abort(new Error(`no data received for ${String(SILENCE_MS / 1000)} seconds`));
   }, SILENCE_MS);
   const signal = AbortSignal.any([silence.signal, to.signal]);
-  // Without the question mark: what follows it may be a key.
+  // Omit the query, which may contain a secret.
   const shown = `${url.origin}${url.pathname}`;
   try {
     const response = await get(url, { signal, proxies: to.proxies ?? {} });

@@ -15,7 +15,7 @@ test('a connection is known to wait until the other side accepts it', async () =
   await new Promise<void>((resolve) => server.listen(join(directory, 's'), resolve));
   try {
     const client = connect(join(directory, 's'));
-    // The kernel has connected it; this process, which serves too, has had no turn to accept.
+    // The kernel has queued the connection, but the server in this process has not accepted it yet.
     const { fd } = (client as unknown as { readonly _handle: { readonly fd: number } })._handle;
     let isAccepted = false;
     const waiting = whenAccepted(fd).then(() => {

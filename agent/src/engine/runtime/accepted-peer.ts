@@ -14,15 +14,15 @@ const NO_COOKIE = 0xffffffff;
 const HEADER_BYTES = 16;
 const ATTRIBUTES_AT = HEADER_BYTES + 16;
 
-/** conmon usually accepts within a fraction of a millisecond: so often it is asked without a pause. */
+/** conmon usually accepts within a fraction of a millisecond, so the first polls have no delay. */
 const EAGER_LOOKS = 20;
 const POLL_MS = 1;
-/** Longer than a loaded machine keeps conmon waiting; shorter than a person waits for a container. */
+/** Long enough for conmon on a loaded host, and short enough for a waiting user. */
 const DEADLINE_MS = 2000;
 
 /**
- * Resolves when the other side has accepted a connected unix socket, so that it will not miss what is told from here
- * on. Where the kernel cannot tell (no `unix_diag`), and after a while, it resolves all the same.
+ * Resolves when the server has accepted a connected Unix socket, so that the client misses no later output. Also
+ * resolves after the deadline, or if the kernel lacks `unix_diag`.
  */
 export async function whenAccepted(fd: number): Promise<void> {
   const inode = fstatSync(fd).ino;
@@ -36,7 +36,7 @@ function isUnaccepted(inode: number): boolean {
   return peerInode(exchangeNetlink(NETLINK_SOCK_DIAG, peerRequest(inode))) === 0;
 }
 
-/** sock_diag(7): asks for the peer of the unix socket with this inode. */
+/** Encodes a sock_diag(7) request for the peer of the Unix socket with this inode. */
 export function peerRequest(inode: number): Buffer {
   const message = Buffer.alloc(HEADER_BYTES + 24);
   message.writeUInt32LE(message.length, 0);
@@ -52,8 +52,8 @@ export function peerRequest(inode: number): Buffer {
 }
 
 /**
- * The inode of the peer in an answer; 0 while the connection waits to be accepted, because it belongs to no file yet;
- * undefined when the answer does not say.
+ * Returns the peer inode in a sock_diag response, or undefined if it has none. The inode is 0 until the connection is
+ * accepted.
  */
 export function peerInode(answer: Buffer): number | undefined {
   if (answer.length < ATTRIBUTES_AT || answer.readUInt16LE(4) !== SOCK_DIAG_BY_FAMILY) {

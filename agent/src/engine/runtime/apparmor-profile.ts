@@ -1,13 +1,13 @@
-/** The profile of containers for which none is named. */
+/** The profile of containers that do not name one. */
 export const DEFAULT_PROFILE = 'skep-default';
 
 /**
- * The default profile for AppArmor, with the effect of Docker's `docker-default`: what namespaces, capabilities and
- * masks leave open beyond the container is closed once more. Rules of /proc and /sys match what the names lead to, so
- * that another mount of them inside does not help. `daemon` is the profile that the agent itself runs under.
+ * Renders the default AppArmor profile, which has the effect of Docker's `docker-default`. It is a second line of
+ * defense behind namespaces, capabilities and masked paths. The rules for /proc and /sys match resolved paths, so
+ * remounting them does not bypass the rules. `daemon` is the agent's own profile.
  */
 export function renderDefaultProfile(daemon: string): string {
-  // Runtimes have profiles of their own on some hosts; and whoever sends signals has to be named.
+  // Every sender of signals must be listed, and on some hosts the runtimes have their own profiles.
   const senders = ['unconfined', 'crun', 'runc', ...(/^[\w./-]+$/.test(daemon) ? [daemon] : [])];
   return `profile ${DEFAULT_PROFILE} flags=(attach_disconnected,mediate_deleted) {
   capability,
@@ -39,7 +39,7 @@ ${[...new Set(senders)].map((sender) => `  signal (receive) peer=${sender},`).jo
 `;
 }
 
-/** The names in /sys/kernel/security/apparmor/profiles: `docker-default (enforce)` a line. */
+/** Parses /sys/kernel/security/apparmor/profiles, which has lines such as `docker-default (enforce)`. */
 export function parseProfileNames(text: string): ReadonlySet<string> {
   return new Set(text.split('\n').flatMap((line) => /^(.+) \(\w+\)$/.exec(line)?.[1] ?? []));
 }

@@ -17,7 +17,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** What the kernel would say, and a parser that loads whatever its input calls a profile. */
+/** Fakes the kernel's AppArmor files, and a parser that marks each profile in its input as loaded. */
 function host(enabled: string, loaded: readonly string[], parser?: string): AppArmorFiles {
   const file = (name: string, text: string): string => {
     writeFileSync(join(directory, name), text);

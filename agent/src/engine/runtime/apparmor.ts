@@ -8,10 +8,10 @@ import { DEFAULT_PROFILE, parseProfileNames, renderDefaultProfile } from './appa
 const PARSERS: readonly string[] = ['/usr/sbin/apparmor_parser', '/sbin/apparmor_parser'];
 const LOAD_TIMEOUT_MS = 30_000;
 const UNCONFINED = 'unconfined';
-/** Names by which clients ask for the default of whatever engine there is. */
+/** Names that clients use to request the engine's default profile. */
 const DEFAULT_NAMES: readonly string[] = ['', 'docker-default', 'runtime/default', DEFAULT_PROFILE];
 
-/** Where the kernel tells of AppArmor. */
+/** Paths of the kernel's AppArmor interface and of the parser. */
 export interface AppArmorFiles {
   readonly enabled: string;
   readonly profiles: string;
@@ -31,14 +31,14 @@ const FILES: AppArmorFiles = {
   parser: PARSERS.find((path) => existsSync(path)),
 };
 
-/** AppArmor on this host, if it is on. */
+/** Loads and selects AppArmor profiles. */
 export class AppArmor {
-  /** Why containers have no default profile though the kernel has AppArmor on, and what to do. */
+  /** The reason and remedy if AppArmor is enabled but the default profile is unavailable. */
   readonly fault: string | undefined;
   readonly isEnabled: boolean;
   readonly #files: AppArmorFiles;
 
-  /** Loads the default profile in the words of this version. */
+  /** Loads the default profile, replacing that of any other version. */
   constructor(files: AppArmorFiles = FILES) {
     this.#files = files;
     const isOn = existsSync(files.enabled) && readFileSync(files.enabled, 'utf8').startsWith('Y');
@@ -50,7 +50,7 @@ export class AppArmor {
         : undefined;
   }
 
-  /** Answers what is in the way. */
+  /** Returns the reason for a failure, or undefined on success. */
   #loadDefault(): string | undefined {
     const { parser, ownLabel } = this.#files;
     if (parser === undefined) {
@@ -71,22 +71,22 @@ export class AppArmor {
   }
 
   /**
-   * The profile that a container gets; undefined: AppArmor is off, or cannot be given one. `wanted` is the value of
-   * `--security-opt apparmor=`.
+   * Returns a container's profile, given the value of `--security-opt apparmor=`. Undefined if AppArmor is disabled or
+   * the default profile is unavailable.
    */
   nameOf({ wanted, isPrivileged }: ProfileWish): string | undefined {
     const name = wanted ?? (isPrivileged ? UNCONFINED : '');
     if (!this.isEnabled || !DEFAULT_NAMES.includes(name)) {
       return this.isEnabled ? name : undefined;
     }
-    // Another engine's default is taken where it was named.
+    // Use another engine's default profile if it was requested by name and is loaded.
     if (name !== '' && this.#isLoaded(name)) {
       return name;
     }
     return this.fault === undefined ? DEFAULT_PROFILE : undefined;
   }
 
-  /** @throws SwarmError `invalid_argument` for a profile that cannot be had. */
+  /** @throws SwarmError `invalid_argument` if the requested profile is unavailable. */
   requireProfile({ wanted }: ProfileWish): void {
     if (wanted === undefined || wanted === UNCONFINED || DEFAULT_NAMES.includes(wanted)) {
       return;
@@ -99,7 +99,7 @@ export class AppArmor {
     }
   }
 
-  /** Loads the default profile anew where somebody has removed it. @throws SwarmError when that fails. */
+  /** Reloads the default profile if it was removed. @throws SwarmError if that fails. */
   ensureLoaded(profile: string | undefined): void {
     const reason = profile === DEFAULT_PROFILE && !this.#isLoaded(profile) ? this.#loadDefault() : undefined;
     if (reason !== undefined) {

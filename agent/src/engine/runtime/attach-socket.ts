@@ -9,7 +9,7 @@ import type { AttachedStreams } from '../api/engine-api.ts';
 import { whenAccepted } from './accepted-peer.ts';
 import { connectSeqPacket, duplicate } from './system-calls.ts';
 
-/** conmon's socket buffer: larger packets would be cut. */
+/** The size of conmon's socket buffer. Larger packets would be truncated. */
 const PACKET_BYTES_MAX = 32 * 1024;
 const STDOUT_MARK = 2;
 const STDERR_MARK = 3;
@@ -24,8 +24,8 @@ interface PipeBinding {
 }
 
 /**
- * Node opens stream sockets only, but its pipe handle reads and writes any descriptor, one packet at a time. That
- * class is not public; Node's version is pinned, and an integration test stands guard over it.
+ * Wraps a SOCK_SEQPACKET descriptor. Node opens only stream sockets, but its pipe handle works on any descriptor, one
+ * packet at a time. That class is internal, so Node's version is pinned and an integration test covers it.
  */
 function wrapDescriptor(fd: number): Socket {
   const binding = (process as unknown as { binding(name: string): PipeBinding }).binding('pipe_wrap');
@@ -43,9 +43,9 @@ export interface AttachWishes {
 }
 
 /**
- * Attaches to the session whose bundle this is. Packets lead with a byte that tells output from errors; the two come
- * apart into streams of their own. When a reader is slow, conmon is made to wait, and so is the container. `accepted`
- * settles when conmon knows of it: a process that is let go before that may have ended when conmon first looks.
+ * Connects to conmon's attach socket in a bundle and demultiplexes stdout and stderr by each packet's first byte. A
+ * slow reader applies backpressure to conmon and the container. `accepted` resolves once conmon has accepted the
+ * connection; a process that starts earlier may exit before conmon sees the client.
  */
 export function openAttachSocket(
   bundle: string,
@@ -87,10 +87,10 @@ export function openAttachSocket(
   };
 }
 
-/** A process that reads no input keeps who leaves it no longer than this. */
+/** How long a detach waits for a process that does not read its input. */
 const LAST_INPUT_MS = 1000;
 
-/** Calls `then` when what was typed before is on its way. */
+/** Calls `then` once the pending input has been written. */
 function afterWriting(stdin: Writable | undefined, then: () => void): void {
   if (stdin === undefined || stdin.writableLength === 0) {
     then();
@@ -104,19 +104,19 @@ function afterWriting(stdin: Writable | undefined, then: () => void): void {
 }
 
 /**
- * Reads a socket to its very end. Node gives a socket up at its first error, but two errors come before the end: a
- * write that fails because the process has closed its input while its output goes on, and the reset that the kernel
- * tells before the packets that still wait when conmon left with input unread.
+ * Reads a socket until EOF. Node destroys a socket on its first error, but two errors can precede the EOF: a failed
+ * write after the process closed its input, and a reset when conmon exits with unread input. The kernel reports that
+ * reset ahead of the queued packets.
  */
 class Connection {
-  /** Where input is written. */
+  /** The socket to write input to. */
   readonly socket: Socket;
   readonly #deliver: (packet: Buffer) => PassThrough | undefined;
   readonly #end: () => void;
   #current: Socket;
   #isClosed = false;
 
-  /** `deliver` answers a stream that must drain before more is read, if any. */
+  /** `deliver` returns the stream that must drain before more is read, if any. */
   constructor(fd: number, deliver: (packet: Buffer) => PassThrough | undefined, end: () => void) {
     this.#deliver = deliver;
     this.#end = end;
@@ -161,7 +161,7 @@ class Connection {
   }
 }
 
-/** What waits in a socket, bounded by its buffer, and whether more may come. */
+/** Reads the queued packets, which the socket buffer bounds, and reports whether more may follow. */
 function packetsLeft(fd: number): { readonly packets: readonly Buffer[]; readonly isOpen: boolean } {
   const packets: Buffer[] = [];
   const buffer = Buffer.alloc(2 * PACKET_BYTES_MAX);
@@ -174,7 +174,7 @@ function packetsLeft(fd: number): { readonly packets: readonly Buffer[]; readonl
       }
       packets.push(Buffer.from(buffer.subarray(0, length)));
     } catch (error: unknown) {
-      // A reset is told once, by whichever call comes first.
+      // The kernel reports a reset only once, to the first call.
       const isFirstReset = !hasReset && isErrno(error, 'ECONNRESET');
       if (!isFirstReset) {
         return { packets, isOpen: isErrno(error, 'EAGAIN') };
@@ -184,7 +184,10 @@ function packetsLeft(fd: number): { readonly packets: readonly Buffer[]; readonl
   }
 }
 
-/** Cuts input into packets that conmon takes whole; ending it closes the process's input, but never a terminal's. */
+/**
+ * Splits input into packets that fit conmon's buffer. Ending the stream closes the process's stdin, unless it is a
+ * terminal.
+ */
 function packetWriter(socket: Socket, tty: boolean): Writable {
   const send = (packet: Buffer): Promise<void> =>
     new Promise((resolve, reject) => {
@@ -222,7 +225,7 @@ function packetWriter(socket: Socket, tty: boolean): Writable {
       }
     },
   });
-  // The process may close its input early; that is its right. Writers learn it from their callbacks.
+  // The process may close its input early. Writers get the error through their callbacks.
   writer.on('error', () => undefined);
   return writer;
 }

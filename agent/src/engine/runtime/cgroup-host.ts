@@ -18,20 +18,23 @@ import { MS_BIND, MS_PRIVATE, mount } from './system-calls.ts';
 const CGROUP_ROOT = '/sys/fs/cgroup';
 const CGROUP2_MAGIC = 0x63677270;
 const NSFS_MAGIC = 0x6e736673;
-/** Inode of the first mount namespace: fixed since Linux 6.18, one of the first two numbers before. */
+/**
+ * Possible inodes of the initial mount namespace: a fixed value since Linux 6.18, and one of the first two allocated
+ * before.
+ */
 const INITIAL_MOUNT_NAMESPACES: readonly number[] = [0xeffffff8, 0xf0000000, 0xf0000001];
 const REENTERED_VARIABLE = 'SKEP_MOUNT_NAMESPACE';
 
-/** How this host's cgroups are set up. */
+/** The host's cgroup setup. */
 export interface CgroupHost {
   readonly version: 1 | 2;
-  /** Controller -> directory of its hierarchy. In version 2 all are the same directory, under the key `unified`. */
+  /** The mount point of each controller's hierarchy. On v2 the only key is `unified`. */
   readonly hierarchies: Readonly<Record<string, string>>;
-  /** A v2 hierarchy beside v1 that has controllers of its own: `crun` refuses to work with that. */
+  /** A hybrid setup whose v2 hierarchy has controllers, which crun does not support. */
   readonly hasMixedControllers: boolean;
 }
 
-/** Looks at the mounted cgroup hierarchies. */
+/** Detects the mounted cgroup hierarchies. */
 export function observeCgroups(): CgroupHost {
   if (statfsSync(CGROUP_ROOT).type === CGROUP2_MAGIC) {
     return { version: 2, hierarchies: { unified: CGROUP_ROOT }, hasMixedControllers: false };
@@ -50,13 +53,13 @@ export function observeCgroups(): CgroupHost {
   return { version: 1, hierarchies, hasMixedControllers: mixedControllers() !== '' };
 }
 
-/** Where a process is in one hierarchy; that of version 2 names no controllers. */
+/** A process's cgroup in one hierarchy. The v2 hierarchy lists no controllers. */
 export interface Membership {
   readonly controllers: readonly string[];
   readonly path: string;
 }
 
-/** The lines of a `/proc/<pid>/cgroup`. */
+/** Parses `/proc/<pid>/cgroup`. */
 export function parseMemberships(text: string): readonly Membership[] {
   return [...text.matchAll(/^\d+:([^:\n]*):(.*)$/gm)].map(([, names = '', path = '']) => ({
     controllers: names === '' ? [] : names.split(','),
@@ -74,8 +77,8 @@ function mixedControllers(): string {
 }
 
 /**
- * Whether this process lives in another mount namespace than the one the machine booted with. Comparing with process 1
- * would not do: it may be the first process of a pid namespace, or hide its namespaces from us.
+ * Whether this process runs outside the initial mount namespace. A comparison with PID 1 is unreliable: it may be the
+ * init of a PID namespace, or its namespaces may be unreadable.
  */
 export function hasPrivateMounts(): boolean {
   const inode = Number(/\d+/.exec(readlinkSync('/proc/self/ns/mnt'))?.[0]);
@@ -83,9 +86,9 @@ export function hasPrivateMounts(): boolean {
 }
 
 /**
- * Lets `crun` work on a v1 host whose v2 hierarchy still has controllers: in this process's own mount namespace an
- * empty file covers the list of those controllers, so that crun takes the host for a plain hybrid one. Nothing of the
- * host changes. False when the namespace is the host's own, where nothing may be covered: use `runc` then.
+ * Makes crun work on a v1 host whose v2 hierarchy has controllers. Bind-mounts an empty file over the controller list
+ * in this process's mount namespace, so that crun detects a plain hybrid setup. Returns false in the host's mount
+ * namespace, which must not be changed; use runc then.
  */
 export function makeCrunUsable(scratchDirectory: string): boolean {
   if (mixedControllers() === '') {
@@ -96,16 +99,16 @@ export function makeCrunUsable(scratchDirectory: string): boolean {
   }
   const empty = join(scratchDirectory, 'no-controllers');
   writeFileSync(empty, '');
-  // Where the namespace came to be without `--make-private`, the cover would spread to the host.
+  // Keeps the mount from propagating to the host if the namespace was created without `--make-private`.
   mount({ source: 'none', target: join(CGROUP_ROOT, 'unified'), type: 'none', flags: MS_PRIVATE });
   mount({ source: empty, target: mixedControllersPath(), type: 'none', flags: MS_BIND });
   return mixedControllers() === '';
 }
 
 /**
- * For programs' `main`: on hosts where {@link makeCrunUsable} needs it, replaces this process (same pid, same
- * arguments) by itself in a mount namespace that is kept under `runRoot`, so that the next start finds the same mounts.
- * Does nothing on other hosts and in a process that has its own namespace already. Must be called before anything else.
+ * Re-executes this process (same PID and arguments) in a private mount namespace if {@link makeCrunUsable} needs one.
+ * The namespace is pinned under `runRoot`, so that the next start finds the same mounts. Does nothing on other hosts or
+ * in a private namespace. Call it first in `main`.
  */
 export function enterPrivateMountNamespace(runRoot: string): void {
   const isNeeded = statfsSync(CGROUP_ROOT).type !== CGROUP2_MAGIC && mixedControllers() !== '';
@@ -117,7 +120,7 @@ export function enterPrivateMountNamespace(runRoot: string): void {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   if (!isNamespaceFile(pin)) {
     writeFileSync(pin, '');
-    // A mount namespace can be kept only on a mount that is not shared with it.
+    // A mount namespace can be pinned only on a mount that does not propagate into it.
     mount({ source: directory, target: directory, type: 'none', flags: MS_BIND });
     mount({ source: 'none', target: directory, type: 'none', flags: MS_PRIVATE });
     const made = runSync('unshare', [`--mount=${pin}`, '--propagation', 'slave', 'true']);
@@ -134,7 +137,7 @@ function isNamespaceFile(path: string): boolean {
   return existsSync(path) && statfsSync(path).type === NSFS_MAGIC;
 }
 
-/** The directories of one cgroup in all hierarchies. */
+/** Returns a cgroup's directories in all hierarchies. */
 export function cgroupDirectories(host: CgroupHost, cgroupsPath: string): readonly string[] {
   const roots = new Set(Object.values(host.hierarchies));
   if (host.version === 1) {
@@ -143,7 +146,7 @@ export function cgroupDirectories(host: CgroupHost, cgroupsPath: string): readon
   return [...roots].map((root) => join(root, cgroupsPath));
 }
 
-/** The directory of one cgroup for one controller (v1 name), or undefined when the host lacks it. */
+/** Returns a cgroup's directory for a controller (v1 name), or undefined if the host lacks the controller. */
 export function cgroupDirectory(
   host: CgroupHost,
   controller: string,
@@ -154,8 +157,8 @@ export function cgroupDirectory(
 }
 
 /**
- * Ends the processes of a cgroup and of those below it, and removes them all. False when something is left for now: a
- * process that was ended a moment ago may still be counted.
+ * Kills the processes of a cgroup and its descendants, and removes the cgroups. Returns false if one is still busy,
+ * because a killed process takes a moment to exit.
  */
 export function removeCgroups(host: CgroupHost, cgroupsPath: string): boolean {
   return cgroupDirectories(host, cgroupsPath)

@@ -7,8 +7,8 @@ import { observeCgroups, type CgroupHost } from './cgroup-host.ts';
 import { CgroupLock, cgroupOf } from './cgroup-lock.ts';
 
 /*
- * Goal: the move by which the lock is taken leaves this process where it is, whatever others have done with it. Method:
- * the kernel's own hierarchy, with this process as the engine's.
+ * Checks against the real hierarchy that the warm-up never changes this process's cgroup, even if something else has
+ * moved the process.
  */
 
 const host = observeCgroups();
@@ -23,7 +23,7 @@ async function openLock(of: CgroupHost = host): Promise<CgroupLock> {
   return lock;
 }
 
-/** An empty cgroup for one test; afterwards this process is where it was. */
+/** Creates an empty cgroup for one test, and moves this process back afterwards. */
 function otherCgroup(): string {
   const home = join(freezer, cgroupOf(ownCgroups(), 'freezer') ?? '/');
   const other = join(home, `skep-test-lock-${String(process.pid)}`);

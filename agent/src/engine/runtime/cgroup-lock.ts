@@ -5,25 +5,26 @@ import { cgroupDirectory, parseMemberships, type CgroupHost } from './cgroup-hos
 
 const OWN_CGROUPS = '/proc/self/cgroup';
 const OWN_CGROUPS_BYTES_MAX = 16 * 1024;
-/** The engine needs it anyway, and it limits nobody. */
+/** The engine requires this controller anyway, and it imposes no limits. */
 const CONTROLLER = 'freezer';
 
-/** Where this process was when it looked. */
+/** This process's cgroup at startup, with its open files. */
 interface OwnPlace {
   readonly cgroup: string;
   readonly cgroupsFile: FileHandle;
   readonly processesFile: FileHandle;
 }
 
-/** The cgroup of one controller of version 1 in the text of a `/proc/<pid>/cgroup`. */
+/** Returns the cgroup of a v1 controller from the content of `/proc/<pid>/cgroup`. */
 export function cgroupOf(text: string, controller: string): string | undefined {
   return parseMemberships(text).find(({ controllers }) => controllers.includes(controller))?.path;
 }
 
 /**
- * The kernel's lock for moves between cgroups. The first who takes it after a quiet time waits for a grace period of RCU,
- * 10 ms and more; who follows at once does not. With version 1 the runtime moves each new container, so this process goes
- * first, while the container is still being made: by a move to where it is. With version 2 crun can do without a move.
+ * Warms up the kernel's lock for cgroup migration. The first writer after an idle period waits for an RCU grace period
+ * (10 ms or more), but writers that follow closely do not. On cgroup v1 the runtime migrates every new container, so
+ * this process takes the lock first, by migrating to its current cgroup while the container is being prepared. On v2
+ * crun needs no migration.
  */
 export class CgroupLock {
   #place: OwnPlace | undefined;
@@ -34,11 +35,13 @@ export class CgroupLock {
   }
 
   static async open(host: CgroupHost): Promise<CgroupLock> {
-    // Where the files are closed to us, starts take longer and nothing else.
+    // If the files are inaccessible, starts are only slower.
     return new CgroupLock(host.version === 1 ? await findPlace(host).catch(() => undefined) : undefined);
   }
 
-  /** Begins the wait on another thread, unless it is under way. Never fails; false when this host has no use for it. */
+  /**
+   * Starts a warm-up on a worker thread, unless one is in progress. Never rejects. Resolves to false if it was skipped.
+   */
   warmUp(): Promise<boolean> {
     this.#move ??= this.#stay()
       .catch(() => false)
@@ -63,7 +66,7 @@ export class CgroupLock {
     const { buffer, bytesRead } = await cgroupsFile.read(Buffer.alloc(OWN_CGROUPS_BYTES_MAX), {
       position: 0,
     });
-    // Whoever has put this process elsewhere wants it there.
+    // Do not undo a migration that another program made.
     if (cgroupOf(buffer.toString('utf8', 0, bytesRead), CONTROLLER) !== cgroup) {
       return false;
     }
@@ -79,7 +82,7 @@ async function findPlace(host: CgroupHost): Promise<OwnPlace | undefined> {
     return undefined;
   }
   const processes = join(directory, 'cgroup.procs');
-  // In a namespace of cgroups the same path may name another one.
+  // In a cgroup namespace, the same path may name another cgroup.
   if (!(await readFile(processes, 'utf8')).split('\n').includes(String(process.pid))) {
     return undefined;
   }

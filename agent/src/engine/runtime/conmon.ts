@@ -19,10 +19,10 @@ const answerSchema = z.object({
   message: z.string().optional(),
 });
 
-/** One OCI runtime program and where it keeps its state. */
+/** An OCI runtime and its state directory. */
 export interface OciRuntime {
   readonly name: string;
-  /** What is started for it. */
+  /** The executable to run. */
   readonly program: { readonly path: string };
   readonly stateRoot: string;
   readonly abilities: RuntimeAbilities;
@@ -37,35 +37,35 @@ export interface ConmonRequest {
   /** Holds config.json; conmon adds its control fifo, attach socket and pid files. */
   readonly bundle: string;
   readonly exitDirectory: string;
-  /** Null: output is not kept. */
+  /** Undefined discards the output. */
   readonly logPath: string | undefined;
-  /** Size at which conmon begins the log anew, without the lines before. */
+  /** The size at which conmon discards the log and starts a new one. */
   readonly logBytesMax?: number;
   readonly tty: boolean;
   readonly stdin: boolean;
-  /** Keep the container's standard input open when an attached client goes. */
+  /** Keep the container's standard input open when a client detaches. */
   readonly leaveStdinOpen: boolean;
-  /** For an exec: the file with its process. */
+  /** The path of an exec's OCI process spec. */
   readonly execProcessPath?: string;
 }
 
-/** A `conmon` that has been loaded and waits for what it is to run. One of the two is to be called, once. */
+/** A conmon that has started and waits on its start pipe. Call exactly one of the methods, once. */
 export interface WaitingConmon {
   /**
-   * Lets it create the container with the OCI runtime; the bundle must be complete. Answers the pid of the container's
-   * process. Errors carry the runtime's own message.
+   * Makes conmon create the container from the completed bundle. Returns the PID of the container's process. Errors
+   * carry the runtime's message.
    */
   create(): Promise<number>;
-  /** Ends it before it has done anything. */
+  /** Kills conmon before it has created anything. */
   cancel(): void;
 }
 
-/** Monitors that this process has started, by session: they are its children as long as their containers run. */
+/** PIDs of the conmon children of this process, by session ID. They must be reaped when their containers exit. */
 const monitors = new Map<string, number>();
 
 /**
- * Starts a `conmon`, which is to create the container, keeps its log and terminal, and goes on when this process ends: it
- * has a session of its own. It loads while the bundle, which must be there, is still being filled.
+ * Starts conmon, which creates the container and owns its log and terminal. It runs in a new session, so it outlives
+ * this process. The bundle directory must exist, but can be filled while conmon loads.
  */
 export function startConmon(request: ConmonRequest): WaitingConmon {
   const answer = openPipe();
@@ -100,13 +100,13 @@ export function startConmon(request: ConmonRequest): WaitingConmon {
   monitors.set(request.sessionId, pid);
   return {
     create: async () => {
-      // Whoever looks for it finds it by this file, which it writes only when it forks itself off.
+      // conmon writes its PID file only when it daemonizes, but the engine needs the file to find it.
       writeFileSync(`${request.bundle}/conmon.pid`, String(pid), { mode: 0o600 });
       openGate(gate.writeEnd);
       return pidOf(await readAnswer(new Socket({ fd: answer.readEnd, readable: true, writable: false })));
     },
     cancel: () => {
-      // First: a gate that is closed counts as open.
+      // Kill it first, because conmon treats a closed start pipe as the signal to start.
       process.kill(pid, 'SIGKILL');
       closeSync(gate.writeEnd);
       closeSync(answer.readEnd);
@@ -119,7 +119,7 @@ function openGate(fd: number): void {
   try {
     writeSync(fd, 'x');
   } catch {
-    // It has ended already: its answer is missing, and says so.
+    // conmon has already exited. The missing response reports that.
   } finally {
     closeSync(fd);
   }
@@ -134,7 +134,7 @@ function pidOf(answer: z.infer<typeof answerSchema>): number {
   return pid;
 }
 
-/** Takes note that a session's monitor is about to end, if it was started here. */
+/** Reaps a session's conmon when it exits, if this process started it. */
 export function forgetConmon(sessionId: string): void {
   const pid = monitors.get(sessionId);
   if (pid !== undefined) {
@@ -148,7 +148,7 @@ function conmonArguments(request: ConmonRequest): string[] {
   return [
     ...['--api-version', '1', '-c', request.containerId, '-u', request.sessionId, '-n', request.containerId],
     ...['-b', bundle, ...runtimeArguments(runtime, bundle)],
-    // Forked once: the second time is for those who wait for it to leave them.
+    // `--sync` skips the double fork, which is only for callers that wait for conmon to daemonize.
     ...['--sync', '-p', `${bundle}/pid`],
     ...['--exit-dir', request.exitDirectory, '--persist-dir', bundle, '--full-attach', '--no-sync-log'],
     ...['--log-level', 'error', '-l', request.logPath === undefined ? 'none' : `k8s-file:${request.logPath}`],
@@ -161,8 +161,8 @@ function conmonArguments(request: ConmonRequest): string[] {
 }
 
 /**
- * How conmon is to call the runtime. What `runc` warns of would end up among the container's own words, unless it has a
- * file for it; what it fails of is told to conmon all the same, which `crun` does not do then.
+ * Returns conmon's arguments for calling the runtime. runc gets a log file, which keeps its warnings out of the
+ * container's output while its errors still reach conmon. With a log file, crun would not report errors to conmon.
  */
 export function runtimeArguments(runtime: OciRuntime, directory: string): string[] {
   const own = [
@@ -173,7 +173,7 @@ export function runtimeArguments(runtime: OciRuntime, directory: string): string
   return ['-r', runtime.program.path, ...own.flatMap((argument) => ['--runtime-arg', argument])];
 }
 
-/** Reads conmon's answer: one line of JSON on one of its pipes. */
+/** Reads one line of JSON from one of conmon's pipes. */
 export function readAnswer(pipe: Readable): Promise<z.infer<typeof answerSchema>> {
   return new Promise((resolve, reject) => {
     let text = '';
@@ -218,7 +218,7 @@ export function readAnswer(pipe: Readable): Promise<z.infer<typeof answerSchema>
   });
 }
 
-/** The runtime's words without time stamps and line ends. */
+/** Joins a runtime's error message into one line of bounded length. */
 export function cleanRuntimeMessage(message: string): string {
   return message
     .trim()

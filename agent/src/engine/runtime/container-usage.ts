@@ -10,17 +10,17 @@ import { sumTraffic } from './interface-traffic.ts';
 const NANOS_PER_SECOND = 1e9;
 const MICROS_PER_SECOND = 1e6;
 
-/** The text of a file by its controller (v1) and name; undefined when the host does not count this. */
+/** Reads a cgroup file by controller (v1 name) and file name. Returns undefined if it is unavailable. */
 export type ReadCounter = (controller: string, name: string) => string | undefined;
 
 /**
- * The few counters that are followed all the time: a host reads these for each of its tasks, again and again, so that
- * every file is worth leaving out. Files of the kernel are read at once; a detour over threads costs ten times as much.
+ * Reads the counters for usage monitoring. This runs periodically for every task, so it reads as few files as possible.
+ * The reads are synchronous, because the thread pool would cost ten times as much.
  */
 export function readUsage(
   host: CgroupHost,
   cgroupsPath: string,
-  /** Whose network is looked at; undefined for a container in the network of the host. */
+  /** A process in the network namespace to measure. Undefined for a container on the host network. */
   pid: number | undefined,
 ): TaskMetrics {
   const read: ReadCounter = (controller, name) => {
@@ -70,7 +70,7 @@ export function usageOfVersion1(read: ReadCounter): TaskMetrics {
   });
 }
 
-/** The cache may have been counted a moment later, and larger. */
+/** The cache is read after the usage, so it may be larger. */
 function withoutCache(usage: number | undefined, cache: number | undefined): number | undefined {
   return usage === undefined ? undefined : Math.max(0, usage - (cache ?? 0));
 }
@@ -83,13 +83,13 @@ function number(text: string | undefined): number | undefined {
   return text === undefined || text.trim() === '' ? undefined : Number(text);
 }
 
-/** A line `name value`. */
+/** Returns the value of the line `name value`. */
 function counter(text: string | undefined, name: string): number | undefined {
   const start = text?.startsWith(`${name} `) === true ? 0 : (text?.indexOf(`\n${name} `) ?? -1);
   return start < 0 ? undefined : Number.parseInt(text?.slice(text.indexOf(' ', start) + 1) ?? '', 10);
 }
 
-/** An empty file is a container that has not touched a disk. */
+/** The file is empty if the container has done no block I/O. */
 function sum(text: string | undefined, pattern: RegExp): number | undefined {
   return text === undefined
     ? undefined
@@ -100,7 +100,7 @@ function textOf(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
   } catch {
-    // The container has ended meanwhile, or the host does not count this.
+    // The container has exited, or the host lacks this counter.
     return undefined;
   }
 }

@@ -10,9 +10,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { ENDS_WITH_ENGINE, endCutOffStart, endLeftExecs } from './cut-off-start.ts';
 import { processStartTicks } from './oci-runtime.ts';
 
-/*
- * A stand-in for conmon: a shell with conmon's arguments and a child that works on.
- */
+/* conmon is faked by a shell that has its arguments and a long-running child. */
 
 let folder: string;
 let started: ChildProcess[] = [];
@@ -27,7 +25,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** Answers the pids of the stand-in and of its child. */
+/** Returns the PIDs of the fake conmon and its child. */
 async function startConmonLike(bundle: string): Promise<readonly [number, number]> {
   const pidFile = join(folder, `child-of-${bundle.replace('/', '-')}`);
   const script = `sleep 1000 & echo $! > ${pidFile}.new; mv ${pidFile}.new ${pidFile}; wait`;

@@ -22,10 +22,10 @@ interface Seen {
 }
 
 /**
- * Ends what still makes a container although the engine that asked for it was killed: the `conmon` of that bundle and
- * all that it has started, the runtime in the middle of its work too. Afterwards what they have made stays as it is and
- * can be unmade; before, a runtime could bring back what was just removed. Nothing there is no error.
- * @throws SwarmError `deadline_exceeded` when something does not die within ten seconds.
+ * Kills the conmon of a bundle and its descendants, including a runtime that is still creating the container for a
+ * killed engine. Call it before the teardown, or the runtime could recreate what the teardown removes. Succeeds if
+ * there are no such processes.
+ * @throws SwarmError `deadline_exceeded` if a process is still alive after ten seconds.
  */
 export async function endCutOffStart(bundle: string): Promise<void> {
   const deadline = Date.now() + DEADLINE_MS;
@@ -40,7 +40,7 @@ export async function endCutOffStart(bundle: string): Promise<void> {
         `process ${String(found[0]?.pid)} from an earlier start in ${bundle} did not exit`,
       );
     }
-    // The parent first: it must not take note of how its children end.
+    // Parents first, so that none reacts to the exit of its children.
     for (const seen of found) {
       kill(seen);
     }
@@ -49,8 +49,8 @@ export async function endCutOffStart(bundle: string): Promise<void> {
 }
 
 /**
- * Forgets the execs of an engine that was killed. Terminals that only it could show are ended, for nobody can come back to
- * them; all others go on, as a detached exec is meant to.
+ * Removes the exec directories of a killed engine. Kills the terminal sessions that only that engine could serve. All
+ * other execs keep running.
  */
 export async function endLeftExecs(folder: string, log: Logger): Promise<void> {
   for (const id of await readdir(folder)) {
@@ -64,7 +64,7 @@ export async function endLeftExecs(folder: string, log: Logger): Promise<void> {
   }
 }
 
-/** The conmon that has this bundle, and its descendants after it. */
+/** Returns the bundle's conmon, followed by its descendants. */
 async function processesOf(bundle: string): Promise<readonly Seen[]> {
   const all = (await Promise.all((await readdir('/proc')).filter(isPid).map(see))).filter(
     (seen) => seen !== undefined,
@@ -85,7 +85,7 @@ function isPid(name: string): boolean {
   return /^\d+$/.test(name);
 }
 
-/** One process; undefined when it has ended. */
+/** Returns undefined if the process has exited. */
 async function see(name: string): Promise<Seen | undefined> {
   const [stat, cmdline] = await Promise.all(
     ['stat', 'cmdline'].map((file) => readFile(`/proc/${name}/${file}`, 'utf8').catch(() => '')),
@@ -101,7 +101,7 @@ function kill({ pid, startTicks }: Seen): void {
     try {
       process.kill(pid, 'SIGKILL');
     } catch {
-      // It ended in between.
+      // It exited in the meantime.
     }
   }
 }

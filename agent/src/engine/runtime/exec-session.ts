@@ -22,17 +22,17 @@ export interface ExecRequest {
   readonly runtime: OciRuntime;
   readonly containerId: string;
   readonly execId: string;
-  /** A directory of this exec's own. */
+  /** The exec's private directory. */
   readonly directory: string;
   /** JSON of the OCI process. */
   readonly process: string;
   readonly wantsStdin: boolean;
   readonly tty: boolean;
-  /** A later engine is to end what this one has left of it. */
+  /** The next engine must kill this exec if this engine crashes. */
   readonly endsWithEngine: boolean;
 }
 
-/** A running exec, before it is dressed up for callers. */
+/** A started exec with the process handles that the manager needs. */
 export interface RunningExec extends StartedExec {
   readonly pid: number;
   /** Kills the runtime command itself; only for execs without a terminal. */
@@ -50,8 +50,8 @@ async function prepareDirectory(request: ExecRequest): Promise<string> {
 }
 
 /**
- * Runs an exec without a terminal: the runtime command itself, on pipes, so that nothing stands between the caller and
- * the process and the kernel gives the back-pressure. It ends up as a child of this process.
+ * Runs an exec without a terminal. The runtime is a child of this process with its stdio on pipes, so there is no
+ * intermediary and the kernel provides backpressure.
  */
 export async function runPipedExec(request: ExecRequest): Promise<RunningExec> {
   const processPath = await prepareDirectory(request);
@@ -68,7 +68,7 @@ export async function runPipedExec(request: ExecRequest): Promise<RunningExec> {
     stdout: Readable;
     stderr: Readable;
   };
-  // The process may close its input early; that is its right.
+  // The process may close its input early.
   stdin?.on('error', () => undefined);
   const exitCode = exitOf(child).then(async (code) => {
     const complaint = code === 0 ? '' : await readLog(logPath);
@@ -112,14 +112,14 @@ async function readLog(path: string): Promise<string> {
   }
 }
 
-/** Docker's exit codes of an exec whose program cannot be run. */
+/** Returns Docker's exit code for an executable that cannot run. */
 function failedExecCode(complaint: string): number {
   return /not found|no such file/i.test(complaint) ? 127 : 126;
 }
 
 /**
- * Runs an exec under a `conmon` of its own, which keeps its terminal (or none, for a detached exec) and writes down its
- * exit code whether or not this process is still there.
+ * Runs an exec under a dedicated conmon, which owns its terminal (if any) and records its exit code even if this
+ * process is gone.
  */
 export async function runConmonExec(
   request: ExecRequest,

@@ -6,15 +6,15 @@ import { isErrno } from '@skep/oci';
 
 const SWEEP_INTERVAL_MS = 2000;
 
-/** An exit as conmon wrote it down. */
+/** The content and time of conmon's exit file. */
 export interface ExitFile {
   readonly exitCode: number;
   readonly finishedAtMs: number;
 }
 
 /**
- * Watches the directory in which conmon leaves one file per ended container. Notices may come more than once for one
- * file, and a slow sweep finds what the kernel's notice has missed.
+ * Watches the directory in which conmon writes one file per exited container. The listener may be called more than once
+ * per file. A periodic sweep covers missed inotify events.
  */
 export class ExitWatcher {
   readonly #directory: string;
@@ -44,7 +44,10 @@ export class ExitWatcher {
     clearInterval(this.#timer);
   }
 
-  /** What conmon wrote, or undefined when the container has not ended. The directory is in memory: nobody waits. */
+  /**
+   * Returns a container's exit, or undefined if it has not exited. The directory is in memory, so the read is
+   * synchronous.
+   */
   read(containerId: string): ExitFile | undefined {
     const path = join(this.#directory, containerId);
     try {
@@ -60,7 +63,7 @@ export class ExitWatcher {
     }
   }
 
-  /** Forgets an exit, before the container starts anew or when it is removed. */
+  /** Deletes an exit file, before a restart or on removal. */
   forget(containerId: string): void {
     rmSync(join(this.#directory, containerId), { force: true });
   }

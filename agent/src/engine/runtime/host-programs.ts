@@ -7,11 +7,11 @@ import { errorMessage } from '@skep/kernel';
 import type { HostPrograms, ProgramFacts, ProgramName } from './program-rules.ts';
 
 const NAMES: readonly ProgramName[] = ['crun', 'runc', 'conmon', 'nft'];
-/** Looked at after those of PATH, which may be short where a service manager has started us. */
+/** Searched after PATH, which may be minimal under a service manager. */
 const USUAL_DIRECTORIES: readonly string[] = ['/usr/bin', '/usr/sbin', '/usr/local/bin', '/usr/local/sbin'];
 const ANSWER_TIMEOUT_MS = 10_000;
 
-/** Finds the programs that the agent relies on and asks each for its version, all at once. */
+/** Finds the programs that the agent needs and queries their versions concurrently. */
 export async function observePrograms(searchPath: string = process.env['PATH'] ?? ''): Promise<HostPrograms> {
   const directories = [
     ...searchPath.split(':').filter((directory) => directory.startsWith('/')),

@@ -6,11 +6,11 @@ import type { HostMetrics } from '@skep/wire';
 
 import { sumTraffic } from './interface-traffic.ts';
 
-/** Clock ticks a second: fixed at 100 on every Linux that Node runs on. */
+/** USER_HZ is 100 on every Linux platform that Node supports. */
 const TICKS_PER_SECOND = 100;
 const BYTES_PER_KIB = 1024;
 
-/** What the kernel says of the host, as it says it. */
+/** The raw content of the host's /proc files. */
 export interface HostTexts {
   /** `/proc/stat`, `meminfo`, `loadavg`, `net/dev`. */
   readonly stat: string;
@@ -40,7 +40,7 @@ export async function measureHost(dataRoot: string): Promise<HostMetrics> {
   };
 }
 
-/** @param isDevice Whether an interface is a device of its own, and not made of others as bridges and tunnels are. */
+/** @param isDevice Whether an interface is a physical device, as opposed to a bridge or tunnel. */
 export function hostFigures(texts: HostTexts, isDevice: (name: string) => boolean): HostMetrics {
   const [, user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0, steal] = (
     /^cpu +(.*)$/m.exec(texts.stat)?.[0].split(/ +/) ?? []
@@ -48,7 +48,7 @@ export function hostFigures(texts: HostTexts, isDevice: (name: string) => boolea
   const [load1, load5, load15] = texts.load.split(' ').map(Number);
   const isKnown = steal !== undefined;
   return defined({
-    // Guests are counted in user already; what was stolen, this host did not use.
+    // Guest time is included in user. Steal time is not this host's usage.
     cpuSecondsTotal: isKnown ? (user + nice + system + irq + softirq) / TICKS_PER_SECOND : undefined,
     cpus: isKnown ? [...texts.stat.matchAll(/^cpu\d+ /gm)].length : undefined,
     ...(load15 === undefined ? {} : { load1, load5, load15 }),
@@ -68,7 +68,7 @@ function diskFigures(disk: {
   return {
     diskBytes: disk.blocks * disk.bsize,
     diskFreeBytes: disk.bavail * disk.bsize,
-    // Some file systems, btrfs for one, have no fixed number of files.
+    // Some filesystems, such as btrfs, have no fixed number of inodes.
     ...(disk.files > 0 ? { files: disk.files, filesFree: disk.ffree } : {}),
   };
 }
@@ -79,8 +79,8 @@ function memoryField(text: string, name: string): number | undefined {
 }
 
 /**
- * Traffic of the devices, so that a packet of a container does not count again on each bridge and tunnel it passes. Hosts
- * that have none, being containers themselves, tell that of the interface of their default route.
+ * Sums the traffic of physical devices, so that a packet is not counted again on each bridge and tunnel. A host without
+ * any, such as a container, reports the interface of its default route.
  */
 function traffic({ interfaces, routes }: HostTexts, isDevice: (name: string) => boolean): HostMetrics {
   const ways = new Set([...routes.matchAll(/^(\S+)\s+0{8}\s/gm)].map(([, name]) => name));

@@ -1,10 +1,10 @@
-/** What came and went on an interface since it was made. */
+/** Cumulative byte counters of network interfaces. */
 interface Traffic {
   readonly receivedBytesTotal: number;
   readonly sentBytesTotal: number;
 }
 
-/** Sums up the interfaces of a `/proc/<pid>/net/dev` that are to be counted; undefined when there is none. */
+/** Sums the selected interfaces in the content of `/proc/<pid>/net/dev`. Returns undefined if none match. */
 export function sumTraffic(text: string, isCounted: (name: string) => boolean): Traffic | undefined {
   const rows = [...text.matchAll(/^\s*([^\s:]+):\s*(\d+)(?:\s+\d+){7}\s+(\d+)/gm)].filter(([, name = '']) =>
     isCounted(name),

@@ -15,9 +15,8 @@ const MOUNT_ATTR_IDMAP = 0x0010_0000n;
 const ATTRIBUTES_BYTES = 32;
 
 /**
- * Mounts the directory `source` (what is mounted below it does not come along) once more on `target`, with the owners of
- * its files mapped as the user namespace says.
- * @throws SwarmError `failed_precondition` when kernel or file system cannot; `details.errno` says why.
+ * Creates a non-recursive ID-mapped mount of `source` on `target`, with the user namespace's mapping.
+ * @throws SwarmError `failed_precondition` with `details.errno` if the kernel or filesystem does not support it.
  */
 export function mountMapped(request: {
   readonly source: string;

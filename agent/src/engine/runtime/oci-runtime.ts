@@ -25,7 +25,7 @@ const FREEZE_DEADLINE_MS = 10_000;
 const FREEZE_POLL_MS = 5;
 const REFREEZE_POLLS = 10;
 
-/** Runs one command of the OCI runtime to its end; the runtime's message is the error's. */
+/** Runs an OCI runtime command. On failure, throws with the runtime's message. */
 export async function runRuntime(runtime: OciRuntime, args: readonly string[]): Promise<void> {
   const { path } = runtime.program;
   const { exitCode, stderr } = await run(path, ['--root', runtime.stateRoot, ...args], {
@@ -52,8 +52,8 @@ export function startFifoPath(stateRoot: string, containerId: string): string {
 }
 
 /**
- * Lets a created container's process go. `crun start` would only write one byte to the fifo at which that process
- * waits; doing it here saves a program start for each container. Other runtimes are asked.
+ * Starts a created container. `crun start` only writes one byte to the FIFO that the process waits on, so writing it
+ * here saves one process spawn per container. Other runtimes get the `start` command.
  */
 export async function startContainer(runtime: OciRuntime, containerId: string): Promise<void> {
   if (runtime.name !== 'crun' || !openGate(startFifoPath(runtime.stateRoot, containerId))) {
@@ -61,7 +61,10 @@ export async function startContainer(runtime: OciRuntime, containerId: string): 
   }
 }
 
-/** False when nobody waits at the fifo. Its removal is what tells crun that the container has been started. */
+/**
+ * Returns false if no process waits on the FIFO. crun treats the FIFO's removal as the sign that the container has
+ * started.
+ */
 function openGate(fifo: string): boolean {
   let fd: number;
   try {
@@ -81,8 +84,8 @@ function openGate(fifo: string): boolean {
 }
 
 /**
- * Removes the cgroup and the runtime's state of a container whose processes have all ended, without a program start.
- * False when something is still there: then the runtime has to do it.
+ * Removes the cgroup and runtime state of a container whose processes have all exited, without running the runtime.
+ * Returns false if a cgroup is still busy; use {@link deleteContainer} then.
  */
 export function removeEndedContainer(
   runtime: OciRuntime,
@@ -105,7 +108,7 @@ export function removeEndedContainer(
   return true;
 }
 
-/** Kills what is left of a container and removes the runtime's state and the cgroup. Nothing there is no error. */
+/** Kills a container's remaining processes, and removes its runtime state and cgroup. Idempotent. */
 export function deleteContainer(runtime: OciRuntime, containerId: string): Promise<void> {
   return runRuntime(runtime, ['delete', '--force', containerId]);
 }
@@ -121,9 +124,9 @@ export async function updateContainer(
 }
 
 /**
- * Freezes or thaws a cgroup and waits until the kernel has done so. One that is gone is thawed: version 2 lets SIGKILL end
- * what is frozen, and whoever thaws it after that may find its cgroup removed already. What cannot be frozen in time goes on as it was: half
- * frozen it could not even be killed.
+ * Freezes or thaws a cgroup and waits for the transition. A removed cgroup counts as thawed: on v2, SIGKILL ends frozen
+ * processes, so the cgroup may be gone before the thaw. A cgroup that does not freeze in time is thawed, because a
+ * partly frozen one cannot even be killed.
  */
 export async function setFrozen(
   host: CgroupHost,
@@ -154,8 +157,8 @@ export async function setFrozen(
       );
     }
     if (host.version === 1 && isFrozen && poll % REFREEZE_POLLS === 0) {
-      // A program of several threads that is just being replaced by another (execve) waits for its threads to end, and
-      // those that are frozen already cannot: version 1 needs to let them.
+      // A multithreaded process in execve waits for its other threads to exit, which frozen threads cannot do. On v1,
+      // thaw briefly to break that deadlock.
       await writeFile(file, thawed);
     }
     await delay(FREEZE_POLL_MS);
@@ -175,7 +178,7 @@ async function setAndRead(
     await writeFile(group.file, group.wanted);
     return await hasState(host, group.directory, group.wanted);
   } catch (error: unknown) {
-    // ENODEV: it went while the file was open.
+    // ENODEV: the cgroup was removed while the file was open.
     if (group.mayBeGone && (isErrno(error, 'ENOENT') || isErrno(error, 'ENODEV'))) {
       return true;
     }
@@ -192,8 +195,8 @@ async function hasState(host: CgroupHost, directory: string, wanted: string): Pr
 }
 
 /**
- * Start time of a process in clock ticks since boot, or undefined when it has ended: nothing can be sent to it. The kernel
- * answers from its memory, in less time than it takes to hand the question to another thread.
+ * Returns a process's start time in clock ticks since boot, or undefined if it has exited. The read is synchronous,
+ * because procfs is faster than a round trip to the thread pool.
  */
 export function processStartTicks(pid: number): number | undefined {
   try {

@@ -25,7 +25,7 @@ export interface OciSpec {
   };
 }
 
-/** Programs of the host that the runtime runs at points of a container's life, by the names of these points. */
+/** Lifecycle hooks by hook name, such as `createContainer`. */
 export type OciHooks = Readonly<Record<string, readonly OciHook[]>>;
 
 export interface OciHook {

@@ -1,32 +1,33 @@
-/** A program as it is on this host. */
 export interface ProgramFacts {
   readonly path: string;
-  /** All that `--version` prints; empty when the program cannot be run. */
+  /** The output of `--version`. Empty if the program cannot run. */
   readonly said: string;
-  /** Why it cannot be run. */
+  /** The error if it cannot run. */
   readonly failure?: string;
 }
 
 export type ProgramName = 'crun' | 'runc' | 'conmon' | 'nft';
 
-/** The programs that the agent relies on, as far as they are there. */
+/** The required programs that are installed. */
 export interface HostPrograms {
   readonly programs: Readonly<Partial<Record<ProgramName, ProgramFacts>>>;
 }
 
-/** What an OCI runtime of one version can do. What cannot be read out of its words it is not trusted with. */
+/**
+ * The features of an OCI runtime, derived from its version output. An unrecognized version gets no optional features.
+ */
 export interface RuntimeAbilities {
-  /** Filters system calls at all. Who says nothing of it is believed: see `requireFilter`. */
+  /** Supports seccomp. Assumed unless the output shows otherwise; `requireFilter` verifies it. */
   readonly hasSeccomp: boolean;
-  /** Takes a compiled filter by annotation. A `crun` that does not know the annotation starts without any filter. */
+  /** Accepts a compiled filter by annotation. A crun that ignores the annotation would start without any filter. */
   readonly takesCompiledFilter: boolean;
-  /** Knows the mount option `rro`. One that does not leaves the mount writable. */
+  /** Supports the mount option `rro`. A runtime that ignores it leaves the mount writable. */
   readonly protectsSubmounts: boolean;
-  /** Reads the map of a user namespace that it joins, and objects to being told it as well. */
+  /** Reads the ID mapping of a user namespace that it joins, and warns if the spec also has one. */
   readonly readsIdMap: boolean;
 }
 
-/** The oldest version that does what the agent asks for, and what fails with an older one. */
+/** The minimum version of each program, and the consequence of an older one. */
 const OLDEST: readonly (readonly [ProgramName, string, string])[] = [
   ['crun', '0.17', 'containers may not start'],
   ['runc', '1.0.0', 'containers may not start'],
@@ -41,13 +42,13 @@ const PACKAGES: Readonly<Record<ProgramName, string>> = {
   nft: 'nftables',
 };
 
-/** `crun version 1.8.1` -> `1.8.1`; the words themselves where there is no number. */
+/** Extracts `1.8.1` from `crun version 1.8.1`. Returns the first line if it has no version number. */
 export function versionText({ said }: ProgramFacts): string {
   const line = said.split('\n')[0] ?? '';
   return /(\d+\.\S+)/.exec(line)?.[1] ?? line;
 }
 
-/** Whether a program is of a version or a later one; undefined when it does not tell. */
+/** Whether a program has at least this version. Undefined if its version is unknown. */
 export function isAtLeast(facts: ProgramFacts, version: string): boolean | undefined {
   const own = /^(\d+)\.(\d+)(?:\.(\d+))?/.exec(versionText(facts));
   if (own === null) {
@@ -80,7 +81,7 @@ export function abilitiesOf(name: 'crun' | 'runc', facts: ProgramFacts): Runtime
   };
 }
 
-/** One sentence for each thing that is missing or too old: what does not work, and how to get it. */
+/** Returns one warning for each missing, broken or outdated program, with its consequence and remedy. */
 export function programFaults(host: HostPrograms): readonly string[] {
   const { programs } = host;
   const faults: string[] = [];

@@ -7,7 +7,7 @@ import { loadSeccomp, type Libseccomp } from '@skep/io/libc/seccomp';
 import type { SeccompArgument, SeccompSection } from './seccomp-profile.ts';
 
 const CACHE_MAX = 64;
-/** SCMP_FLTATR_CTL_OPTIMIZE: 2 makes a binary tree of the filter, which is faster for each system call. */
+/** SCMP_FLTATR_CTL_OPTIMIZE: level 2 compiles the filter as a binary tree, which speeds up every system call. */
 const ATTRIBUTE_OPTIMIZE = 8;
 const OPTIMIZE_TREE = 2;
 const EPERM = 1;
@@ -24,8 +24,8 @@ const COMPARISONS: readonly string[] = [
 ];
 
 /**
- * Compiles seccomp profiles with libseccomp, once for each distinct profile: the runtime would do it anew for each
- * container, which is half of the time that it takes to create one. `crun` takes the compiled filter by annotation.
+ * Compiles seccomp profiles with libseccomp and caches the result. Otherwise the runtime compiles the profile for every
+ * container, which takes half of the creation time. crun accepts the compiled filter by annotation.
  */
 export class SeccompCompiler {
   readonly #scratch: string;
@@ -39,7 +39,7 @@ export class SeccompCompiler {
     this.#library = loadSeccomp();
   }
 
-  /** The filter in base64, or undefined when it cannot be compiled here: then the runtime has to. */
+  /** Returns the filter in base64, or undefined if it cannot be compiled here and the runtime must do it. */
   compile(profile: SeccompSection): string | undefined {
     if (this.#latest?.profile !== profile) {
       this.#latest = { profile, filter: this.#find(profile) };
@@ -71,14 +71,14 @@ export class SeccompCompiler {
       return undefined;
     }
     const context = library.init(defaultAction);
-    // A null pointer of C.
+    // A C null pointer.
     if (context === null) {
       return undefined;
     }
     try {
       library.setAttribute(context, ATTRIBUTE_OPTIMIZE, OPTIMIZE_TREE);
       for (const name of profile.architectures) {
-        // The machine's own architecture is there already, which counts as an error here.
+        // Adding the native architecture fails because it is already present, so the result is ignored.
         library.addArchitecture(context, library.resolveArchitecture(shortArchitecture(name)));
       }
       for (const rule of profile.syscalls) {
@@ -129,7 +129,7 @@ function addRule(
   }
   return rule.names.every((name) => {
     const syscall = library.resolveSyscall(name);
-    // Names that this libseccomp does not know cannot be called by number either: the default action stands.
+    // Skip system calls that this libseccomp does not know. The default action applies to them.
     return syscall === -1 || library.addRule(context, rule.action, syscall, args.length, args) === 0;
   });
 }

@@ -25,9 +25,9 @@ const ERRNO = 'SCMP_ACT_ERRNO';
 const EPERM = 1;
 const ENOSYS = 38;
 
-/** clone(2) flags that make a namespace (all but CLONE_NEWTIME, which shares bits with the exit signal). */
+/** The clone(2) flags that create a namespace, except CLONE_NEWTIME, which shares bits with the exit signal. */
 const NAMESPACE_FLAGS = 0x7e020000;
-/** Socket families that are refused: the kernel's crypto interface, and sockets to the hypervisor. */
+/** Denied socket families: the kernel's crypto interface, and sockets to the hypervisor. */
 const AF_ALG = 38;
 const AF_VSOCK = 40;
 /** The other families. libseccomp takes only one condition on an argument per rule. */
@@ -36,10 +36,10 @@ const SOCKET_FAMILIES: readonly SeccompArgument[] = [
   { index: 0, value: AF_ALG + 1, op: 'SCMP_CMP_EQ' },
   { index: 0, value: AF_VSOCK, op: 'SCMP_CMP_GT' },
 ];
-/** personality(2) values that are harmless: PER_LINUX, UNAME26 variants, PER_LINUX32, and the query. */
+/** Safe personality(2) values: PER_LINUX, UNAME26 variants, PER_LINUX32, and the query. */
 const PERSONALITIES: readonly number[] = [0x0, 0x0008, 0x20000, 0x20008, 0xffffffff];
 
-/** System calls by what they are about. A container without further capabilities may use all of these. */
+/** The system calls that every container may use, by topic. */
 const ALLOWED: Readonly<Record<string, string>> = {
   files: `access chdir chmod chown chown32 close close_range copy_file_range creat dup dup2 dup3 faccessat faccessat2
     fadvise64 fadvise64_64 fallocate fchdir fchmod fchmodat fchmodat2 fchown fchown32 fchownat fcntl fcntl64 fdatasync
@@ -95,10 +95,10 @@ const BY_ARCHITECTURE: Readonly<Record<string, string>> = {
   s390x: 's390_pci_mmio_read s390_pci_mmio_write s390_runtime_instr',
 };
 
-/** Names above that only keep a place in the table. */
+/** Marks placeholders in the tables above, which are not allowed. */
 const UNUSED_SUFFIX = '_unused';
 
-/** System calls that come with a capability. */
+/** The system calls that each capability adds. */
 const BY_CAPABILITY: Readonly<Record<string, string>> = {
   CAP_DAC_READ_SEARCH: 'open_by_handle_at',
   CAP_SYS_ADMIN: `bpf clone clone3 fanotify_init fsconfig fsmount fsopen fspick lookup_dcookie mount mount_setattr
@@ -131,13 +131,13 @@ function words(text: string): string[] {
   return text.split(/\s+/).filter((word) => word !== '' && !word.endsWith(UNUSED_SUFFIX));
 }
 
-/** The last answer: most containers of a host ask for the same. */
+/** Caches the last result, because most containers on a host need the same profile. */
 let latest: { readonly asked: string; readonly section: SeccompSection } | undefined;
 
 /**
- * The seccomp filter of a container: everything that ordinary programs need is allowed, what reaches beyond the
- * container is refused with EPERM unless a capability is there for it (the same allowances as Docker's default).
- * clone3 answers ENOSYS, so that C libraries fall back to clone, whose flags a filter can look at.
+ * Returns the default seccomp profile, which matches Docker's. It allows what ordinary programs need, and fails
+ * privileged calls with EPERM unless the container has their capability. clone3 fails with ENOSYS, so that C libraries
+ * fall back to clone, whose flags a filter can inspect.
  */
 export function defaultSeccomp(architecture: string, capabilities: readonly string[]): SeccompSection {
   const asked = [architecture, ...capabilities].join(' ');

@@ -32,7 +32,7 @@ const O_CLOEXEC = 0o2000000;
 const RESOLVE_NO_MAGICLINKS = 0x02;
 const RESOLVE_IN_ROOT = 0x10;
 
-/** Flags of statvfs(3) that belong to a mount and not to its file system, by their names for mount(8). */
+/** The per-mount flags of statvfs(3), with their mount(8) names. */
 const MOUNT_WORDS: readonly (readonly [number, string])[] = [
   [1, 'ro'],
   [2, 'nosuid'],
@@ -41,7 +41,7 @@ const MOUNT_WORDS: readonly (readonly [number, string])[] = [
   [1024, 'noatime'],
   [2048, 'nodiratime'],
 ];
-/** Of struct statvfs, with a machine word for each field before it (64-bit Linux). */
+/** The offset of `f_flag` in struct statvfs on 64-bit Linux. */
 const STATVFS_FLAG_OFFSET = 72;
 const STATVFS_BYTES = 256;
 
@@ -50,7 +50,7 @@ export interface MountRequest {
   readonly target: string;
   readonly type: string;
   readonly flags?: number;
-  /** Options of the file system, one page at most. */
+  /** Filesystem options, at most one page. */
   readonly data?: string;
 }
 
@@ -62,7 +62,7 @@ export function mount(request: MountRequest): void {
   }
 }
 
-/** mount(2) on another thread, for file systems whose server may let it wait for minutes. */
+/** mount(2) on another thread, for network filesystems that can block for minutes. */
 export async function mountInBackground(request: MountRequest): Promise<void> {
   const { source, target, type, flags = 0, data = null } = request;
   const { result, errno } = await callInBackground(nativeMount, source, target, type, flags, data);
@@ -75,25 +75,25 @@ function mountError({ type, target }: MountRequest, errno: string): SwarmError {
   return new SwarmError('internal', `mounting ${type} on ${target} failed: ${errno}`, { details: { errno } });
 }
 
-/**
- * umount2(2). A busy mount is detached: it vanishes from the tree at once and for good when its last user ends.
- * Not being mounted, or not being there, is no error.
- */
+/** umount2(2). A busy mount is detached lazily. Succeeds if the target is not mounted or does not exist. */
 export function unmount(target: string): void {
   const code = umount2(target, 0) === 0 ? '' : errnoName();
   detachBusy(target, code);
 }
 
-/** Several at once would only wait for one another in the kernel. */
+/** Serializes unmounts, which would only contend in the kernel. */
 const unmounting = new Mutex();
 
-/** As {@link unmount}, on another thread: the last mount of a file system waits until all of it is on its disk. */
+/** {@link unmount} on another thread. Removing the last mount of a filesystem blocks until it is synced. */
 export async function unmountInBackground(target: string): Promise<void> {
   const { result, errno } = await unmounting.run(() => callInBackground(umount2, target, 0));
   detachBusy(target, result === 0 ? '' : errnoName(errno));
 }
 
-/** As {@link unmountInBackground}, for a mount that nothing but this open directory keeps. */
+/**
+ * Closes the descriptor that holds the last reference to a mount. Like {@link unmountInBackground}, this can block on a
+ * sync.
+ */
 export function closeInBackground(fd: number): Promise<void> {
   return unmounting.run(() => promisify(close)(fd));
 }
@@ -107,7 +107,7 @@ function detachBusy(target: string, code: string): void {
   }
 }
 
-/** What the mount that `path` lies on forbids, as words for mount(8): `ro`, `nosuid`, `nodev`, `noexec`, `noatime`... */
+/** Returns the flags of the mount that contains `path`, as mount(8) options such as `ro`, `nosuid` and `noexec`. */
 export function mountWordsOf(path: string): readonly string[] {
   const buffer = Buffer.alloc(STATVFS_BYTES);
   if (statvfs(path, buffer) !== 0) {
@@ -117,7 +117,7 @@ export function mountWordsOf(path: string): readonly string[] {
   return MOUNT_WORDS.filter(([bit]) => (flags & bit) !== 0).map(([, word]) => word);
 }
 
-/** Connects to a SOCK_SEQPACKET unix socket and answers its descriptor. The path may have any length. */
+/** Connects to a SOCK_SEQPACKET Unix socket and returns its descriptor. The path may have any length. */
 export function connectSeqPacket(directory: string, name: string): number {
   const directoryFd = openSync(directory, 'r');
   const fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
@@ -140,7 +140,7 @@ export function connectSeqPacket(directory: string, name: string): number {
   }
 }
 
-/** One request to the kernel by netlink(7), and its first answer; empty when there is none. */
+/** Sends one netlink(7) request and returns the first response, or an empty buffer if there is none. */
 export function exchangeNetlink(protocol: number, request: Buffer): Buffer {
   const fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol);
   if (fd < 0) {
@@ -148,7 +148,7 @@ export function exchangeNetlink(protocol: number, request: Buffer): Buffer {
   }
   try {
     const answer = Buffer.alloc(ANSWER_BYTES_MAX);
-    // The kernel has answered when it has taken the request.
+    // The kernel queues its response before `send` returns.
     const sent = send(fd, request, request.length, 0);
     const length = sent < 0 ? -1 : recv(fd, answer, answer.length, MSG_DONTWAIT);
     return answer.subarray(0, Math.max(0, length));
@@ -157,7 +157,7 @@ export function exchangeNetlink(protocol: number, request: Buffer): Buffer {
   }
 }
 
-/** A second descriptor of the same open file, closed in programs that are started. */
+/** Duplicates a descriptor with close-on-exec. */
 export function duplicate(fd: number): number {
   const copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
   if (copy < 0) {
@@ -167,8 +167,8 @@ export function duplicate(fd: number): number {
 }
 
 /**
- * Opens `path` as it looks from inside `root`: absolute paths, `..` and symbolic links never leave it (openat2,
- * RESOLVE_IN_ROOT). Answers a descriptor, or undefined when there is nothing.
+ * Opens `path` as if `root` were `/` (openat2 with RESOLVE_IN_ROOT), so that `..` and symbolic links cannot escape.
+ * Returns undefined if that fails.
  */
 function openInRoot(root: string, path: string, flags: number): number | undefined {
   const rootFd = openSync(root, 'r');
@@ -188,7 +188,7 @@ export function openPathInRoot(root: string, path: string): number | undefined {
   return openInRoot(root, path, O_PATH);
 }
 
-/** Whether `path` is there when seen from inside `root`. */
+/** Whether `path` exists inside `root`. */
 export function existsInRoot(root: string, path: string): boolean {
   const fd = openInRoot(root, path, O_PATH);
   if (fd === undefined) {
@@ -198,7 +198,7 @@ export function existsInRoot(root: string, path: string): boolean {
   return true;
 }
 
-/** What `path` is when seen from inside `root`; undefined when it is not there. */
+/** Stats `path` inside `root`. Returns undefined if it does not exist. */
 export function statInRoot(root: string, path: string): Stats | undefined {
   const fd = openInRoot(root, path, O_PATH);
   if (fd === undefined) {
@@ -211,14 +211,14 @@ export function statInRoot(root: string, path: string): Stats | undefined {
   }
 }
 
-/** Reads a file as it looks from inside `root`; empty when there is none. What is longer than `bytesMax` is cut. */
+/** Reads up to `bytesMax` of a file inside `root`. Returns an empty string if it does not exist. */
 export function readInRoot(root: string, path: string, bytesMax: number): string {
   const fd = openInRoot(root, path, 0o4000);
   if (fd === undefined) {
     return '';
   }
   try {
-    // Most of these files have a few lines: room for the longest would cost more than the reading.
+    // Read in chunks: most of these files are tiny, and allocating `bytesMax` would cost more than the read.
     const chunks: Buffer[] = [];
     for (let left = bytesMax; left > 0;) {
       const chunk = Buffer.allocUnsafe(Math.min(left, CHUNK_BYTES));
@@ -231,7 +231,7 @@ export function readInRoot(root: string, path: string, bytesMax: number): string
     }
     return Buffer.concat(chunks).toString('utf8');
   } catch (error: unknown) {
-    // A directory in the file's place reads as an empty file.
+    // A directory reads as an empty file.
     if (error instanceof Error && 'code' in error && error.code === 'EISDIR') {
       return '';
     }

@@ -6,16 +6,16 @@ import type { IdMap, IdRange } from '@skep/oci';
 
 import { openPipe, reapLater, startProgram } from '../../process/posix-spawn.ts';
 
-/** A user namespace, and the network namespace that it owns where one was asked for, kept by a program that waits. */
+/** A user namespace, and optionally a network namespace that it owns, kept alive by a helper process. */
 export interface HeldNamespaces {
-  /** Can be given to setns(2) until the release. */
+  /** Valid for setns(2) until `release`. */
   readonly userPath: string;
   readonly networkPath: string;
-  /** Ends the program: what nobody else uses is gone then. */
+  /** Stops the helper. Namespaces without other references are then destroyed. */
   readonly release: () => void;
 }
 
-/** A line for each range, as /proc/<pid>/uid_map wants them. */
+/** Renders ranges in the format of /proc/<pid>/uid_map. */
 export function renderIdMap(ranges: readonly IdRange[]): string {
   return ranges
     .map(({ containerId, hostId, size }) => `${String(containerId)} ${String(hostId)} ${String(size)}\n`)
@@ -23,9 +23,9 @@ export function renderIdMap(ranges: readonly IdRange[]): string {
 }
 
 /**
- * Makes a user namespace with a map. A process with several threads, as this one is, cannot move into a new one itself:
- * unshare(1) does, and waits until it is released or this process ends.
- * @throws SwarmError `failed_precondition` when the kernel makes none.
+ * Creates a user namespace with an ID mapping. A multithreaded process cannot unshare its user namespace, so an
+ * unshare(1) helper does it and waits until it is released or this process exits.
+ * @throws SwarmError `failed_precondition` if the kernel rejects the request.
  */
 export async function holdNamespaces(
   map: IdMap,
@@ -75,7 +75,7 @@ export async function holdNamespaces(
   return { userPath: `${path}/user`, networkPath: `${path}/net`, release };
 }
 
-/** Opens a user namespace that has a map and no process, for mounts that are to be mapped by it. */
+/** Returns a descriptor of a new user namespace without processes, for ID-mapped mounts. */
 export async function openMapNamespace(map: IdMap): Promise<number> {
   const held = await holdNamespaces(map, { withNetwork: false });
   try {
@@ -85,7 +85,7 @@ export async function openMapNamespace(map: IdMap): Promise<number> {
   }
 }
 
-/** The first line that a program says, or all of it when it ends. */
+/** Reads a pipe until the first newline or EOF. */
 function firstBytes(fd: number): Promise<string> {
   return new Promise((resolve) => {
     let text = '';

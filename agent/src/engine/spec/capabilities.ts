@@ -45,7 +45,7 @@ export const ALL_CAPABILITIES: readonly string[] = [
   'CAP_CHECKPOINT_RESTORE',
 ];
 
-/** What Docker gives a container that asks for nothing. */
+/** Docker's default capabilities. */
 export const DEFAULT_CAPABILITIES: readonly string[] = [
   'CAP_CHOWN',
   'CAP_DAC_OVERRIDE',
@@ -63,7 +63,7 @@ export const DEFAULT_CAPABILITIES: readonly string[] = [
   'CAP_AUDIT_WRITE',
 ];
 
-/** The capabilities set in the mask that /proc/<pid>/status shows (`CapBnd`). */
+/** Decodes a capability mask from /proc/<pid>/status, such as `CapBnd`. */
 export function capabilitiesOfMask(hexMask: string): readonly string[] {
   const mask = BigInt(`0x${hexMask}`);
   return ALL_CAPABILITIES.filter((_, number) => ((mask >> BigInt(number)) & 1n) === 1n);
@@ -73,13 +73,13 @@ export interface CapabilityRequest {
   readonly add: readonly string[];
   readonly drop: readonly string[];
   readonly isPrivileged: boolean;
-  /** What the engine itself has: nobody can be given more. */
+  /** The engine's bounding set. A container cannot have more. */
   readonly available: readonly string[];
 }
 
 /**
- * The capabilities of a container, as Docker computes them: `ALL` first, single names over it; `--privileged` is all.
- * Asked-for ones that the engine does not have are left out.
+ * Computes a container's capabilities as Docker does: `ALL` applies first, then single names. `--privileged` grants
+ * all. Capabilities that the engine lacks are omitted.
  */
 export function chooseCapabilities(request: CapabilityRequest): Result<readonly string[]> {
   const available = new Set(request.available);

@@ -6,13 +6,13 @@ import { parse } from 'yaml';
 
 import { CdiFile } from './cdi.ts';
 
-/** What a driver writes at boot goes before what an administrator has made, as the interface says. */
+/** As the CDI specification requires, generated files in /run take precedence over those in /etc. */
 const FOLDERS: readonly string[] = ['/run/cdi', '/etc/cdi'];
 const FILE_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
- * The devices that drivers of this host describe.
- * @throws SwarmError `failed_precondition` for a file that cannot be understood.
+ * Reads the host's CDI specifications.
+ * @throws SwarmError `failed_precondition` for an invalid file.
  */
 export function readCdiFiles(folders: readonly string[] = FOLDERS): CdiFile[] {
   return folders.flatMap((folder) =>

@@ -6,7 +6,7 @@ import type { OciHook, OciHooks, OciMount } from '../runtime/oci-types.ts';
 
 const Texts = z.array(z.string()).optional();
 
-/** What a device changes in a container. */
+/** The changes that a device makes to a container. */
 const CdiEdits = z.object({
   env: Texts,
   deviceNodes: z
@@ -46,7 +46,7 @@ const CdiEdits = z.object({
 });
 export type CdiEdits = z.infer<typeof CdiEdits>;
 
-/** A file by which a driver tells engines of its devices: the Container Device Interface. */
+/** A Container Device Interface (CDI) specification. */
 export const CdiFile = z.object({
   /** `nvidia.com/gpu` */
   kind: z.string(),
@@ -57,7 +57,7 @@ export type CdiFile = z.infer<typeof CdiFile>;
 
 const ALL = 'all';
 
-/** The edits of the devices that are asked for; what is not there is named, with what is. */
+/** Returns the edits of the requested devices. The error for a missing device lists the available ones. */
 export function chooseGpus(
   requests: readonly GpuRequest[],
   files: readonly CdiFile[],
@@ -86,7 +86,7 @@ export function chooseGpus(
   );
 }
 
-/** What the edits of several devices come to, in the engine's own words. */
+/** The merged edits of several devices, in the engine's types. */
 export interface GpuParts {
   readonly env: readonly string[];
   readonly devices: readonly DeviceMapping[];
@@ -149,7 +149,7 @@ function namesOf({ driver, count, ids }: GpuRequest, files: readonly CdiFile[]):
     const all = names.includes(ALL) || names.length === 0 ? [ALL] : names;
     return ok(all.map((name) => ({ kind, name })));
   }
-  // The same device may be there by its number and by its serial number.
+  // A device may be listed both by index and by serial number.
   const numbers = names.filter((name) => /^\d+$/.test(name)).sort((a, b) => Number(a) - Number(b));
   const single = numbers.length > 0 ? numbers : names.filter((name) => name !== ALL);
   return single.length < count

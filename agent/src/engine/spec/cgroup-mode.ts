@@ -1,11 +1,11 @@
 import { fail, ok, type Result } from '@skep/kernel';
 
-/** Whose cgroups a container sees: its own as the root, or all of the host's. */
+/** Whether a container sees its own cgroup as the root, or the host's hierarchy. */
 export type CgroupMode = 'private' | 'host';
 
 /**
- * The cgroup namespace of a new container. Docker's default depends on the host: private where cgroups are version 2,
- * the host's on version 1, where old programs look for their place among the host's.
+ * Selects a new container's cgroup namespace. As in Docker, the default is `private` on cgroup v2 and `host` on v1,
+ * where older programs expect the host's cgroup paths.
  */
 export function chooseCgroupMode(wish: string | undefined, cgroupVersion: 1 | 2): Result<CgroupMode> {
   if (wish === undefined || wish === '') {

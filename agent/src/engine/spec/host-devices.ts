@@ -7,7 +7,7 @@ import type { BlockIoLimit, DeviceMapping } from '../api/container-config.ts';
 import type { GrantedDevice, ThrottledDisk } from './oci-resources.ts';
 
 const DEVICES_MAX = 2000;
-/** Terminals and shared memory are made anew in each container. */
+/** Entries of /dev that are not copied from the host, such as terminals and shared memory. */
 const SKIPPED: ReadonlySet<string> = new Set([
   'pts',
   'shm',
@@ -39,7 +39,7 @@ export function resolveDevices(mappings: readonly DeviceMapping[]): GrantedDevic
   });
 }
 
-/** Looks up the disks that limits of input and output name. */
+/** Resolves the device numbers of the disks in block I/O limits. */
 export function resolveDisks(limits: readonly BlockIoLimit[]): ThrottledDisk[] {
   return limits.map((limit) => {
     const shown = limit.path.slice(0, 200);
@@ -57,7 +57,7 @@ export function resolveDisks(limits: readonly BlockIoLimit[]): ThrottledDisk[] {
   });
 }
 
-/** How Linux packs the two numbers of a device. */
+/** Decodes a Linux `dev_t`. */
 function deviceNumbers(rdev: number): { readonly major: number; readonly minor: number } {
   return {
     major: ((rdev >> 8) & 0xfff) | (Math.floor(rdev / 2 ** 32) & ~0xfff),

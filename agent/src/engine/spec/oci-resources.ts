@@ -11,7 +11,7 @@ import type {
 
 const CPU_PERIOD_MICROS = 100_000;
 const NANOS_PER_CPU = 1_000_000_000;
-/** The kernel's "no limit" for rlimits. JSON cannot hold 2^64 - 1 exactly, so the greatest exact power is used. */
+/** Stands in for RLIM_INFINITY (2^64 - 1), which a JavaScript number cannot represent. */
 const RLIMIT_INFINITY = Number.MAX_SAFE_INTEGER;
 
 const ULIMIT_NAMES: readonly string[] = [
@@ -33,7 +33,7 @@ const ULIMIT_NAMES: readonly string[] = [
   'stack',
 ];
 
-/** The device rules of an unprivileged container: make any node, use only those that every program expects. */
+/** An unprivileged container may create any device node, but use only the standard devices. */
 const DEFAULT_DEVICE_RULES: readonly OciDeviceRule[] = [
   { allow: false, access: 'rwm' },
   { allow: true, type: 'c', access: 'm' },
@@ -48,13 +48,13 @@ const DEFAULT_DEVICE_RULES: readonly OciDeviceRule[] = [
   { allow: true, type: 'c', major: 136, access: 'rwm' },
 ];
 
-/** A device of the host with the permissions it is given. */
+/** A host device and the container's permissions on it. */
 export interface GrantedDevice {
   readonly device: OciDevice;
   readonly permissions: string;
 }
 
-/** A limit with the numbers of its disk. */
+/** An I/O limit with its disk's device numbers. */
 export interface ThrottledDisk {
   readonly limit: BlockIoLimit;
   readonly major: number;
@@ -65,11 +65,11 @@ export interface ResourceInput {
   readonly resources: ResourceConfig;
   readonly isPrivileged: boolean;
   readonly devices: readonly GrantedDevice[];
-  /** Absent in an update: the runtimes do not change the limits of disks. */
+  /** Absent in an update, because the runtimes do not update disk limits. */
   readonly disks?: readonly ThrottledDisk[];
 }
 
-/** Limits and device rules as the runtime wants them. */
+/** Converts limits and device rules to the OCI `resources` section. */
 export function buildResources(input: ResourceInput): Result<OciResources> {
   const devices = deviceRules(input);
   if (!devices.ok) {
@@ -91,7 +91,7 @@ export function buildResources(input: ResourceInput): Result<OciResources> {
 function memorySection(resources: ResourceConfig): OciResources['memory'] | undefined {
   const limit = positive(resources.memoryBytes);
   const reservation = positive(resources.memoryReservationBytes);
-  // Docker: without a word about swap, a container may swap as much as it has memory.
+  // As in Docker, the default swap allowance equals the memory limit.
   const swap = resources.memorySwapBytes ?? (limit === undefined ? undefined : 2 * limit);
   const { memorySwappiness: swappiness = -1, oomKillDisable } = resources;
   const section = defined<NonNullable<OciResources['memory']>>({
@@ -176,7 +176,7 @@ function deviceRules(input: ResourceInput): Result<readonly OciDeviceRule[]> {
   return ok(rules);
 }
 
-/** rlimits as the runtime wants them; unknown names are refused. */
+/** Converts ulimits to OCI rlimits. Rejects unknown names. */
 export function buildRlimits(
   ulimits: readonly Ulimit[],
 ): Result<{ type: string; soft: number; hard: number }[]> {

@@ -14,13 +14,13 @@ import { applicableRules } from './seccomp-conditions.ts';
 
 const SHM_BYTES_DEFAULT = 64 * 1024 * 1024;
 
-/** Whose namespaces a container shares; a path can be given to setns(2). */
+/** A new namespace, the host's, or an existing one to join by its setns(2) path. */
 export type NamespaceChoice =
   | { readonly kind: 'private' }
   | { readonly kind: 'host' }
   | { readonly kind: 'path'; readonly path: string };
 
-/** Everything a runtime configuration is made of; nothing is looked up. */
+/** All inputs of an OCI spec, so that building it needs no I/O. */
 export interface OciSpecInput {
   readonly config: ContainerConfig;
   readonly effective: EffectiveConfig;
@@ -36,18 +36,18 @@ export interface OciSpecInput {
     readonly cgroup: NamespaceChoice;
     readonly user: NamespaceChoice;
   };
-  /** The map of the user namespace; absent in the host's. */
+  /** The ID mapping of the user namespace. Absent in the host's namespace. */
   readonly idMap?: IdMap;
-  /** Bind mounts of volumes, host paths, files of the engine; in the order they are to be made. */
+  /** Bind mounts of volumes, host paths and the engine's files, in mount order. */
   readonly binds: readonly OciMount[];
-  /** Host directory to be /dev/shm, or undefined for a tmpfs of the container's own. */
+  /** The host directory to mount on /dev/shm, or undefined for a private tmpfs. */
   readonly shmSource: string | undefined;
   readonly devices: readonly GrantedDevice[];
   readonly disks: readonly ThrottledDisk[];
   /** Path inside the container of the init program, or undefined. */
   readonly initPath: string | undefined;
   readonly availableCapabilities: readonly string[];
-  /** How much less than others swarmd is to be ended when memory runs out: what it starts would be spared like it. */
+  /** swarmd's oom_score_adj, which its children would otherwise inherit. */
   readonly ownOomScoreAdj: number;
   /** Go's name: `amd64`. */
   readonly architecture: string;
@@ -59,7 +59,7 @@ export interface OciSpecInput {
   readonly hooks?: OciHooks | undefined;
 }
 
-/** Makes the `config.json` of one container: a pure function of its input, in Docker's defaults. */
+/** Builds a container's `config.json` with Docker's defaults. Pure. */
 export function buildOciSpec(input: OciSpecInput): Result<OciSpec> {
   const { config, effective, namespaces } = input;
   const security = parseSecurityOptions(config.security ?? {});
@@ -123,16 +123,16 @@ function hiddenPaths(
       };
 }
 
-/** What `--security-opt` can say. */
+/** The parsed `--security-opt` values. */
 export interface SecurityOptions {
   readonly noNewPrivileges: boolean;
   readonly systemPathsAreOpen: boolean;
   readonly seccomp: 'default' | 'unconfined' | SeccompSection;
-  /** As it was written: whether there is such a profile is the host's. */
+  /** The profile name as given. Its existence is checked separately. */
   readonly appArmor: string | undefined;
 }
 
-/** Parses `--security-opt` values; labels of SELinux are accepted and void. */
+/** Parses `--security-opt` values. SELinux labels are accepted and ignored. */
 export function parseSecurityOptions(config: SecurityConfig): Result<SecurityOptions> {
   let noNewPrivileges = false;
   let systemPathsAreOpen = false;
@@ -292,19 +292,20 @@ function domainSysctl({ config, namespaces, idMap }: OciSpecInput): Readonly<Rec
     : {};
 }
 
-/** Only where it would be another: a host may forbid to write it at all. */
+/** Omits the value unless it is needed, because some hosts forbid writing it. */
 function oomScoreAdjOf(wanted: number, inherited: number): number | undefined {
   return wanted === 0 && inherited >= 0 ? undefined : wanted;
 }
 
-/** A user as the runtime wants it. */
+/** Converts a user to its OCI form. */
 export function processUser(user: ResolvedUser): OciProcess['user'] {
   const { uid, gid } = user;
-  // The group itself is among the additional ones, as in Docker: no program can drop it to pass a "deny" of the group.
+  // As in Docker, the primary group is also a supplementary one, so that a process cannot drop it to bypass a group's
+  // deny permissions.
   return { uid, gid, additionalGids: [...new Set([gid, ...user.additionalGids])] };
 }
 
-/** PATH, HOSTNAME, HOME and TERM as Docker sets them, under what the image and the user say. */
+/** Adds Docker's defaults for PATH, HOSTNAME, HOME and TERM, unless the image or the user sets them. */
 export function processEnvironment(
   env: readonly string[],
   facts: { readonly hostname: string; readonly home: string; readonly tty: boolean },
@@ -321,7 +322,7 @@ function buildMounts(input: OciSpecInput): OciMount[] {
   const writability = isPrivileged ? 'rw' : 'ro';
   const shmBytes = config.resources?.shmBytes ?? SHM_BYTES_DEFAULT;
   const sharesHostPid = input.namespaces.pid.kind === 'host';
-  // Only the user namespace that an IPC namespace belongs to can mount its queues, which work without.
+  // Only the user namespace that owns an IPC namespace can mount mqueue. Message queues work without the mount.
   const hasQueues = input.idMap === undefined || input.namespaces.ipc.kind !== 'host';
   const defaults: OciMount[] = [
     { destination: '/proc', type: 'proc', source: 'proc', options: ['nosuid', 'noexec', 'nodev'] },
@@ -423,14 +424,14 @@ function namespaceList(input: OciSpecInput): { type: string; path?: string }[] {
   );
 }
 
-/** Unprivileged users may ping and listen on low ports inside their own network, as with Docker. */
+/** As in Docker, lets unprivileged users ping and bind low ports in the container's network namespace. */
 function sysctls(input: OciSpecInput): Readonly<Record<string, string>> | undefined {
   const { sysctls: given, mode = '' } = input.config.network ?? {};
   const own = { ...domainSysctl(input), ...given };
   if (input.namespaces.network.kind === 'host' || mode.startsWith('container:')) {
     return Object.keys(own).length === 0 ? undefined : own;
   }
-  // Groups outside of the first range do not follow it on the host, and the kernel wants one range there.
+  // The kernel requires a contiguous range of host GIDs, so only the first mapped range is used.
   const lastGroup = input.idMap === undefined ? 2_147_483_647 : (input.idMap.gids[0]?.size ?? 1) - 1;
   const pingers = `0 ${String(lastGroup)}`;
   return { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': pingers, ...own };

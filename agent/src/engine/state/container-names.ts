@@ -14,7 +14,7 @@ const NOUNS: readonly string[] =
     /\s+/,
   );
 
-/** Checks a container name in Docker's rule and takes a leading slash away. */
+/** Validates a container name by Docker's rule and strips a leading slash. */
 export function parseContainerName(text: string): Result<string> {
   if (!NAME_PATTERN.test(text) || text.length > 255) {
     return fail(
@@ -25,7 +25,7 @@ export function parseContainerName(text: string): Result<string> {
   return ok(text.replace(/^\//, ''));
 }
 
-/** A name for a container whose user gave none, such as `brisk_heron_3f2a`. */
+/** Generates a name such as `brisk_heron_3f2a`. */
 export function inventName(randomBytes: RandomBytes): string {
   const [first = 0, second = 0, third = 0, fourth = 0] = randomBytes(4);
   const adjective = ADJECTIVES[first % ADJECTIVES.length] ?? 'calm';

@@ -4,9 +4,9 @@ import type { ContainerStateName, HealthState, MountPoint, DeclaredConfig } from
 import type { BindMountConfig, ContainerConfig } from '../api/container-config.ts';
 import type { NetworkRequest, PreparedNetwork } from '../api/network-provider.ts';
 
-/** What results from an image and a container's config; fixed when the container is created. */
+/** The image's config merged with the container's. Fixed at creation. */
 export interface EffectiveConfig {
-  /** `KEY=value`; `KEY` alone takes the engine's own variable away. */
+  /** `KEY=value`. `KEY` alone unsets a variable that the engine would set. */
   readonly env: readonly string[];
   readonly cmd: readonly string[];
   readonly entrypoint: readonly string[];
@@ -17,7 +17,7 @@ export interface EffectiveConfig {
   readonly labels: Readonly<Record<string, string>>;
   readonly exposedPorts: readonly string[];
   readonly healthcheck: EffectiveHealthcheck | undefined;
-  /** Absent in records of containers that an earlier version made. */
+  /** The settings as declared, for `inspect`. Absent in records of earlier versions. */
   readonly shown?: DeclaredConfig;
 }
 
@@ -31,11 +31,11 @@ export interface EffectiveHealthcheck {
   readonly retries: number;
 }
 
-/** The part of a container that changes while it lives. */
+/** The mutable state of a container. */
 export interface RunState {
   readonly status: ContainerStateName;
   readonly pid: number;
-  /** Start time of `pid` in clock ticks since boot: tells it from a later process with the same number. */
+  /** Start time of `pid` in clock ticks since boot. Guards against PID reuse. */
   readonly pidStartTicks: number;
   readonly conmonPid: number;
   readonly exitCode: number;
@@ -49,11 +49,14 @@ export interface RunState {
   readonly startedAtMs: number;
   readonly finishedAtMs: number;
   readonly restartCount: number;
-  /** Stopped by a user: `unless-stopped` leaves it so, `always` until the engine opens again. */
+  /**
+   * Suppresses restarts: for `unless-stopped` until the next start by a user, and for `always` until the engine
+   * restarts.
+   */
   readonly isStoppedByUser: boolean;
 }
 
-/** A mount point with what is needed to make it anew at each start. */
+/** A mount point with the settings needed to mount it on each start. */
 export interface ResolvedMount extends MountPoint {
   readonly isAnonymous?: boolean;
   readonly noCopy?: boolean;
@@ -65,16 +68,16 @@ export interface ResolvedMount extends MountPoint {
   readonly layers?: Pick<ContainerRecord, 'lower' | 'chainIds'>;
 }
 
-/** A secret or config; its content is in a ramfs only. */
+/** A secret or config. Its content is stored only in the ramfs. */
 export interface InjectedFileRecord {
   readonly kind: 'secret' | 'config';
   /** Absolute path inside the container. */
   readonly target: string;
-  /** Below the container's directory in the ramfs. */
+  /** The path relative to the container's directory in the ramfs. */
   readonly storedAs: string;
 }
 
-/** A container as it is kept on disk. Never holds the content of secrets. */
+/** The persisted form of a container. Never holds the content of secrets. */
 export interface ContainerRecord {
   readonly id: string;
   readonly name: string;
@@ -82,21 +85,24 @@ export interface ContainerRecord {
   readonly imageId: string;
   readonly config: ContainerConfig;
   readonly effective: EffectiveConfig;
-  /** Directories of the image's layers, uppermost first, as overlayfs wants them. */
+  /** The overlay's lower directories, uppermost first. */
   readonly lower: readonly string[];
-  /** Chain id of the uppermost layer's chain, for the collector. */
+  /** The chain IDs of the image's layers, which are pinned against garbage collection. */
   readonly chainIds: readonly string[];
   readonly mounts: readonly ResolvedMount[];
   readonly files: readonly InjectedFileRecord[];
   readonly runtime: string;
-  /** The map of its user namespace, for good: its files have the owners of this map. Absent: the host's namespace. */
+  /**
+   * The ID mapping of its user namespace, or absent for the host's. It never changes, because the files on disk have
+   * the mapped owners.
+   */
   readonly idMap?: IdMap;
   readonly state: RunState;
-  /** As of the last start, when the engine made a network for it. */
+  /** The provider network of the last start, if any. */
   readonly network: { readonly request: NetworkRequest; readonly prepared: PreparedNetwork } | undefined;
 }
 
-/** A container in memory: the record and what is only known while this process lives. */
+/** A container in memory: its record, and state that is not persisted. */
 export interface ContainerEntry {
   record: ContainerRecord;
   health: HealthState | undefined;

@@ -9,7 +9,7 @@ import type {
 } from './container-record.ts';
 import type { StateDb } from './state-db.ts';
 
-/** A record as it is written: what a container does not have is null there, in all versions. */
+/** The stored form of a record. All versions store absent fields as null. */
 type StoredRecord = Omit<ContainerRecord, 'network' | 'effective'> & {
   readonly network: NonNullable<ContainerRecord['network']> | null;
   readonly effective: Omit<EffectiveConfig, 'healthcheck'> & {
@@ -28,7 +28,7 @@ function fromDisk(stored: StoredRecord): ContainerRecord {
   return { ...stored, network: network ?? undefined, effective: { ...effective, healthcheck } };
 }
 
-/** All containers of the engine, in memory and on disk. The name is taken at once; the disk follows. */
+/** Stores container records. Changes, including name reservations, apply in memory at once and are then persisted. */
 export class ContainerStore {
   readonly #db: StateDb;
   readonly #entries = new Map<string, ContainerEntry>();
@@ -51,7 +51,9 @@ export class ContainerStore {
     return this.#entries.get(id);
   }
 
-  /** Finds by id, name (a leading slash is ignored) or unambiguous prefix of an id. Errors in Docker's words. */
+  /**
+   * Finds a container by ID, name (with or without a leading slash) or unique ID prefix. Errors have Docker's messages.
+   */
   resolve(ref: string): ContainerEntry {
     const entry = this.lookUp(ref);
     if (entry === undefined) {
@@ -60,7 +62,7 @@ export class ContainerStore {
     return entry;
   }
 
-  /** As {@link resolve}; undefined when there is none. */
+  /** Like {@link resolve}, but returns undefined if there is no match. */
   lookUp(ref: string): ContainerEntry | undefined {
     const name = ref.replace(/^\//, '');
     const exact = this.#entries.get(ref) ?? this.#entries.get(this.#idsByName.get(name) ?? '');
@@ -76,7 +78,7 @@ export class ContainerStore {
     return this.#entries.get(found[0] ?? '');
   }
 
-  /** Adds a container; `name_conflict` in Docker's words when the name is taken. */
+  /** Adds a container. @throws SwarmError `name_conflict` if the name is taken. */
   async add(record: ContainerRecord): Promise<ContainerEntry> {
     this.checkName(record.name);
     const entry = { record, health: undefined };
@@ -102,7 +104,7 @@ export class ContainerStore {
     await this.update(entry, { name });
   }
 
-  /** Changes fields of a record; the answer settles when that lasts. */
+  /** Updates fields of a record. Resolves when the change is durable, or deferred on a full disk. */
   async update(entry: ContainerEntry, change: Partial<ContainerRecord>): Promise<void> {
     entry.record = { ...entry.record, ...change };
     if (this.#entries.has(entry.record.id)) {
@@ -110,7 +112,6 @@ export class ContainerStore {
     }
   }
 
-  /** Changes fields of the running state. */
   async updateState(entry: ContainerEntry, change: Partial<RunState>): Promise<void> {
     await this.update(entry, { state: { ...entry.record.state, ...change } });
   }

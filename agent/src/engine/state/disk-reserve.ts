@@ -4,7 +4,7 @@ import { isErrno } from '@skep/oci';
 
 const RESERVE_BYTES = 3 * 1024 * 1024;
 
-/** Some space of a disk that is kept by a file, to be given up when there is no other space left. */
+/** A ballast file that reserves disk space, and is deleted when the disk is full. */
 export class DiskReserve {
   readonly #path: string;
 
@@ -12,13 +12,13 @@ export class DiskReserve {
     this.#path = path;
   }
 
-  /** Keeps the space, if there is any. */
+  /** Creates the file if there is enough space. */
   take(): void {
     if (existsSync(this.#path)) {
       return;
     }
     try {
-      // Content that no file system stores as a hole.
+      // Non-zero content, so that the file is not sparse.
       writeFileSync(this.#path, Buffer.alloc(RESERVE_BYTES, 'reserve'), { mode: 0o600, flush: true });
     } catch (error: unknown) {
       rmSync(this.#path, { force: true });
@@ -28,7 +28,6 @@ export class DiskReserve {
     }
   }
 
-  /** Gives the space up. */
   release(): void {
     rmSync(this.#path, { force: true });
   }

@@ -18,8 +18,8 @@ const HEALTH_DEFAULTS = {
 };
 
 /**
- * Merges a container's config over its image's, the way Docker does. `hostname` is the host's: containers that share its
- * network have its name too.
+ * Merges a container's config over its image's, as Docker does. `hostname` is the host's, which is the default on the
+ * host network.
  */
 export function mergeConfig(
   config: ContainerConfig,
@@ -73,7 +73,7 @@ function showConfig(
   };
 }
 
-/** Without dots and double slashes, as Docker keeps it. */
+/** Cleans a path as Docker does. */
 function normalizeDirectory(path: string): string {
   return path === '' ? '' : posix.normalize(path).replace(/(.)\/$/, '$1');
 }
@@ -83,7 +83,7 @@ function orElse(text: string | undefined, fallback: string): string {
   return text === undefined || text === '' ? fallback : text;
 }
 
-/** A new entrypoint makes the image's command void. */
+/** A new entrypoint discards the image's command. */
 function mergeCommand(
   config: ContainerConfig,
   image: ImageConfig,
@@ -112,8 +112,8 @@ export function mergeEnvironment(base: readonly string[], over: readonly string[
 }
 
 /**
- * The container's variables, and those of the image that it does not speak of. A name without a value is kept: it stands
- * for "no such variable".
+ * Returns the container's variables, followed by the image's that it does not override. A name without a value is kept,
+ * and marks the variable as unset.
  */
 export function inheritEnvironment(own: readonly string[], image: readonly string[]): readonly string[] {
   const keyOf = (entry: string): string => entry.split('=', 1)[0] ?? '';
@@ -121,7 +121,7 @@ export function inheritEnvironment(own: readonly string[], image: readonly strin
   return [...own, ...image.filter((entry) => !spoken.has(keyOf(entry)))];
 }
 
-/** The container's check with the image's values where it gives none; defaults are left open. */
+/** Fills the unset fields of the container's health check from the image's. Applies no defaults. */
 export function inheritHealthcheck(
   own: HealthcheckConfig | undefined,
   image: ImageConfig['healthcheck'],
@@ -137,7 +137,7 @@ export function inheritHealthcheck(
   return { test, ...Object.fromEntries(times) };
 }
 
-/** `NONE` switches the image's check off; single fields of the container go over the image's. */
+/** Resolves the effective health check. `NONE` disables it, and the container's fields override the image's. */
 function mergeHealthcheck(
   own: HealthcheckConfig | undefined,
   image: ImageConfig['healthcheck'],

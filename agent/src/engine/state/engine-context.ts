@@ -20,7 +20,7 @@ import type { EventBus } from './event-bus.ts';
 import type { StateDb } from './state-db.ts';
 import type { UserNamespaces } from './user-namespaces.ts';
 
-/** What the parts of the engine share. Made once when the engine opens. */
+/** The dependencies that all parts of the engine share. Created when the engine opens. */
 export interface EngineContext {
   readonly log: Logger;
   readonly paths: EnginePaths;
@@ -29,30 +29,30 @@ export interface EngineContext {
   readonly images: ImageStore;
   readonly pool: ArchivePool;
   readonly containers: ContainerStore;
-  /** What a container gets that mounts Docker's usual socket where no Docker has one. */
+  /** The engine's Docker API socket, which replaces a missing /var/run/docker.sock in bind mounts. */
   readonly apiSocket: string | undefined;
   readonly volumes: LocalVolumes;
   readonly exits: ExitWatcher;
-  /** Null: only the modes `none`, `host` and `container:` work. */
+  /** Without a provider, only the network modes `none`, `host` and `container:` work. */
   readonly networks: NetworkProvider | undefined;
   readonly userNamespaces: UserNamespaces;
   readonly cgroups: CgroupHost;
   readonly cgroupLock: CgroupLock;
-  /** `/skep`: containers' cgroups are `<parent>/<id>`. */
+  /** A container's cgroup is `<parent>/<id>`. */
   readonly cgroupParent: string;
   readonly programs: HostPrograms['programs'];
   readonly conmonPath: string;
   readonly runtimes: ReadonlyMap<string, OciRuntime>;
   readonly defaultRuntime: string;
   readonly availableCapabilities: readonly string[];
-  /** Go's name. */
+  /** Go's name, such as `amd64`. */
   readonly architecture: string;
   readonly seccompIsAvailable: boolean;
   readonly seccomp: SeccompCompiler;
   readonly appArmor: AppArmor;
 }
 
-/** The program that runs a container. @throws SwarmError `failed_precondition` when it is not there any more. */
+/** Returns a container's OCI runtime. @throws SwarmError `failed_precondition` if it is not installed. */
 export function runtimeOf(context: EngineContext, record: ContainerRecord): OciRuntime {
   const runtime = context.runtimes.get(record.runtime);
   if (runtime === undefined) {

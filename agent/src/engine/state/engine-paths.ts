@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 
 /**
- * Where one host's engine keeps its things. Everything under `dataRoot` lasts; everything under `runRoot` is of one boot.
- * Asked many times in each start: `join` would look at every character anew.
+ * The engine's directory layout. `dataRoot` is persistent, and `runRoot` does not survive a reboot. Paths are
+ * concatenated because each start needs many, and `join` would normalize them every time.
  */
 export class EnginePaths {
   readonly dataRoot: string;
@@ -26,7 +26,7 @@ export class EnginePaths {
     return `${this.dataRoot}/containers`;
   }
 
-  /** The layer between image and changes of each container; its path is short as those of the layers are. */
+  /** The layer between each container's image and its changes. The path is short for the same reason. */
   get initLayer(): string {
     return `${this.dataRoot}/init`;
   }
@@ -57,12 +57,12 @@ export class EnginePaths {
     return `${this.runRoot}/files`;
   }
 
-  /** Where directories are mounted for a moment with other owners. */
+  /** Temporary ID-mapped mounts. */
   get mapped(): string {
     return `${this.runRoot}/mapped`;
   }
 
-  /** Where the files of images are mounted for people who take them out. */
+  /** Read-only mounts of images, for exporting their files. */
   get views(): string {
     return `${this.runRoot}/views`;
   }
@@ -71,7 +71,7 @@ export class EnginePaths {
     return `${this.runRoot}/${runtime}`;
   }
 
-  /** Links to programs that are started out of memory. */
+  /** Links to the in-memory copies of programs. */
   get sealed(): string {
     return `${this.runRoot}/sealed`;
   }
@@ -109,8 +109,8 @@ export interface ContainerPaths {
   readonly bundle: string;
   readonly shm: string;
   readonly files: string;
-  /** Keeps the container's user namespace until its process is in it. */
+  /** A bind mount that pins the user namespace until the container's process has joined it. */
   readonly userNamespace: string;
-  /** The engine's files with the container's owners, while its root is being mounted. */
+  /** ID-mapped mounts of the layers, present only while the root filesystem is being mounted. */
   readonly mapped: string;
 }

@@ -4,7 +4,7 @@ import type { EngineEvent, EventApi } from '../api/engine-api.ts';
 
 const RECENT_MAX = 1024;
 
-/** The engine's events: told to listeners at once, the last ones kept for those who ask later. */
+/** Delivers engine events to listeners synchronously, and buffers the most recent ones. */
 export class EventBus implements EventApi {
   readonly #listeners = new Set<(event: EngineEvent) => void>();
   readonly #recent: EngineEvent[] = [];

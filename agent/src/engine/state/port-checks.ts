@@ -27,7 +27,7 @@ export function parsePublications(
   return ok(publications);
 }
 
-/** First and last port and protocol of `80`, `53/udp` or `8000-8010/tcp`; undefined when it is none of these. */
+/** Parses `80`, `53/udp` or `8000-8010/tcp`. Returns undefined for any other text. */
 export function parsePortRange(
   text: string,
 ): { readonly first: number; readonly last: number; readonly protocol: string } | undefined {
@@ -39,7 +39,10 @@ export function parsePortRange(
     : { first, last, protocol: (match[3] ?? 'tcp').toLowerCase() };
 }
 
-/** Every port of a list that may have ranges, each once and in order. Images may say what is no port: it stays. */
+/**
+ * Expands port ranges to a sorted list without duplicates. Invalid entries, which images may contain, are kept as they
+ * are.
+ */
 export function expandPorts(ports: readonly string[]): readonly string[] {
   const each = ports.flatMap((text) => {
     const range = parsePortRange(text);
@@ -48,7 +51,7 @@ export function expandPorts(ports: readonly string[]): readonly string[] {
   return [...new Set(each)].sort();
 }
 
-/** `8000/tcp`, `8001/tcp`... */
+/** Lists the ports of a range: `8000/tcp`, `8001/tcp` and so on. */
 export function portsOfRange({
   first,
   last,

@@ -1,6 +1,6 @@
 import { fail, ok, type Result } from '@skep/kernel';
 
-/** Linux's signal numbers on all processors that Node runs on. */
+/** Linux signal numbers, which are the same on all architectures that Node supports. */
 const SIGNALS: Readonly<Record<string, number>> = {
   HUP: 1,
   INT: 2,

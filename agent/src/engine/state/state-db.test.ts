@@ -9,7 +9,7 @@ import { StateDb, type SyncFile } from './state-db.ts';
 
 let directory: string;
 let path: string;
-/** Syncs that the disk has been asked for and has not done yet. */
+/** Callbacks of the pending syncs. */
 let asked: ((error: Error | null) => void)[];
 let db: StateDb;
 
@@ -27,7 +27,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** Writes in a turn of its own, and notes when that is said to last. */
+/** Writes a record in a separate transaction, and adds its outcome to `done`. */
 async function put(id: string, done: string[]): Promise<void> {
   db.put('volume', id, { id }).then(
     () => done.push(id),

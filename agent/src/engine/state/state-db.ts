@@ -13,9 +13,9 @@ import {
 import { DiskReserve } from './disk-reserve.ts';
 
 const SCHEMA_VERSION = 1;
-/** After so many pages the log is written from its beginning again. */
+/** The WAL is checkpointed and reused after this many pages. */
 const CHECKPOINT_PAGES = 256;
-/** Room in the log that is taken from the disk at open, while there is some. */
+/** WAL space that is preallocated at open. */
 const LOG_RESERVE_BYTES = 2 * 1024 * 1024;
 
 const SCHEMA = `
@@ -29,7 +29,7 @@ const SCHEMA = `
 
 export type ObjectKind = 'container' | 'volume' | 'meta';
 
-/** Brings an open file to the disk on another thread. */
+/** Syncs an open file on another thread. */
 export type SyncFile = (fd: number, done: (error: Error | null) => void) => void;
 
 interface PendingWrite extends StateWrite {
@@ -39,20 +39,20 @@ interface PendingWrite extends StateWrite {
 }
 
 /**
- * The engine's records on disk: one row of JSON per object. Writes that arrive in the same turn of the event loop share
- * one transaction; a write's promise settles when it is on the disk. SQLite itself does not wait for the disk: its log is
- * synced beside, and all transactions that are written meanwhile share the next time.
+ * Stores the engine's records as one JSON row per object, with group commit. Writes in one event loop iteration share a
+ * transaction. SQLite does not sync: the WAL is synced on another thread, and all transactions that commit meanwhile
+ * share the next sync. A write resolves once it is durable.
  */
 export class StateDb {
   readonly #path: string;
   readonly #db: StateDatabase;
   readonly #reserve: DiskReserve;
-  /** SQLite's log, once something was written to it. */
+  /** The descriptor of the WAL, opened on the first write. */
   #log: number | undefined;
   readonly #syncFile: SyncFile;
   #pending: PendingWrite[] = [];
   #isScheduled = false;
-  /** In SQLite's log, and perhaps not on the disk yet. */
+  /** Committed to the WAL, but not yet synced. */
   #written: PendingWrite[] = [];
   #syncing: PendingWrite[] = [];
   #isClosed = false;
@@ -67,7 +67,7 @@ export class StateDb {
     this.#db = new StateDatabase(path, { schema: SCHEMA, configure, log });
   }
 
-  /** Opens or makes the database file, also on a full disk. Refuses files of a newer version. */
+  /** Opens or creates the database, even on a full disk. Rejects a file of a newer version. */
   static open(path: string, syncFile: SyncFile = fdatasync, log?: StateDatabaseOptions['log']): StateDb {
     return new StateDb(path, syncFile, log);
   }
@@ -105,7 +105,7 @@ export class StateDb {
     }
     settle([...this.#syncing, ...this.#written]);
     this.#db.close();
-    // SQLite has just given back the space of its log.
+    // Closing has just freed the WAL's space.
     this.#reserve.take();
   }
 
@@ -209,9 +209,8 @@ function prepare(db: DatabaseSync, path: string, reserve: DiskReserve): void {
 }
 
 /**
- * Makes SQLite's log and file larger than they need be: later writes overwrite that room, so that the end or removal of
- * a container can be written down although the disk has filled up meanwhile. SQLite keeps both at their size.
- * Returns false if the disk is too full for that.
+ * Preallocates space in the WAL and the database file, which SQLite never shrinks. Later writes reuse it, so that a
+ * container's exit or removal can be recorded on a full disk. Returns false if the disk is already too full.
  */
 function reserveLog(db: DatabaseSync): boolean {
   try {

@@ -1,17 +1,17 @@
 import { fail, ok, type Result } from '@skep/kernel';
 import type { IdMap, IdRange } from '@skep/oci';
 
-/** User whose subordinate ids `--userns-remap default` takes; Docker's name, so that a host's entries go on to count. */
+/** The user for `--userns-remap default`. It has Docker's name, so that a host's existing entries apply. */
 export const DEFAULT_REMAP_USER = 'dockremap';
 
-/** Images give files to `nobody`, which is 65534: a smaller map could not hold them. */
+/** Images have files that belong to ID 65534, so a smaller mapping is not enough. */
 export const IDS_MIN = 65_536;
 const RANGES_MAX = 32;
 const ID_MAX = 0xffff_fffe;
-/** Where useradd(8) begins to give subordinate ids away. */
+/** The first subordinate ID that useradd(8) allocates. */
 const FIRST_SUBORDINATE_ID = 100_000;
 
-/** The files of a host that say who may use which ids. */
+/** The content of the host's account files. */
 export interface AccountFiles {
   readonly passwd: string;
   readonly group: string;
@@ -25,9 +25,9 @@ interface Account {
 }
 
 /**
- * The id map that `--userns-remap` asks for: `default`, `user`, `user:group`, `uid` or `uid:gid`. The ranges of the
- * user's lines in /etc/subuid and of the group's (or user's) in /etc/subgid follow each other from id 0 on, in the order
- * of the file, as with Docker. Errors name the flag, what is missing and how to add it.
+ * Resolves `--userns-remap` (`default`, `user`, `user:group`, `uid` or `uid:gid`) to an ID mapping. As in Docker, the
+ * user's ranges in /etc/subuid and the group's (or user's) in /etc/subgid are mapped consecutively from ID 0, in file
+ * order. Errors name the flag, the cause and the remedy.
  */
 export function resolveIdMap(text: string, files: AccountFiles): Result<IdMap> {
   const [userText = '', groupText, ...rest] = (text === 'default' ? DEFAULT_REMAP_USER : text).split(':');
@@ -56,7 +56,7 @@ export function resolveIdMap(text: string, files: AccountFiles): Result<IdMap> {
   return fault === undefined ? ok({ uids, gids }) : refuse(text, fault);
 }
 
-/** The next range of ids that nobody in /etc/subuid or /etc/subgid has, for the user of `default`. */
+/** Returns the first range after all entries of /etc/subuid and /etc/subgid, for the `default` user. */
 export function nextFreeRange(files: Pick<AccountFiles, 'subuid' | 'subgid'>): {
   readonly first: number;
   readonly last: number;
@@ -79,7 +79,7 @@ function linesOf(file: string): string[][] {
     .map((line) => line.split(':'));
 }
 
-/** A line of /etc/passwd or /etc/group, by name or number. */
+/** Finds an entry of /etc/passwd or /etc/group by name or ID. */
 function findAccount(file: string, wanted: string): Account | undefined {
   const line =
     linesOf(file).find(([name]) => name === wanted) ??
@@ -117,7 +117,7 @@ function faultOf(
   const isId = (id: number): boolean => Number.isSafeInteger(id) && id > 0;
   const bad = ranges.find(({ hostId, size }) => !isId(hostId) || !isId(size) || hostId + size - 1 > ID_MAX);
   if (bad !== undefined) {
-    // A range from 0 on would make the container's root the host's.
+    // A range that starts at 0 would map the container's root to the host's.
     return `${file} has an invalid range for ${owner}: the first ID and the count must be numbers from 1 to ${String(ID_MAX)}`;
   }
   const total = ranges.reduce((sum, { size }) => sum + size, 0);

@@ -1,6 +1,6 @@
 import { fail, ok, type Result } from '@skep/kernel';
 
-/** Who a container's process runs as. */
+/** The user that a container's process runs as. */
 export interface ResolvedUser {
   readonly uid: number;
   readonly gid: number;
@@ -33,8 +33,8 @@ const ID_MAX = 2 ** 31 - 1;
 const LINES_MAX = 50_000;
 
 /**
- * Resolves `user`, `uid`, `user:group` or `uid:gid` against the container's own databases, as Docker does: an unknown
- * number is taken as it is, an unknown name is refused. Supplementary groups count only when no group was named.
+ * Resolves `user`, `uid`, `user:group` or `uid:gid` against the container's passwd and group files, as Docker does. An
+ * unknown ID is accepted, and an unknown name is rejected. Supplementary groups apply only if no group is given.
  */
 export function resolveUser(
   text: string,

@@ -70,7 +70,10 @@ async function entriesOf(tar: Readable): Promise<ReadonlyMap<string, TarEntry>> 
   return entries;
 }
 
-/** Goal: root inside is nobody outside, and nothing else is different. Method: look from both sides, under each runtime. */
+/**
+ * Checks from inside and outside that the container's root is unprivileged on the host and that nothing else changes,
+ * under each runtime.
+ */
 describe.each(['crun', 'runc'])('under %s', (runtime) => {
   let id: string;
 
@@ -150,7 +153,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     const pings = (of: string): Promise<string> =>
       fixture.inside(of, '/opt/ping -c 1 127.0.0.1 2>&1', 'nobody');
     expect(await pings(id)).toContain('1 packets received');
-    // A copy is made by the container: its capability counts for the container's root alone, until it is in an image.
+    // After a copy-up, the capability is tied to the container's root ID until it is committed to an image.
     await fixture.inside(id, 'chmod 700 /opt/ping; chmod 755 /opt/ping');
     expect(await pings(id)).toContain('1 packets received');
     const image = await fixture.engine.images.commit(id, {});

@@ -17,13 +17,13 @@ import { mountMapped } from '../runtime/mapped-mount.ts';
 import { unmount } from '../runtime/system-calls.ts';
 import { openMapNamespace } from '../runtime/user-namespace.ts';
 
-/** Root of a container on the host. */
+/** The host IDs of a container's root user. */
 export interface HostRoot {
   readonly uid: number;
   readonly gid: number;
 }
 
-/** The user and group that a container's root is on the host: the host's own root without a map. */
+/** Returns the host IDs of a container's root user. Without a mapping, that is the host's root. */
 export function hostRoot(map: IdMap | undefined): HostRoot {
   return map === undefined
     ? { uid: 0, gid: 0 }
@@ -31,22 +31,22 @@ export function hostRoot(map: IdMap | undefined): HostRoot {
 }
 
 export interface UserNamespacesOptions {
-  /** The map of new containers. */
+  /** The mapping for new containers. */
   readonly remapping: IdMap | undefined;
-  /** The maps of containers that are there. */
+  /** The mappings of existing containers. */
   readonly inUse: readonly IdMap[];
-  /** Directories that the remapped root must be able to pass, with all above them. */
+  /** Directories that the remapped root must be able to traverse, including their ancestors. */
   readonly roots: readonly string[];
-  /** The engine's own directories, that nobody but this root may pass. */
+  /** The engine's private directories, which only the remapped root may also traverse. */
   readonly closed: readonly string[];
-  /** A directory to try a mapped mount with. */
+  /** A directory for testing ID-mapped mounts. */
   readonly probe: { readonly source: string; readonly target: string };
 }
 
-/** The map that new containers get, and for each map in use the user namespace that mounts are mapped by. */
+/** Holds the ID mapping for new containers, and one user namespace per mapping in use, for ID-mapped mounts. */
 export class UserNamespaces {
   readonly #remapping: IdMap | undefined;
-  /** Whose root may pass the engine's directories: one map at a time. */
+  /** The one mapping whose root may traverse the engine's directories. */
   readonly #passing: IdMap | undefined;
   readonly #descriptors = new Map<string, number>();
 
@@ -56,8 +56,8 @@ export class UserNamespaces {
   }
 
   /**
-   * Makes everything ready for containers with maps, and sees that they will work before the first one is started.
-   * @throws SwarmError `failed_precondition` naming the flag, the reason and the remedy.
+   * Prepares the directories and namespaces, and verifies that remapping works before any container starts.
+   * @throws SwarmError `failed_precondition` that names the flag, the cause and the remedy.
    */
   static async open(options: UserNamespacesOptions): Promise<UserNamespaces> {
     const { remapping, inUse } = options;
@@ -81,7 +81,7 @@ export class UserNamespaces {
   }
 
   /**
-   * Refuses a container of another map than the one whose root may pass.
+   * Rejects a container whose mapping cannot traverse the engine's directories.
    * @throws SwarmError `failed_precondition` with the remedy.
    */
   requirePassing(map: IdMap, containerName: string): void {
@@ -94,7 +94,7 @@ export class UserNamespaces {
     }
   }
 
-  /** Makes a map ready for {@link mounted}; cheap when it is known. */
+  /** Registers a mapping for {@link mounted}. Idempotent. */
   async learn(map: IdMap): Promise<void> {
     const key = keyOf(map);
     if (!this.#descriptors.has(key)) {
@@ -108,8 +108,7 @@ export class UserNamespaces {
   }
 
   /**
-   * Runs `work` while directories are mounted with the owners of a learnt map: `work` is told where, in the same order.
-   * Below `target` nothing is left.
+   * Mounts `sources` with a registered mapping, calls `work` with the mount points in the same order, and removes them.
    */
   mounted<T>(
     map: IdMap,
@@ -170,19 +169,19 @@ async function checkRemapping(
   }
 }
 
-/** Lets the remapped root, and nobody else, through a directory that is otherwise closed. */
+/** Lets only the remapped root traverse a private directory. */
 export function letRootPass(directory: string, map: IdMap | undefined): void {
   chownSync(directory, 0, hostRoot(map).gid);
   chmodSync(directory, map === undefined ? 0o700 : 0o710);
 }
 
-/** Removes what {@link UserNamespaces.mounted} made below a directory, also when it was cut off. */
+/** Removes the mounts of {@link UserNamespaces.mounted} below a directory, including those left by a crash. */
 export function removeMapped(target: string): void {
   for (const name of existsSync(target) ? readdirSync(target) : []) {
     unmount(join(target, name));
     rmdirSync(join(target, name));
   }
-  // Never what a mount that would not go shows.
+  // Not recursive, so that the files of a remaining mount are never deleted.
   if (existsSync(target)) {
     rmdirSync(target);
   }

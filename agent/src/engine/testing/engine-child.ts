@@ -6,9 +6,9 @@ import type { IdMap } from '@skep/oci';
 import { Engine } from '../engine.ts';
 
 /*
- * An engine in a process of its own that can be killed at any moment. Arguments: data root, run root, cgroup parent,
- * id map of users (JSON, or empty), script. The script is a list of calls in JSON; after each one its result is printed
- * as one line. An argument `{"file": path}` stands for what is in that file, as a stream.
+ * Runs an engine in a child process that tests can kill. Arguments: data root, run root, cgroup parent, ID mapping
+ * (JSON or empty), and a JSON list of calls. Prints each call's result as one line. An argument `{"file": path}` is
+ * replaced by a stream of that file.
  */
 
 interface Step {
@@ -32,6 +32,6 @@ for (const { call, args } of JSON.parse(script, withStreams) as Step[]) {
   process.stdout.write(`${JSON.stringify(result ?? null)}\n`);
 }
 process.stdout.write('"done"\n');
-// Stays until it is killed.
+// Keep running until killed.
 setInterval(() => undefined, 1000);
 await once(process, 'SIGTERM');

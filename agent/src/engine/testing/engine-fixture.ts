@@ -15,7 +15,7 @@ import { Engine, type EngineOptions } from '../engine.ts';
 import { hasPrivateMounts } from '../runtime/cgroup-host.ts';
 import { mountsBelow, processesWith } from './leftovers.ts';
 
-/** A real engine on roots of its own, for integration tests. Opens again on the same roots as often as is wanted. */
+/** A real engine in temporary directories, for integration tests. It can be closed and reopened. */
 export class EngineFixture {
   readonly root: string;
   readonly cgroupParent: string;
@@ -33,7 +33,7 @@ export class EngineFixture {
       throw new Error('run these tests in a mount namespace of their own: unshare --mount npm run itest');
     }
     const fixture = new EngineFixture(await mkdtemp(join(tmpdir(), 'skep-engine-')), options);
-    // A remapped root must be able to pass; swarmd sees to it for the two roots.
+    // A remapped root must be able to traverse these, as swarmd ensures for its roots.
     await chmod(fixture.root, 0o711);
     await mkdir(join(fixture.root, 'data'), { mode: 0o755 });
     await mkdir(join(fixture.root, 'run'), { mode: 0o755 });
@@ -41,7 +41,7 @@ export class EngineFixture {
     return fixture;
   }
 
-  /** The map of users that the engine was opened with first. */
+  /** The ID mapping that the fixture was created with. */
   get idMap(): IdMap | undefined {
     return this.#options.idMap;
   }
@@ -53,7 +53,7 @@ export class EngineFixture {
     return this.#engine;
   }
 
-  /** Opens the engine again, with other options when they are given. */
+  /** Opens the engine, optionally with other options. */
   async open(options: Partial<EngineOptions> = this.#options): Promise<Engine> {
     this.#engine = await Engine.open({
       dataRoot: join(this.root, 'data'),
@@ -69,7 +69,7 @@ export class EngineFixture {
     this.#engine = undefined;
   }
 
-  /** Makes a container and starts it; answers its id. */
+  /** Creates and starts a container, and returns its ID. */
   async start(config: ContainerConfig): Promise<string> {
     const { containers } = this.engine;
     const { id } = await containers.create(config);
@@ -77,7 +77,7 @@ export class EngineFixture {
     return id;
   }
 
-  /** What a script prints in a container that runs. */
+  /** Runs a shell script in a container and returns its output. */
   async inside(id: string, script: string, user = ''): Promise<string> {
     const { output } = await this.engine.execs.run(id, { cmd: ['sh', '-c', script], user });
     return output.toString();
@@ -97,7 +97,7 @@ export class EngineFixture {
     return loaded[0]?.imageId ?? '';
   }
 
-  /** Removes everything and answers what was left over on the machine, which should be nothing. */
+  /** Removes all containers and files. Returns the leaked resources, which should be none. */
   async destroy(): Promise<readonly string[]> {
     if (this.#engine === undefined) {
       await this.open();
@@ -112,14 +112,17 @@ export class EngineFixture {
     return left;
   }
 
-  /** What stays of {@link leftovers}: a conmon that was cut off, or who removes files, needs a moment to end. */
+  /**
+   * Returns the {@link leftovers} that remain after a grace period, in which a killed conmon or a background `rm` can
+   * exit.
+   */
   async remaining(): Promise<readonly string[]> {
     let left = this.leftovers();
     await until(() => (left = this.leftovers()).length === 0).catch(() => undefined);
     return left;
   }
 
-  /** Mounts, processes and cgroups of this engine that are there now, apart from its own ramfs. */
+  /** Lists this engine's current mounts, processes and cgroups, except its ramfs. */
   leftovers(): string[] {
     const mounts = mountsBelow(this.root).filter((path) => !path.endsWith('/engine/files'));
     const processes = processesWith(this.root);
@@ -143,7 +146,7 @@ export class EngineFixture {
   }
 }
 
-/** Everything a stream brings, as text. */
+/** Reads a stream to a string. */
 export async function textOf(stream: Readable | undefined): Promise<string> {
   const chunks: Buffer[] = [];
   if (stream !== undefined) {
@@ -154,7 +157,7 @@ export async function textOf(stream: Readable | undefined): Promise<string> {
   return Buffer.concat(chunks).toString();
 }
 
-/** All events from now on. */
+/** Records all future events. */
 export function recordEvents(engine: Engine): {
   readonly events: EngineEvent[];
   readonly actions: () => string[];

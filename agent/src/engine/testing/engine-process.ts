@@ -7,13 +7,13 @@ import type { EngineFixture } from './engine-fixture.ts';
 
 const PROGRAM = fileURLToPath(new URL('engine-child.ts', import.meta.url));
 
-/** A call of the engine: `containers.start` with its arguments. */
+/** An engine call, such as `containers.start`, with its arguments. */
 export interface EngineStep {
   readonly call: string;
   readonly args: readonly unknown[];
 }
 
-/** An engine in a process of its own (engine-child.ts) on the roots of a fixture, which must be closed meanwhile. */
+/** Runs engine-child.ts on a fixture's directories. The fixture must be closed meanwhile. */
 export class EngineProcess {
   readonly #child: ChildProcess;
   readonly #lines: AsyncIterator<string>;
@@ -37,7 +37,7 @@ export class EngineProcess {
     return String((await this.#lines.next()).value);
   }
 
-  /** SIGKILL; answers when it is gone. Has ended already: nothing happens. */
+  /** Sends SIGKILL and waits for the exit. Does nothing if the process has exited. */
   async kill(): Promise<void> {
     if (this.#child.exitCode === null && this.#child.signalCode === null) {
       const gone = once(this.#child, 'exit');

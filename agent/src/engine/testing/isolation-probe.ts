@@ -1,16 +1,16 @@
 import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 
 /*
- * Looks at a container from inside, the same way whatever engine made it. The recorded answers of Docker are in
+ * Inspects a container from inside, independently of the engine. Docker's results are recorded in
  * testdata/isolation-docker.json (see record-isolation.ts).
  */
 
-/** Not called: they end, split or stop the caller, or take long. x86-64 numbers of exit, fork, pause and their like. */
+/** x86-64 system calls that would exit, fork or block the probe, such as exit, fork and pause. */
 const SKIPPED_CALLS: readonly number[] = [15, 24, 34, 37, 56, 57, 58, 60, 162, 231, 435];
 const CALLS_MAX = 450;
 const RESULTS_OFFSET = 0x1000;
 
-/** System calls of x86-64 that the probe makes, in its order. */
+/** The x86-64 system calls that the probe makes, in order. */
 export const PROBED_CALLS: readonly number[] = Array.from(
   { length: CALLS_MAX },
   (_, number) => number,
@@ -30,10 +30,10 @@ const SCRIPT = [
     'echo $f $(cat $f 2>/dev/null | head -c 10 | wc -c) $(ls $f 2>/dev/null | grep -vc "^$f\\$"); done',
 ].join('\n');
 
-/** What a container sees, without what differs from host to host. */
+/** A container's view, without host-specific details. */
 export interface IsolationTable {
   readonly status: readonly string[];
-  /** Error number of each probed system call that is refused with EPERM (1) or ENOSYS (38). */
+  /** The errno of each probed system call that fails with EPERM (1) or ENOSYS (38). */
   readonly refusedCalls: Readonly<Record<string, number>>;
   readonly devices: readonly string[];
   readonly mounts: readonly string[];
@@ -42,13 +42,13 @@ export interface IsolationTable {
 
 export const PROBE_COMMAND: readonly string[] = ['sh', '-c', SCRIPT];
 
-/** A `docker load` archive of the image `skep-probe`: busybox and the probe of system calls. */
+/** Returns a `docker load` archive of the image `skep-probe`: busybox and the system call probe. */
 export function probeImage(): Buffer {
   const files = [{ path: 'probe', type: 'file' as const, mode: 0o755, content: probeProgram() }];
   return buildArchive(buildBusyboxImage({ files }), ['skep-probe:latest']);
 }
 
-/** Reads what {@link PROBE_COMMAND} printed. */
+/** Parses the output of {@link PROBE_COMMAND}. */
 export function parseProbe(output: string): IsolationTable {
   const [status = '', calls = '', devices = '', mounts = '', masks = ''] = output.split(/^==\n/m);
   const results = Buffer.from(calls.trim(), 'hex');
@@ -59,7 +59,7 @@ export function parseProbe(output: string): IsolationTable {
   return {
     status: linesOf(status),
     refusedCalls: Object.fromEntries(refused),
-    // The main device of a terminal's number depends on what else runs.
+    // /dev/core depends on the runtime and the kernel.
     devices: linesOf(devices)
       .filter((line) => !line.startsWith('core '))
       .sort(),
@@ -72,7 +72,7 @@ function linesOf(text: string): string[] {
   return text.split('\n').filter((line) => line !== '');
 }
 
-/** Target, type and the options that protect something; hierarchies of cgroups are the host's. */
+/** Reduces a mount to its target, type and security options. Omits cgroup hierarchies, which depend on the host. */
 function normaliseMount(line: string): string[] {
   const [, target = '', type = '', options = ''] = line.split(' ');
   if (target.startsWith('/sys/fs/cgroup/')) {
@@ -86,8 +86,8 @@ function normaliseMount(line: string): string[] {
 }
 
 /**
- * A static program of a few instructions: makes each call with all arguments -1, which no call can do any harm with,
- * and prints the low byte of each answer in hexadecimal digits.
+ * Builds a tiny static executable. It makes each system call with all arguments set to -1, which is harmless, and
+ * prints the low byte of each result in hex.
  */
 function probeProgram(): Buffer {
   const base = 0x400000;
@@ -133,7 +133,7 @@ function assemble(at: { tableAddress: number; resultAddress: number; count: numb
   return Buffer.from([...start, ...loop, 0x0f, 0x85, ...immediate(-(loop.length + 6)), ...end]);
 }
 
-/** One loadable segment that may be read, written and run. */
+/** Builds an ELF header with one readable, writable and executable segment. */
 function elfHeader(base: number, entry: number, memoryBytes: number): Buffer {
   const out = Buffer.alloc(64 + 56);
   out.set([0x7f, 0x45, 0x4c, 0x46, 2, 1, 1], 0);

@@ -7,8 +7,8 @@ import { defined } from '@skep/kernel';
 import { PROBE_COMMAND, parseProbe, probeImage } from './isolation-probe.ts';
 
 /*
- * Records what a container of Docker's sees: DOCKER_HOST=unix://... node record-isolation.ts
- * The daemon should be one of Debian's docker.io; what the table holds is compared in isolation.itest.ts.
+ * Records Docker's isolation for isolation.itest.ts. Use the dockerd of Debian's docker.io package.
+ * Usage: DOCKER_HOST=unix://... node record-isolation.ts
  */
 const docker = (args: readonly string[], input?: Buffer): string =>
   execFileSync('docker', args, defined({ encoding: 'utf8', input }));

@@ -6,8 +6,8 @@ import { present } from '@skep/kernel';
 import { cgroupDirectory, observeCgroups } from '../runtime/cgroup-host.ts';
 
 /**
- * What this kernel shows of a reservation of memory that was written to a cgroup. In version 1 new kernels take it and
- * keep nothing.
+ * Returns the value that this kernel reports after a memory reservation is written. On cgroup v1, newer kernels accept
+ * the write but ignore it.
  */
 export function reservationShown(bytes: number): string {
   const host = observeCgroups();

@@ -16,7 +16,7 @@ const EXPANDED = /^(?:ADD|ARG|COPY|ENV|EXPOSE|LABEL|STOPSIGNAL|USER|VOLUME|WORKD
 const SENSITIVE = /_(?:(?:api)?key|auth|credentials?|passw(?:or)?d|pword|secret|token)_/i;
 const HARMLESS = /_(?:file|public|version)_/i;
 
-/** What a stage and its parent stages have declared so far. */
+/** The declarations of a stage and its parent stages so far. */
 interface Declared {
   readonly args: Set<string>;
   hasWorkdir: boolean;
