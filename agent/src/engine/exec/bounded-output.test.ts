@@ -8,7 +8,7 @@ import { BoundedOutput } from './bounded-output.ts';
 test.each([
   [false, 'abcde'],
   [true, 'ghijk'],
-])('of a long output five bytes are kept, the last: %s', async (keepsLast, kept) => {
+])('keeps five bytes of a longer output (keepsLast: %s)', async (keepsLast, kept) => {
   const output = new BoundedOutput(5, keepsLast);
   const stream = Readable.from([
     Buffer.from('abc'),

@@ -15,8 +15,8 @@ function faultOf(args: readonly string[], cwd = '/', env: readonly string[] = []
   return executableFault({ args, cwd, env, find: (path) => FILES[path] })?.message;
 }
 
-describe('whether a command can be run in a container', () => {
-  test('what is there and may be executed passes', () => {
+describe('executable lookup', () => {
+  test('accepts an existing executable', () => {
     expect(faultOf(['sh'])).toBeUndefined();
     expect(faultOf(['/bin/sh'])).toBeUndefined();
     expect(faultOf(['./tool'], '/opt')).toBeUndefined();
@@ -33,7 +33,7 @@ describe('whether a command can be run in a container', () => {
     [['sh'], '/nosuch', 'chdir to cwd ("/nosuch") set in config.json failed: no such file or directory'],
     [['sh'], '/etc/passwd', 'chdir to cwd ("/etc/passwd") set in config.json failed: not a directory'],
     [['sh'], 'relative', 'Cwd must be an absolute path'],
-  ])('%j in %s is refused', (args, cwd, reason) => {
+  ])('rejects %j in %s', (args, cwd, reason) => {
     expect(faultOf(args, cwd)).toBe(
       `OCI runtime exec failed: exec failed: unable to start container process: ${reason}`,
     );

@@ -67,7 +67,7 @@ describe('changes of docker commit and docker import', () => {
     ['HEALTHCHECK --interval=1us CMD x', 'cannot be less than 1ms'],
     ['HEALTHCHECK --retries=-1 CMD x', '--retries must be'],
     ['HEALTHCHECK --often CMD x', 'unknown flag: --often'],
-  ])('%s is refused', (text, message) => {
+  ])('rejects %s', (text, message) => {
     expect(change(text)).toContain(message);
   });
 });

@@ -31,7 +31,7 @@ function load(name: string, content: string): Promise<string> {
   return fixture.loadBusybox(name, { files: [{ path: 'marker', type: 'file', content }] });
 }
 
-test('a full disk costs unused images, never one that a container has or that has its only name here', async () => {
+test('collects unused images above the high watermark, except those in use or with a local-only tag', async () => {
   const kept = await load('kept:1', 'I=1');
   const used = await load('used:1', 'I=2');
   const dangling = await load('dangling:1', 'I=3');
@@ -59,7 +59,7 @@ test('collecting a built image frees its layers, which the build cache shares', 
   expect(readdirSync(`${fixture.root}/data/engine/l`)).toEqual([]);
 });
 
-test('an image that containers are being created of is never taken from under them', async () => {
+test('never collects an image while a container is being created from it', async () => {
   percent = 95;
   for (let round = 0; round < 15; round += 1) {
     await load('racing:1', `I=${String(round)}`);
@@ -83,7 +83,7 @@ test('an image that containers are being created of is never taken from under th
   }
 });
 
-test('in a cluster, images that no registry has go when it says so, and are found there', async () => {
+test('in a cluster, collects only spare local-only images and resolves them from other nodes', async () => {
   const { images, shared } = fixture.engine;
   const alone = await load('alone:1', 'I=1');
   const spread = await load('spread:1', 'I=2');

@@ -8,7 +8,7 @@ const IMAGE: CollectableImage = {
 };
 const LIMITS = { nowMs: 1000, minAgeMs: 100 };
 
-describe('the image to collect next', () => {
+describe('nextToCollect', () => {
   test.each<[string, Partial<CollectableImage>, boolean]>([
     ['can be pulled again', {}, true],
     ['has no name', { isDangling: true, isFetchable: false }, true],
@@ -21,11 +21,11 @@ describe('the image to collect next', () => {
       false,
     ],
     ['was used a moment ago', { lastUsedAtMs: 950 }, false],
-  ])('%s', (_, facts, isCollected) => {
+  ])('decides on an image that %s', (_, facts, isCollected) => {
     expect(nextToCollect([{ ...IMAGE, ...facts }], LIMITS) !== undefined).toBe(isCollected);
   });
 
-  test('is a dangling one, else the longest unused', () => {
+  test('prefers dangling images, then the least recently used', () => {
     const named = { ...IMAGE, id: 'named', lastUsedAtMs: 1 };
     const dangling = { ...IMAGE, id: 'dangling', isDangling: true, lastUsedAtMs: 9 };
     const recent = { ...IMAGE, id: 'recent', lastUsedAtMs: 5 };
@@ -34,7 +34,7 @@ describe('the image to collect next', () => {
     expect(nextToCollect([], LIMITS)).toBeUndefined();
   });
 
-  test('is never one that is in use or exists nowhere else under its name', () => {
+  test('never selects an image that is in use, was used recently, or has a local-only tag', () => {
     const image = fc.record({
       id: fc.string(),
       isInUse: fc.boolean(),
@@ -53,7 +53,7 @@ describe('the image to collect next', () => {
   });
 });
 
-test('the disk is counted as df does: what only root may use is not free', () => {
+test('computes disk usage like df, excluding reserved blocks', () => {
   expect(usedPercent({ blocks: 100, bfree: 50, bavail: 25 })).toBeCloseTo(66.67, 1);
   expect(usedPercent({ blocks: 0, bfree: 0, bavail: 0 })).toBe(0);
 });

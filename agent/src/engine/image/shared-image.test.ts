@@ -33,7 +33,7 @@ test.each([
     [{ name: `${APP}@${own}`, digest: own }],
   ],
   ['an index, which only registries have', `app@${index}`, [], [{ name: `${APP}@${index}`, digest: index }]],
-])('an image from a node that was asked for by %s', (_, text, registryNames, expected) => {
+])('names an image that was fetched from a node by %s', (_, text, registryNames, expected) => {
   expect(namesOfFetched(asked(text), own, registryNames)).toEqual(expected);
 });
 
@@ -46,11 +46,11 @@ test.each([
   [new SwarmError('cancelled', ''), {}, false],
   [new SwarmError('resource_exhausted', '', { details: { noSpace: true } }), {}, false],
   [new Error('a fault of ours'), {}, false],
-])('other nodes are asked after %s of a pull with %j: %s', (error, wish, expected) => {
+])('falls back to other nodes after %s in a pull with %j: %s', (error, wish, expected) => {
   expect(mayNodesHelp(error, wish, { os: 'linux', architecture: 'amd64' })).toBe(expected);
 });
 
-test('whose an image is, by its names', () => {
+test('classifies an image by its repository names', () => {
   expect(isOfNodesOnly(asked('app'), [`${APP}@${index}`])).toBe(false);
   expect(isOfNodesOnly(asked('app'), [`docker.io/library/app2@${index}`])).toBe(true);
   expect(isOfOthers(asked(`app@${own}`), ['docker.io/library/other:1'])).toBe(true);

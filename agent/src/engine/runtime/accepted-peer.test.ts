@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 
 import { peerInode, peerRequest, whenAccepted } from './accepted-peer.ts';
 
-test('a connection is known to wait until the other side accepts it', async () => {
+test('resolves only after the server accepts the connection', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'skep-accept-'));
   const accepted: Socket[] = [];
   const server = createServer((socket) => accepted.push(socket));
@@ -33,7 +33,7 @@ test('a connection is known to wait until the other side accepts it', async () =
   }
 });
 
-test('a request asks for the peer of one socket', () => {
+test("encodes a sock_diag request for one socket's peer", () => {
   expect(peerRequest(0x1234).toString('hex')).toBe(
     [
       // length, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST, sequence, port
@@ -50,7 +50,7 @@ test.each([
   ['another attribute first', '0500000007000000' + '08000200' + '2a000000', 42],
   ['none', '', undefined],
   ['a cut one', '08000200', undefined],
-])('the peer in an answer: %s', (_what, attributes, expected) => {
+])('parses the peer inode of a response: %s', (_what, attributes, expected) => {
   const body = Buffer.from(`${'00'.repeat(16)}${attributes}`, 'hex');
   const header = Buffer.alloc(16);
   header.writeUInt32LE(16 + body.length, 0);
@@ -58,7 +58,7 @@ test.each([
   expect(peerInode(Buffer.concat([header, body]))).toBe(expected);
 });
 
-test('an error or nothing is no answer', () => {
+test('returns undefined for an error or an empty response', () => {
   const error = Buffer.alloc(36);
   error.writeUInt16LE(2, 4);
   expect([peerInode(error), peerInode(Buffer.alloc(0))]).toEqual([undefined, undefined]);

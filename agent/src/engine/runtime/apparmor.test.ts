@@ -39,7 +39,7 @@ function host(enabled: string, loaded: readonly string[], parser?: string): AppA
 
 const plain = { wanted: undefined, isPrivileged: false };
 
-test('where it is on, the default profile is loaded, and again when it has gone', () => {
+test('loads the default profile, and reloads it after it was removed', () => {
   const files = host('Y\n', ['docker-default', '/usr/bin/man']);
   const appArmor = new AppArmor(files);
   expect(parseProfileNames(readFileSync(files.profiles, 'utf8'))).toContain('skep-default');
@@ -48,7 +48,7 @@ test('where it is on, the default profile is loaded, and again when it has gone'
   expect(readFileSync(files.profiles, 'utf8')).toBe('skep-default (enforce)\n');
 });
 
-test('who gets which profile', () => {
+test('selects the profile from the security options', () => {
   const appArmor = new AppArmor(host('Y\n', ['docker-default', 'mine']));
   const nameOf = (wanted?: string, isPrivileged = false): string | undefined =>
     appArmor.nameOf({ wanted, isPrivileged });
@@ -68,7 +68,7 @@ test('who gets which profile', () => {
   );
 });
 
-test('where it is off nothing changes, and a profile cannot be had', () => {
+test('applies no profile and rejects a custom one when AppArmor is disabled', () => {
   const files = host('N\n', [], 'exit 1');
   const appArmor = new AppArmor(files);
   expect(appArmor.fault).toBeUndefined();
@@ -82,7 +82,7 @@ test('where it is off nothing changes, and a profile cannot be had', () => {
   expect(new AppArmor({ ...files, enabled: join(directory, 'none') }).isEnabled).toBe(false);
 });
 
-test('what is in the way is told with its remedy, and containers run as they can', () => {
+test('reports why the default profile is unavailable, and runs containers without it', () => {
   const files = host('Y\n', []);
   const refusing = join(directory, 'refusing');
   writeFileSync(refusing, '#!/bin/sh\ncat > /dev/null; echo "Access denied" >&2; exit 1\n', { mode: 0o755 });
@@ -99,7 +99,7 @@ test('what is in the way is told with its remedy, and containers run as they can
   }
 });
 
-test('a profile that has gone and cannot come back ends the start', () => {
+test('fails a start if the default profile was removed and cannot be reloaded', () => {
   const files = host('Y\n', []);
   const appArmor = new AppArmor(files);
   writeFileSync(files.profiles, '');
@@ -109,7 +109,7 @@ test('a profile that has gone and cannot come back ends the start', () => {
   }).toThrow(/has been removed from this host: .*\(Access denied\); or run .* apparmor=unconfined/);
 });
 
-test('the engine may send signals under whatever profile it has', () => {
+test("allows signals from the agent's own profile", () => {
   expect(renderDefaultProfile('/usr/bin/node')).toContain('signal (receive) peer=/usr/bin/node,');
   expect(renderDefaultProfile('unconfined').match(/peer=unconfined/g)).toHaveLength(1);
   expect(renderDefaultProfile('a b, capability')).not.toContain('a b');

@@ -39,14 +39,14 @@ function moveTo(directory: string): void {
   writeFileSync(join(directory, 'cgroup.procs'), String(process.pid));
 }
 
-test('only version 1 has a use for it, time and again, and the process stays where it is', async () => {
+test('warms up repeatedly on cgroup v1 only, without moving the process', async () => {
   const before = ownCgroups();
   const lock = await openLock();
   expect([await lock.warmUp(), await lock.warmUp()]).toEqual([host.version === 1, host.version === 1]);
   expect(ownCgroups()).toBe(before);
 });
 
-test('starts that come together take one thread, and none after the engine has closed', async () => {
+test('shares one warm-up between concurrent starts, and skips it after close', async () => {
   const lock = await openLock();
   const first = lock.warmUp();
   expect(lock.warmUp()).toBe(first);

@@ -6,7 +6,7 @@ function files(content: Readonly<Record<string, string>>): ReadCounter {
   return (_, name) => content[name];
 }
 
-test('version 2: seconds, bytes without the cache that could go, and all disks together', () => {
+test('reads cgroup v2 counters, excluding inactive cache and summing all disks', () => {
   const figures = usageOfVersion2(
     files({
       'cpu.stat': 'usage_usec 2500000\nuser_usec 1\nnr_throttled 3\nthrottled_usec 500000\n',
@@ -28,7 +28,7 @@ test('version 2: seconds, bytes without the cache that could go, and all disks t
   });
 });
 
-test('version 1 tells the same in its own words', () => {
+test('reads the same counters from cgroup v1', () => {
   const figures = usageOfVersion1(
     files({
       'cpuacct.usage': '2500000000\n',
@@ -51,7 +51,7 @@ test('version 1 tells the same in its own words', () => {
   });
 });
 
-test('what the host does not count is unknown, and what did not happen is 0', () => {
+test('omits unavailable counters and reports idle ones as 0', () => {
   expect(usageOfVersion2(files({}))).toEqual({});
   expect(usageOfVersion1(files({}))).toEqual({});
   expect(usageOfVersion2(files({ 'cpu.stat': 'usage_usec 0\n', 'io.stat': '' }))).toEqual({

@@ -37,7 +37,7 @@ async function startConmonLike(bundle: string): Promise<readonly [number, number
   return [child.pid ?? 0, Number(readFileSync(pidFile, 'utf8'))];
 }
 
-test('ends the conmon of the bundle with all it has started, and no other', async () => {
+test("kills the bundle's conmon and its descendants, and no other process", async () => {
   const [conmon, runtime] = await startConmonLike('mine');
   const [other, othersRuntime] = await startConmonLike('mine-too');
   await endCutOffStart(join(folder, 'mine'));
@@ -46,11 +46,11 @@ test('ends the conmon of the bundle with all it has started, and no other', asyn
   process.kill(othersRuntime, 'SIGKILL');
 });
 
-test('nothing there is no error', async () => {
+test('succeeds if there is nothing to kill', async () => {
   await expect(endCutOffStart(join(folder, 'none'))).resolves.toBeUndefined();
 });
 
-test('of the execs that a killed engine has left, only the terminals that it alone could show are ended', async () => {
+test('kills only the orphaned execs that must not outlive their engine', async () => {
   const execs = join(folder, 'execs');
   await mkdir(join(execs, 'shell'), { recursive: true });
   await mkdir(join(execs, 'detached'));

@@ -20,7 +20,7 @@ const TEXTS: HostTexts = {
     'Iface\tDestination\tGateway\tFlags\neth0\t00000000\t010200C0\t0003\neth0\t000200C0\t00000000\t0001\n',
 };
 
-test('processor time is what was worked, and not what others of the machine took', () => {
+test('excludes idle, iowait and steal time from the CPU usage', () => {
   expect(hostFigures(TEXTS, () => false)).toMatchObject({
     cpuSecondsTotal: 14.5,
     cpus: 2,
@@ -32,19 +32,19 @@ test('processor time is what was worked, and not what others of the machine took
   });
 });
 
-test('traffic is that of the devices, or of the way out where there are none', () => {
+test("counts the traffic of physical devices, or else of the default route's interface", () => {
   const devices = hostFigures(TEXTS, (name) => name.startsWith('eth'));
   expect(devices).toMatchObject({ receivedBytesTotal: 150, sentBytesTotal: 15 });
   expect(hostFigures(TEXTS, () => false)).toMatchObject({ receivedBytesTotal: 100, sentBytesTotal: 10 });
   expect(hostFigures({ ...TEXTS, routes: '' }, () => false)).not.toHaveProperty('receivedBytesTotal');
 });
 
-test('what the kernel does not say is unknown', () => {
+test('omits values that the kernel does not report', () => {
   const nothing = { stat: '', memory: '', load: '', interfaces: '', routes: '' };
   expect(hostFigures(nothing, () => true)).toEqual({});
 });
 
-test('this host can be measured', async () => {
+test('measures this host', async () => {
   const figures = await measureHost(tmpdir());
   expect(Object.keys(figures)).toEqual(expect.arrayContaining(['atSeconds', 'cpuSecondsTotal', 'diskBytes']));
   expect(figures.memoryFreeBytes).toBeLessThan(figures.memoryBytes ?? 0);

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 
 import { setFrozen } from './oci-runtime.ts';
 
-test('what the kernel does not freeze in time goes on: half frozen it could not even be killed', async () => {
+test('thaws a cgroup that does not freeze before the deadline', async () => {
   const root = mkdtempSync(join(tmpdir(), 'skep-freeze-'));
   try {
     mkdirSync(join(root, 'group'));
@@ -19,7 +19,7 @@ test('what the kernel does not freeze in time goes on: half frozen it could not 
   }
 });
 
-test('what has ended and gone is thawed: version 2 kills what is frozen', async () => {
+test('treats a removed cgroup as thawed, and fails to freeze it', async () => {
   const root = mkdtempSync(join(tmpdir(), 'skep-freeze-'));
   try {
     for (const host of [

@@ -33,7 +33,7 @@ test.each<[string, string, boolean | undefined]>([
   expect(isAtLeast(facts(said), version)).toBe(answer);
 });
 
-test('versions are shown as the programs write them', () => {
+test("extracts the version from each program's output", () => {
   expect(Object.values(GOOD).map((program) => versionText(program))).toEqual([
     '1.8.1',
     '1.1.5+ds1',
@@ -43,7 +43,7 @@ test('versions are shown as the programs write them', () => {
   expect(versionText(facts('crun version UNKNOWN\n'))).toBe('crun version UNKNOWN');
 });
 
-describe('a runtime is trusted with what its version can do', () => {
+describe('runtime capabilities by version', () => {
   const all = { hasSeccomp: true, takesCompiledFilter: true, protectsSubmounts: true, readsIdMap: false };
   test.each([
     ['crun', CRUN, all],
@@ -73,7 +73,7 @@ describe('a runtime is trusted with what its version can do', () => {
   });
 });
 
-describe('one sentence says what does not work and how to get it:', () => {
+describe('program warnings', () => {
   test.each<[string, Partial<HostPrograms['programs']>, readonly string[]]>([
     ['nothing on a healthy host', {}, []],
     [
@@ -98,7 +98,7 @@ describe('one sentence says what does not work and how to get it:', () => {
     expect(programFaults({ programs: { ...GOOD, ...change } })).toEqual(faults);
   });
 
-  test('what is not there at all', () => {
+  test('reports a missing program', () => {
     const { crun } = GOOD;
     expect(programFaults({ programs: crun === undefined ? {} : { crun } })).toEqual([
       'nft is not installed, so containers have no networking: apt install nftables',

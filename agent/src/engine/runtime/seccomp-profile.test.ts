@@ -9,7 +9,7 @@ describe('seccomp', () => {
       defaultSeccomp('amd64', names).syscalls.flatMap((rule) => (rule.args === undefined ? rule.names : [])),
     );
 
-  test('without capabilities what reaches out of the container is not allowed', () => {
+  test('denies privileged system calls with the default capabilities', () => {
     const calls = allowed(DEFAULT_CAPABILITIES);
     for (const name of [
       'mount',
@@ -85,7 +85,7 @@ describe('seccomp', () => {
     }
   });
 
-  test('capabilities bring their calls, and clone3 is answered only for administrators', () => {
+  test('allows system calls by capability, and returns ENOSYS for clone3 without CAP_SYS_ADMIN', () => {
     expect(allowed([...DEFAULT_CAPABILITIES, 'CAP_SYS_ADMIN']).has('mount')).toBe(true);
     const rule = defaultSeccomp('amd64', DEFAULT_CAPABILITIES).syscalls.find((each) =>
       each.names.includes('clone3'),

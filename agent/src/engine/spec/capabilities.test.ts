@@ -14,7 +14,7 @@ describe('capabilities', () => {
     return chosen.ok ? chosen.value : [];
   };
 
-  test('add and drop', () => {
+  test('adds and drops capabilities', () => {
     expect(choose([], [])).toHaveLength(DEFAULT_CAPABILITIES.length);
     expect(choose(['net_admin'], ['CHOWN'])).toEqual(
       ALL_CAPABILITIES.filter(
@@ -25,13 +25,13 @@ describe('capabilities', () => {
     expect(choose(['ALL'], ['SYS_ADMIN'])).toHaveLength(ALL_CAPABILITIES.length - 1);
   });
 
-  test('masks of the kernel', () => {
+  test('decodes a kernel capability mask', () => {
     expect(capabilitiesOfMask('a80425fb')).toEqual(
       ALL_CAPABILITIES.filter((name) => DEFAULT_CAPABILITIES.includes(name)),
     );
   });
 
-  test('those that containers have are the ones for which nobody needs a right', () => {
+  test('the default capabilities are those that need no extra permission', () => {
     expect(USUAL_CAPABILITIES.map((name) => `CAP_${name}`).sort()).toEqual([...DEFAULT_CAPABILITIES].sort());
   });
 });

@@ -40,7 +40,7 @@ test.each<[string, GpuRequest, readonly string[]]>([
   ['two', { driver: 'nvidia', count: 2 }, ['/dev/nvidiactl', '/dev/nvidia1', '/dev/nvidia0']],
   ['one by its serial number', { ids: ['GPU-aa'] }, ['/dev/nvidiactl', '/dev/nvidia0']],
   ['one by its whole name', { driver: 'cdi', ids: ['example.com/tpu=a'] }, ['/dev/tpu']],
-])('%s can be asked for', (_what, request, devices) => {
+])('selects devices: %s', (_what, request, devices) => {
   expect(devicesOf(request)).toEqual(devices);
 });
 
@@ -58,11 +58,11 @@ test.each<[GpuRequest, readonly CdiFile[], string]>([
     'this node has no device nvidia.com/gpu=7; available devices: 1, 0, GPU-aa, all',
   ],
   [{ driver: 'cdi', ids: ['nonsense'] }, [nvidia], 'this node has no device'],
-])('%j that is not there is named', (request, files, message) => {
+])('reports the missing device for %j', (request, files, message) => {
   expect(devicesOf(request, files)).toContain(message);
 });
 
-test('the parts are in the words of the engine and its runtime', () => {
+test('converts CDI edits to environment, devices, mounts and hooks', () => {
   const chosen = chooseGpus([{ count: 1 }], [nvidia]);
   expect(partsOf(chosen.ok ? chosen.value : [])).toEqual({
     env: ['NVIDIA_VISIBLE_DEVICES=void'],
@@ -81,7 +81,7 @@ test('the parts are in the words of the engine and its runtime', () => {
   });
 });
 
-test('files are read as drivers write them, and a broken one is named', () => {
+test('reads YAML and JSON specifications, and names an invalid file', () => {
   const folder = mkdtempSync(join(tmpdir(), 'cdi-'));
   try {
     writeFileSync(join(folder, 'a.yaml'), 'cdiVersion: 0.5.0\nkind: a.com/gpu\ndevices: [{name: "0"}]\n');

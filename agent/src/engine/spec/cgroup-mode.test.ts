@@ -13,7 +13,7 @@ describe('chooseCgroupMode', () => {
     expect(chooseCgroupMode(wish, version)).toEqual({ ok: true, value: mode });
   });
 
-  test('anything else is refused in words of Docker', () => {
+  test("rejects an unknown mode with Docker's message", () => {
     expect(chooseCgroupMode('shared', 2)).toMatchObject({
       ok: false,
       error: { code: 'invalid_argument', message: 'invalid cgroup namespace mode: shared' },

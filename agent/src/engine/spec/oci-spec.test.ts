@@ -60,7 +60,7 @@ function build(config?: Partial<ContainerConfig>, more?: Partial<OciSpecInput>):
 }
 
 describe('buildOciSpec', () => {
-  test('a container that asks for nothing gets the defaults of Docker', async () => {
+  test("uses Docker's defaults for a container without options", async () => {
     const spec = build();
     await expect(`${JSON.stringify(spec, null, 1)}\n`).toMatchFileSnapshot(
       'testdata/default-spec.golden.json',
@@ -82,13 +82,13 @@ describe('buildOciSpec', () => {
     expect(mounts.find((mount) => mount.destination === '/sys')?.options).toContain('rw');
   });
 
-  test('nobody is given a capability that the engine does not have', () => {
+  test('never grants a capability that the engine lacks', () => {
     const available = ALL_CAPABILITIES.filter((name) => name !== 'CAP_SYS_RESOURCE');
     const { process } = build({ security: { privileged: true } }, { availableCapabilities: available });
     expect(process.capabilities?.bounding).not.toContain('CAP_SYS_RESOURCE');
   });
 
-  test('mounts: a bind over a default takes its place, deep targets come after shallow ones', () => {
+  test('a bind mount replaces a default mount, and mounts are ordered by depth', () => {
     const bind = (destination: string): OciSpec['mounts'][number] => ({
       destination,
       type: 'bind',
@@ -106,7 +106,7 @@ describe('buildOciSpec', () => {
     expect(mounts.at(-1)?.options).toEqual(['nosuid', 'nodev', 'exec', 'size=1024', 'mode=700', 'rw']);
   });
 
-  test('limits of disks, by their numbers, beside the weight', () => {
+  test('sets disk throttles by device number, and the I/O weight', () => {
     const limit = (kind: BlockIoLimit['kind'], perSecond: number): BlockIoLimit => ({
       kind,
       path: '',
@@ -128,7 +128,7 @@ describe('buildOciSpec', () => {
     expect(build({ resources: {} }).linux.resources.blockIO).toBeUndefined();
   });
 
-  test('limits', () => {
+  test('converts memory, CPU and PID limits', () => {
     const { linux } = build({
       resources: {
         memoryBytes: 64e6,
@@ -168,7 +168,7 @@ describe('buildOciSpec', () => {
     expect([hostname, linux.sysctl]).toEqual([undefined, undefined]);
   });
 
-  test('a map of users brings a namespace, its ids, and groups that may ping', () => {
+  test('an ID mapping sets the user namespace, its mappings and the ping group range', () => {
     const uids = [{ containerId: 0, hostId: 100_000, size: 70_000 }];
     const gids = [
       { containerId: 0, hostId: 200_000, size: 1000 },
@@ -204,7 +204,7 @@ describe('buildOciSpec', () => {
       'ulimit soft limit',
     ],
     ['a device rule that is none', { resources: { deviceCgroupRules: ['x'] } }, 'invalid device cgroup rule'],
-  ])('refuses %s', (_name, config, message) => {
+  ])('rejects %s', (_name, config, message) => {
     const built = buildOciSpec(input(config));
     expect(built.ok ? '' : built.error.message).toContain(message);
   });
@@ -216,10 +216,7 @@ test.each([
   [undefined, -500, 0],
   [300, -500, 300],
   [300, 0, 300],
-])(
-  'a container that wants %j of a swarmd with %j is spared by %j when memory runs out',
-  (wanted, own, given) => {
-    const resources = wanted === undefined ? {} : { oomScoreAdj: wanted };
-    expect(build({ resources }, { ownOomScoreAdj: own }).process.oomScoreAdj).toBe(given);
-  },
-);
+])('with a requested oom_score_adj of %j and swarmd at %j, the container gets %j', (wanted, own, given) => {
+  const resources = wanted === undefined ? {} : { oomScoreAdj: wanted };
+  expect(build({ resources }, { ownOomScoreAdj: own }).process.oomScoreAdj).toBe(given);
+});

@@ -21,7 +21,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-test('what a container does not have is null on the disk and absent in memory, as in every version', async () => {
+test('stores absent fields as null and loads them as undefined', async () => {
   const stored = {
     id: 'a'.repeat(64),
     name: 'web',
@@ -39,7 +39,7 @@ test('what a container does not have is null on the disk and absent in memory, a
   expect(db.load('container').get(stored.id)).toEqual({ ...stored, name: 'shop' });
 });
 
-test('a network and a health check come back as they were', async () => {
+test('round-trips a network and a health check', async () => {
   const stored = {
     id: 'b'.repeat(64),
     name: 'db',

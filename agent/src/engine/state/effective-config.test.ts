@@ -33,7 +33,7 @@ const IMAGE = {
   Healthcheck: { Test: ['CMD-SHELL', 'check'], Interval: 3e9, Retries: 2 },
 };
 
-test('what the image says is shown where the container says nothing', () => {
+test("shows the image's settings where the container sets none", () => {
   expect(merge({}, IMAGE).shown).toEqual({
     exposedPorts: ['80/tcp'],
     volumes: ['/data'],
@@ -43,7 +43,7 @@ test('what the image says is shown where the container says nothing', () => {
   expect(merge({}).shown).toEqual({ exposedPorts: [], volumes: [] });
 });
 
-test('single values of a health check go over the image’s, and NONE takes it away', () => {
+test('overrides single health check fields, and NONE disables the check', () => {
   expect(merge({ healthcheck: { test: [], retries: 7 } }, IMAGE).shown?.healthcheck).toEqual({
     test: ['CMD-SHELL', 'check'],
     intervalMs: 3000,
@@ -54,24 +54,24 @@ test('single values of a health check go over the image’s, and NONE takes it a
   expect(without.healthcheck).toBeUndefined();
 });
 
-test('variables of the container come first; a name without a value is kept and hides the image’s', () => {
+test("lists the container's variables first, and a bare name hides the image's variable", () => {
   expect(merge({ env: ['B=2', 'A', 'PATH=/own'] }, IMAGE).env).toEqual(['B=2', 'A', 'PATH=/own']);
   expect(merge({ env: ['B='] }, IMAGE).env).toEqual(['B=', 'PATH=/bin', 'A=1']);
 });
 
-test('ranges of exposed ports are each of their ports, and shown as they were written', () => {
+test('expands port ranges, and shows them as written', () => {
   const merged = merge({ exposedPorts: ['9010-9012/tcp', '9011', '53/udp'] }, IMAGE);
   expect(merged.exposedPorts).toEqual(['53/udp', '80/tcp', '9010/tcp', '9011/tcp', '9012/tcp']);
   expect(merged.shown?.exposedPorts).toEqual(['80/tcp', '9010-9012/tcp', '9011', '53/udp']);
 });
 
-test('the host’s name goes with the host’s network, unless another is given', () => {
+test("defaults to the host's hostname on the host network", () => {
   expect(merge({ network: { mode: 'host' } }).hostname).toBe('h1');
   expect(merge({ network: { mode: 'host' }, hostname: 'own' }).hostname).toBe('own');
   expect(merge({ namespaces: { uts: 'host' } }).hostname).toBe('a'.repeat(12));
 });
 
-test('a working directory is kept without what means nothing', () => {
+test('normalizes the working directory', () => {
   expect(merge({ workingDir: '/a//b/../c/' }).workingDir).toBe('/a/c');
 });
 

@@ -8,10 +8,10 @@ test.each([
   ['9', 9],
   ['RTMIN+3', 37],
   ['SIGRTMAX-1', 63],
-])('signal %s', (text, number) => {
+])('parses %s', (text, number) => {
   expect(parseSignal(text)).toEqual({ ok: true, value: number });
 });
 
-test.each([['SIGNONSENSE'], ['0'], ['65'], ['RTMIN+31'], ['toString'], ['']])('no signal: %j', (text) => {
+test.each([['SIGNONSENSE'], ['0'], ['65'], ['RTMIN+31'], ['toString'], ['']])('rejects %j', (text) => {
   expect(parseSignal(text).ok).toBe(false);
 });

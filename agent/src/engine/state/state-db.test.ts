@@ -42,7 +42,7 @@ async function answer(error: Error | null = null): Promise<void> {
   await nextTurn();
 }
 
-test('a write is done when it is on the disk; those that come while the disk is busy share its next turn', async () => {
+test('resolves a write after its sync, and batches the writes that arrive during a sync', async () => {
   const done: string[] = [];
   await put('a', done);
   await put('b', done);
@@ -55,7 +55,7 @@ test('a write is done when it is on the disk; those that come while the disk is 
   db.close();
 });
 
-test('a disk that fails is told to those whose writes it was to take', async () => {
+test('rejects only the writes of a failed sync', async () => {
   const done: string[] = [];
   await put('a', done);
   await put('b', done);
@@ -65,7 +65,7 @@ test('a disk that fails is told to those whose writes it was to take', async () 
   db.close();
 });
 
-test('at the end everything is on the disk, and what waits for it is answered', async () => {
+test('syncs and resolves all pending writes on close', async () => {
   const done: string[] = [];
   await put('a', done);
   await put('b', done);

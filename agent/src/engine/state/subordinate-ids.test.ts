@@ -39,7 +39,7 @@ describe('resolveIdMap', () => {
       'root',
       '/etc/subuid has an invalid range for root: the first ID and the count must be numbers from 1 to',
     ],
-  ])('%j is refused with the flag, the reason and the remedy', (text, reason) => {
+  ])('rejects %j with the flag, the reason and the remedy', (text, reason) => {
     const refused = resolveIdMap(text, files);
     expect(refused).toMatchObject({ ok: false, error: { code: 'invalid_argument' } });
     const message = refused.ok ? '' : refused.error.message;
@@ -56,7 +56,7 @@ describe('resolveIdMap', () => {
     ['ada:x:65536\n', 'has an invalid range'],
     ['ada:4294967000:65536\n', 'has an invalid range'],
     ['ada:1:2\n'.repeat(33), 'more than 32 ranges'],
-  ])('subordinate ids %j are not enough', (subuid, reason) => {
+  ])('rejects the subordinate IDs %j', (subuid, reason) => {
     const refused = resolveIdMap('ada', { ...files, subuid });
     expect(refused.ok ? '' : refused.error.message).toContain(reason);
   });

@@ -19,7 +19,7 @@ describe('resolveUser', () => {
     expect(resolveUser(text, [], database)).toEqual({ ok: true, value: user });
   });
 
-  test('group add, and names that are not there', () => {
+  test('adds supplementary groups, and rejects unknown names and invalid IDs', () => {
     expect(resolveUser('app', ['staff', '7'], database)).toMatchObject({
       value: { additionalGids: [4, 7, 50] },
     });

@@ -85,7 +85,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await fixture.remove(id);
   });
 
-  test('root is a subordinate user of the host, in a namespace of its own', async () => {
+  test('maps root to a subordinate ID in a new user namespace', async () => {
     const pid = await pidOf(id);
     expect(readFileSync(`/proc/${String(pid)}/status`, 'utf8')).toContain(
       `Uid:\t${String(UID)}\t${String(UID)}\t${String(UID)}\t${String(UID)}\n` +
@@ -101,7 +101,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await fixture.remove(second);
   });
 
-  test('files of the image have the owners that the image says, and can be changed', async () => {
+  test('shows image files with their original owners, and lets root change them', async () => {
     expect(
       await fixture.inside(id, 'stat -c "%u:%g %n" / /srv /srv/of-root /srv/of-user /bin /.dockerenv'),
     ).toBe('0:0 /\n0:0 /srv\n0:0 /srv/of-root\n33:34 /srv/of-user\n0:0 /bin\n0:0 /.dockerenv\n');
@@ -128,7 +128,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     );
   });
 
-  test('what belongs to the host cannot be touched', async () => {
+  test("denies access to files of the host's root", async () => {
     const secret = join(fixture.root, `secret-${runtime}`);
     writeFileSync(secret, 'host only', { mode: 0o600 });
     const other = await fixture.start({
@@ -149,7 +149,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await fixture.remove(other);
   });
 
-  test('capabilities of files count in it, and only in it', async () => {
+  test('preserves file capabilities across copy-up and commit', async () => {
     const pings = (of: string): Promise<string> =>
       fixture.inside(of, '/opt/ping -c 1 127.0.0.1 2>&1', 'nobody');
     expect(await pings(id)).toContain('1 packets received');
@@ -165,7 +165,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await fixture.engine.images.remove(image);
   });
 
-  test('its own system files are its own', async () => {
+  test("gives the container's root its network files and /dev/shm, and allows ping", async () => {
     expect(
       await fixture.inside(
         id,
@@ -177,7 +177,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     expect(await fixture.inside(id, parameters)).toMatch(/^0\n0\t65535\n.*1 packets received/s);
   });
 
-  test('output that a program sends to /dev/stdout arrives', async () => {
+  test('captures output that is written to /dev/stdout and /dev/stderr', async () => {
     const talker = await fixture.start({
       ...none,
       runtime,
@@ -192,13 +192,13 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await fixture.remove(talker);
   });
 
-  test('restart keeps the files, and the map', async () => {
+  test('preserves files and their owners across a restart', async () => {
     await fixture.inside(id, 'echo kept > /kept; chown 7 /kept');
     await fixture.engine.containers.restart(id, { timeoutSeconds: 0 });
     expect(await fixture.inside(id, 'cat /kept; stat -c %u /kept')).toBe('kept\n7\n');
   });
 
-  test('the host is shared on demand only, and then in all', async () => {
+  test("uses the host's user namespace only with --userns=host, which privileged mode requires", async () => {
     const host = await fixture.start({ ...sleeper, runtime, namespaces: { user: 'host' } });
     expect(readFileSync(`/proc/${String(await pidOf(host))}/status`, 'utf8')).toContain('Uid:\t0\t0\t0\t0\n');
     expect(await fixture.inside(host, 'stat -c "%u:%g" / /srv/of-user')).toBe('0:0\n33:34\n');
@@ -228,7 +228,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     ],
     ['another user', { user: 'nobody' }],
     ['cgroups of its own', { namespaces: { cgroup: 'private' } }],
-  ])('it starts with %s', async (_name, config) => {
+  ])('starts with %s', async (_name, config) => {
     const other = await fixture.start({ ...sleeper, runtime, ...config });
     const { uid } = statSync(`/proc/${String(await pidOf(other))}`);
     expect(uid).toBe(config.user === 'nobody' ? UID + 65_534 : UID);
@@ -259,7 +259,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
   });
 });
 
-test('volumes belong to the root of the container, binds to whom they did', async () => {
+test("gives volumes to the container's root, and leaves the owners of bind mounts unchanged", async () => {
   const source = join(fixture.root, 'bound');
   mkdirSync(source);
   const id = await fixture.start({
@@ -284,7 +284,7 @@ test('volumes belong to the root of the container, binds to whom they did', asyn
   await fixture.engine.volumes.remove('filled');
 });
 
-test('secrets and configs have the owners they were given', async () => {
+test('applies the requested owners to secrets and configs', async () => {
   const id = await fixture.start({
     ...sleeper,
     files: [
@@ -299,13 +299,13 @@ test('secrets and configs have the owners they were given', async () => {
   await fixture.remove(id);
 });
 
-describe('files that go in and out', () => {
+describe('archives', () => {
   const tar = (): Readable =>
     Readable.from([
       buildTar([{ path: 'sub/copied', type: 'file', content: 'two', uid: 33, gid: 34, mode: 0o640 }]),
     ]);
 
-  test.each(['running', 'stopped'])('of a %s container keep their owners', async (state) => {
+  test.each(['running', 'stopped'])('of a %s container preserve owners', async (state) => {
     const { containers } = fixture.engine;
     const id = await fixture.start(sleeper);
     await fixture.inside(id, 'mkdir /tmp/in');
@@ -324,7 +324,7 @@ describe('files that go in and out', () => {
     await fixture.remove(id);
   });
 
-  test('an owner beyond the map is refused by name', async () => {
+  test('reject an owner outside the mapping', async () => {
     const id = await fixture.start(sleeper);
     const far = Readable.from([buildTar([{ path: 'x', type: 'file', content: '', uid: 70_000 }])]);
     await expect(fixture.engine.containers.putArchive(id, '/', far)).rejects.toThrow(
@@ -333,7 +333,7 @@ describe('files that go in and out', () => {
     await fixture.remove(id);
   });
 
-  test('an image that is made of a container has the owners that it saw', async () => {
+  test('of a commit have the owners that the container saw', async () => {
     const { containers, images } = fixture.engine;
     const id = await fixture.start(sleeper);
     await fixture.inside(id, 'echo made > /made; chown 33:34 /made');
@@ -349,7 +349,7 @@ describe('files that go in and out', () => {
   });
 });
 
-test('an image of many layers is mounted too', async () => {
+test('mounts an image with many layers', async () => {
   const { containers, images } = fixture.engine;
   let image = 'busybox';
   for (let i = 0; i < 40; i += 1) {
@@ -372,7 +372,7 @@ test('an image of many layers is mounted too', async () => {
   }
 });
 
-test('an engine that opens again takes remapped containers over, also without its flag', async () => {
+test('adopts remapped containers after a restart, even without --userns-remap', async () => {
   const lasting = await fixture.start(sleeper);
   const policy = await fixture.start({ ...sleeper, restartPolicy: { name: 'always' } });
   await fixture.close();
@@ -405,7 +405,7 @@ test('an engine that opens again takes remapped containers over, also without it
   await fixture.open();
 });
 
-test('what cannot work is said before the first container is made', async () => {
+test('fails at startup if the remapped root cannot reach the data root', async () => {
   const closed = join(fixture.root, 'closed');
   mkdirSync(closed, { mode: 0o700 });
   const { Engine } = await import('../engine.ts');
