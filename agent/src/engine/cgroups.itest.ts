@@ -8,7 +8,7 @@ import type { ResourceConfig } from './api/container-config.ts';
 import { cgroupDirectories, cgroupDirectory, observeCgroups } from './runtime/cgroup-host.ts';
 import { EngineFixture, recordEvents } from './testing/engine-fixture.ts';
 import { EngineProcess } from './testing/engine-process.ts';
-import { reservationShown } from './testing/soft-limit.ts';
+import { reportedReservation } from './testing/soft-limit.ts';
 
 /*
  * Checks limits, usage and freezing against the host's cgroup hierarchy, under each runtime. The tests support both
@@ -54,7 +54,7 @@ const FILES = {
 const LIMITS_WRITTEN = {
   memory: String(64 * MIB),
   swap: String((host.version === 2 ? 32 : 96) * MIB),
-  reservation: reservationShown(32 * MIB),
+  reservation: reportedReservation(32 * MIB),
   cpu: host.version === 2 ? '50000 100000' : '50000',
   cpuset: '0',
   pids: '50',
@@ -62,7 +62,7 @@ const LIMITS_WRITTEN = {
 const OTHER_LIMITS_WRITTEN = {
   memory: String(128 * MIB),
   swap: String((host.version === 2 ? 128 : 256) * MIB),
-  reservation: reservationShown(48 * MIB),
+  reservation: reportedReservation(48 * MIB),
   cpu: host.version === 2 ? '100000 100000' : '100000',
   cpuset: '0',
   pids: '80',

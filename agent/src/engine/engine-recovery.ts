@@ -9,7 +9,7 @@ import { mergeAttachments } from './container/network/references.ts';
 import { detachRootfs } from './container/rootfs/root-references.ts';
 import { startsWithEngine } from './container/lifecycle/restart-policy.ts';
 import { isMounted } from './container/rootfs/rootfs.ts';
-import { endCutOffStart, endLeftExecs } from './runtime/cut-off-start.ts';
+import { killInterruptedStart, cleanUpOrphanedExecs } from './runtime/cut-off-start.ts';
 import { deleteContainer, processStartTicks, startFifoPath } from './runtime/oci-runtime.ts';
 import { unmount } from './runtime/system-calls.ts';
 import { isAlive, type ContainerEntry } from './state/container-record.ts';
@@ -108,7 +108,7 @@ async function reconcileContainer(context: EngineContext, entry: ContainerEntry)
   }
   if (found === 'waiting' || existsSync(bundle)) {
     // The interrupted start must not race with the teardown.
-    await endCutOffStart(bundle);
+    await killInterruptedStart(bundle);
     context.log.info({ containerId: record.id }, 'cleaned up an interrupted container start');
   }
   await teardown(context, entry);
@@ -200,7 +200,7 @@ async function removeLeftovers(context: EngineContext): Promise<void> {
   const unowned = async (folder: string): Promise<string[]> =>
     (await readdir(folder)).filter((id) => context.containers.find(id) === undefined);
   for (const id of await unowned(paths.bundles)) {
-    await endCutOffStart(join(paths.bundles, id));
+    await killInterruptedStart(join(paths.bundles, id));
   }
   for (const runtime of runtimes.values()) {
     for (const id of (await unowned(runtime.stateRoot)).filter((name) => /^[0-9a-f]{64}$/.test(name))) {
@@ -228,6 +228,6 @@ async function removeLeftovers(context: EngineContext): Promise<void> {
   for (const id of await unowned(paths.secrets)) {
     await rm(join(paths.secrets, id), { recursive: true, force: true });
   }
-  await endLeftExecs(paths.execs, context.log);
+  await cleanUpOrphanedExecs(paths.execs, context.log);
   await context.images.content.removeLeftovers();
 }

@@ -6,7 +6,7 @@ import type { Logger } from 'pino';
 import { SealedProgram } from '../process/sealed-program.ts';
 import { makeCrunUsable } from './runtime/cgroup-host.ts';
 import type { OciRuntime } from './runtime/conmon.ts';
-import { abilitiesOf, type HostPrograms } from './runtime/program-rules.ts';
+import { runtimeFeatures, type HostPrograms } from './runtime/program-rules.ts';
 import type { EnginePaths } from './state/engine-paths.ts';
 
 /** Returns the path of conmon. @throws SwarmError `failed_precondition` if it is not installed. */
@@ -30,7 +30,7 @@ export function findRuntimes(
     }
     const program =
       name === 'crun' ? new SealedProgram(installed.path, join(paths.sealed, 'crun')) : installed;
-    return [[name, { name, program, stateRoot, abilities: abilitiesOf(name, installed) }] as const];
+    return [[name, { name, program, stateRoot, abilities: runtimeFeatures(name, installed) }] as const];
   });
   if (found.length === 0) {
     throw new SwarmError('failed_precondition', 'no OCI runtime is installed on this host: apt install crun');

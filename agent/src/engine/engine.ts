@@ -49,7 +49,7 @@ import { ExitWatcher } from './runtime/exit-watcher.ts';
 import { observePrograms } from './runtime/host-programs.ts';
 import { measureHost } from './runtime/host-usage.ts';
 import { processStartTicks } from './runtime/oci-runtime.ts';
-import { programFaults, versionText } from './runtime/program-rules.ts';
+import { programWarnings, versionText } from './runtime/program-rules.ts';
 import { SeccompCompiler } from './runtime/seccomp-compiler.ts';
 import { defaultSeccomp } from './runtime/seccomp-profile.ts';
 import { capabilitiesOfMask, chooseCapabilities } from './spec/capabilities.ts';
@@ -192,7 +192,7 @@ export class Engine implements EngineApi {
       mkdirSync(directory, { recursive: true, mode: 0o710 });
     }
     const host = await observePrograms();
-    for (const fault of programFaults(host)) {
+    for (const fault of programWarnings(host)) {
       log.warn({ fault }, 'a required program is missing or too old');
     }
     const { programs } = host;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import { reservationShown } from '../../engine/testing/soft-limit.ts';
+import { reportedReservation } from '../../engine/testing/soft-limit.ts';
 import { SwarmdFixture, hasDockerCli } from '../testing/swarmd-fixture.ts';
 
 /** Returns a command that prints a limit from the cgroup v1 or v2 file. */
@@ -46,7 +46,7 @@ describe.skipIf(!hasDockerCli())('docker run flags', () => {
       '--memory-reservation',
       ['--memory', '64m', '--memory-reservation', '32m'],
       limit('memory/memory.soft_limit_in_bytes', 'memory.low'),
-      reservationShown(32 * 1024 * 1024),
+      reportedReservation(32 * 1024 * 1024),
     ],
     ['--shm-size', ['--shm-size', '32m'], "df -k /dev/shm | awk 'NR==2 {print $2}'", '32768'],
     ['--ulimit', ['--ulimit', 'nofile=100:200'], 'ulimit -Sn; ulimit -Hn', '100\n200'],

@@ -18,7 +18,7 @@ import { chooseCgroupMode } from '../spec/cgroup-mode.ts';
 import { resolveDisks } from '../spec/host-devices.ts';
 import { buildResources, buildRlimits } from '../spec/oci-resources.ts';
 import { parseSecurityOptions } from '../spec/oci-spec.ts';
-import { inventName, parseContainerName } from '../state/container-names.ts';
+import { generateName, parseContainerName } from '../state/container-names.ts';
 import {
   INITIAL_STATE,
   type ContainerEntry,
@@ -147,7 +147,7 @@ function chooseName(context: EngineContext, given: string | undefined): string {
     return name;
   }
   for (let attempt = 0; attempt < NAME_ATTEMPTS_MAX; attempt += 1) {
-    const name = inventName(randomBytes);
+    const name = generateName(randomBytes);
     if (!context.containers.isNameTaken(name)) {
       return name;
     }

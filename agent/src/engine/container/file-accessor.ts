@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 
 import { unwrap } from '@skep/kernel';
 
-import { mountWordsOf } from '../runtime/system-calls.ts';
+import { mountFlagsOf } from '../runtime/system-calls.ts';
 import { resolveUser, type ResolvedUser } from '../state/user-lookup.ts';
 import type { ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
@@ -68,7 +68,7 @@ export class FileAccessor {
       const running = rootOfProcess(entry.record);
       if (running !== undefined && path !== undefined) {
         const isReadOnlyAt = (resolved: string): boolean =>
-          mountWordsOf(`${running}${resolved}`).includes('ro');
+          mountFlagsOf(`${running}${resolved}`).includes('ro');
         return { at: { ...owners, root: running, isReadOnlyAt }, release: () => undefined };
       }
       const rootfs = acquireHostMount(this.#context, entry.record);

@@ -117,9 +117,9 @@ class Planner {
   async stage(written: StageDefinition): Promise<{ readonly stage: Stage; readonly state: StageState }> {
     const { index, from } = written;
     const name = written.name || `stage-${index}`;
-    const known = this.planned.get(index);
-    if (known !== undefined) {
-      return known;
+    const cached = this.planned.get(index);
+    if (cached !== undefined) {
+      return cached;
     }
     if (this.#started.has(index)) {
       throw invalid(`circular dependency detected on stage: ${name}`);

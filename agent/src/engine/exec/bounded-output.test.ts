@@ -8,7 +8,7 @@ import { BoundedOutput } from './bounded-output.ts';
 test.each([
   [false, 'abcde'],
   [true, 'ghijk'],
-])('keeps five bytes of a longer output (keepsLast: %s)', async (keepsLast, kept) => {
+])('keeps five bytes of a longer output (keepsLast: %s)', async (keepsLast, expected) => {
   const output = new BoundedOutput(5, keepsLast);
   const stream = Readable.from([
     Buffer.from('abc'),
@@ -19,5 +19,5 @@ test.each([
   output.take(stream);
   output.take(undefined);
   await finished(stream);
-  expect(output.bytes.toString()).toBe(kept);
+  expect(output.bytes.toString()).toBe(expected);
 });

@@ -19,11 +19,11 @@ import { volumeNamesOf, type ContainerEntry } from '../state/container-record.ts
 import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { BoundedOutput } from './bounded-output.ts';
 import { buildExecProcess } from './exec-process.ts';
-import { executableFault } from './executable-lookup.ts';
+import { checkExecutable } from './executable-lookup.ts';
 import { killTree, signalTree, type ProcessTree } from './process-tree.ts';
 
 const EXECS_MAX = 10_000;
-const ENDED_KEPT_MS = 5 * 60_000;
+const EXITED_RETENTION_MS = 5 * 60_000;
 const PASSWD_BYTES_MAX = 1024 * 1024;
 const OUTPUT_BYTES_MAX_DEFAULT = 64 * 1024;
 /** Grace period after SIGHUP before the processes are killed. */
@@ -211,7 +211,7 @@ export class ExecManager implements ExecApi {
 
   async #launch(
     exec: ExecEntry,
-    how: {
+    options: {
       readonly attach: boolean;
       readonly size?: { rows: number; columns: number };
       readonly endsWithEngine?: boolean;
@@ -226,32 +226,32 @@ export class ExecManager implements ExecApi {
         containerId: exec.containerId,
         execId: exec.id,
         directory: this.#directory(exec),
-        process: JSON.stringify(await this.#process(exec, container, how.size)),
-        wantsStdin: (exec.config.attachStdin ?? false) && how.attach,
+        process: JSON.stringify(await this.#buildProcess(exec, container, options.size)),
+        wantsStdin: (exec.config.attachStdin ?? false) && options.attach,
         tty,
-        endsWithEngine: how.endsWithEngine ?? false,
+        endsWithEngine: options.endsWithEngine ?? false,
       };
-      const usesConmon = tty || !how.attach;
+      const usesConmon = tty || !options.attach;
       const running = usesConmon
-        ? await runConmonExec(request, how.attach, () => undefined)
+        ? await runConmonExec(request, options.attach, () => undefined)
         : await runPipedExec(request);
       exec.pid = running.pid;
       publishContainerEvent(this.#context, container, `exec_start: ${exec.config.cmd.join(' ')}`, {
         execID: exec.id,
       });
       void running.exitCode.then((exitCode) => {
-        this.#ended(exec, container, exitCode);
+        this.#recordExit(exec, container, exitCode);
       });
       return running;
     } catch (error: unknown) {
       const exitCode = startFailureExitCode(error);
       exec.hasFailedToStart = true;
-      this.#ended(exec, container, exitCode === 127 ? exitCode : 126);
+      this.#recordExit(exec, container, exitCode === 127 ? exitCode : 126);
       throw error;
     }
   }
 
-  #ended(exec: ExecEntry, container: ContainerEntry, exitCode: number): void {
+  #recordExit(exec: ExecEntry, container: ContainerEntry, exitCode: number): void {
     exec.status = 'ended';
     exec.exitCode = exitCode;
     publishContainerEvent(this.#context, container, 'exec_die', {
@@ -260,11 +260,11 @@ export class ExecManager implements ExecApi {
     });
     const timer = setTimeout(() => {
       this.#execs.delete(exec.id);
-    }, ENDED_KEPT_MS);
+    }, EXITED_RETENTION_MS);
     timer.unref();
   }
 
-  async #process(
+  async #buildProcess(
     exec: ExecEntry,
     container: ContainerEntry,
     size: { rows: number; columns: number } | undefined,
@@ -291,7 +291,7 @@ export class ExecManager implements ExecApi {
       throw built.error;
     }
     const { args, env, cwd } = built.value;
-    const fault = executableFault({
+    const lookupError = checkExecutable({
       args,
       env,
       cwd,
@@ -300,8 +300,8 @@ export class ExecManager implements ExecApi {
         return stats && { isDirectory: stats.isDirectory(), mode: stats.mode };
       },
     });
-    if (fault !== undefined) {
-      throw fault;
+    if (lookupError !== undefined) {
+      throw lookupError;
     }
     return built.value;
   }

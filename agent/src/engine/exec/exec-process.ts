@@ -40,7 +40,7 @@ export function buildExecProcess(input: ExecProcessInput): Result<OciProcess> {
       user: user === undefined ? container.user : processUser(user.value),
       args: config.cmd,
       env: execEnvironment(input, user?.value.home),
-      cwd: given(config.workingDir) ? config.workingDir : container.cwd,
+      cwd: isSet(config.workingDir) ? config.workingDir : container.cwd,
       capabilities: isPrivileged ? allCapabilities(input.availableCapabilities) : container.capabilities,
       rlimits: container.rlimits,
       oomScoreAdj: container.oomScoreAdj,
@@ -52,10 +52,10 @@ export function buildExecProcess(input: ExecProcessInput): Result<OciProcess> {
 }
 
 function execUser({ config, groupAdd = [], users }: ExecProcessInput): Result<ResolvedUser> | undefined {
-  return given(config.user) ? resolveUser(config.user, groupAdd, users) : undefined;
+  return isSet(config.user) ? resolveUser(config.user, groupAdd, users) : undefined;
 }
 
-function given(text: string | undefined): text is string {
+function isSet(text: string | undefined): text is string {
   return text !== undefined && text !== '';
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { executableFault, type FoundFile } from './executable-lookup.ts';
+import { checkExecutable, type FoundFile } from './executable-lookup.ts';
 
 const FILES: Readonly<Record<string, FoundFile>> = {
   '/': { isDirectory: true, mode: 0o755 },
@@ -11,17 +11,17 @@ const FILES: Readonly<Record<string, FoundFile>> = {
   '/opt/tool': { isDirectory: false, mode: 0o700 },
 };
 
-function faultOf(args: readonly string[], cwd = '/', env: readonly string[] = []): string | undefined {
-  return executableFault({ args, cwd, env, find: (path) => FILES[path] })?.message;
+function errorOf(args: readonly string[], cwd = '/', env: readonly string[] = []): string | undefined {
+  return checkExecutable({ args, cwd, env, find: (path) => FILES[path] })?.message;
 }
 
 describe('executable lookup', () => {
   test('accepts an existing executable', () => {
-    expect(faultOf(['sh'])).toBeUndefined();
-    expect(faultOf(['/bin/sh'])).toBeUndefined();
-    expect(faultOf(['./tool'], '/opt')).toBeUndefined();
-    expect(faultOf(['tool'], '/', ['PATH=/bin', 'PATH=/opt'])).toBeUndefined();
-    expect(faultOf(['tool'], '/opt', ['PATH=.'])).toBeUndefined();
+    expect(errorOf(['sh'])).toBeUndefined();
+    expect(errorOf(['/bin/sh'])).toBeUndefined();
+    expect(errorOf(['./tool'], '/opt')).toBeUndefined();
+    expect(errorOf(['tool'], '/', ['PATH=/bin', 'PATH=/opt'])).toBeUndefined();
+    expect(errorOf(['tool'], '/opt', ['PATH=.'])).toBeUndefined();
   });
 
   test.each<[string[], string, string]>([
@@ -34,7 +34,7 @@ describe('executable lookup', () => {
     [['sh'], '/etc/passwd', 'chdir to cwd ("/etc/passwd") set in config.json failed: not a directory'],
     [['sh'], 'relative', 'Cwd must be an absolute path'],
   ])('rejects %j in %s', (args, cwd, reason) => {
-    expect(faultOf(args, cwd)).toBe(
+    expect(errorOf(args, cwd)).toBe(
       `OCI runtime exec failed: exec failed: unable to start container process: ${reason}`,
     );
   });

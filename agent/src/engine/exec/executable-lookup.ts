@@ -13,7 +13,7 @@ export interface FoundFile {
   readonly mode: number;
 }
 
-export interface ExecutableQuestion {
+export interface ExecutableLookup {
   readonly args: readonly string[];
   readonly env: readonly string[];
   readonly cwd: string;
@@ -25,8 +25,8 @@ export interface ExecutableQuestion {
  * Returns Docker's error if a command cannot run in a container. Clients derive their exit code from its message. The
  * check precedes the runtime, which would print the error on the command's stderr.
  */
-export function executableFault(question: ExecutableQuestion): SwarmError | undefined {
-  const { args, cwd, find } = question;
+export function checkExecutable(lookup: ExecutableLookup): SwarmError | undefined {
+  const { args, cwd, find } = lookup;
   const [name = ''] = args;
   if (!cwd.startsWith('/')) {
     return execError('Cwd must be an absolute path');
@@ -42,10 +42,10 @@ export function executableFault(question: ExecutableQuestion): SwarmError | unde
   }
   const during = 'exec';
   if (!name.includes('/')) {
-    const isThere = searchPath(question.env).some((folder) =>
-      isExecutable(find(posix.resolve(cwd, folder, name))),
+    const isFound = searchPath(lookup.env).some((entry) =>
+      isExecutable(find(posix.resolve(cwd, entry, name))),
     );
-    return isThere ? undefined : executableError('missing', name, { during });
+    return isFound ? undefined : executableError('missing', name, { during });
   }
   const file = find(posix.resolve(cwd, name));
   if (file === undefined) {

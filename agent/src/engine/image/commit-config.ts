@@ -33,10 +33,10 @@ export function commitConfig(
 }
 
 function overrideHealthcheck(
-  own: CommitConfig['healthcheck'],
+  override: CommitConfig['healthcheck'],
   base: ImageConfig['healthcheck'],
 ): ImageConfig['healthcheck'] {
-  const check = inheritHealthcheck(own, base);
+  const check = inheritHealthcheck(override, base);
   return check === undefined ? undefined : { ...HEALTHCHECK_UNSET, ...check };
 }
 

@@ -32,7 +32,7 @@ function load(name: string, content: string): Promise<string> {
 }
 
 test('collects unused images above the high watermark, except those in use or with a local-only tag', async () => {
-  const kept = await load('kept:1', 'I=1');
+  const tagged = await load('kept:1', 'I=1');
   const used = await load('used:1', 'I=2');
   const dangling = await load('dangling:1', 'I=3');
   await load('dangling:1', 'I=4');
@@ -44,7 +44,7 @@ test('collects unused images above the high watermark, except those in use or wi
   percent = 95;
   expect(await fixture.engine.collectImages()).toEqual([dangling]);
   expect(await idsOf()).toEqual(before.filter((each) => each !== dangling));
-  expect(await fixture.engine.images.has(kept)).toBe(true);
+  expect(await fixture.engine.images.has(tagged)).toBe(true);
   await fixture.engine.containers.remove(id);
   expect(await fixture.engine.collectImages()).toEqual([used]);
 });
@@ -85,29 +85,29 @@ test('never collects an image while a container is being created from it', async
 
 test('in a cluster, collects only spare local-only images and resolves them from other nodes', async () => {
   const { images, shared } = fixture.engine;
-  const alone = await load('alone:1', 'I=1');
-  const spread = await load('spread:1', 'I=2');
+  const onlyCopy = await load('alone:1', 'I=1');
+  const replicated = await load('spread:1', 'I=2');
   const { manifestDigest } = await images.inspect('alone:1');
-  const asked: string[] = [];
+  const requests: string[] = [];
   const resolved = { digest: manifestDigest, mediaType: '', sizeBytes: 1, platforms: [] };
   shared.join({
     spare: (imageIds) => {
-      asked.push(...imageIds);
-      return Promise.resolve(new Set([spread]));
+      requests.push(...imageIds);
+      return Promise.resolve(new Set([replicated]));
     },
     resolve: (reference) => {
-      asked.push(reference);
+      requests.push(reference);
       return Promise.resolve(resolved);
     },
     told: () => Promise.resolve(),
     pullInstead: (reference, _options, cause) => {
-      asked.push(reference);
+      requests.push(reference);
       return Promise.reject(cause instanceof Error ? cause : new Error());
     },
   });
   percent = 95;
-  expect(await fixture.engine.collectImages()).toEqual([spread]);
-  expect(asked.splice(0).sort()).toEqual([alone, spread].sort());
+  expect(await fixture.engine.collectImages()).toEqual([replicated]);
+  expect(requests.splice(0).sort()).toEqual([onlyCopy, replicated].sort());
 
   // A service pins the image by digest, which also resolves on the node that built it.
   const pinned = `alone:1@${manifestDigest}`;
@@ -120,9 +120,9 @@ test('in a cluster, collects only spare local-only images and resolves them from
   });
   expect(await images.has(pinned)).toBe(true);
   await expect(images.remove(`other@${manifestDigest}`)).rejects.toThrow('No such image');
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
 
   expect(await images.resolveDigest('spread:1', { isForAllNodes: true })).toEqual(resolved);
   await expect(images.pull('127.0.0.1:1/gone')).rejects.toThrow(/cannot reach the registry/);
-  expect(asked).toEqual(['spread:1', '127.0.0.1:1/gone:latest']);
+  expect(requests).toEqual(['spread:1', '127.0.0.1:1/gone:latest']);
 });

@@ -46,7 +46,7 @@ export class ImageCollector {
 
   /** Collects if disk usage is above the high watermark. Returns the IDs of the removed images. */
   async run(): Promise<readonly string[]> {
-    this.#noteUse();
+    this.#recordUse();
     this.#running ??= this.#collect().finally(() => {
       this.#running = undefined;
     });
@@ -60,7 +60,7 @@ export class ImageCollector {
     if (highPercent === 0 || (await this.#measure()) < highPercent) {
       return removed;
     }
-    const spare = await this.#askCluster();
+    const spare = await this.#findSpareImages();
     while ((await this.#measure()) > lowPercent) {
       // No await between choosing and unlisting the image, so that container creation cannot race with the removal.
       const chosen = nextToCollect(this.#candidates(spare), { nowMs: Date.now(), minAgeMs });
@@ -84,11 +84,11 @@ export class ImageCollector {
   }
 
   /** Returns the local-only images that the cluster does not need on this node, or undefined if unknown. */
-  async #askCluster(): Promise<ReadonlySet<string> | undefined> {
-    const alone = this.#candidates(undefined).filter(
+  async #findSpareImages(): Promise<ReadonlySet<string> | undefined> {
+    const localOnly = this.#candidates(undefined).filter(
       ({ id, isInUse }) => !isInUse && !this.#context.images.canPullAgain(id),
     );
-    return alone.length === 0 ? undefined : this.#spare(alone.map(({ id }) => id));
+    return localOnly.length === 0 ? undefined : this.#spare(localOnly.map(({ id }) => id));
   }
 
   #candidates(spare: ReadonlySet<string> | undefined): CollectableImage[] {
@@ -108,7 +108,7 @@ export class ImageCollector {
   }
 
   /** Updates the last-use time of the containers' images, and drops the entries of removed images. */
-  #noteUse(): void {
+  #recordUse(): void {
     const nowMs = Date.now();
     for (const { record } of this.#context.containers.list()) {
       imageIdsOf(record).forEach((id) => this.#usedAtMs.set(id, nowMs));

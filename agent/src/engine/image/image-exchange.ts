@@ -23,7 +23,7 @@ import type {
   SharedImages,
 } from '../api/shared-images.ts';
 import type { EngineContext } from '../state/engine-context.ts';
-import { isOfNodesOnly, mayNodesHelp, namesOfFetched, toNodeImage } from './shared-image.ts';
+import { isOnlyOnNodes, shouldTryPeers, fetchedImageNames, toNodeImage } from './shared-image.ts';
 
 /** Serves this engine's images to other nodes and pulls images from them. */
 export class ImageExchange implements SharedImages {
@@ -90,25 +90,25 @@ export class ImageExchange implements SharedImages {
   ): Promise<PullResult> {
     const { images } = this.#context;
     const { manifest } = image;
-    const asked = unwrap(parseReference(image.reference));
-    const before = images.find(formatReference(asked))?.manifestDigest;
-    const known = images.findManifest(manifest);
-    if (known !== undefined && images.layers.chain(known.config.diffIds) !== undefined) {
-      const references = namesOfFetched(asked, manifest, images.registryNamesOf(known.id));
+    const requested = unwrap(parseReference(image.reference));
+    const before = images.find(formatReference(requested))?.manifestDigest;
+    const existing = images.findManifest(manifest);
+    if (existing !== undefined && images.layers.chain(existing.config.diffIds) !== undefined) {
+      const references = fetchedImageNames(requested, manifest, images.registryNamesOf(existing.id));
       await images.add({ manifestDigest: manifest, references });
-      return this.#pulled(asked, known, before);
+      return this.#completePull(requested, existing, before);
     }
     const client = new PeerClient(image.nodes);
     try {
       const { image: stored } = await pullImage({
         ...options,
-        reference: { domain: asked.domain, path: asked.path, digest: manifest },
+        reference: { domain: requested.domain, path: requested.path, digest: manifest },
         platform: platformFromNodeArch(process.arch),
         client,
         store: images,
-        names: () => namesOfFetched(asked, manifest, client.registryNames),
+        names: () => fetchedImageNames(requested, manifest, client.registryNames),
       });
-      return this.#pulled(asked, stored, before);
+      return this.#completePull(requested, stored, before);
     } finally {
       client.failed.forEach((nodeId) => options.failed?.(nodeId));
       await client.close();
@@ -120,7 +120,7 @@ export class ImageExchange implements SharedImages {
    * @throws the registry's error if the nodes cannot provide the image.
    */
   async pullInstead(text: string, options: PullOptions, error: unknown): Promise<PullResult> {
-    if (this.#cluster === undefined || !mayNodesHelp(error, options, platformFromNodeArch(process.arch))) {
+    if (this.#cluster === undefined || !shouldTryPeers(error, options, platformFromNodeArch(process.arch))) {
       throw error;
     }
     return this.#cluster.pullInstead(familiarReference(unwrap(parseReference(text))), options, error);
@@ -135,7 +135,7 @@ export class ImageExchange implements SharedImages {
         parsed.kind === 'index'
           ? []
           : [unwrap(parseImageConfig(await client.getDocument(parsed.config.digest)))];
-      return resolved({ manifest, mediaType: parsed.mediaType, sizeBytes: bytes.length }, platforms);
+      return toResolvedImage({ manifest, mediaType: parsed.mediaType, sizeBytes: bytes.length }, platforms);
     } finally {
       await client.close();
     }
@@ -156,36 +156,36 @@ export class ImageExchange implements SharedImages {
     if (image === undefined) {
       return cluster.resolve(familiarReference(reference));
     }
-    if (!isOfNodesOnly(reference, images.registryNamesOf(image.id))) {
+    if (!isOnlyOnNodes(reference, images.registryNamesOf(image.id))) {
       return undefined;
     }
     // Other nodes are about to request it.
     await cluster.told();
-    return this.#describeOwn(image);
+    return this.#describeLocal(image);
   }
 
-  async #describeOwn({
+  async #describeLocal({
     manifestDigest: manifest,
     manifest: { mediaType },
     config,
   }: StoredImage): Promise<ResolvedImage> {
     const sizeBytes = (await this.#context.images.content.size(manifest)) ?? 0;
-    return resolved({ manifest, mediaType, sizeBytes }, [config]);
+    return toResolvedImage({ manifest, mediaType, sizeBytes }, [config]);
   }
 
-  #pulled(asked: ImageReference, image: StoredImage, before: string | undefined): PullResult {
-    const [actorId, name] = [familiarReference(asked), familiarName(asked)];
+  #completePull(requested: ImageReference, image: StoredImage, before: string | undefined): PullResult {
+    const [actorId, name] = [familiarReference(requested), familiarName(requested)];
     this.#context.events.publish({ kind: 'image', action: 'pull', actorId, attributes: { name } });
     return {
-      digest: asked.digest ?? image.manifestDigest,
+      digest: requested.digest ?? image.manifestDigest,
       imageId: image.id,
       isNew: before !== image.manifestDigest,
-      reference: formatReference(asked),
+      reference: formatReference(requested),
     };
   }
 }
 
-function resolved(
+function toResolvedImage(
   {
     manifest,
     ...rest

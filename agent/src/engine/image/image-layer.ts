@@ -19,7 +19,7 @@ import { applyChanges } from './dockerfile-changes.ts';
 /** Creates an image from a base image and one more layer, given as a tar stream. */
 export async function addImageLayer(
   images: ImageStore,
-  made: {
+  input: {
     readonly tar: Readable;
     readonly base: ImageConfig;
     readonly options: ImportOptions;
@@ -28,35 +28,35 @@ export async function addImageLayer(
     readonly author?: string;
   },
 ): Promise<StoredImage> {
-  const { base, options } = made;
+  const { base, options } = input;
   const reference = options.reference === undefined ? undefined : unwrap(parseReference(options.reference));
   const changed = unwrap(applyChanges(base, options.changes ?? []));
-  const pins = [images.pin([...made.layers.map((layer) => layer.digest), ...chainIds(base.diffIds)])];
-  const hold = (digest: string): void => {
+  const pins = [images.pin([...input.layers.map((layer) => layer.digest), ...chainIds(base.diffIds)])];
+  const pin = (digest: string): void => {
     pins.push(images.pin([digest]));
   };
   // The archive is removed again if no image results from it.
   let discard = (): Promise<void> => Promise.resolve();
   try {
-    const { digest, size } = await images.content.ingestUnnamed(made.tar, (held) => {
-      discard = images.pinTemporary(held);
+    const { digest, size } = await images.content.ingestUnnamed(input.tar, (pinned) => {
+      discard = images.pinTemporary(pinned);
     });
     const path = images.content.blobPath(digest);
     const { diffId, compression } = await describeLayer(path);
     const diffIds = [...base.diffIds, diffId];
-    chainIds(diffIds).slice(-1).forEach(hold);
+    chainIds(diffIds).slice(-1).forEach(pin);
     await images.layers.unpackAll(
       diffIds,
       diffIds.map(() => () => Promise.resolve({ archivePath: path, diffId })),
     );
     const created = new Date().toISOString();
     // As in Docker, the author and comment describe the last change and are never inherited from the base image.
-    const { author = '' } = made;
+    const { author = '' } = input;
     const comment = options.message ?? '';
-    const history = { created, createdBy: made.createdBy, author, comment, isEmptyLayer: false };
+    const history = { created, createdBy: input.createdBy, author, comment, isEmptyLayer: false };
     const config = { ...changed, created, author, comment, diffIds, history: [...base.history, history] };
     const text = renderImageConfig(config);
-    const configDigest = await images.content.putDocument(text, hold);
+    const configDigest = await images.content.putDocument(text, pin);
     const types = {
       none: MEDIA_TYPES.ociLayer,
       gzip: MEDIA_TYPES.ociLayerGzip,
@@ -67,9 +67,9 @@ export async function addImageLayer(
         schemaVersion: 2,
         mediaType: MEDIA_TYPES.ociManifest,
         config: { mediaType: MEDIA_TYPES.ociConfig, digest: configDigest, size: Buffer.byteLength(text) },
-        layers: [...made.layers, { mediaType: types[compression], digest, size }],
+        layers: [...input.layers, { mediaType: types[compression], digest, size }],
       }),
-      hold,
+      pin,
     );
     const references =
       reference === undefined ? [] : [{ name: formatReference(reference), digest: manifestDigest }];

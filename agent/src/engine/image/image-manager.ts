@@ -162,9 +162,9 @@ export class ImageManager implements ImageApi {
     options: PullOptions & { readonly isForAllNodes?: boolean } = {},
   ): Promise<ResolvedImage> {
     const reference = unwrap(parseReference(text));
-    const ofNodes = options.isForAllNodes === true ? await this.#hooks.exchange.resolve(text) : undefined;
-    if (ofNodes !== undefined) {
-      return ofNodes;
+    const fromNodes = options.isForAllNodes === true ? await this.#hooks.exchange.resolve(text) : undefined;
+    if (fromNodes !== undefined) {
+      return fromNodes;
     }
     const client = new RegistryClient(reference, this.#registries, options.credentials ?? {});
     try {

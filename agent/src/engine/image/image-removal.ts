@@ -1,7 +1,7 @@
 import { fail, ok, unwrap, type Result } from '@skep/kernel';
 import { formatReference, parseReference, parseReferenceParts, repositoryName, shortDigest } from '@skep/oci';
 
-import { isOfOthers } from './shared-image.ts';
+import { isOnlyInOtherRepositories } from './shared-image.ts';
 
 interface RemovalRequest {
   /** The name or id that the user gave. */
@@ -25,7 +25,7 @@ export function planRemoval(request: RemovalRequest): Result<RemovalPlan> {
   if (!parsed.ok) {
     return planById(request);
   }
-  if (isOfOthers(parsed.value, names)) {
+  if (isOnlyInOtherRepositories(parsed.value, names)) {
     return fail('not_found', `No such image: ${ref}`);
   }
   const { digest } = parsed.value;

@@ -2,7 +2,7 @@ import { familiarReference, parseReferenceParts, type StoredImage, type Unpacked
 
 import type { ImageDetails, ImageSummary } from '../api/image-api.ts';
 
-export interface ImageFacts {
+export interface ImageInfo {
   /** Full references. */
   readonly references: readonly string[];
   readonly isInRegistry: boolean;
@@ -11,8 +11,8 @@ export interface ImageFacts {
 }
 
 /** Returns an image's entry in `docker images`. */
-export function toImageSummary(image: StoredImage, facts: ImageFacts): ImageSummary {
-  const names = facts.references.toSorted().flatMap((name) => {
+export function toImageSummary(image: StoredImage, info: ImageInfo): ImageSummary {
+  const names = info.references.toSorted().flatMap((name) => {
     const parsed = parseReferenceParts(name);
     return parsed.ok
       ? [{ text: familiarReference(parsed.value), isDigest: parsed.value.digest !== undefined }]
@@ -22,14 +22,14 @@ export function toImageSummary(image: StoredImage, facts: ImageFacts): ImageSumm
     id: image.id,
     tags: names.filter((name) => !name.isDigest).map((name) => name.text),
     digests: names.filter((name) => name.isDigest).map((name) => name.text),
-    isInRegistry: facts.isInRegistry,
+    isInRegistry: info.isInRegistry,
     createdAtMs: Date.parse(image.config.created) || 0,
-    sizeBytes: facts.layers.reduce((sum, layer) => sum + layer.sizeBytes, 0),
-    chain: facts.layers.map(({ chainId, sizeBytes }) => ({ chainId, sizeBytes })),
+    sizeBytes: info.layers.reduce((sum, layer) => sum + layer.sizeBytes, 0),
+    chain: info.layers.map(({ chainId, sizeBytes }) => ({ chainId, sizeBytes })),
     labels: image.config.labels,
     architecture: image.config.architecture,
     os: image.config.os,
-    containers: facts.containers,
+    containers: info.containers,
   };
 }
 

@@ -21,8 +21,8 @@ describe('nextToCollect', () => {
       false,
     ],
     ['was used a moment ago', { lastUsedAtMs: 950 }, false],
-  ])('decides on an image that %s', (_, facts, isCollected) => {
-    expect(nextToCollect([{ ...IMAGE, ...facts }], LIMITS) !== undefined).toBe(isCollected);
+  ])('decides on an image that %s', (_, overrides, isCollected) => {
+    expect(nextToCollect([{ ...IMAGE, ...overrides }], LIMITS) !== undefined).toBe(isCollected);
   });
 
   test('prefers dangling images, then the least recently used', () => {

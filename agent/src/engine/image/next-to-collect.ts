@@ -29,8 +29,8 @@ export function usedPercent(disk: {
   readonly bavail: number;
 }): number {
   const used = disk.blocks - disk.bfree;
-  const whole = used + disk.bavail;
-  return whole === 0 ? 0 : (used / whole) * 100;
+  const total = used + disk.bavail;
+  return total === 0 ? 0 : (used / total) * 100;
 }
 
 /**

@@ -41,20 +41,20 @@ export function toNodeImage(
  * in the same repository. A reference to the image's manifest is marked as local unless a registry has it, because the
  * image may have been built on a node.
  */
-export function namesOfFetched(
-  asked: ImageReference,
+export function fetchedImageNames(
+  requested: ImageReference,
   manifest: string,
   registryNames: readonly string[],
 ): readonly ImageName[] {
-  const repository = repositoryName(asked);
+  const repository = repositoryName(requested);
   const inRegistry = registryNames.flatMap((name): ImageName[] => {
     const parsed = parseReferenceParts(name);
     const digest = parsed.ok && repositoryName(parsed.value) === repository ? parsed.value.digest : undefined;
     return digest === undefined ? [] : [{ name: `${repository}@${digest}`, digest }];
   });
-  const { digest } = asked;
+  const { digest } = requested;
   if (digest === undefined) {
-    return [{ name: formatReference(asked), digest: manifest }, ...inRegistry];
+    return [{ name: formatReference(requested), digest: manifest }, ...inRegistry];
   }
   const name = `${repository}@${digest}`;
   return inRegistry.some((each) => each.name === name)
@@ -63,7 +63,7 @@ export function namesOfFetched(
       [{ name, digest, ...(digest === manifest ? { isLocal: true } : {}) }, ...inRegistry];
 }
 
-const REFUSALS: ReadonlySet<string> = new Set([
+const FALLBACK_CODES: ReadonlySet<string> = new Set([
   'not_found',
   'unavailable',
   'permission_denied',
@@ -75,24 +75,25 @@ const REFUSALS: ReadonlySet<string> = new Set([
  * Whether to try other nodes after a failed registry pull. Registries do not distinguish a missing image from a private
  * one, and nodes have images only for their own platform.
  */
-export function mayNodesHelp(
+export function shouldTryPeers(
   error: unknown,
-  wish: { readonly isRegistryOnly?: boolean; readonly platform?: string },
-  ownPlatform: Platform,
+  options: { readonly isRegistryOnly?: boolean; readonly platform?: string },
+  hostPlatform: Platform,
 ): boolean {
-  const wanted =
-    wish.platform === undefined || wish.platform === '' ? undefined : parsePlatform(wish.platform);
+  const platform =
+    options.platform === undefined || options.platform === '' ? undefined : parsePlatform(options.platform);
   return (
     isSwarmError(error) &&
-    REFUSALS.has(error.code) &&
+    FALLBACK_CODES.has(error.code) &&
     error.details['noSpace'] !== true &&
-    wish.isRegistryOnly !== true &&
-    (wanted === undefined || (wanted.ok && formatPlatform(wanted.value) === formatPlatform(ownPlatform)))
+    options.isRegistryOnly !== true &&
+    (platform === undefined ||
+      (platform.ok && formatPlatform(platform.value) === formatPlatform(hostPlatform)))
   );
 }
 
 /** Whether an image that was found by digest has names only in other repositories. */
-export function isOfOthers(reference: ImageReference, names: readonly string[]): boolean {
+export function isOnlyInOtherRepositories(reference: ImageReference, names: readonly string[]): boolean {
   const repository = repositoryName(reference);
   return (
     reference.digest !== undefined &&
@@ -102,6 +103,6 @@ export function isOfOthers(reference: ImageReference, names: readonly string[]):
 }
 
 /** Whether no registry is known to have the image in this repository, so that only nodes can resolve the reference. */
-export function isOfNodesOnly(reference: ImageReference, registryNames: readonly string[]): boolean {
+export function isOnlyOnNodes(reference: ImageReference, registryNames: readonly string[]): boolean {
   return !registryNames.some((name) => name.startsWith(`${repositoryName(reference)}@`));
 }

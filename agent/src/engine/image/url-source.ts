@@ -7,7 +7,7 @@ import type { ProxySettings } from '@skep/io/proxy';
 import { SwarmError, VERSION, errorMessage, fail, formatBytes, ok, type Result } from '@skep/kernel';
 
 /** A download fails after this long without data. */
-const SILENCE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 const REDIRECTS_MAX = 10;
 const BYTES_MAX = 64 * 1024 ** 3;
 
@@ -24,11 +24,11 @@ export async function fetchSource(
   url: URL,
   to: { readonly path: string; readonly signal: AbortSignal; readonly proxies: ProxySettings | undefined },
 ): Promise<{ readonly modifiedAtMs: number }> {
-  const silence = new AbortController();
+  const idle = new AbortController();
   const timer = setTimeout(() => {
-    silence.abort(new Error(`no data received for ${String(SILENCE_MS / 1000)} seconds`));
-  }, SILENCE_MS);
-  const signal = AbortSignal.any([silence.signal, to.signal]);
+    idle.abort(new Error(`no data received for ${String(IDLE_TIMEOUT_MS / 1000)} seconds`));
+  }, IDLE_TIMEOUT_MS);
+  const signal = AbortSignal.any([idle.signal, to.signal]);
   // Omit the query, which may contain a secret.
   const shown = `${url.origin}${url.pathname}`;
   try {
@@ -53,7 +53,7 @@ export async function fetchSource(
     if (cause instanceof SwarmError) {
       throw cause;
     }
-    const reason: unknown = silence.signal.aborted ? silence.signal.reason : cause;
+    const reason: unknown = idle.signal.aborted ? idle.signal.reason : cause;
     throw new SwarmError('unavailable', `failed to download ${shown}: ${errorMessage(reason)}`, { cause });
   } finally {
     clearTimeout(timer);

@@ -15,7 +15,7 @@ const HEADER_BYTES = 16;
 const ATTRIBUTES_AT = HEADER_BYTES + 16;
 
 /** conmon usually accepts within a fraction of a millisecond, so the first polls have no delay. */
-const EAGER_LOOKS = 20;
+const EAGER_POLLS = 20;
 const POLL_MS = 1;
 /** Long enough for conmon on a loaded host, and short enough for a waiting user. */
 const DEADLINE_MS = 2000;
@@ -27,8 +27,8 @@ const DEADLINE_MS = 2000;
 export async function whenAccepted(fd: number): Promise<void> {
   const inode = fstatSync(fd).ino;
   const deadline = performance.now() + DEADLINE_MS;
-  for (let look = 1; isUnaccepted(inode) && performance.now() < deadline; look += 1) {
-    await (look < EAGER_LOOKS ? nextTurn() : delay(POLL_MS));
+  for (let poll = 1; isUnaccepted(inode) && performance.now() < deadline; poll += 1) {
+    await (poll < EAGER_POLLS ? nextTurn() : delay(POLL_MS));
   }
 }
 
@@ -55,15 +55,15 @@ export function peerRequest(inode: number): Buffer {
  * Returns the peer inode in a sock_diag response, or undefined if it has none. The inode is 0 until the connection is
  * accepted.
  */
-export function peerInode(answer: Buffer): number | undefined {
-  if (answer.length < ATTRIBUTES_AT || answer.readUInt16LE(4) !== SOCK_DIAG_BY_FAMILY) {
+export function peerInode(response: Buffer): number | undefined {
+  if (response.length < ATTRIBUTES_AT || response.readUInt16LE(4) !== SOCK_DIAG_BY_FAMILY) {
     return undefined;
   }
-  const end = Math.min(answer.length, answer.readUInt32LE(0));
+  const end = Math.min(response.length, response.readUInt32LE(0));
   for (let at = ATTRIBUTES_AT; at + 4 <= end;) {
-    const length = answer.readUInt16LE(at);
-    if (answer.readUInt16LE(at + 2) === UNIX_DIAG_PEER && length >= 8 && at + 8 <= end) {
-      return answer.readUInt32LE(at + 4);
+    const length = response.readUInt16LE(at);
+    if (response.readUInt16LE(at + 2) === UNIX_DIAG_PEER && length >= 8 && at + 8 <= end) {
+      return response.readUInt32LE(at + 4);
     }
     at += Math.max(4, (length + 3) & ~3);
   }

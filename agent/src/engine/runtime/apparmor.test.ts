@@ -50,8 +50,8 @@ test('loads the default profile, and reloads it after it was removed', () => {
 
 test('selects the profile from the security options', () => {
   const appArmor = new AppArmor(host('Y\n', ['docker-default', 'mine']));
-  const nameOf = (wanted?: string, isPrivileged = false): string | undefined =>
-    appArmor.nameOf({ wanted, isPrivileged });
+  const nameOf = (requested?: string, isPrivileged = false): string | undefined =>
+    appArmor.nameOf({ wanted: requested, isPrivileged });
   expect([nameOf(), nameOf('runtime/default'), nameOf('unconfined'), nameOf(undefined, true)]).toEqual([
     'skep-default',
     'skep-default',
@@ -72,9 +72,9 @@ test('applies no profile and rejects a custom one when AppArmor is disabled', ()
   const files = host('N\n', [], 'exit 1');
   const appArmor = new AppArmor(files);
   expect(appArmor.fault).toBeUndefined();
-  for (const wanted of [undefined, 'unconfined', 'docker-default']) {
-    appArmor.requireProfile({ ...plain, wanted });
-    expect(appArmor.nameOf({ ...plain, wanted })).toBeUndefined();
+  for (const requested of [undefined, 'unconfined', 'docker-default']) {
+    appArmor.requireProfile({ ...plain, wanted: requested });
+    expect(appArmor.nameOf({ ...plain, wanted: requested })).toBeUndefined();
   }
   expect(() => appArmor.requireProfile({ ...plain, wanted: 'mine' })).toThrow(
     '--security-opt apparmor=mine: AppArmor is not enabled on this host',
@@ -84,12 +84,14 @@ test('applies no profile and rejects a custom one when AppArmor is disabled', ()
 
 test('reports why the default profile is unavailable, and runs containers without it', () => {
   const files = host('Y\n', []);
-  const refusing = join(directory, 'refusing');
-  writeFileSync(refusing, '#!/bin/sh\ncat > /dev/null; echo "Access denied" >&2; exit 1\n', { mode: 0o755 });
+  const failingParser = join(directory, 'refusing');
+  writeFileSync(failingParser, '#!/bin/sh\ncat > /dev/null; echo "Access denied" >&2; exit 1\n', {
+    mode: 0o755,
+  });
   for (const [change, remedy] of [
     [{ parser: undefined }, 'apt install apparmor'],
     [{ profiles: join(directory, 'none') }, 'mount securityfs on /sys/kernel/security'],
-    [{ parser: refusing }, `${refusing} failed to load it (Access denied)`],
+    [{ parser: failingParser }, `${failingParser} failed to load it (Access denied)`],
   ] as const) {
     const appArmor = new AppArmor({ ...files, ...change });
     expect(appArmor.fault).toBe(

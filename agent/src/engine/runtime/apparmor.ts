@@ -19,7 +19,7 @@ export interface AppArmorFiles {
   readonly parser: string | undefined;
 }
 
-export interface ProfileWish {
+export interface ProfileRequest {
   readonly wanted: string | undefined;
   readonly isPrivileged: boolean;
 }
@@ -66,15 +66,15 @@ export class AppArmor {
     if (loaded.error === undefined) {
       return undefined;
     }
-    const said = loaded.stderr.trim().replace(/\s*\n\s*/g, '; ') || loaded.error.message.trim();
-    return `${parser} failed to load it (${said.slice(0, 500)})`;
+    const output = loaded.stderr.trim().replace(/\s*\n\s*/g, '; ') || loaded.error.message.trim();
+    return `${parser} failed to load it (${output.slice(0, 500)})`;
   }
 
   /**
    * Returns a container's profile, given the value of `--security-opt apparmor=`. Undefined if AppArmor is disabled or
    * the default profile is unavailable.
    */
-  nameOf({ wanted, isPrivileged }: ProfileWish): string | undefined {
+  nameOf({ wanted, isPrivileged }: ProfileRequest): string | undefined {
     const name = wanted ?? (isPrivileged ? UNCONFINED : '');
     if (!this.isEnabled || !DEFAULT_NAMES.includes(name)) {
       return this.isEnabled ? name : undefined;
@@ -87,7 +87,7 @@ export class AppArmor {
   }
 
   /** @throws SwarmError `invalid_argument` if the requested profile is unavailable. */
-  requireProfile({ wanted }: ProfileWish): void {
+  requireProfile({ wanted }: ProfileRequest): void {
     if (wanted === undefined || wanted === UNCONFINED || DEFAULT_NAMES.includes(wanted)) {
       return;
     }

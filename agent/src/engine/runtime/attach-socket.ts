@@ -35,7 +35,7 @@ function wrapDescriptor(fd: number): Socket {
   return new Socket(options as unknown as ConstructorParameters<typeof Socket>[0]);
 }
 
-export interface AttachWishes {
+export interface AttachSocketOptions {
   readonly stdin: boolean;
   readonly stdout: boolean;
   readonly stderr: boolean;
@@ -49,14 +49,14 @@ export interface AttachWishes {
  */
 export function openAttachSocket(
   bundle: string,
-  wishes: AttachWishes,
+  streams: AttachSocketOptions,
 ): AttachedStreams & { readonly accepted: Promise<void> } {
   const stdout = new PassThrough();
-  const stderr = wishes.tty ? undefined : new PassThrough();
-  if (!wishes.stdout) {
+  const stderr = streams.tty ? undefined : new PassThrough();
+  if (!streams.stdout) {
     stdout.resume();
   }
-  if (!wishes.stderr) {
+  if (!streams.stderr) {
     stderr?.resume();
   }
   const end = (): void => {
@@ -66,13 +66,13 @@ export function openAttachSocket(
   const deliver = (packet: Buffer): PassThrough | undefined => {
     const isOutput = packet[0] === STDOUT_MARK || packet[0] === STDERR_MARK;
     const target = packet[0] === STDERR_MARK && stderr !== undefined ? stderr : stdout;
-    const isWanted = isOutput && !target.writableEnded;
-    return isWanted && !target.write(packet.subarray(1)) ? target : undefined;
+    const isDeliverable = isOutput && !target.writableEnded;
+    return isDeliverable && !target.write(packet.subarray(1)) ? target : undefined;
   };
   const fd = connectSeqPacket(bundle, 'attach');
   const accepted = whenAccepted(fd).catch(() => undefined);
   const connection = new Connection(fd, deliver, end);
-  const stdin = wishes.stdin ? packetWriter(connection.socket, wishes.tty) : undefined;
+  const stdin = streams.stdin ? packetWriter(connection.socket, streams.tty) : undefined;
   return {
     accepted,
     stdout,
@@ -88,7 +88,7 @@ export function openAttachSocket(
 }
 
 /** How long a detach waits for a process that does not read its input. */
-const LAST_INPUT_MS = 1000;
+const FLUSH_TIMEOUT_MS = 1000;
 
 /** Calls `then` once the pending input has been written. */
 function afterWriting(stdin: Writable | undefined, then: () => void): void {
@@ -96,7 +96,7 @@ function afterWriting(stdin: Writable | undefined, then: () => void): void {
     then();
     return;
   }
-  const timer = setTimeout(then, LAST_INPUT_MS);
+  const timer = setTimeout(then, FLUSH_TIMEOUT_MS);
   stdin.write(Buffer.alloc(0), () => {
     clearTimeout(timer);
     then();
@@ -142,7 +142,7 @@ class Connection {
     });
     socket.on('end', this.#end);
     socket.on('error', () => {
-      const { packets, isOpen } = packetsLeft(spare);
+      const { packets, isOpen } = readPendingPackets(spare);
       for (const packet of packets) {
         this.#deliver(packet);
       }
@@ -162,7 +162,7 @@ class Connection {
 }
 
 /** Reads the queued packets, which the socket buffer bounds, and reports whether more may follow. */
-function packetsLeft(fd: number): { readonly packets: readonly Buffer[]; readonly isOpen: boolean } {
+function readPendingPackets(fd: number): { readonly packets: readonly Buffer[]; readonly isOpen: boolean } {
   const packets: Buffer[] = [];
   const buffer = Buffer.alloc(2 * PACKET_BYTES_MAX);
   let hasReset = false;

@@ -123,9 +123,9 @@ export function enterPrivateMountNamespace(runRoot: string): void {
     // A mount namespace can be pinned only on a mount that does not propagate into it.
     mount({ source: directory, target: directory, type: 'none', flags: MS_BIND });
     mount({ source: 'none', target: directory, type: 'none', flags: MS_PRIVATE });
-    const made = runSync('unshare', [`--mount=${pin}`, '--propagation', 'slave', 'true']);
-    if (made.error !== undefined) {
-      throw new SwarmError('internal', `failed to create a mount namespace: ${made.stderr.trim()}`);
+    const result = runSync('unshare', [`--mount=${pin}`, '--propagation', 'slave', 'true']);
+    if (result.error !== undefined) {
+      throw new SwarmError('internal', `failed to create a mount namespace: ${result.stderr.trim()}`);
     }
   }
   const program = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
@@ -176,7 +176,7 @@ function removeCgroupTree(directory: string): boolean {
     }
   }
   for (const pid of readFileSync(join(directory, 'cgroup.procs'), 'utf8').split('\n')) {
-    endProcess(Number(pid));
+    killProcess(Number(pid));
   }
   try {
     rmdirSync(directory);
@@ -189,7 +189,7 @@ function removeCgroupTree(directory: string): boolean {
   }
 }
 
-function endProcess(pid: number): void {
+function killProcess(pid: number): void {
   try {
     if (pid > 0) {
       process.kill(pid, 'SIGKILL');

@@ -17,8 +17,8 @@ const withVersion1 = test.runIf(host.version === 1);
 
 const ownCgroups = (): string => readFileSync('/proc/self/cgroup', 'utf8');
 
-async function openLock(of: CgroupHost = host): Promise<CgroupLock> {
-  const lock = await CgroupLock.open(of);
+async function openLock(cgroups: CgroupHost = host): Promise<CgroupLock> {
+  const lock = await CgroupLock.open(cgroups);
   onTestFinished(() => lock.close());
   return lock;
 }

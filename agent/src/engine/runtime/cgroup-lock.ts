@@ -9,7 +9,7 @@ const OWN_CGROUPS_BYTES_MAX = 16 * 1024;
 const CONTROLLER = 'freezer';
 
 /** This process's cgroup at startup, with its open files. */
-interface OwnPlace {
+interface CurrentCgroup {
   readonly cgroup: string;
   readonly cgroupsFile: FileHandle;
   readonly processesFile: FileHandle;
@@ -27,23 +27,25 @@ export function cgroupOf(text: string, controller: string): string | undefined {
  * crun needs no migration.
  */
 export class CgroupLock {
-  #place: OwnPlace | undefined;
+  #current: CurrentCgroup | undefined;
   #move: Promise<boolean> | undefined;
 
-  private constructor(place: OwnPlace | undefined) {
-    this.#place = place;
+  private constructor(current: CurrentCgroup | undefined) {
+    this.#current = current;
   }
 
   static async open(host: CgroupHost): Promise<CgroupLock> {
     // If the files are inaccessible, starts are only slower.
-    return new CgroupLock(host.version === 1 ? await findPlace(host).catch(() => undefined) : undefined);
+    return new CgroupLock(
+      host.version === 1 ? await openCurrentCgroup(host).catch(() => undefined) : undefined,
+    );
   }
 
   /**
    * Starts a warm-up on a worker thread, unless one is in progress. Never rejects. Resolves to false if it was skipped.
    */
   warmUp(): Promise<boolean> {
-    this.#move ??= this.#stay()
+    this.#move ??= this.#migrateInPlace()
       .catch(() => false)
       .finally(() => {
         this.#move = undefined;
@@ -52,17 +54,17 @@ export class CgroupLock {
   }
 
   async close(): Promise<void> {
-    const place = this.#place;
-    this.#place = undefined;
+    const current = this.#current;
+    this.#current = undefined;
     await this.#move;
-    await Promise.all([place?.cgroupsFile.close(), place?.processesFile.close()]);
+    await Promise.all([current?.cgroupsFile.close(), current?.processesFile.close()]);
   }
 
-  async #stay(): Promise<boolean> {
-    if (this.#place === undefined) {
+  async #migrateInPlace(): Promise<boolean> {
+    if (this.#current === undefined) {
       return false;
     }
-    const { cgroup, cgroupsFile, processesFile } = this.#place;
+    const { cgroup, cgroupsFile, processesFile } = this.#current;
     const { buffer, bytesRead } = await cgroupsFile.read(Buffer.alloc(OWN_CGROUPS_BYTES_MAX), {
       position: 0,
     });
@@ -75,7 +77,7 @@ export class CgroupLock {
   }
 }
 
-async function findPlace(host: CgroupHost): Promise<OwnPlace | undefined> {
+async function openCurrentCgroup(host: CgroupHost): Promise<CurrentCgroup | undefined> {
   const cgroup = cgroupOf(await readFile(OWN_CGROUPS, 'utf8'), CONTROLLER);
   const directory = cgroupDirectory(host, CONTROLLER, cgroup ?? '/');
   if (cgroup === undefined || directory === undefined) {

@@ -6,14 +6,14 @@ import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 
 import { openPipe, reapLater, startProgram } from '../../process/posix-spawn.ts';
-import type { RuntimeAbilities } from './program-rules.ts';
+import type { RuntimeFeatures } from './program-rules.ts';
 
 const START_TIMEOUT_MS = 60_000;
-const ANSWER_BYTES_MAX = 64 * 1024;
+const RESPONSE_BYTES_MAX = 64 * 1024;
 const SYNC_FD = 3;
 const START_FD = 4;
 
-const answerSchema = z.object({
+const responseSchema = z.object({
   data: z.int().optional(),
   pid: z.int().optional(),
   message: z.string().optional(),
@@ -25,7 +25,7 @@ export interface OciRuntime {
   /** The executable to run. */
   readonly program: { readonly path: string };
   readonly stateRoot: string;
-  readonly abilities: RuntimeAbilities;
+  readonly abilities: RuntimeFeatures;
 }
 
 export interface ConmonRequest {
@@ -68,8 +68,8 @@ const monitors = new Map<string, number>();
  * this process. The bundle directory must exist, but can be filled while conmon loads.
  */
 export function startConmon(request: ConmonRequest): WaitingConmon {
-  const answer = openPipe();
-  const gate = openPipe();
+  const syncPipe = openPipe();
+  const startPipe = openPipe();
   let pid: number;
   try {
     pid = startProgram({
@@ -78,8 +78,8 @@ export function startConmon(request: ConmonRequest): WaitingConmon {
       directory: request.bundle,
       isSessionLeader: true,
       descriptors: new Map([
-        [SYNC_FD, answer.writeEnd],
-        [START_FD, gate.readEnd],
+        [SYNC_FD, syncPipe.writeEnd],
+        [START_FD, startPipe.readEnd],
       ]),
       environment: {
         PATH: process.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin',
@@ -88,34 +88,36 @@ export function startConmon(request: ConmonRequest): WaitingConmon {
       },
     });
   } catch (cause) {
-    closeSync(answer.readEnd);
-    closeSync(gate.writeEnd);
+    closeSync(syncPipe.readEnd);
+    closeSync(startPipe.writeEnd);
     throw new SwarmError('failed_precondition', `cannot run ${request.conmonPath}: is conmon installed?`, {
       cause,
     });
   } finally {
-    closeSync(answer.writeEnd);
-    closeSync(gate.readEnd);
+    closeSync(syncPipe.writeEnd);
+    closeSync(startPipe.readEnd);
   }
   monitors.set(request.sessionId, pid);
   return {
     create: async () => {
       // conmon writes its PID file only when it daemonizes, but the engine needs the file to find it.
       writeFileSync(`${request.bundle}/conmon.pid`, String(pid), { mode: 0o600 });
-      openGate(gate.writeEnd);
-      return pidOf(await readAnswer(new Socket({ fd: answer.readEnd, readable: true, writable: false })));
+      signalStart(startPipe.writeEnd);
+      return pidOf(
+        await readConmonResponse(new Socket({ fd: syncPipe.readEnd, readable: true, writable: false })),
+      );
     },
     cancel: () => {
       // Kill it first, because conmon treats a closed start pipe as the signal to start.
       process.kill(pid, 'SIGKILL');
-      closeSync(gate.writeEnd);
-      closeSync(answer.readEnd);
+      closeSync(startPipe.writeEnd);
+      closeSync(syncPipe.readEnd);
       forgetConmon(request.sessionId);
     },
   };
 }
 
-function openGate(fd: number): void {
+function signalStart(fd: number): void {
   try {
     writeSync(fd, 'x');
   } catch {
@@ -125,10 +127,10 @@ function openGate(fd: number): void {
   }
 }
 
-function pidOf(answer: z.infer<typeof answerSchema>): number {
-  const pid = answer.data ?? answer.pid ?? -1;
+function pidOf(response: z.infer<typeof responseSchema>): number {
+  const pid = response.data ?? response.pid ?? -1;
   if (pid <= 0) {
-    const reason = cleanRuntimeMessage(answer.message ?? 'the runtime reported no error message');
+    const reason = cleanRuntimeMessage(response.message ?? 'the runtime reported no error message');
     throw new SwarmError('failed_precondition', reason, { temporary: false });
   }
   return pid;
@@ -165,16 +167,16 @@ function conmonArguments(request: ConmonRequest): string[] {
  * container's output while its errors still reach conmon. With a log file, crun would not report errors to conmon.
  */
 export function runtimeArguments(runtime: OciRuntime, directory: string): string[] {
-  const own = [
+  const runtimeArgs = [
     '--root',
     runtime.stateRoot,
     ...(runtime.name === 'runc' ? ['--log', `${directory}/runtime.log`] : []),
   ];
-  return ['-r', runtime.program.path, ...own.flatMap((argument) => ['--runtime-arg', argument])];
+  return ['-r', runtime.program.path, ...runtimeArgs.flatMap((argument) => ['--runtime-arg', argument])];
 }
 
 /** Reads one line of JSON from one of conmon's pipes. */
-export function readAnswer(pipe: Readable): Promise<z.infer<typeof answerSchema>> {
+export function readConmonResponse(pipe: Readable): Promise<z.infer<typeof responseSchema>> {
   return new Promise((resolve, reject) => {
     let text = '';
     const settle = (action: () => void): void => {
@@ -188,7 +190,7 @@ export function readAnswer(pipe: Readable): Promise<z.infer<typeof answerSchema>
       settle(() => {
         try {
           // An exec's pid may be followed by its exit code.
-          resolve(answerSchema.parse(JSON.parse(text.split('\n', 1)[0] ?? '')));
+          resolve(responseSchema.parse(JSON.parse(text.split('\n', 1)[0] ?? '')));
         } catch (cause) {
           reject(
             new SwarmError(
@@ -209,7 +211,7 @@ export function readAnswer(pipe: Readable): Promise<z.infer<typeof answerSchema>
     }, START_TIMEOUT_MS);
     pipe.on('data', (chunk: Buffer) => {
       text += chunk.toString();
-      if (text.includes('\n') || text.length > ANSWER_BYTES_MAX) {
+      if (text.includes('\n') || text.length > RESPONSE_BYTES_MAX) {
         finish();
       }
     });

@@ -7,7 +7,7 @@ function files(content: Readonly<Record<string, string>>): ReadCounter {
 }
 
 test('reads cgroup v2 counters, excluding inactive cache and summing all disks', () => {
-  const figures = usageOfVersion2(
+  const metrics = usageOfVersion2(
     files({
       'cpu.stat': 'usage_usec 2500000\nuser_usec 1\nnr_throttled 3\nthrottled_usec 500000\n',
       'memory.current': '10000\n',
@@ -17,7 +17,7 @@ test('reads cgroup v2 counters, excluding inactive cache and summing all disks',
       'pids.current': '4\n',
     }),
   );
-  expect(figures).toEqual({
+  expect(metrics).toEqual({
     cpuSecondsTotal: 2.5,
     throttledSecondsTotal: 0.5,
     memoryBytes: 6000,
@@ -29,7 +29,7 @@ test('reads cgroup v2 counters, excluding inactive cache and summing all disks',
 });
 
 test('reads the same counters from cgroup v1', () => {
-  const figures = usageOfVersion1(
+  const metrics = usageOfVersion1(
     files({
       'cpuacct.usage': '2500000000\n',
       'cpu.stat': 'nr_periods 9\nnr_throttled 3\nthrottled_time 500000000\n',
@@ -40,7 +40,7 @@ test('reads the same counters from cgroup v1', () => {
       'pids.current': '4\n',
     }),
   );
-  expect(figures).toEqual({
+  expect(metrics).toEqual({
     cpuSecondsTotal: 2.5,
     throttledSecondsTotal: 0.5,
     memoryBytes: 6000,

@@ -25,16 +25,16 @@ export function readUsage(
 ): TaskMetrics {
   const read: ReadCounter = (controller, name) => {
     const directory = cgroupDirectory(host, controller, cgroupsPath);
-    return directory === undefined ? undefined : textOf(join(directory, name));
+    return directory === undefined ? undefined : readOptional(join(directory, name));
   };
-  const figures = host.version === 2 ? usageOfVersion2(read) : usageOfVersion1(read);
-  const interfaces = pid === undefined ? undefined : textOf(`/proc/${String(pid)}/net/dev`);
-  return { ...figures, ...sumTraffic(interfaces ?? '', (name) => name !== 'lo') };
+  const metrics = host.version === 2 ? usageOfVersion2(read) : usageOfVersion1(read);
+  const interfaces = pid === undefined ? undefined : readOptional(`/proc/${String(pid)}/net/dev`);
+  return { ...metrics, ...sumTraffic(interfaces ?? '', (name) => name !== 'lo') };
 }
 
 /** Reads the number of OOM kills from a `memory.events` file; undefined if the file is missing. */
 export function readOomKills(path: string): number | undefined {
-  return counter(textOf(path), 'oom_kill');
+  return counter(readOptional(path), 'oom_kill');
 }
 
 export function usageOfVersion2(read: ReadCounter): TaskMetrics {
@@ -44,12 +44,12 @@ export function usageOfVersion2(read: ReadCounter): TaskMetrics {
     cpuSecondsTotal: scaled(counter(cpu, 'usage_usec'), MICROS_PER_SECOND),
     throttledSecondsTotal: scaled(counter(cpu, 'throttled_usec'), MICROS_PER_SECOND),
     memoryBytes: withoutCache(
-      number(read('memory', 'memory.current')),
+      parseNumber(read('memory', 'memory.current')),
       counter(read('memory', 'memory.stat'), 'inactive_file'),
     ),
     readBytesTotal: sum(io, /\brbytes=(\d+)/g),
     writtenBytesTotal: sum(io, /\bwbytes=(\d+)/g),
-    pids: number(read('pids', 'pids.current')),
+    pids: parseNumber(read('pids', 'pids.current')),
     oomKillsTotal: counter(read('memory', 'memory.events'), 'oom_kill'),
   });
 }
@@ -57,15 +57,15 @@ export function usageOfVersion2(read: ReadCounter): TaskMetrics {
 export function usageOfVersion1(read: ReadCounter): TaskMetrics {
   const io = read('blkio', 'blkio.throttle.io_service_bytes_recursive');
   return defined({
-    cpuSecondsTotal: scaled(number(read('cpuacct', 'cpuacct.usage')), NANOS_PER_SECOND),
+    cpuSecondsTotal: scaled(parseNumber(read('cpuacct', 'cpuacct.usage')), NANOS_PER_SECOND),
     throttledSecondsTotal: scaled(counter(read('cpu', 'cpu.stat'), 'throttled_time'), NANOS_PER_SECOND),
     memoryBytes: withoutCache(
-      number(read('memory', 'memory.usage_in_bytes')),
+      parseNumber(read('memory', 'memory.usage_in_bytes')),
       counter(read('memory', 'memory.stat'), 'total_inactive_file'),
     ),
     readBytesTotal: sum(io, / Read (\d+)$/gm),
     writtenBytesTotal: sum(io, / Write (\d+)$/gm),
-    pids: number(read('pids', 'pids.current')),
+    pids: parseNumber(read('pids', 'pids.current')),
     oomKillsTotal: counter(read('memory', 'memory.oom_control'), 'oom_kill'),
   });
 }
@@ -79,7 +79,7 @@ function scaled(value: number | undefined, divisor: number): number | undefined 
   return value === undefined ? undefined : value / divisor;
 }
 
-function number(text: string | undefined): number | undefined {
+function parseNumber(text: string | undefined): number | undefined {
   return text === undefined || text.trim() === '' ? undefined : Number(text);
 }
 
@@ -96,7 +96,7 @@ function sum(text: string | undefined, pattern: RegExp): number | undefined {
     : [...text.matchAll(pattern)].reduce((total, [, bytes]) => total + Number(bytes), 0);
 }
 
-function textOf(path: string): string | undefined {
+function readOptional(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
   } catch {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { ENDS_WITH_ENGINE, endCutOffStart, endLeftExecs } from './cut-off-start.ts';
+import { ENDS_WITH_ENGINE, killInterruptedStart, cleanUpOrphanedExecs } from './cut-off-start.ts';
 import { processStartTicks } from './oci-runtime.ts';
 
 /* conmon is faked by a shell that has its arguments and a long-running child. */
@@ -26,7 +26,7 @@ afterEach(async () => {
 });
 
 /** Returns the PIDs of the fake conmon and its child. */
-async function startConmonLike(bundle: string): Promise<readonly [number, number]> {
+async function startFakeConmon(bundle: string): Promise<readonly [number, number]> {
   const pidFile = join(folder, `child-of-${bundle.replace('/', '-')}`);
   const script = `sleep 1000 & echo $! > ${pidFile}.new; mv ${pidFile}.new ${pidFile}; wait`;
   const child = spawn('sh', ['-c', script, 'conmon', '-c', 'id', '-b', join(folder, bundle)], {
@@ -38,16 +38,16 @@ async function startConmonLike(bundle: string): Promise<readonly [number, number
 }
 
 test("kills the bundle's conmon and its descendants, and no other process", async () => {
-  const [conmon, runtime] = await startConmonLike('mine');
-  const [other, othersRuntime] = await startConmonLike('mine-too');
-  await endCutOffStart(join(folder, 'mine'));
+  const [conmon, runtime] = await startFakeConmon('mine');
+  const [other, othersRuntime] = await startFakeConmon('mine-too');
+  await killInterruptedStart(join(folder, 'mine'));
   expect([processStartTicks(conmon), processStartTicks(runtime)]).toEqual([undefined, undefined]);
   expect(processStartTicks(other)).toBeGreaterThan(0);
   process.kill(othersRuntime, 'SIGKILL');
 });
 
 test('succeeds if there is nothing to kill', async () => {
-  await expect(endCutOffStart(join(folder, 'none'))).resolves.toBeUndefined();
+  await expect(killInterruptedStart(join(folder, 'none'))).resolves.toBeUndefined();
 });
 
 test('kills only the orphaned execs that must not outlive their engine', async () => {
@@ -55,9 +55,9 @@ test('kills only the orphaned execs that must not outlive their engine', async (
   await mkdir(join(execs, 'shell'), { recursive: true });
   await mkdir(join(execs, 'detached'));
   await writeFile(join(execs, 'shell', ENDS_WITH_ENGINE), '');
-  const [, shell] = await startConmonLike('execs/shell');
-  const [, detached] = await startConmonLike('execs/detached');
-  await endLeftExecs(execs, pino({ level: 'silent' }));
+  const [, shell] = await startFakeConmon('execs/shell');
+  const [, detached] = await startFakeConmon('execs/detached');
+  await cleanUpOrphanedExecs(execs, pino({ level: 'silent' }));
   expect(processStartTicks(shell)).toBeUndefined();
   expect(processStartTicks(detached)).toBeGreaterThan(0);
   expect(await readdir(execs)).toEqual([]);

@@ -14,7 +14,7 @@ const POLL_MS = 5;
 /** A file in the directory of an exec that must not outlive its engine. */
 export const ENDS_WITH_ENGINE = 'ends-with-engine';
 
-interface Seen {
+interface ProcessInfo {
   readonly pid: number;
   readonly parent: number;
   readonly startTicks: number;
@@ -27,7 +27,7 @@ interface Seen {
  * there are no such processes.
  * @throws SwarmError `deadline_exceeded` if a process is still alive after ten seconds.
  */
-export async function endCutOffStart(bundle: string): Promise<void> {
+export async function killInterruptedStart(bundle: string): Promise<void> {
   const deadline = Date.now() + DEADLINE_MS;
   for (;;) {
     const found = await processesOf(bundle);
@@ -41,8 +41,8 @@ export async function endCutOffStart(bundle: string): Promise<void> {
       );
     }
     // Parents first, so that none reacts to the exit of its children.
-    for (const seen of found) {
-      kill(seen);
+    for (const info of found) {
+      kill(info);
     }
     await delay(POLL_MS);
   }
@@ -52,11 +52,11 @@ export async function endCutOffStart(bundle: string): Promise<void> {
  * Removes the exec directories of a killed engine. Kills the terminal sessions that only that engine could serve. All
  * other execs keep running.
  */
-export async function endLeftExecs(folder: string, log: Logger): Promise<void> {
-  for (const id of await readdir(folder)) {
-    const directory = join(folder, id);
+export async function cleanUpOrphanedExecs(execsDirectory: string, log: Logger): Promise<void> {
+  for (const id of await readdir(execsDirectory)) {
+    const directory = join(execsDirectory, id);
     if (existsSync(join(directory, ENDS_WITH_ENGINE))) {
-      await endCutOffStart(directory).catch((err: unknown) => {
+      await killInterruptedStart(directory).catch((err: unknown) => {
         log.warn({ err, execId: id }, 'failed to stop an orphaned exec session');
       });
     }
@@ -65,20 +65,20 @@ export async function endLeftExecs(folder: string, log: Logger): Promise<void> {
 }
 
 /** Returns the bundle's conmon, followed by its descendants. */
-async function processesOf(bundle: string): Promise<readonly Seen[]> {
-  const all = (await Promise.all((await readdir('/proc')).filter(isPid).map(see))).filter(
-    (seen) => seen !== undefined,
+async function processesOf(bundle: string): Promise<readonly ProcessInfo[]> {
+  const all = (await Promise.all((await readdir('/proc')).filter(isPid).map(readProcess))).filter(
+    (info) => info !== undefined,
   );
-  const found = all.filter((seen) => isConmonOf(seen, bundle));
+  const found = all.filter((info) => isConmonOf(info, bundle));
   for (const parent of found) {
-    found.push(...all.filter((seen) => seen.parent === parent.pid && !found.includes(seen)));
+    found.push(...all.filter((info) => info.parent === parent.pid && !found.includes(info)));
   }
   return found;
 }
 
-function isConmonOf(seen: Seen, bundle: string): boolean {
-  const flag = seen.arguments.indexOf('-b');
-  return flag > 0 && seen.arguments[flag + 1] === bundle;
+function isConmonOf(info: ProcessInfo, bundle: string): boolean {
+  const flag = info.arguments.indexOf('-b');
+  return flag > 0 && info.arguments[flag + 1] === bundle;
 }
 
 function isPid(name: string): boolean {
@@ -86,7 +86,7 @@ function isPid(name: string): boolean {
 }
 
 /** Returns undefined if the process has exited. */
-async function see(name: string): Promise<Seen | undefined> {
+async function readProcess(name: string): Promise<ProcessInfo | undefined> {
   const [stat, cmdline] = await Promise.all(
     ['stat', 'cmdline'].map((file) => readFile(`/proc/${name}/${file}`, 'utf8').catch(() => '')),
   );
@@ -96,7 +96,7 @@ async function see(name: string): Promise<Seen | undefined> {
     : { pid: Number(name), parent, startTicks: Number(startTicks), arguments: (cmdline ?? '').split('\0') };
 }
 
-function kill({ pid, startTicks }: Seen): void {
+function kill({ pid, startTicks }: ProcessInfo): void {
   if (processStartTicks(pid) === startTicks) {
     try {
       process.kill(pid, 'SIGKILL');

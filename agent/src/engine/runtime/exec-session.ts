@@ -8,7 +8,7 @@ import { isErrno } from '@skep/oci';
 
 import type { StartedExec } from '../api/exec-api.ts';
 import { openAttachSocket } from './attach-socket.ts';
-import { readAnswer, runtimeArguments, type OciRuntime } from './conmon.ts';
+import { readConmonResponse, runtimeArguments, type OciRuntime } from './conmon.ts';
 import { ENDS_WITH_ENGINE } from './cut-off-start.ts';
 import { ExitWatcher } from './exit-watcher.ts';
 
@@ -71,9 +71,9 @@ export async function runPipedExec(request: ExecRequest): Promise<RunningExec> {
   // The process may close its input early.
   stdin?.on('error', () => undefined);
   const exitCode = exitOf(child).then(async (code) => {
-    const complaint = code === 0 ? '' : await readLog(logPath);
+    const runtimeLog = code === 0 ? '' : await readLog(logPath);
     await rm(request.directory, { recursive: true, force: true });
-    return complaint === '' ? code : failedExecCode(complaint);
+    return runtimeLog === '' ? code : failedExecCode(runtimeLog);
   });
   return {
     stdout,
@@ -113,8 +113,8 @@ async function readLog(path: string): Promise<string> {
 }
 
 /** Returns Docker's exit code for an executable that cannot run. */
-function failedExecCode(complaint: string): number {
-  return /not found|no such file/i.test(complaint) ? 127 : 126;
+function failedExecCode(runtimeLog: string): number {
+  return /not found|no such file/i.test(runtimeLog) ? 127 : 126;
 }
 
 /**
@@ -144,12 +144,12 @@ export async function runConmonExec(
   const [sync, start, attached] = [pipes[SYNC_FD], pipes[START_FD], pipes[ATTACH_FD]];
   assert(sync !== undefined && start !== undefined && attached !== undefined, 'conmon has its pipes');
   start.on('error', () => undefined);
-  const started = readAnswer(sync);
+  const started = readConmonResponse(sync);
   started.catch(() => undefined);
   let streams;
   if (attach) {
     start.write('x');
-    await readAnswer(attached);
+    await readConmonResponse(attached);
     streams = openAttachSocket(directory, {
       stdin: request.wantsStdin,
       stdout: true,
@@ -160,12 +160,12 @@ export async function runConmonExec(
   } else {
     start.destroy();
   }
-  const answer = await started;
-  const pid = answer.data ?? answer.pid ?? -1;
+  const response = await started;
+  const pid = response.data ?? response.pid ?? -1;
   if (pid <= 0) {
     streams?.detach();
     await rm(directory, { recursive: true, force: true });
-    throw new SwarmError('invalid_argument', `OCI runtime exec failed: ${answer.message ?? runtime.name}`);
+    throw new SwarmError('invalid_argument', `OCI runtime exec failed: ${response.message ?? runtime.name}`);
   }
   const exitCode = waitForExit(request).then((code) => {
     onExit(code);
@@ -193,16 +193,16 @@ function conmonExecArguments(request: ExecRequest, processPath: string, attach: 
 async function waitForExit(request: ExecRequest): Promise<number> {
   const exits = join(request.directory, 'exits');
   const exitCode = await new Promise<number>((resolve) => {
-    const look = (): void => {
+    const check = (): void => {
       const exit = watcher.read(request.containerId);
       if (exit !== undefined) {
         watcher.stop();
         resolve(exit.exitCode);
       }
     };
-    const watcher = new ExitWatcher(exits, look);
+    const watcher = new ExitWatcher(exits, check);
     watcher.start();
-    look();
+    check();
   });
   await rm(request.directory, { recursive: true, force: true });
   return exitCode;

@@ -2,9 +2,9 @@ import { tmpdir } from 'node:os';
 
 import { expect, test } from 'vitest';
 
-import { hostFigures, measureHost, type HostTexts } from './host-usage.ts';
+import { parseHostMetrics, measureHost, type ProcFiles } from './host-usage.ts';
 
-const TEXTS: HostTexts = {
+const TEXTS: ProcFiles = {
   // user nice system idle iowait irq softirq steal guest guest_nice
   stat: 'cpu  1000 100 300 90000 7000 20 30 555 400 0\ncpu0 1 1 1 1 1 1 1 1 0 0\ncpu1 1 1 1 1 1 1 1 1 0 0\nintr 1 2\n',
   memory: 'MemTotal:        2048 kB\nMemFree:          10 kB\nMemAvailable:    1024 kB\n',
@@ -21,7 +21,7 @@ const TEXTS: HostTexts = {
 };
 
 test('excludes idle, iowait and steal time from the CPU usage', () => {
-  expect(hostFigures(TEXTS, () => false)).toMatchObject({
+  expect(parseHostMetrics(TEXTS, () => false)).toMatchObject({
     cpuSecondsTotal: 14.5,
     cpus: 2,
     load1: 0.5,
@@ -33,21 +33,21 @@ test('excludes idle, iowait and steal time from the CPU usage', () => {
 });
 
 test("counts the traffic of physical devices, or else of the default route's interface", () => {
-  const devices = hostFigures(TEXTS, (name) => name.startsWith('eth'));
+  const devices = parseHostMetrics(TEXTS, (name) => name.startsWith('eth'));
   expect(devices).toMatchObject({ receivedBytesTotal: 150, sentBytesTotal: 15 });
-  expect(hostFigures(TEXTS, () => false)).toMatchObject({ receivedBytesTotal: 100, sentBytesTotal: 10 });
-  expect(hostFigures({ ...TEXTS, routes: '' }, () => false)).not.toHaveProperty('receivedBytesTotal');
+  expect(parseHostMetrics(TEXTS, () => false)).toMatchObject({ receivedBytesTotal: 100, sentBytesTotal: 10 });
+  expect(parseHostMetrics({ ...TEXTS, routes: '' }, () => false)).not.toHaveProperty('receivedBytesTotal');
 });
 
 test('omits values that the kernel does not report', () => {
   const nothing = { stat: '', memory: '', load: '', interfaces: '', routes: '' };
-  expect(hostFigures(nothing, () => true)).toEqual({});
+  expect(parseHostMetrics(nothing, () => true)).toEqual({});
 });
 
 test('measures this host', async () => {
-  const figures = await measureHost(tmpdir());
-  expect(Object.keys(figures)).toEqual(expect.arrayContaining(['atSeconds', 'cpuSecondsTotal', 'diskBytes']));
-  expect(figures.memoryFreeBytes).toBeLessThan(figures.memoryBytes ?? 0);
-  expect(figures.diskFreeBytes).toBeLessThanOrEqual(figures.diskBytes ?? 0);
+  const metrics = await measureHost(tmpdir());
+  expect(Object.keys(metrics)).toEqual(expect.arrayContaining(['atSeconds', 'cpuSecondsTotal', 'diskBytes']));
+  expect(metrics.memoryFreeBytes).toBeLessThan(metrics.memoryBytes ?? 0);
+  expect(metrics.diskFreeBytes).toBeLessThanOrEqual(metrics.diskBytes ?? 0);
   expect((await measureHost('/nowhere')).diskBytes).toBeUndefined();
 });

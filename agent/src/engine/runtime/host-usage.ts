@@ -11,7 +11,7 @@ const TICKS_PER_SECOND = 100;
 const BYTES_PER_KIB = 1024;
 
 /** The raw content of the host's /proc files. */
-export interface HostTexts {
+export interface ProcFiles {
   /** `/proc/stat`, `meminfo`, `loadavg`, `net/dev`. */
   readonly stat: string;
   readonly memory: string;
@@ -32,33 +32,33 @@ export async function measureHost(dataRoot: string): Promise<HostMetrics> {
     read('self/net/route'),
     statfs(dataRoot).catch(() => undefined),
   ]);
-  const texts = { stat, memory, load, interfaces, routes };
+  const files = { stat, memory, load, interfaces, routes };
   return {
     atSeconds: performance.now() / 1000,
-    ...hostFigures(texts, (name) => existsSync(`/sys/class/net/${name}/device`)),
-    ...(disk === undefined ? {} : diskFigures(disk)),
+    ...parseHostMetrics(files, (name) => existsSync(`/sys/class/net/${name}/device`)),
+    ...(disk === undefined ? {} : diskMetrics(disk)),
   };
 }
 
 /** @param isDevice Whether an interface is a physical device, as opposed to a bridge or tunnel. */
-export function hostFigures(texts: HostTexts, isDevice: (name: string) => boolean): HostMetrics {
+export function parseHostMetrics(files: ProcFiles, isDevice: (name: string) => boolean): HostMetrics {
   const [, user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0, steal] = (
-    /^cpu +(.*)$/m.exec(texts.stat)?.[0].split(/ +/) ?? []
+    /^cpu +(.*)$/m.exec(files.stat)?.[0].split(/ +/) ?? []
   ).map(Number);
-  const [load1, load5, load15] = texts.load.split(' ').map(Number);
-  const isKnown = steal !== undefined;
+  const [load1, load5, load15] = files.load.split(' ').map(Number);
+  const hasCpuTimes = steal !== undefined;
   return defined({
     // Guest time is included in user. Steal time is not this host's usage.
-    cpuSecondsTotal: isKnown ? (user + nice + system + irq + softirq) / TICKS_PER_SECOND : undefined,
-    cpus: isKnown ? [...texts.stat.matchAll(/^cpu\d+ /gm)].length : undefined,
+    cpuSecondsTotal: hasCpuTimes ? (user + nice + system + irq + softirq) / TICKS_PER_SECOND : undefined,
+    cpus: hasCpuTimes ? [...files.stat.matchAll(/^cpu\d+ /gm)].length : undefined,
     ...(load15 === undefined ? {} : { load1, load5, load15 }),
-    memoryBytes: memoryField(texts.memory, 'MemTotal'),
-    memoryFreeBytes: memoryField(texts.memory, 'MemAvailable'),
-    ...traffic(texts, isDevice),
+    memoryBytes: memoryField(files.memory, 'MemTotal'),
+    memoryFreeBytes: memoryField(files.memory, 'MemAvailable'),
+    ...traffic(files, isDevice),
   });
 }
 
-function diskFigures(disk: {
+function diskMetrics(disk: {
   readonly bsize: number;
   readonly blocks: number;
   readonly bavail: number;
@@ -82,7 +82,9 @@ function memoryField(text: string, name: string): number | undefined {
  * Sums the traffic of physical devices, so that a packet is not counted again on each bridge and tunnel. A host without
  * any, such as a container, reports the interface of its default route.
  */
-function traffic({ interfaces, routes }: HostTexts, isDevice: (name: string) => boolean): HostMetrics {
-  const ways = new Set([...routes.matchAll(/^(\S+)\s+0{8}\s/gm)].map(([, name]) => name));
-  return sumTraffic(interfaces, isDevice) ?? sumTraffic(interfaces, (name) => ways.has(name)) ?? {};
+function traffic({ interfaces, routes }: ProcFiles, isDevice: (name: string) => boolean): HostMetrics {
+  const defaultInterfaces = new Set([...routes.matchAll(/^(\S+)\s+0{8}\s/gm)].map(([, name]) => name));
+  return (
+    sumTraffic(interfaces, isDevice) ?? sumTraffic(interfaces, (name) => defaultInterfaces.has(name)) ?? {}
+  );
 }

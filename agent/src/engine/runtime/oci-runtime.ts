@@ -56,7 +56,7 @@ export function startFifoPath(stateRoot: string, containerId: string): string {
  * here saves one process spawn per container. Other runtimes get the `start` command.
  */
 export async function startContainer(runtime: OciRuntime, containerId: string): Promise<void> {
-  if (runtime.name !== 'crun' || !openGate(startFifoPath(runtime.stateRoot, containerId))) {
+  if (runtime.name !== 'crun' || !writeStartFifo(startFifoPath(runtime.stateRoot, containerId))) {
     await runRuntime(runtime, ['start', containerId]);
   }
 }
@@ -65,7 +65,7 @@ export async function startContainer(runtime: OciRuntime, containerId: string): 
  * Returns false if no process waits on the FIFO. crun treats the FIFO's removal as the sign that the container has
  * started.
  */
-function openGate(fifo: string): boolean {
+function writeStartFifo(fifo: string): boolean {
   let fd: number;
   try {
     fd = openSync(fifo, constants.O_WRONLY | constants.O_NONBLOCK);
@@ -87,7 +87,7 @@ function openGate(fifo: string): boolean {
  * Removes the cgroup and runtime state of a container whose processes have all exited, without running the runtime.
  * Returns false if a cgroup is still busy; use {@link deleteContainer} then.
  */
-export function removeEndedContainer(
+export function removeExitedContainer(
   runtime: OciRuntime,
   containerId: string,
   cgroups: readonly string[],

@@ -1,23 +1,23 @@
 import { describe, expect, test } from 'vitest';
 
 import {
-  abilitiesOf,
+  runtimeFeatures,
   isAtLeast,
-  programFaults,
+  programWarnings,
   versionText,
   type HostPrograms,
-  type ProgramFacts,
+  type InstalledProgram,
 } from './program-rules.ts';
 
-const facts = (said: string): ProgramFacts => ({ path: '/usr/bin/program', said });
+const programWith = (output: string): InstalledProgram => ({ path: '/usr/bin/program', said: output });
 const CRUN =
   'crun version 1.8.1\ncommit: f8a096be\nspec: 1.0.0\n+SYSTEMD +SELINUX +APPARMOR +CAP +SECCOMP +EBPF';
 const RUNC = 'runc version 1.1.5+ds1\ncommit: 1.1.5+ds1-1\nspec: 1.0.2-dev\ngo: go1.19.8\nlibseccomp: 2.5.4';
 const GOOD: HostPrograms['programs'] = {
-  crun: facts(CRUN),
-  runc: facts(RUNC),
-  conmon: facts('conmon version 2.1.6\ncommit: unknown'),
-  nft: facts('nftables v1.0.6 (Lester Gooch #5)'),
+  crun: programWith(CRUN),
+  runc: programWith(RUNC),
+  conmon: programWith('conmon version 2.1.6\ncommit: unknown'),
+  nft: programWith('nftables v1.0.6 (Lester Gooch #5)'),
 };
 
 test.each<[string, string, boolean | undefined]>([
@@ -29,8 +29,8 @@ test.each<[string, string, boolean | undefined]>([
   ['nftables v0.9.8 (E.D.S.)', '1.0.2', false],
   ['crun version UNKNOWN', '1.0', undefined],
   ['', '1.0', undefined],
-])('%j is at least %s: %s', (said, version, answer) => {
-  expect(isAtLeast(facts(said), version)).toBe(answer);
+])('%j is at least %s: %s', (output, version, expected) => {
+  expect(isAtLeast(programWith(output), version)).toBe(expected);
 });
 
 test("extracts the version from each program's output", () => {
@@ -40,7 +40,7 @@ test("extracts the version from each program's output", () => {
     '2.1.6',
     '1.0.6',
   ]);
-  expect(versionText(facts('crun version UNKNOWN\n'))).toBe('crun version UNKNOWN');
+  expect(versionText(programWith('crun version UNKNOWN\n'))).toBe('crun version UNKNOWN');
 });
 
 describe('runtime capabilities by version', () => {
@@ -68,8 +68,8 @@ describe('runtime capabilities by version', () => {
       'runc version 1.0.3\nspec: 1.0.2',
       { hasSeccomp: false, takesCompiledFilter: false, protectsSubmounts: false, readsIdMap: false },
     ],
-  ] as const)('%s: %j', (name, said, abilities) => {
-    expect(abilitiesOf(name, facts(said))).toEqual(abilities);
+  ] as const)('%s: %j', (name, output, abilities) => {
+    expect(runtimeFeatures(name, programWith(output))).toEqual(abilities);
   });
 });
 
@@ -78,12 +78,12 @@ describe('program warnings', () => {
     ['nothing on a healthy host', {}, []],
     [
       'an old program',
-      { conmon: facts('conmon version 2.0.20') },
+      { conmon: programWith('conmon version 2.0.20') },
       ['conmon 2.0.20 is too old, so containers do not start: install conmon 2.0.23 or later'],
     ],
     [
       'a runtime without seccomp',
-      { crun: facts('crun version 1.8\n+CAP') },
+      { crun: programWith('crun version 1.8\n+CAP') },
       [
         '/usr/bin/program has no seccomp support, so it can only run containers with ' +
           '--security-opt seccomp=unconfined: apt install crun',
@@ -95,12 +95,12 @@ describe('program warnings', () => {
       ['cannot run /usr/bin/conmon (libglib-2.0.so.0: cannot open): apt install --reinstall conmon'],
     ],
   ])('%s', (_name, change, faults) => {
-    expect(programFaults({ programs: { ...GOOD, ...change } })).toEqual(faults);
+    expect(programWarnings({ programs: { ...GOOD, ...change } })).toEqual(faults);
   });
 
   test('reports a missing program', () => {
     const { crun } = GOOD;
-    expect(programFaults({ programs: crun === undefined ? {} : { crun } })).toEqual([
+    expect(programWarnings({ programs: crun === undefined ? {} : { crun } })).toEqual([
       'nft is not installed, so containers have no networking: apt install nftables',
     ]);
   });

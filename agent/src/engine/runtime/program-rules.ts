@@ -1,4 +1,4 @@
-export interface ProgramFacts {
+export interface InstalledProgram {
   readonly path: string;
   /** The output of `--version`. Empty if the program cannot run. */
   readonly said: string;
@@ -10,13 +10,13 @@ export type ProgramName = 'crun' | 'runc' | 'conmon' | 'nft';
 
 /** The required programs that are installed. */
 export interface HostPrograms {
-  readonly programs: Readonly<Partial<Record<ProgramName, ProgramFacts>>>;
+  readonly programs: Readonly<Partial<Record<ProgramName, InstalledProgram>>>;
 }
 
 /**
  * The features of an OCI runtime, derived from its version output. An unrecognized version gets no optional features.
  */
-export interface RuntimeAbilities {
+export interface RuntimeFeatures {
   /** Supports seccomp. Assumed unless the output shows otherwise; `requireFilter` verifies it. */
   readonly hasSeccomp: boolean;
   /** Accepts a compiled filter by annotation. A crun that ignores the annotation would start without any filter. */
@@ -28,7 +28,7 @@ export interface RuntimeAbilities {
 }
 
 /** The minimum version of each program, and the consequence of an older one. */
-const OLDEST: readonly (readonly [ProgramName, string, string])[] = [
+const MINIMUM_VERSIONS: readonly (readonly [ProgramName, string, string])[] = [
   ['crun', '0.17', 'containers may not start'],
   ['runc', '1.0.0', 'containers may not start'],
   ['conmon', '2.0.23', 'containers do not start'],
@@ -43,20 +43,20 @@ const PACKAGES: Readonly<Record<ProgramName, string>> = {
 };
 
 /** Extracts `1.8.1` from `crun version 1.8.1`. Returns the first line if it has no version number. */
-export function versionText({ said }: ProgramFacts): string {
+export function versionText({ said }: InstalledProgram): string {
   const line = said.split('\n')[0] ?? '';
   return /(\d+\.\S+)/.exec(line)?.[1] ?? line;
 }
 
 /** Whether a program has at least this version. Undefined if its version is unknown. */
-export function isAtLeast(facts: ProgramFacts, version: string): boolean | undefined {
-  const own = /^(\d+)\.(\d+)(?:\.(\d+))?/.exec(versionText(facts));
-  if (own === null) {
+export function isAtLeast(program: InstalledProgram, version: string): boolean | undefined {
+  const actual = /^(\d+)\.(\d+)(?:\.(\d+))?/.exec(versionText(program));
+  if (actual === null) {
     return undefined;
   }
-  const wanted = version.split('.').map(Number);
+  const minimum = version.split('.').map(Number);
   for (const index of [0, 1, 2]) {
-    const difference = Number(own[index + 1] ?? 0) - (wanted[index] ?? 0);
+    const difference = Number(actual[index + 1] ?? 0) - (minimum[index] ?? 0);
     if (difference !== 0) {
       return difference > 0;
     }
@@ -65,46 +65,54 @@ export function isAtLeast(facts: ProgramFacts, version: string): boolean | undef
 }
 
 /** Whether conmon ends an unfinished log line with an empty record when the container exits. */
-export function closesLinesAtExit(conmon: ProgramFacts | undefined): boolean {
+export function closesLinesAtExit(conmon: InstalledProgram | undefined): boolean {
   return conmon !== undefined && isAtLeast(conmon, '2.2.1') === true;
 }
 
-export function abilitiesOf(name: 'crun' | 'runc', facts: ProgramFacts): RuntimeAbilities {
+export function runtimeFeatures(name: 'crun' | 'runc', program: InstalledProgram): RuntimeFeatures {
   const isCrun = name === 'crun';
   return {
     hasSeccomp: isCrun
-      ? !/^\+[A-Z]/m.test(facts.said) || /\+SECCOMP\b/.test(facts.said)
-      : isAtLeast(facts, '1.0') !== true || /^libseccomp:/m.test(facts.said),
-    takesCompiledFilter: isCrun && isAtLeast(facts, '0.18') === true,
-    protectsSubmounts: isAtLeast(facts, isCrun ? '1.4' : '1.1') === true,
-    readsIdMap: !isCrun && isAtLeast(facts, '1.1.11') === true,
+      ? !/^\+[A-Z]/m.test(program.said) || /\+SECCOMP\b/.test(program.said)
+      : isAtLeast(program, '1.0') !== true || /^libseccomp:/m.test(program.said),
+    takesCompiledFilter: isCrun && isAtLeast(program, '0.18') === true,
+    protectsSubmounts: isAtLeast(program, isCrun ? '1.4' : '1.1') === true,
+    readsIdMap: !isCrun && isAtLeast(program, '1.1.11') === true,
   };
 }
 
 /** Returns one warning for each missing, broken or outdated program, with its consequence and remedy. */
-export function programFaults(host: HostPrograms): readonly string[] {
+export function programWarnings(host: HostPrograms): readonly string[] {
   const { programs } = host;
-  const faults: string[] = [];
+  const warnings: string[] = [];
   if (programs.nft === undefined) {
-    faults.push('nft is not installed, so containers have no networking: apt install nftables');
+    warnings.push('nft is not installed, so containers have no networking: apt install nftables');
   }
-  for (const [name, oldest, loss] of OLDEST) {
-    const facts = programs[name];
-    if (facts?.failure !== undefined) {
-      faults.push(`cannot run ${facts.path} (${facts.failure}): apt install --reinstall ${PACKAGES[name]}`);
-    } else if (facts !== undefined && isAtLeast(facts, oldest) === false) {
-      const own = versionText(facts);
-      faults.push(`${name} ${own} is too old, so ${loss}: install ${PACKAGES[name]} ${oldest} or later`);
+  for (const [name, oldest, consequence] of MINIMUM_VERSIONS) {
+    const program = programs[name];
+    if (program?.failure !== undefined) {
+      warnings.push(
+        `cannot run ${program.path} (${program.failure}): apt install --reinstall ${PACKAGES[name]}`,
+      );
+    } else if (program !== undefined && isAtLeast(program, oldest) === false) {
+      const actual = versionText(program);
+      warnings.push(
+        `${name} ${actual} is too old, so ${consequence}: install ${PACKAGES[name]} ${oldest} or later`,
+      );
     }
   }
   for (const name of ['crun', 'runc'] as const) {
-    const facts = programs[name];
-    if (facts !== undefined && facts.failure === undefined && !abilitiesOf(name, facts).hasSeccomp) {
-      faults.push(
-        `${facts.path} has no seccomp support, so it can only run containers with --security-opt seccomp=unconfined: ` +
+    const program = programs[name];
+    if (
+      program !== undefined &&
+      program.failure === undefined &&
+      !runtimeFeatures(name, program).hasSeccomp
+    ) {
+      warnings.push(
+        `${program.path} has no seccomp support, so it can only run containers with --security-opt seccomp=unconfined: ` +
           `apt install ${name}`,
       );
     }
   }
-  return faults;
+  return warnings;
 }

@@ -50,9 +50,9 @@ export class SeccompCompiler {
   #find(profile: SeccompSection): string | undefined {
     const text = JSON.stringify(profile);
     const key = createHash('sha256').update(text).digest('hex');
-    const known = this.#cache.get(key);
-    if (known !== undefined || this.#library === undefined) {
-      return known;
+    const cached = this.#cache.get(key);
+    if (cached !== undefined || this.#library === undefined) {
+      return cached;
     }
     const filter = this.#compileNew(this.#library, profile);
     if (filter !== undefined) {

@@ -140,9 +140,9 @@ let latest: { readonly asked: string; readonly section: SeccompSection } | undef
  * fall back to clone, whose flags a filter can inspect.
  */
 export function defaultSeccomp(architecture: string, capabilities: readonly string[]): SeccompSection {
-  const asked = [architecture, ...capabilities].join(' ');
-  if (latest?.asked !== asked) {
-    latest = { asked, section: buildDefault(architecture, capabilities) };
+  const key = [architecture, ...capabilities].join(' ');
+  if (latest?.asked !== key) {
+    latest = { asked: key, section: buildDefault(architecture, capabilities) };
   }
   return latest.section;
 }

@@ -20,7 +20,7 @@ const AF_UNIX = 1;
 const AF_NETLINK = 16;
 const SOCK_RAW = 3;
 const MSG_DONTWAIT = 0x40;
-const ANSWER_BYTES_MAX = 8192;
+const RESPONSE_BYTES_MAX = 8192;
 const SOCK_SEQPACKET = 5;
 const SOCK_CLOEXEC = 0o2000000;
 const SUN_PATH_BYTES_MAX = 107;
@@ -33,7 +33,7 @@ const RESOLVE_NO_MAGICLINKS = 0x02;
 const RESOLVE_IN_ROOT = 0x10;
 
 /** The per-mount flags of statvfs(3), with their mount(8) names. */
-const MOUNT_WORDS: readonly (readonly [number, string])[] = [
+const MOUNT_FLAG_NAMES: readonly (readonly [number, string])[] = [
   [1, 'ro'],
   [2, 'nosuid'],
   [4, 'nodev'],
@@ -108,13 +108,13 @@ function detachBusy(target: string, code: string): void {
 }
 
 /** Returns the flags of the mount that contains `path`, as mount(8) options such as `ro`, `nosuid` and `noexec`. */
-export function mountWordsOf(path: string): readonly string[] {
+export function mountFlagsOf(path: string): readonly string[] {
   const buffer = Buffer.alloc(STATVFS_BYTES);
   if (statvfs(path, buffer) !== 0) {
     throw new SwarmError('internal', `failed to inspect the mount at ${path}: ${errnoName()}`);
   }
   const flags = Number(buffer.readBigUInt64LE(STATVFS_FLAG_OFFSET));
-  return MOUNT_WORDS.filter(([bit]) => (flags & bit) !== 0).map(([, word]) => word);
+  return MOUNT_FLAG_NAMES.filter(([bit]) => (flags & bit) !== 0).map(([, name]) => name);
 }
 
 /** Connects to a SOCK_SEQPACKET Unix socket and returns its descriptor. The path may have any length. */
@@ -147,11 +147,11 @@ export function exchangeNetlink(protocol: number, request: Buffer): Buffer {
     return Buffer.alloc(0);
   }
   try {
-    const answer = Buffer.alloc(ANSWER_BYTES_MAX);
+    const response = Buffer.alloc(RESPONSE_BYTES_MAX);
     // The kernel queues its response before `send` returns.
     const sent = send(fd, request, request.length, 0);
-    const length = sent < 0 ? -1 : recv(fd, answer, answer.length, MSG_DONTWAIT);
-    return answer.subarray(0, Math.max(0, length));
+    const length = sent < 0 ? -1 : recv(fd, response, response.length, MSG_DONTWAIT);
+    return response.subarray(0, Math.max(0, length));
   } finally {
     nativeClose(fd);
   }
@@ -220,14 +220,14 @@ export function readInRoot(root: string, path: string, bytesMax: number): string
   try {
     // Read in chunks: most of these files are tiny, and allocating `bytesMax` would cost more than the read.
     const chunks: Buffer[] = [];
-    for (let left = bytesMax; left > 0;) {
-      const chunk = Buffer.allocUnsafe(Math.min(left, CHUNK_BYTES));
+    for (let remaining = bytesMax; remaining > 0;) {
+      const chunk = Buffer.allocUnsafe(Math.min(remaining, CHUNK_BYTES));
       const count = readSync(fd, chunk, 0, chunk.length, null);
       if (count === 0) {
         break;
       }
       chunks.push(chunk.subarray(0, count));
-      left -= count;
+      remaining -= count;
     }
     return Buffer.concat(chunks).toString('utf8');
   } catch (error: unknown) {

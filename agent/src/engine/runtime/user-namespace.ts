@@ -32,7 +32,7 @@ export async function holdNamespaces(
   options: { readonly withNetwork: boolean },
 ): Promise<HeldNamespaces> {
   const [input, output] = [openPipe(), openPipe()];
-  const told = firstBytes(output.readEnd);
+  const firstLine = readFirstLine(output.readEnd);
   let pid: number;
   try {
     pid = startProgram({
@@ -57,7 +57,7 @@ export async function holdNamespaces(
     reapLater(pid);
   };
   try {
-    const text = await told;
+    const text = await firstLine;
     if (text !== 'made') {
       throw new Error(text);
     }
@@ -86,7 +86,7 @@ export async function openMapNamespace(map: IdMap): Promise<number> {
 }
 
 /** Reads a pipe until the first newline or EOF. */
-function firstBytes(fd: number): Promise<string> {
+function readFirstLine(fd: number): Promise<string> {
   return new Promise((resolve) => {
     let text = '';
     const pipe = new Socket({ fd, readable: true, writable: false });

@@ -7,17 +7,17 @@ import { parse } from 'yaml';
 import { CdiFile } from './cdi.ts';
 
 /** As the CDI specification requires, generated files in /run take precedence over those in /etc. */
-const FOLDERS: readonly string[] = ['/run/cdi', '/etc/cdi'];
+const CDI_DIRECTORIES: readonly string[] = ['/run/cdi', '/etc/cdi'];
 const FILE_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
  * Reads the host's CDI specifications.
  * @throws SwarmError `failed_precondition` for an invalid file.
  */
-export function readCdiFiles(folders: readonly string[] = FOLDERS): CdiFile[] {
-  return folders.flatMap((folder) =>
-    namesIn(folder).flatMap((name) => {
-      const path = join(folder, name);
+export function readCdiFiles(directories: readonly string[] = CDI_DIRECTORIES): CdiFile[] {
+  return directories.flatMap((directory) =>
+    namesIn(directory).flatMap((name) => {
+      const path = join(directory, name);
       try {
         return statSync(path).size > FILE_BYTES_MAX ? [] : [CdiFile.parse(parse(readFileSync(path, 'utf8')))];
       } catch (cause) {
@@ -31,9 +31,9 @@ export function readCdiFiles(folders: readonly string[] = FOLDERS): CdiFile[] {
   );
 }
 
-function namesIn(folder: string): string[] {
+function namesIn(directory: string): string[] {
   try {
-    return readdirSync(folder)
+    return readdirSync(directory)
       .filter((name) => /\.(json|ya?ml)$/.test(name))
       .sort();
   } catch {

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 
 import type { GpuRequest } from '../api/container-config.ts';
 import { readCdiFiles } from './cdi-files.ts';
-import { chooseGpus, partsOf, type CdiFile } from './cdi.ts';
+import { chooseGpus, mergeDeviceEdits, type CdiFile } from './cdi.ts';
 
 const node = (path: string) => ({ containerEdits: { deviceNodes: [{ path }] } });
 const nvidia: CdiFile = {
@@ -31,7 +31,9 @@ function devicesOf(
   files: readonly CdiFile[] = [tpu, nvidia],
 ): readonly string[] | string {
   const chosen = chooseGpus([request], files);
-  return chosen.ok ? partsOf(chosen.value).devices.map(({ pathOnHost }) => pathOnHost) : chosen.error.message;
+  return chosen.ok
+    ? mergeDeviceEdits(chosen.value).devices.map(({ pathOnHost }) => pathOnHost)
+    : chosen.error.message;
 }
 
 test.each<[string, GpuRequest, readonly string[]]>([
@@ -64,7 +66,7 @@ test.each<[GpuRequest, readonly CdiFile[], string]>([
 
 test('converts CDI edits to environment, devices, mounts and hooks', () => {
   const chosen = chooseGpus([{ count: 1 }], [nvidia]);
-  expect(partsOf(chosen.ok ? chosen.value : [])).toEqual({
+  expect(mergeDeviceEdits(chosen.ok ? chosen.value : [])).toEqual({
     env: ['NVIDIA_VISIBLE_DEVICES=void'],
     devices: [
       { pathOnHost: '/dev/nvidiactl', pathInContainer: '/dev/nvidiactl', permissions: 'rw' },

@@ -4,11 +4,11 @@ import { z } from 'zod';
 import type { DeviceMapping, GpuRequest } from '../api/container-config.ts';
 import type { OciHook, OciHooks, OciMount } from '../runtime/oci-types.ts';
 
-const Texts = z.array(z.string()).optional();
+const OptionalStrings = z.array(z.string()).optional();
 
 /** The changes that a device makes to a container. */
 const CdiEdits = z.object({
-  env: Texts,
+  env: OptionalStrings,
   deviceNodes: z
     .array(
       z.object({ path: z.string(), hostPath: z.string().optional(), permissions: z.string().optional() }),
@@ -20,7 +20,7 @@ const CdiEdits = z.object({
         hostPath: z.string(),
         containerPath: z.string(),
         type: z.string().optional(),
-        options: Texts,
+        options: OptionalStrings,
       }),
     )
     .optional(),
@@ -36,8 +36,8 @@ const CdiEdits = z.object({
           'poststop',
         ]),
         path: z.string(),
-        args: Texts,
-        env: Texts,
+        args: OptionalStrings,
+        env: OptionalStrings,
         timeout: z.number().optional(),
       }),
     )
@@ -64,16 +64,16 @@ export function chooseGpus(
 ): Result<readonly CdiEdits[]> {
   const chosen = new Map<CdiFile, Set<string>>();
   for (const request of requests) {
-    const wanted = namesOf(request, files);
-    if (!wanted.ok) {
-      return wanted;
+    const requested = namesOf(request, files);
+    if (!requested.ok) {
+      return requested;
     }
-    for (const { kind, name } of wanted.value) {
+    for (const { kind, name } of requested.value) {
       const file = files.find(
         (one) => one.kind === kind && one.devices.some((device) => device.name === name),
       );
       if (file === undefined) {
-        return fail('failed_precondition', absent(kind, name, files));
+        return fail('failed_precondition', missingDeviceMessage(kind, name, files));
       }
       chosen.set(file, (chosen.get(file) ?? new Set()).add(name));
     }
@@ -87,7 +87,7 @@ export function chooseGpus(
 }
 
 /** The merged edits of several devices, in the engine's types. */
-export interface GpuParts {
+export interface DeviceEdits {
   readonly env: readonly string[];
   readonly devices: readonly DeviceMapping[];
   readonly mounts: readonly OciMount[];
@@ -95,9 +95,9 @@ export interface GpuParts {
   readonly groups: readonly number[];
 }
 
-export function partsOf(edits: readonly CdiEdits[]): GpuParts {
+export function mergeDeviceEdits(edits: readonly CdiEdits[]): DeviceEdits {
   const hooks = edits.flatMap((edit) => edit.hooks ?? []);
-  const byPoint = Map.groupBy(hooks, ({ hookName }) => hookName);
+  const byHookName = Map.groupBy(hooks, ({ hookName }) => hookName);
   return {
     env: edits.flatMap(({ env = [] }) => env),
     devices: edits.flatMap(({ deviceNodes = [] }) =>
@@ -109,7 +109,7 @@ export function partsOf(edits: readonly CdiEdits[]): GpuParts {
     hooks:
       hooks.length === 0
         ? undefined
-        : Object.fromEntries([...byPoint].map(([point, those]) => [point, those.map(toHook)])),
+        : Object.fromEntries([...byHookName].map(([point, group]) => [point, group.map(toHook)])),
     groups: [...new Set(edits.flatMap(({ additionalGids = [] }) => additionalGids))],
   };
 }
@@ -133,7 +133,7 @@ interface DeviceName {
 
 function namesOf({ driver, count, ids }: GpuRequest, files: readonly CdiFile[]): Result<DeviceName[]> {
   if (driver === 'cdi') {
-    return ok((ids ?? []).map(wholeName));
+    return ok((ids ?? []).map(parseQualifiedName));
   }
   const kind =
     driver === undefined
@@ -156,18 +156,18 @@ function namesOf({ driver, count, ids }: GpuRequest, files: readonly CdiFile[]):
     ? fail(
         'failed_precondition',
         names.length === 0
-          ? absent(kind, '0', files)
+          ? missingDeviceMessage(kind, '0', files)
           : `${String(count)} ${kind} devices requested, but this node has ${String(single.length)}`,
       )
     : ok(single.slice(0, count).map((name) => ({ kind, name })));
 }
 
-function wholeName(text: string): DeviceName {
+function parseQualifiedName(text: string): DeviceName {
   const split = text.indexOf('=');
   return { kind: text.slice(0, Math.max(0, split)), name: text.slice(split + 1) };
 }
 
-function absent(kind: string, name: string, files: readonly CdiFile[]): string {
+function missingDeviceMessage(kind: string, name: string, files: readonly CdiFile[]): string {
   const names = files
     .filter((file) => file.kind === kind)
     .flatMap(({ devices }) => devices.map((one) => one.name));

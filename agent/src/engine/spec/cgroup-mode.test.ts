@@ -9,8 +9,8 @@ describe('chooseCgroupMode', () => {
     ['', 1, 'host'],
     ['private', 1, 'private'],
     ['host', 2, 'host'],
-  ] as const)('%j on version %i is %s', (wish, version, mode) => {
-    expect(chooseCgroupMode(wish, version)).toEqual({ ok: true, value: mode });
+  ] as const)('%j on version %i is %s', (requested, version, mode) => {
+    expect(chooseCgroupMode(requested, version)).toEqual({ ok: true, value: mode });
   });
 
   test("rejects an unknown mode with Docker's message", () => {

@@ -7,12 +7,12 @@ export type CgroupMode = 'private' | 'host';
  * Selects a new container's cgroup namespace. As in Docker, the default is `private` on cgroup v2 and `host` on v1,
  * where older programs expect the host's cgroup paths.
  */
-export function chooseCgroupMode(wish: string | undefined, cgroupVersion: 1 | 2): Result<CgroupMode> {
-  if (wish === undefined || wish === '') {
+export function chooseCgroupMode(requested: string | undefined, cgroupVersion: 1 | 2): Result<CgroupMode> {
+  if (requested === undefined || requested === '') {
     return ok(cgroupVersion === 2 ? 'private' : 'host');
   }
-  if (wish === 'private' || wish === 'host') {
-    return ok(wish);
+  if (requested === 'private' || requested === 'host') {
+    return ok(requested);
   }
-  return fail('invalid_argument', `invalid cgroup namespace mode: ${wish.slice(0, 60)}`);
+  return fail('invalid_argument', `invalid cgroup namespace mode: ${requested.slice(0, 60)}`);
 }

@@ -216,7 +216,10 @@ test.each([
   [undefined, -500, 0],
   [300, -500, 300],
   [300, 0, 300],
-])('with a requested oom_score_adj of %j and swarmd at %j, the container gets %j', (wanted, own, given) => {
-  const resources = wanted === undefined ? {} : { oomScoreAdj: wanted };
-  expect(build({ resources }, { ownOomScoreAdj: own }).process.oomScoreAdj).toBe(given);
-});
+])(
+  'with a requested oom_score_adj of %j and swarmd at %j, the container gets %j',
+  (requested, inherited, expected) => {
+    const resources = requested === undefined ? {} : { oomScoreAdj: requested };
+    expect(build({ resources }, { ownOomScoreAdj: inherited }).process.oomScoreAdj).toBe(expected);
+  },
+);

@@ -221,11 +221,11 @@ function chooseSeccomp(
 
 function buildProcess(input: OciSpecInput, security: SecurityOptions): Result<OciProcess> {
   const { config, effective, user } = input;
-  const wishes: SecurityConfig = config.security ?? {};
+  const requested: SecurityConfig = config.security ?? {};
   const capabilities = chooseCapabilities({
-    add: wishes.capAdd ?? [],
-    drop: wishes.capDrop ?? [],
-    isPrivileged: wishes.privileged ?? false,
+    add: requested.capAdd ?? [],
+    drop: requested.capDrop ?? [],
+    isPrivileged: requested.privileged ?? false,
     available: input.availableCapabilities,
   });
   if (!capabilities.ok) {
@@ -293,8 +293,8 @@ function domainSysctl({ config, namespaces, idMap }: OciSpecInput): Readonly<Rec
 }
 
 /** Omits the value unless it is needed, because some hosts forbid writing it. */
-function oomScoreAdjOf(wanted: number, inherited: number): number | undefined {
-  return wanted === 0 && inherited >= 0 ? undefined : wanted;
+function oomScoreAdjOf(requested: number, inherited: number): number | undefined {
+  return requested === 0 && inherited >= 0 ? undefined : requested;
 }
 
 /** Converts a user to its OCI form. */
@@ -308,12 +308,12 @@ export function processUser(user: ResolvedUser): OciProcess['user'] {
 /** Adds Docker's defaults for PATH, HOSTNAME, HOME and TERM, unless the image or the user sets them. */
 export function processEnvironment(
   env: readonly string[],
-  facts: { readonly hostname: string; readonly home: string; readonly tty: boolean },
+  settings: { readonly hostname: string; readonly home: string; readonly tty: boolean },
 ): readonly string[] {
   const path = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-  const own = [path, `HOSTNAME=${facts.hostname}`, ...(facts.tty ? ['TERM=xterm'] : [])];
-  const merged = mergeEnvironment(own, env);
-  return merged.some((entry) => entry.startsWith('HOME=')) ? merged : [...merged, `HOME=${facts.home}`];
+  const defaults = [path, `HOSTNAME=${settings.hostname}`, ...(settings.tty ? ['TERM=xterm'] : [])];
+  const merged = mergeEnvironment(defaults, env);
+  return merged.some((entry) => entry.startsWith('HOME=')) ? merged : [...merged, `HOME=${settings.home}`];
 }
 
 function buildMounts(input: OciSpecInput): OciMount[] {
@@ -350,21 +350,21 @@ function buildMounts(input: OciSpecInput): OciMount[] {
       source: 'cgroup',
       options: ['nosuid', 'noexec', 'nodev', cgroupAccess(config.security)],
     },
-    ...(hasQueues ? [QUEUES] : []),
+    ...(hasQueues ? [MQUEUE_MOUNT] : []),
     ...(config.namespaces?.ipc === 'none' ? [] : [shmMount(input.shmSource, shmBytes)]),
   ];
-  const own = [...input.binds, ...tmpfsMounts(config)];
-  const taken = new Set(own.map((mount) => mount.destination));
+  const custom = [...input.binds, ...tmpfsMounts(config)];
+  const overridden = new Set(custom.map((mount) => mount.destination));
   return [
-    ...defaults.filter((mount) => !taken.has(mount.destination) || mount.destination === '/proc'),
+    ...defaults.filter((mount) => !overridden.has(mount.destination) || mount.destination === '/proc'),
     // Shallow targets first, so that none hides another.
-    ...own
+    ...custom
       .filter((mount) => mount.destination !== '/proc' || sharesHostPid)
       .sort((a, b) => depth(a.destination) - depth(b.destination)),
   ];
 }
 
-const QUEUES: OciMount = {
+const MQUEUE_MOUNT: OciMount = {
   destination: '/dev/mqueue',
   type: 'mqueue',
   source: 'mqueue',
@@ -427,12 +427,16 @@ function namespaceList(input: OciSpecInput): { type: string; path?: string }[] {
 /** As in Docker, lets unprivileged users ping and bind low ports in the container's network namespace. */
 function sysctls(input: OciSpecInput): Readonly<Record<string, string>> | undefined {
   const { sysctls: given, mode = '' } = input.config.network ?? {};
-  const own = { ...domainSysctl(input), ...given };
+  const explicit = { ...domainSysctl(input), ...given };
   if (input.namespaces.network.kind === 'host' || mode.startsWith('container:')) {
-    return Object.keys(own).length === 0 ? undefined : own;
+    return Object.keys(explicit).length === 0 ? undefined : explicit;
   }
   // The kernel requires a contiguous range of host GIDs, so only the first mapped range is used.
   const lastGroup = input.idMap === undefined ? 2_147_483_647 : (input.idMap.gids[0]?.size ?? 1) - 1;
-  const pingers = `0 ${String(lastGroup)}`;
-  return { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': pingers, ...own };
+  const pingGroupRange = `0 ${String(lastGroup)}`;
+  return {
+    'net.ipv4.ip_unprivileged_port_start': '0',
+    'net.ipv4.ping_group_range': pingGroupRange,
+    ...explicit,
+  };
 }

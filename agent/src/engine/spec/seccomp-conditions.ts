@@ -15,28 +15,29 @@ interface ProfileRule extends Omit<SeccompRule, 'names' | 'args'> {
   readonly excludes?: Conditions | null;
 }
 
-interface Facts {
+interface Environment {
   readonly capabilities: readonly string[];
   readonly architecture: string;
   readonly kernelRelease: string;
 }
 
-function evaluate({ caps, arches, minKernel }: Conditions, facts: Facts): boolean[] {
+function evaluate({ caps, arches, minKernel }: Conditions, environment: Environment): boolean[] {
   const version = (text: string): number => {
     const [major = 0, minor = 0] = text.split('.').map((part) => Number.parseInt(part, 10));
     return major * 1000 + minor;
   };
   return [
-    ...(caps ?? []).map((name) => facts.capabilities.includes(name)),
-    ...(arches?.length ? [arches.includes(facts.architecture)] : []),
-    ...(minKernel ? [version(facts.kernelRelease) >= version(minKernel)] : []),
+    ...(caps ?? []).map((name) => environment.capabilities.includes(name)),
+    ...(arches?.length ? [arches.includes(environment.architecture)] : []),
+    ...(minKernel ? [version(environment.kernelRelease) >= version(minKernel)] : []),
   ];
 }
 
 /** Returns the rules that meet all their `includes` conditions and none of their `excludes`. */
-export function applicableRules(rules: readonly ProfileRule[], facts: Facts): SeccompRule[] {
+export function applicableRules(rules: readonly ProfileRule[], environment: Environment): SeccompRule[] {
   return rules.flatMap(({ name, names, args, includes, excludes, ...rule }) =>
-    evaluate(includes ?? {}, facts).includes(false) || evaluate(excludes ?? {}, facts).includes(true)
+    evaluate(includes ?? {}, environment).includes(false) ||
+    evaluate(excludes ?? {}, environment).includes(true)
       ? []
       : [{ ...rule, names: name ? [name] : (names ?? []), ...(args && { args }) }],
   );

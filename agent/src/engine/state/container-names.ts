@@ -26,7 +26,7 @@ export function parseContainerName(text: string): Result<string> {
 }
 
 /** Generates a name such as `brisk_heron_3f2a`. */
-export function inventName(randomBytes: RandomBytes): string {
+export function generateName(randomBytes: RandomBytes): string {
   const [first = 0, second = 0, third = 0, fourth = 0] = randomBytes(4);
   const adjective = ADJECTIVES[first % ADJECTIVES.length] ?? 'calm';
   const noun = NOUNS[second % NOUNS.length] ?? 'bee';

@@ -17,8 +17,8 @@ function imageOf(config: object): ImageConfig {
 }
 
 function merge(config: Partial<ContainerConfig>, image: object = {}): EffectiveConfig {
-  const own = { image: 'app', cmd: ['true'], ...config };
-  const merged = mergeConfig(own, imageOf(image), { containerId: ID, hostname: 'h1' });
+  const container = { image: 'app', cmd: ['true'], ...config };
+  const merged = mergeConfig(container, imageOf(image), { containerId: ID, hostname: 'h1' });
   if (!merged.ok) {
     throw merged.error;
   }

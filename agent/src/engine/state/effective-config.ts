@@ -43,22 +43,22 @@ export function mergeConfig(
     );
   }
   const ports = [...new Set([...image.exposedPorts, ...(config.exposedPorts ?? [])])];
-  const ownName = config.network?.mode === 'host' ? hostname : containerId.slice(0, 12);
+  const defaultHostname = config.network?.mode === 'host' ? hostname : containerId.slice(0, 12);
   return ok({
     ...command,
     env: inheritEnvironment(config.env ?? [], image.env),
     workingDir,
     user: orElse(config.user, image.user),
     stopSignal,
-    hostname: orElse(config.hostname, ownName),
+    hostname: orElse(config.hostname, defaultHostname),
     labels: { ...image.labels, ...config.labels },
     exposedPorts: expandPorts(ports),
     healthcheck: mergeHealthcheck(config.healthcheck, image.healthcheck),
-    shown: showConfig(config, image, ports),
+    shown: declaredConfig(config, image, ports),
   });
 }
 
-function showConfig(
+function declaredConfig(
   config: ContainerConfig,
   image: ImageConfig,
   exposedPorts: readonly string[],
@@ -115,23 +115,26 @@ export function mergeEnvironment(base: readonly string[], over: readonly string[
  * Returns the container's variables, followed by the image's that it does not override. A name without a value is kept,
  * and marks the variable as unset.
  */
-export function inheritEnvironment(own: readonly string[], image: readonly string[]): readonly string[] {
+export function inheritEnvironment(
+  container: readonly string[],
+  image: readonly string[],
+): readonly string[] {
   const keyOf = (entry: string): string => entry.split('=', 1)[0] ?? '';
-  const spoken = new Set(own.map(keyOf));
-  return [...own, ...image.filter((entry) => !spoken.has(keyOf(entry)))];
+  const overridden = new Set(container.map(keyOf));
+  return [...container, ...image.filter((entry) => !overridden.has(keyOf(entry)))];
 }
 
 /** Fills the unset fields of the container's health check from the image's. Applies no defaults. */
 export function inheritHealthcheck(
-  own: HealthcheckConfig | undefined,
+  container: HealthcheckConfig | undefined,
   image: ImageConfig['healthcheck'],
 ): HealthcheckConfig | undefined {
-  if (own === undefined && (image === undefined || image.test.length === 0)) {
+  if (container === undefined && (image === undefined || image.test.length === 0)) {
     return undefined;
   }
-  const test = own !== undefined && own.test.length > 0 ? own.test : (image?.test ?? []);
+  const test = container !== undefined && container.test.length > 0 ? container.test : (image?.test ?? []);
   const times = (Object.keys(HEALTH_DEFAULTS) as (keyof typeof HEALTH_DEFAULTS)[]).flatMap((field) => {
-    const value = [own?.[field], image?.[field]].find((one) => one !== undefined && one > 0);
+    const value = [container?.[field], image?.[field]].find((one) => one !== undefined && one > 0);
     return value === undefined ? [] : [[field, value] as const];
   });
   return { test, ...Object.fromEntries(times) };
@@ -139,15 +142,15 @@ export function inheritHealthcheck(
 
 /** Resolves the effective health check. `NONE` disables it, and the container's fields override the image's. */
 function mergeHealthcheck(
-  own: HealthcheckConfig | undefined,
+  container: HealthcheckConfig | undefined,
   image: ImageConfig['healthcheck'],
 ): EffectiveHealthcheck | undefined {
-  const test = own !== undefined && own.test.length > 0 ? own.test : (image?.test ?? []);
+  const test = container !== undefined && container.test.length > 0 ? container.test : (image?.test ?? []);
   if (test.length === 0 || test[0] === 'NONE') {
     return undefined;
   }
   const pick = (field: keyof typeof HEALTH_DEFAULTS): number => {
-    const chosen = own?.[field];
+    const chosen = container?.[field];
     if (chosen !== undefined && chosen > 0) {
       return chosen;
     }

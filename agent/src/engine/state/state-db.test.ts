@@ -10,15 +10,15 @@ import { StateDb, type SyncFile } from './state-db.ts';
 let directory: string;
 let path: string;
 /** Callbacks of the pending syncs. */
-let asked: ((error: Error | null) => void)[];
+let pendingSyncs: ((error: Error | null) => void)[];
 let db: StateDb;
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'skep-state-'));
   path = join(directory, 'state.db');
-  asked = [];
+  pendingSyncs = [];
   const syncFile: SyncFile = (_fd, done) => {
-    asked.push(done);
+    pendingSyncs.push(done);
   };
   db = StateDb.open(path, syncFile);
 });
@@ -37,8 +37,8 @@ async function put(id: string, done: string[]): Promise<void> {
   await nextTurn();
 }
 
-async function answer(error: Error | null = null): Promise<void> {
-  asked.shift()?.(error);
+async function completeSync(error: Error | null = null): Promise<void> {
+  pendingSyncs.shift()?.(error);
   await nextTurn();
 }
 
@@ -47,11 +47,11 @@ test('resolves a write after its sync, and batches the writes that arrive during
   await put('a', done);
   await put('b', done);
   await put('c', done);
-  expect([done, asked.length]).toEqual([[], 1]);
-  await answer();
-  expect([done, asked.length]).toEqual([['a'], 1]);
-  await answer();
-  expect([done, asked.length]).toEqual([['a', 'b', 'c'], 0]);
+  expect([done, pendingSyncs.length]).toEqual([[], 1]);
+  await completeSync();
+  expect([done, pendingSyncs.length]).toEqual([['a'], 1]);
+  await completeSync();
+  expect([done, pendingSyncs.length]).toEqual([['a', 'b', 'c'], 0]);
   db.close();
 });
 
@@ -59,8 +59,8 @@ test('rejects only the writes of a failed sync', async () => {
   const done: string[] = [];
   await put('a', done);
   await put('b', done);
-  await answer(new Error('EIO'));
-  await answer();
+  await completeSync(new Error('EIO'));
+  await completeSync();
   expect(done).toEqual(['a failed', 'b']);
   db.close();
 });
@@ -70,7 +70,7 @@ test('syncs and resolves all pending writes on close', async () => {
   await put('a', done);
   await put('b', done);
   db.close();
-  await answer(new Error('too late to matter'));
+  await completeSync(new Error('too late to matter'));
   expect(done).toEqual(['a', 'b']);
   const next = StateDb.open(path);
   expect([...next.load('volume').keys()]).toEqual(['a', 'b']);

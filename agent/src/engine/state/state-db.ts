@@ -16,7 +16,7 @@ const SCHEMA_VERSION = 1;
 /** The WAL is checkpointed and reused after this many pages. */
 const CHECKPOINT_PAGES = 256;
 /** WAL space that is preallocated at open. */
-const LOG_RESERVE_BYTES = 2 * 1024 * 1024;
+const WAL_RESERVE_BYTES = 2 * 1024 * 1024;
 
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS objects (
@@ -48,7 +48,7 @@ export class StateDb {
   readonly #db: StateDatabase;
   readonly #reserve: DiskReserve;
   /** The descriptor of the WAL, opened on the first write. */
-  #log: number | undefined;
+  #walFd: number | undefined;
   readonly #syncFile: SyncFile;
   #pending: PendingWrite[] = [];
   #isScheduled = false;
@@ -97,10 +97,10 @@ export class StateDb {
   close(): void {
     this.#flush();
     this.#isClosed = true;
-    if (this.#log !== undefined) {
-      fdatasyncSync(this.#log);
+    if (this.#walFd !== undefined) {
+      fdatasyncSync(this.#walFd);
       if (this.#syncing.length === 0) {
-        closeSync(this.#log);
+        closeSync(this.#walFd);
       }
     }
     settle([...this.#syncing, ...this.#written]);
@@ -157,7 +157,7 @@ export class StateDb {
     }
     this.#syncing = this.#written;
     this.#written = [];
-    const log = (this.#log ??= openSync(`${this.#path}-wal`, 'r'));
+    const log = (this.#walFd ??= openSync(`${this.#path}-wal`, 'r'));
     this.#syncFile(log, (error) => {
       const writes = this.#syncing;
       this.#syncing = [];
@@ -201,9 +201,9 @@ function prepare(db: DatabaseSync, path: string, reserve: DiskReserve): void {
   if (row.user_version > SCHEMA_VERSION) {
     throw new SwarmError('failed_precondition', `${path} was written by a newer version of the engine`);
   }
-  if (!reserveLog(db)) {
+  if (!reserveWal(db)) {
     reserve.release();
-    reserveLog(db);
+    reserveWal(db);
   }
   reserve.take();
 }
@@ -212,12 +212,12 @@ function prepare(db: DatabaseSync, path: string, reserve: DiskReserve): void {
  * Preallocates space in the WAL and the database file, which SQLite never shrinks. Later writes reuse it, so that a
  * container's exit or removal can be recorded on a full disk. Returns false if the disk is already too full.
  */
-function reserveLog(db: DatabaseSync): boolean {
+function reserveWal(db: DatabaseSync): boolean {
   try {
     db.exec(SCHEMA);
     db.exec(`PRAGMA user_version = ${String(SCHEMA_VERSION)}`);
     db.prepare("INSERT OR REPLACE INTO objects (kind, id, record) VALUES ('reserve', '', ?)").run(
-      ' '.repeat(LOG_RESERVE_BYTES),
+      ' '.repeat(WAL_RESERVE_BYTES),
     );
     db.exec("DELETE FROM objects WHERE kind = 'reserve'");
     db.exec('PRAGMA wal_checkpoint(RESTART)');

@@ -40,9 +40,9 @@ describe('resolveIdMap', () => {
       '/etc/subuid has an invalid range for root: the first ID and the count must be numbers from 1 to',
     ],
   ])('rejects %j with the flag, the reason and the remedy', (text, reason) => {
-    const refused = resolveIdMap(text, files);
-    expect(refused).toMatchObject({ ok: false, error: { code: 'invalid_argument' } });
-    const message = refused.ok ? '' : refused.error.message;
+    const result = resolveIdMap(text, files);
+    expect(result).toMatchObject({ ok: false, error: { code: 'invalid_argument' } });
+    const message = result.ok ? '' : result.error.message;
     expect(message).toContain(`--userns-remap ${JSON.stringify(text)}: `);
     expect(message).toContain(reason);
   });
@@ -57,8 +57,8 @@ describe('resolveIdMap', () => {
     ['ada:4294967000:65536\n', 'has an invalid range'],
     ['ada:1:2\n'.repeat(33), 'more than 32 ranges'],
   ])('rejects the subordinate IDs %j', (subuid, reason) => {
-    const refused = resolveIdMap('ada', { ...files, subuid });
-    expect(refused.ok ? '' : refused.error.message).toContain(reason);
+    const result = resolveIdMap('ada', { ...files, subuid });
+    expect(result.ok ? '' : result.error.message).toContain(reason);
   });
 });
 

@@ -32,28 +32,28 @@ interface Account {
 export function resolveIdMap(text: string, files: AccountFiles): Result<IdMap> {
   const [userText = '', groupText, ...rest] = (text === 'default' ? DEFAULT_REMAP_USER : text).split(':');
   if (userText === '' || groupText === '' || rest.length > 0) {
-    return refuse(text, 'must be default, user[:group] or uid[:gid]');
+    return invalid(text, 'must be default, user[:group] or uid[:gid]');
   }
   const user = findAccount(files.passwd, userText);
   if (user === undefined) {
-    return refuse(
+    return invalid(
       text,
       `user ${userText} not found in /etc/passwd: create it (useradd --system ${userText}) or specify another user`,
     );
   }
   const group = groupText === undefined ? undefined : findAccount(files.group, groupText);
   if (groupText !== undefined && group === undefined) {
-    return refuse(
+    return invalid(
       text,
       `group ${groupText} not found in /etc/group: create it (groupadd --system ${groupText}) or specify another group`,
     );
   }
   const uids = rangesOf(files.subuid, [user]);
   const gids = rangesOf(files.subgid, group === undefined ? [user] : [group, user]);
-  const uidFault = faultOf(uids, { file: '/etc/subuid', owner: user.name });
-  const gidFault = faultOf(gids, { file: '/etc/subgid', owner: (group ?? user).name });
-  const fault = uidFault ?? gidFault;
-  return fault === undefined ? ok({ uids, gids }) : refuse(text, fault);
+  const uidError = checkRanges(uids, { file: '/etc/subuid', owner: user.name });
+  const gidError = checkRanges(gids, { file: '/etc/subgid', owner: (group ?? user).name });
+  const error = uidError ?? gidError;
+  return error === undefined ? ok({ uids, gids }) : invalid(text, error);
 }
 
 /** Returns the first range after all entries of /etc/subuid and /etc/subgid, for the `default` user. */
@@ -68,7 +68,7 @@ export function nextFreeRange(files: Pick<AccountFiles, 'subuid' | 'subgid'>): {
   return { first, last: first + IDS_MIN - 1 };
 }
 
-function refuse(text: string, reason: string): Result<never> {
+function invalid(text: string, reason: string): Result<never> {
   return fail('invalid_argument', `--userns-remap ${JSON.stringify(text.slice(0, 100))}: ${reason}`);
 }
 
@@ -80,10 +80,10 @@ function linesOf(file: string): string[][] {
 }
 
 /** Finds an entry of /etc/passwd or /etc/group by name or ID. */
-function findAccount(file: string, wanted: string): Account | undefined {
+function findAccount(file: string, nameOrId: string): Account | undefined {
   const line =
-    linesOf(file).find(([name]) => name === wanted) ??
-    (/^\d+$/.test(wanted) ? linesOf(file).find(([, , id]) => id === wanted) : undefined);
+    linesOf(file).find(([name]) => name === nameOrId) ??
+    (/^\d+$/.test(nameOrId) ? linesOf(file).find(([, , id]) => id === nameOrId) : undefined);
   const [name, , id] = line ?? [];
   return name === undefined || id === undefined ? undefined : { name, id: Number(id) };
 }
@@ -92,9 +92,9 @@ function findAccount(file: string, wanted: string): Account | undefined {
 function rangesOf(file: string, owners: readonly Account[]): readonly IdRange[] {
   const lines = linesOf(file);
   for (const { name, id } of owners) {
-    const own = lines.filter(([owner]) => owner === name || owner === String(id));
-    if (own.length > 0) {
-      return own.reduce<IdRange[]>((ranges, [, start, count]) => {
+    const matching = lines.filter(([owner]) => owner === name || owner === String(id));
+    if (matching.length > 0) {
+      return matching.reduce<IdRange[]>((ranges, [, start, count]) => {
         const containerId = ranges.reduce((sum, { size }) => sum + size, 0);
         return [...ranges, { containerId, hostId: Number(start), size: Number(count) }];
       }, []);
@@ -103,7 +103,7 @@ function rangesOf(file: string, owners: readonly Account[]): readonly IdRange[] 
   return [];
 }
 
-function faultOf(
+function checkRanges(
   ranges: readonly IdRange[],
   { file, owner }: { readonly file: string; readonly owner: string },
 ): string | undefined {

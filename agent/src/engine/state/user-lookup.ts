@@ -54,8 +54,8 @@ export function resolveUser(
   if (group?.ok === false) {
     return group;
   }
-  const own = group === undefined ? groupsOf(user.value.name, groups) : [];
-  const additional = new Set(own);
+  const memberships = group === undefined ? groupsOf(user.value.name, groups) : [];
+  const additional = new Set(memberships);
   for (const name of groupAdd) {
     const added = findGroup(name, groups);
     if (!added.ok) {

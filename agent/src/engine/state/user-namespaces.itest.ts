@@ -178,18 +178,18 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
   });
 
   test('captures output that is written to /dev/stdout and /dev/stderr', async () => {
-    const talker = await fixture.start({
+    const writer = await fixture.start({
       ...none,
       runtime,
       cmd: ['sh', '-c', 'echo out > /dev/stdout; echo err > /dev/stderr'],
     });
-    expect(await fixture.engine.containers.wait(talker)).toMatchObject({ exitCode: 0 });
+    expect(await fixture.engine.containers.wait(writer)).toMatchObject({ exitCode: 0 });
     const lines: string[] = [];
-    for await (const record of fixture.engine.containers.logs(talker)) {
+    for await (const record of fixture.engine.containers.logs(writer)) {
       lines.push(`${record.stream} ${record.data.toString()}`);
     }
     expect(lines.sort()).toEqual(['stderr err\n', 'stdout out\n']);
-    await fixture.remove(talker);
+    await fixture.remove(writer);
   });
 
   test('preserves files and their owners across a restart', async () => {
@@ -209,8 +209,8 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
       security: { privileged: true },
     });
     await fixture.remove(host, privileged);
-    const refused = fixture.engine.containers.create({ ...sleeper, security: { privileged: true } });
-    await expect(refused).rejects.toThrow('privileged mode is incompatible with user namespaces');
+    const created = fixture.engine.containers.create({ ...sleeper, security: { privileged: true } });
+    await expect(created).rejects.toThrow('privileged mode is incompatible with user namespaces');
   });
 
   test.each<[string, Partial<ContainerConfig>]>([
@@ -247,15 +247,15 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await fixture.inside(first, 'echo shared > /dev/shm/x');
     expect(await fixture.inside(second, 'cat /dev/shm/x')).toBe('shared\n');
     const host = await fixture.start({ ...sleeper, runtime, namespaces: { user: 'host' } });
-    const { id: stranger } = await fixture.engine.containers.create({
+    const { id: mismatched } = await fixture.engine.containers.create({
       ...sleeper,
       runtime,
       namespaces: { pid: `container:${host}` },
     });
-    await expect(fixture.engine.containers.start(stranger)).rejects.toThrow(
+    await expect(fixture.engine.containers.start(mismatched)).rejects.toThrow(
       'it is in another user namespace',
     );
-    await fixture.remove(stranger, host, second, first);
+    await fixture.remove(mismatched, host, second, first);
   });
 });
 
@@ -373,17 +373,17 @@ test('mounts an image with many layers', async () => {
 });
 
 test('adopts remapped containers after a restart, even without --userns-remap', async () => {
-  const lasting = await fixture.start(sleeper);
+  const survivor = await fixture.start(sleeper);
   const policy = await fixture.start({ ...sleeper, restartPolicy: { name: 'always' } });
   await fixture.close();
   await fixture.open();
-  expect(await fixture.inside(lasting, 'id -u; touch /after; stat -c %u /after')).toBe('0\n0\n');
+  expect(await fixture.inside(survivor, 'id -u; touch /after; stat -c %u /after')).toBe('0\n0\n');
   await fixture.close();
   await fixture.open({});
   const { containers } = fixture.engine;
   expect((await fixture.engine.info()).usersAreRemapped).toBe(false);
-  await containers.restart(lasting, { timeoutSeconds: 0 });
-  expect(readFileSync(`/proc/${String(await pidOf(lasting))}/status`, 'utf8')).toContain(
+  await containers.restart(survivor, { timeoutSeconds: 0 });
+  expect(readFileSync(`/proc/${String(await pidOf(survivor))}/status`, 'utf8')).toContain(
     `Uid:\t${String(UID)}`,
   );
   process.kill(await pidOf(policy), 'SIGKILL');
@@ -395,12 +395,12 @@ test('adopts remapped containers after a restart, even without --userns-remap', 
   const [range] = idMap.uids;
   const uids = [{ containerId: 0, hostId: (range?.hostId ?? 0) + SIZE, size: SIZE }];
   await fixture.open({ idMap: { uids, gids: uids } });
-  expect(await fixture.inside(lasting, 'id -u')).toBe('0\n');
-  await fixture.engine.containers.stop(lasting, { timeoutSeconds: 0 });
-  await expect(fixture.engine.containers.start(lasting)).rejects.toThrow(
+  expect(await fixture.inside(survivor, 'id -u')).toBe('0\n');
+  await fixture.engine.containers.stop(survivor, { timeoutSeconds: 0 });
+  await expect(fixture.engine.containers.start(survivor)).rejects.toThrow(
     'created with a different --userns-remap',
   );
-  await fixture.remove(lasting);
+  await fixture.remove(survivor);
   await fixture.close();
   await fixture.open();
 });

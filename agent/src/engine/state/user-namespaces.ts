@@ -47,12 +47,12 @@ export interface UserNamespacesOptions {
 export class UserNamespaces {
   readonly #remapping: IdMap | undefined;
   /** The one mapping whose root may traverse the engine's directories. */
-  readonly #passing: IdMap | undefined;
+  readonly #activeMap: IdMap | undefined;
   readonly #descriptors = new Map<string, number>();
 
-  private constructor(remapping: IdMap | undefined, passing: IdMap | undefined) {
+  private constructor(remapping: IdMap | undefined, activeMap: IdMap | undefined) {
     this.#remapping = remapping;
-    this.#passing = passing;
+    this.#activeMap = activeMap;
   }
 
   /**
@@ -61,10 +61,10 @@ export class UserNamespaces {
    */
   static async open(options: UserNamespacesOptions): Promise<UserNamespaces> {
     const { remapping, inUse } = options;
-    const passing = remapping ?? inUse[0];
-    const namespaces = new UserNamespaces(remapping, passing);
+    const activeMap = remapping ?? inUse[0];
+    const namespaces = new UserNamespaces(remapping, activeMap);
     for (const directory of options.closed) {
-      letRootPass(directory, passing);
+      allowTraversal(directory, activeMap);
     }
     if (remapping !== undefined) {
       await checkRemapping(namespaces, remapping, options);
@@ -85,7 +85,7 @@ export class UserNamespaces {
    * @throws SwarmError `failed_precondition` with the remedy.
    */
   requirePassing(map: IdMap, containerName: string): void {
-    if (keyOf(map) !== keyOf(this.#passing)) {
+    if (keyOf(map) !== keyOf(this.#activeMap)) {
       throw new SwarmError(
         'failed_precondition',
         `container ${containerName} was created with a different --userns-remap setting: start swarmd with that ` +
@@ -148,12 +148,12 @@ async function checkRemapping(
   map: IdMap,
   { roots, probe }: UserNamespacesOptions,
 ): Promise<void> {
-  const closed = roots.flatMap(withParents).find((path) => !isPassable(path, hostRoot(map)));
-  if (closed !== undefined) {
+  const blocked = roots.flatMap(withParents).find((path) => !isTraversable(path, hostRoot(map)));
+  if (blocked !== undefined) {
     const { uid } = hostRoot(map);
     throw new SwarmError(
       'failed_precondition',
-      `--userns-remap: the remapped root user (uid ${String(uid)}) cannot access ${closed}: chmod o+x ${closed}`,
+      `--userns-remap: the remapped root user (uid ${String(uid)}) cannot access ${blocked}: chmod o+x ${blocked}`,
     );
   }
   try {
@@ -170,7 +170,7 @@ async function checkRemapping(
 }
 
 /** Lets only the remapped root traverse a private directory. */
-export function letRootPass(directory: string, map: IdMap | undefined): void {
+export function allowTraversal(directory: string, map: IdMap | undefined): void {
   chownSync(directory, 0, hostRoot(map).gid);
   chmodSync(directory, map === undefined ? 0o700 : 0o710);
 }
@@ -191,7 +191,7 @@ function withParents(path: string): string[] {
   return path === '/' ? ['/'] : [...withParents(dirname(path)), path];
 }
 
-function isPassable(path: string, root: HostRoot): boolean {
+function isTraversable(path: string, root: HostRoot): boolean {
   const { mode, uid, gid } = statSync(path);
   const bit = uid === root.uid ? 0o100 : gid === root.gid ? 0o010 : 0o001;
   return (mode & bit) !== 0;

@@ -106,10 +106,10 @@ export class EngineFixture {
       await this.engine.containers.remove(container.id, { force: true, removeVolumes: true });
     }
     await this.close();
-    const left = await this.remaining();
+    const leaked = await this.remaining();
     spawnSync('umount', ['-R', ...mountsBelow(this.root)]);
     await rm(this.root, { recursive: true, force: true });
-    return left;
+    return leaked;
   }
 
   /**
@@ -117,9 +117,9 @@ export class EngineFixture {
    * exit.
    */
   async remaining(): Promise<readonly string[]> {
-    let left = this.leftovers();
-    await until(() => (left = this.leftovers()).length === 0).catch(() => undefined);
-    return left;
+    let leaked = this.leftovers();
+    await until(() => (leaked = this.leftovers()).length === 0).catch(() => undefined);
+    return leaked;
   }
 
   /** Lists this engine's current mounts, processes and cgroups, except its ramfs. */

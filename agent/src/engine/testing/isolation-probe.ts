@@ -78,11 +78,15 @@ function normaliseMount(line: string): string[] {
   if (target.startsWith('/sys/fs/cgroup/')) {
     return [];
   }
-  const kept = options
+  const securityOptions = options
     .split(',')
     .filter((option) => /^(ro|rw|nosuid|nodev|noexec|size=.*|mode=.*)$/.test(option));
-  const isOfHost = ['/etc/hosts', '/etc/hostname', '/etc/resolv.conf'].includes(target);
-  return [isOfHost ? `${target} bind ${options.split(',')[0] ?? ''}` : `${target} ${type} ${kept.join(',')}`];
+  const isNetworkFile = ['/etc/hosts', '/etc/hostname', '/etc/resolv.conf'].includes(target);
+  return [
+    isNetworkFile
+      ? `${target} bind ${options.split(',')[0] ?? ''}`
+      : `${target} ${type} ${securityOptions.join(',')}`,
+  ];
 }
 
 /**

@@ -1,10 +1,10 @@
 import type { SecurityConfig } from '../../api/container-config.ts';
-import type { ProfileWish } from '../../runtime/apparmor.ts';
+import type { ProfileRequest } from '../../runtime/apparmor.ts';
 import { parseSecurityOptions } from '../../spec/oci-spec.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
 
 /** Returns the AppArmor profile that a container's security options request. */
-export function profileRequest(security: SecurityConfig = {}): ProfileWish {
+export function profileRequest(security: SecurityConfig = {}): ProfileRequest {
   const options = parseSecurityOptions(security);
   return {
     wanted: options.ok ? options.value.appArmor : undefined,

@@ -18,7 +18,7 @@ import { toHostOwner, type IdMap } from '@skep/oci';
 import type { InjectedFile } from '../../api/container-config.ts';
 import type { HostsEntry, PreparedNetwork } from '../../api/network-provider.ts';
 import type { OciMount } from '../../runtime/oci-types.ts';
-import { MS_NODEV, MS_NOSUID, mount, unmount, mountWordsOf } from '../../runtime/system-calls.ts';
+import { MS_NODEV, MS_NOSUID, mount, unmount, mountFlagsOf } from '../../runtime/system-calls.ts';
 import type { ContainerRecord, InjectedFileRecord } from '../../state/container-record.ts';
 import type { ContainerPaths } from '../../state/engine-paths.ts';
 import { hostRoot } from '../../state/user-namespaces.ts';
@@ -119,7 +119,7 @@ export function readOptional(path: string): string {
 
 /** Returns the bind mounts of the three network files. */
 export function networkFileMounts(paths: ContainerPaths, isReadOnly = false): OciMount[] {
-  const options = ['rbind', 'rprivate', ...(isReadOnly ? ['ro', ...mountWordsOf(paths.root)] : [])];
+  const options = ['rbind', 'rprivate', ...(isReadOnly ? ['ro', ...mountFlagsOf(paths.root)] : [])];
   return [
     { destination: '/etc/resolv.conf', type: 'bind', source: paths.resolvConf, options },
     { destination: '/etc/hostname', type: 'bind', source: paths.hostname, options },

@@ -4,7 +4,7 @@ import { release } from 'node:os';
 import { SwarmError } from '@skep/kernel';
 
 import type { OciMount } from '../../runtime/oci-types.ts';
-import { mountWordsOf } from '../../runtime/system-calls.ts';
+import { mountFlagsOf } from '../../runtime/system-calls.ts';
 import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
 import { runtimeOf, type EngineContext } from '../../state/engine-context.ts';
 import { bindOptions } from './bind-options.ts';
@@ -49,7 +49,7 @@ function optionsOf(
   { mount, source }: { readonly mount: ResolvedMount; readonly source: string },
 ): readonly string[] {
   const options = bindOptions(mount, {
-    sourceWords: mountWordsOf(source),
+    sourceWords: mountFlagsOf(source),
     isFolder: statSync(source).isDirectory(),
     kernelRelease: release(),
     runtimeProtectsSubmounts: runtimeOf(context, record).abilities.protectsSubmounts,

@@ -8,7 +8,7 @@ import type { ContainerConfig, GpuRequest } from '../../api/container-config.ts'
 import type { OciRuntime } from '../../runtime/conmon.ts';
 import type { OciMount, OciSpec } from '../../runtime/oci-types.ts';
 import { readInRoot } from '../../runtime/system-calls.ts';
-import { chooseGpus, partsOf, type GpuParts } from '../../spec/cdi.ts';
+import { chooseGpus, mergeDeviceEdits, type DeviceEdits } from '../../spec/cdi.ts';
 import { readCdiFiles } from '../../spec/cdi-files.ts';
 import { allDevices, resolveDevices, resolveDisks } from '../../spec/host-devices.ts';
 import type { GrantedDevice } from '../../spec/oci-resources.ts';
@@ -103,7 +103,7 @@ export function readUserDatabase(rootfs: string): UserDatabase {
 }
 
 /** A privileged container gets all host devices, except where a requested device has the same path. */
-function grantedDevices({ resources, security }: ContainerConfig, gpus: GpuParts): GrantedDevice[] {
+function grantedDevices({ resources, security }: ContainerConfig, gpus: DeviceEdits): GrantedDevice[] {
   const devices = resolveDevices([...(resources?.devices ?? []), ...gpus.devices]);
   const named = new Set(devices.map(({ device }) => device.path));
   const others = security?.privileged === true ? allDevices() : [];
@@ -111,8 +111,8 @@ function grantedDevices({ resources, security }: ContainerConfig, gpus: GpuParts
 }
 
 /** Reads the CDI files only if the container requests devices. */
-function gpuParts(requests: readonly GpuRequest[]): GpuParts {
-  return partsOf(requests.length === 0 ? [] : unwrap(chooseGpus(requests, readCdiFiles())));
+function gpuParts(requests: readonly GpuRequest[]): DeviceEdits {
+  return mergeDeviceEdits(requests.length === 0 ? [] : unwrap(chooseGpus(requests, readCdiFiles())));
 }
 
 /** The user namespace already has its mapping, and newer runtimes read it from there. */

@@ -9,7 +9,7 @@ import { processStartTicks, startContainer } from '../../runtime/oci-runtime.ts'
 import { unmount } from '../../runtime/system-calls.ts';
 import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
 import { runtimeOf, type EngineContext } from '../../state/engine-context.ts';
-import { letRootPass } from '../../state/user-namespaces.ts';
+import { allowTraversal } from '../../state/user-namespaces.ts';
 import { createNetworkFiles, writeNetworkFiles } from '../mounts/managed-files.ts';
 import { linkedHosts } from '../network/links.ts';
 import { prepareMounts } from '../mounts/prepare-mounts.ts';
@@ -44,7 +44,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
     conmon = startConmon(conmonRequest(context, record));
     if (record.idMap !== undefined) {
       context.userNamespaces.requirePassing(record.idMap, record.name);
-      letRootPass(paths.bundle, record.idMap);
+      allowTraversal(paths.bundle, record.idMap);
     }
     const rootfs = mountRootfs(context, record, { isPassing: record.config.autoRemove === true });
     requireMountPoints(rootfs);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { cgroupDirectories } from '../../runtime/cgroup-host.ts';
 import { forgetConmon } from '../../runtime/conmon.ts';
-import { deleteContainer, removeEndedContainer } from '../../runtime/oci-runtime.ts';
+import { deleteContainer, removeExitedContainer } from '../../runtime/oci-runtime.ts';
 import { unmount } from '../../runtime/system-calls.ts';
 import type { ContainerEntry } from '../../state/container-record.ts';
 import { cgroupsPathOf, type EngineContext } from '../../state/engine-context.ts';
@@ -38,7 +38,7 @@ export async function killProcesses(
   if (runtime !== undefined && existsSync(join(runtime.stateRoot, record.id))) {
     await bestEffort(context, entry)('runtime', async () => {
       const cgroups = cgroupDirectories(context.cgroups, cgroupsPathOf(context, record));
-      if (!hasEnded || !removeEndedContainer(runtime, record.id, cgroups)) {
+      if (!hasEnded || !removeExitedContainer(runtime, record.id, cgroups)) {
         await deleteContainer(runtime, record.id);
       }
     });

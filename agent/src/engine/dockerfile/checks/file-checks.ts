@@ -42,9 +42,9 @@ function caseOf(word: string): 'lower' | 'upper' | 'mixed' {
 function* instructionCasing(instructions: readonly Instruction[]): Findings {
   const casing = ({ text }: Instruction): ReturnType<typeof caseOf> => caseOf(splitFirst(text)[0]);
   const { lower = [], upper = [] } = Object.groupBy(instructions, casing);
-  const usual = lower.length > upper.length ? 'lower' : 'upper';
-  for (const each of instructions.filter((instruction) => casing(instruction) !== usual)) {
-    yield ['ConsistentInstructionCasing', each, `Write '${splitFirst(each.text)[0]}' in ${usual} case`];
+  const majority = lower.length > upper.length ? 'lower' : 'upper';
+  for (const each of instructions.filter((instruction) => casing(instruction) !== majority)) {
+    yield ['ConsistentInstructionCasing', each, `Write '${splitFirst(each.text)[0]}' in ${majority} case`];
   }
 }
 

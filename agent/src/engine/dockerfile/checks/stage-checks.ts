@@ -14,7 +14,7 @@ import type { Findings } from './rules.ts';
 
 const EXPANDED = /^(?:ADD|ARG|COPY|ENV|EXPOSE|LABEL|STOPSIGNAL|USER|VOLUME|WORKDIR)$/;
 const SENSITIVE = /_(?:(?:api)?key|auth|credentials?|passw(?:or)?d|pword|secret|token)_/i;
-const HARMLESS = /_(?:file|public|version)_/i;
+const NOT_SENSITIVE = /_(?:file|public|version)_/i;
 
 /** The declarations of a stage and its parent stages so far. */
 interface Declared {
@@ -78,7 +78,7 @@ function* assignments(at: Instruction): Findings {
     yield ['LegacyKeyValueFormat', at, `Write '${keyword} name=value' with an equals sign`];
   }
   for (const name of ['ARG', 'ENV'].includes(keyword) ? declaredNames(at) : []) {
-    if (SENSITIVE.test(`_${name}_`) && !HARMLESS.test(`_${name}_`)) {
+    if (SENSITIVE.test(`_${name}_`) && !NOT_SENSITIVE.test(`_${name}_`)) {
       yield [
         'SecretsUsedInArgOrEnv',
         at,
@@ -133,14 +133,14 @@ function* basePlatform(
   const { value = '' } = traceWord(fromWords(from)[1], globals, from.escape);
   const expected = parsePlatform(value || formatPlatform(options.platform ?? options.hostPlatform));
   if (stage?.base.kind === 'image' && expected.ok) {
-    const [actual, wanted] = [stage.config, expected.value].map(
+    const [actual, required] = [stage.config, expected.value].map(
       ({ os, architecture }) => `${os}/${architecture}`,
     );
-    if (actual !== wanted) {
+    if (actual !== required) {
       yield [
         'InvalidBaseImagePlatform',
         from,
-        `Base image ${base} is for ${actual}, but the build expects ${wanted}`,
+        `Base image ${base} is for ${actual}, but the build expects ${required}`,
       ];
     }
   }
