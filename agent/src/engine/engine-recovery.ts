@@ -9,7 +9,7 @@ import { mergeAttachments } from './container/network/references.ts';
 import { detachRootfs } from './container/rootfs/root-references.ts';
 import { startsWithEngine } from './container/lifecycle/restart-policy.ts';
 import { isMounted } from './container/rootfs/rootfs.ts';
-import { killInterruptedStart, cleanUpOrphanedExecs } from './runtime/cut-off-start.ts';
+import { killInterruptedStart, cleanUpOrphanedExecs } from './runtime/orphaned-processes.ts';
 import { deleteContainer, processStartTicks, startFifoPath } from './runtime/oci-runtime.ts';
 import { unmount } from './runtime/system-calls.ts';
 import { isAlive, type ContainerEntry } from './state/container-record.ts';

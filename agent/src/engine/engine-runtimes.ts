@@ -6,7 +6,7 @@ import type { Logger } from 'pino';
 import { SealedProgram } from '../process/sealed-program.ts';
 import { makeCrunUsable } from './runtime/cgroup-host.ts';
 import type { OciRuntime } from './runtime/conmon.ts';
-import { runtimeFeatures, type HostPrograms } from './runtime/program-rules.ts';
+import { runtimeFeatures, type HostPrograms } from './runtime/program-versions.ts';
 import type { EnginePaths } from './state/engine-paths.ts';
 
 /** Returns the path of conmon. @throws SwarmError `failed_precondition` if it is not installed. */

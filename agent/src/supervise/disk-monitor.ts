@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 
 import { WATERMARKS_DEFAULT } from '../engine/image/image-collector.ts';
-import { usedPercent } from '../engine/image/next-to-collect.ts';
+import { usedPercent } from '../engine/image/gc-policy.ts';
 import type { NodeConditions } from '../worker/report/node-conditions.ts';
 
 const CHECK_MS = 2_000;

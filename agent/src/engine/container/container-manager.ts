@@ -33,7 +33,7 @@ import { updateContainer } from '../runtime/oci-runtime.ts';
 import { buildResources } from '../spec/oci-resources.ts';
 import { parseContainerName } from '../state/container-names.ts';
 import { isAlive, type ContainerEntry } from '../state/container-record.ts';
-import { closesLinesAtExit } from '../runtime/program-rules.ts';
+import { closesLinesAtExit } from '../runtime/program-versions.ts';
 import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { Attachments } from './attachments.ts';
 import { FileAccessor } from './file-accessor.ts';

@@ -6,7 +6,7 @@ import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 
 import { openPipe, reapLater, startProgram } from '../../process/posix-spawn.ts';
-import type { RuntimeFeatures } from './program-rules.ts';
+import type { RuntimeFeatures } from './program-versions.ts';
 
 const START_TIMEOUT_MS = 60_000;
 const RESPONSE_BYTES_MAX = 64 * 1024;

@@ -9,7 +9,7 @@ import { isErrno } from '@skep/oci';
 import type { StartedExec } from '../api/exec-api.ts';
 import { openAttachSocket } from './attach-socket.ts';
 import { readConmonResponse, runtimeArguments, type OciRuntime } from './conmon.ts';
-import { ENDS_WITH_ENGINE } from './cut-off-start.ts';
+import { ENDS_WITH_ENGINE } from './orphaned-processes.ts';
 import { ExitWatcher } from './exit-watcher.ts';
 
 const SYNC_FD = 3;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { CommandError, runChecked } from '@skep/io/process';
 import { errorMessage } from '@skep/kernel';
 
-import type { HostPrograms, InstalledProgram, ProgramName } from './program-rules.ts';
+import type { HostPrograms, InstalledProgram, ProgramName } from './program-versions.ts';
 
 const NAMES: readonly ProgramName[] = ['crun', 'runc', 'conmon', 'nft'];
 /** Searched after PATH, which may be minimal under a service manager. */

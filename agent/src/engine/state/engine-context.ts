@@ -11,7 +11,7 @@ import type { CgroupHost } from '../runtime/cgroup-host.ts';
 import type { CgroupLock } from '../runtime/cgroup-lock.ts';
 import type { OciRuntime } from '../runtime/conmon.ts';
 import type { ExitWatcher } from '../runtime/exit-watcher.ts';
-import type { HostPrograms } from '../runtime/program-rules.ts';
+import type { HostPrograms } from '../runtime/program-versions.ts';
 import type { SeccompCompiler } from '../runtime/seccomp-compiler.ts';
 import type { ContainerRecord } from './container-record.ts';
 import type { ContainerStore } from './container-store.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
-import { nextToCollect, usedPercent, type CollectableImage } from './next-to-collect.ts';
+import { nextToCollect, usedPercent, type CollectableImage } from './gc-policy.ts';
 
 const IMAGE: CollectableImage = {
   ...{ id: 'a', isInUse: false, isDangling: false, isFetchable: true, lastUsedAtMs: 0 },

@@ -7,7 +7,7 @@ import {
   versionText,
   type HostPrograms,
   type InstalledProgram,
-} from './program-rules.ts';
+} from './program-versions.ts';
 
 const programWith = (output: string): InstalledProgram => ({ path: '/usr/bin/program', said: output });
 const CRUN =
