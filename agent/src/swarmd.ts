@@ -16,7 +16,7 @@ import { followSwarmEvents } from './docker-api/swarm/swarm-events.ts';
 import { Engine } from './engine/engine.ts';
 import { EnginePaths } from './engine/state/engine-paths.ts';
 import { LocalApiServer, type RunningManager } from './local-api/server.ts';
-import { ClusterAttachments } from './network/cluster-attachments.ts';
+import { ClusterAttachments } from './network/attachable/cluster-attachments.ts';
 import { NetworkManager } from './network/network-manager.ts';
 import { DiskMonitor } from './supervise/disk-monitor.ts';
 import { HeldSocket, startListening } from './supervise/held-socket.ts';

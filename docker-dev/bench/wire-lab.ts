@@ -10,7 +10,7 @@ import { waitUntil } from '../lab/processes.ts';
 import { BenchCluster } from './bench-cluster.ts';
 
 const TRAFFIC = fileURLToPath(new URL('../../agent/src/network/bench/traffic.ts', import.meta.url));
-const LEAST_WAY = fileURLToPath(new URL('../../agent/src/network/bench/least-way.ts', import.meta.url));
+const LEAST_WAY = fileURLToPath(new URL('../../agent/src/network/bench/bare-redirect.ts', import.meta.url));
 const NETWORK = 'bench';
 /** Far from the numbers that the managers give. */
 const BARE_VNI = 16_000_000;

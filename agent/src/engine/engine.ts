@@ -18,7 +18,7 @@ import {
 import type { HostMetrics } from '@skep/wire';
 import { pino, type Logger } from 'pino';
 
-import { LocalVolumes, directoryBytes } from '../volume/local-volumes.ts';
+import { LocalVolumes, directoryBytes } from '../volume/local/local-volumes.ts';
 import type { ContainerApi } from './api/container-api.ts';
 import type { DiskUsage, EngineApi, EngineInfo, EventApi } from './api/engine-api.ts';
 import type { ExecApi } from './api/exec-api.ts';

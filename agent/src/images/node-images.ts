@@ -16,7 +16,7 @@ import type {
 } from '../engine/api/shared-images.ts';
 import type { MembershipState, NodeTls } from '../worker/state/identity-store.ts';
 import { managerClient } from '../worker/rpc/manager-client.ts';
-import { PeerImageServer, type NodeRoute } from './image-door.ts';
+import { PeerImageServer, type NodeRoute } from './peer-image-server.ts';
 import { ImageLocator } from './image-locator.ts';
 import { ImageReporter } from './image-reporter.ts';
 import { sourceNode } from './node-identity.ts';

@@ -6,14 +6,14 @@ import { SwarmError, defined, newHexId } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import type { NetworkProvider } from '../engine/api/network-provider.ts';
-import { ContainerNetworks } from './container-networks.ts';
+import { ContainerNetworks } from './container/container-networks.ts';
 import { decideDns } from './dns/dns-answer.ts';
 import { DnsServer } from './dns/dns-server.ts';
 import { HostResolvers } from './dns/host-resolvers.ts';
 import { ConntrackCleaner } from './flow/flow-follower.ts';
-import { HostNetwork } from './host-network.ts';
-import { HostPorts } from './host-ports.ts';
-import { KernelReconciler } from './kernel-follower.ts';
+import { HostNetwork } from './host/host-network.ts';
+import { HostPorts } from './ports/host-ports.ts';
+import { KernelReconciler } from './reconciler/kernel-reconciler.ts';
 import { NetnsDirectory } from './kernel/netns.ts';
 import { checkNftVersion } from './kernel/nft-version.ts';
 import { ipv6Obstacle, observeIpv6, observeKernel, observeNftJson, readSysctl } from './kernel/observe.ts';
@@ -26,7 +26,7 @@ import {
   parseNonBridges,
   parseUnderlayMtu,
 } from './kernel/parse-ip.ts';
-import { findByReference, listViews, serviceViews } from './local-networks.ts';
+import { findByReference, listViews, serviceViews } from './host/network-views.ts';
 import { releaseParents, withParent } from './macvlan/parent-links.ts';
 import type {
   LocalNetworkSpec,
@@ -34,11 +34,11 @@ import type {
   NetworkStats,
   NetworkDetails,
   ServiceView,
-} from './network-api.ts';
-import { newLocalNetwork } from './new-local-network.ts';
+} from './api/network-api.ts';
+import { newLocalNetwork } from './host/new-local-network.ts';
 import { plainElements } from './nft/parse-nft.ts';
 import { nftTableOf } from './nft/render-nft.ts';
-import { planNetworks } from './plan.ts';
+import { planNetworks } from './plan/plan.ts';
 import { DEFAULT_NAMING } from './state/naming.ts';
 import type { Naming } from './state/naming.ts';
 import { FastPath } from './shortcut/shortcuts.ts';

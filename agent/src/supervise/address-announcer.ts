@@ -10,7 +10,7 @@ import type { Node } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import type { NodeRoute } from '../images/image-door.ts';
+import type { NodeRoute } from '../images/peer-image-server.ts';
 import { sourceNode } from '../images/node-identity.ts';
 import type { NodeTls } from '../worker/state/identity-store.ts';
 

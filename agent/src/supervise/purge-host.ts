@@ -1,5 +1,5 @@
 import type { EngineApi } from '../engine/api/engine-api.ts';
-import type { NetworkApi } from '../network/network-api.ts';
+import type { NetworkApi } from '../network/api/network-api.ts';
 
 /** Removes every container, volume and network of this host. */
 export async function purgeHost({

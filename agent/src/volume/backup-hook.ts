@@ -3,7 +3,7 @@ import { SwarmError, errorMessage, formatDurationMs } from '@skep/kernel';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import { lastLines } from '../worker/task/task-hooks.ts';
-import { unlessAborted } from './volume-gate.ts';
+import { unlessAborted } from './local/volume-gate.ts';
 
 /** A child of the killed command can keep its output open, so the wait has its own limit. */
 const KILL_MS = 1_000;

@@ -3,7 +3,7 @@ import { runChecked } from '@skep/io/process';
 import { SwarmError, errorMessage, formatDurationMs } from '@skep/kernel';
 import type { ObservedVolume } from '@skep/model';
 
-import { unlessAborted } from './volume-gate.ts';
+import { unlessAborted } from './local/volume-gate.ts';
 
 const TIMEOUT_MS = 5_000;
 const PROBES_MAX = 4;

@@ -17,7 +17,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { mount, unmount } from '../engine/runtime/system-calls.ts';
 import { EngineFixture } from '../engine/testing/engine-fixture.ts';
-import { PeerImageServer } from '../images/image-door.ts';
+import { PeerImageServer } from '../images/peer-image-server.ts';
 import { ClusterCertificates } from '../images/testing/cluster-certificates.ts';
 import { FailingProxy } from '../images/testing/image-host.ts';
 import { HostQueryHandler } from '../worker/host-queries.ts';

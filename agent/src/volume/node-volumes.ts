@@ -5,12 +5,12 @@ import type { HostResponse, VolumeReport, VolumeRequest, VolumeStreamOpen } from
 import type { Logger } from 'pino';
 
 import type { Engine } from '../engine/engine.ts';
-import type { NodeRoute } from '../images/image-door.ts';
+import type { NodeRoute } from '../images/peer-image-server.ts';
 import type { NodeTls } from '../worker/state/identity-store.ts';
 import { TASK_ID_LABEL } from '../worker/task/task-container.ts';
 import { runBackupHook } from './backup-hook.ts';
 import { DirectoryFinder } from './find-directory.ts';
-import { isMountNeeded } from './mount-options.ts';
+import { isMountNeeded } from './local/mount-options.ts';
 import { snapshotVolumes, type SnapshotPorts } from './sync/snapshot.ts';
 import { TreeSync } from './sync/tree-sync.ts';
 import { PATH_PREFIX } from './transfer/transfer-protocol.ts';
@@ -18,7 +18,7 @@ import { TransferSource } from './transfer/transfer-source.ts';
 import { TransferStore } from './transfer/transfer-store.ts';
 import { TransferTarget, type StageRequest } from './transfer/transfer-target.ts';
 import { VolumeInventory } from './volume-inventory.ts';
-import type { CommitRequest } from './volume-records.ts';
+import type { CommitRequest } from './local/volume-records.ts';
 
 export interface NodeVolumesOptions {
   readonly engine: Pick<Engine, 'volumes' | 'containers' | 'execs' | 'events' | 'freezer'>;

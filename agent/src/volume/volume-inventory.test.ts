@@ -10,7 +10,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { EventBus } from '../engine/state/event-bus.ts';
 import { DirectoryFinder } from './find-directory.ts';
 import { VolumeInventory } from './volume-inventory.ts';
-import type { VolumeRecord } from './volume-records.ts';
+import type { VolumeRecord } from './local/volume-records.ts';
 
 let root: string;
 

@@ -9,9 +9,9 @@ import { type AgentMessage, type StreamOpen, type StreamPart, type VolumeStreamO
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
 import { loadImage, saveImage } from '../volume/image-archives.ts';
-import { isMountNeeded } from '../volume/mount-options.ts';
+import { isMountNeeded } from '../volume/local/mount-options.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
-import type { VolumeDetails } from '../volume/volume-api.ts';
+import type { VolumeDetails } from '../volume/local/volume-api.ts';
 import { NO_SHELL, serveExec } from './exec/exec-stream.ts';
 import { HostQueryHandler, requireVolumes } from './host-queries.ts';
 import { ExecSessions, type ExecSessionStore } from './exec/exec-sessions.ts';

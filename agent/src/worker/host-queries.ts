@@ -15,9 +15,9 @@ import type { ContainerApi, ContainerSummary } from '../engine/api/container-api
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { ImageApi, ImageSummary } from '../engine/api/image-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
-import { isMountNeeded, type VolumeOptions } from '../volume/mount-options.ts';
+import { isMountNeeded, type VolumeOptions } from '../volume/local/mount-options.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
-import type { VolumeDetails } from '../volume/volume-api.ts';
+import type { VolumeDetails } from '../volume/local/volume-api.ts';
 import { PullTracker, type Tagging } from './pull/pull-tracker.ts';
 import { ensureTaggedImage, listManifestDigests } from './pull/tagged-image.ts';
 import { TASK_ID_LABEL } from './task/task-container.ts';

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { processTimers, sleep } from '@skep/io/timers';
 import { errorMessage, type Timers } from '@skep/kernel';
 
-import type { NetworkApi } from '../network/network-api.ts';
+import type { NetworkApi } from '../network/api/network-api.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 

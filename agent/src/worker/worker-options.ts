@@ -6,7 +6,7 @@ import type { ManagerAddress } from '@skep/wire';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NodeImages } from '../images/node-images.ts';
-import type { NetworkApi } from '../network/network-api.ts';
+import type { NetworkApi } from '../network/api/network-api.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import type { MembershipState, NodeTls } from './state/identity-store.ts';

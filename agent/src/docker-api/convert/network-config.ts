@@ -12,7 +12,7 @@ import type {
   PortPublication,
   TransportProtocol,
 } from '../../engine/api/network-provider.ts';
-import { parseEndpointOptions } from '../../network/endpoint-options.ts';
+import { parseEndpointOptions } from '../../network/container/endpoint-options.ts';
 import { withProtocol } from './port.ts';
 
 /** Normalizes a network mode: `default` and an empty mode mean `bridge`. */

@@ -2,7 +2,7 @@ import { orOmit, type DockerIpamConfig, type DockerNetworkCreate } from '@skep/d
 import { SwarmError, defined } from '@skep/kernel';
 
 import { familyOf, type PoolSpec } from '../../network/address/ipam-checks.ts';
-import type { LocalNetworkSpec, NetworkDetails } from '../../network/network-api.ts';
+import type { LocalNetworkSpec, NetworkDetails } from '../../network/api/network-api.ts';
 
 /** Whether a create request is for a cluster network. @throws SwarmError if the scope does not fit the other fields. */
 export function isSwarmScoped(body: DockerNetworkCreate): boolean {

@@ -11,7 +11,7 @@ import { defined } from '@skep/kernel';
 
 import type { ContainerDetails, ContainerSummary } from '../../engine/api/container-api.ts';
 import type { AttachedInterface, NetworkAttachment } from '../../engine/api/network-provider.ts';
-import type { NetworkDetails, ServiceView } from '../../network/network-api.ts';
+import type { NetworkDetails, ServiceView } from '../../network/api/network-api.ts';
 
 function splitCidr(cidr: string | undefined): { readonly address: string; readonly length: number } {
   const [address = '', length = '0'] = (cidr ?? '').split('/');

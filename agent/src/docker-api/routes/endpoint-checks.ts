@@ -1,7 +1,7 @@
 import type { DockerEndpointConfig } from '@skep/docker-api';
 import { SwarmError, containsIp, isSwarmError, requireIp, requirePrefix, type IpFamily } from '@skep/kernel';
 
-import type { NetworkDetails } from '../../network/network-api.ts';
+import type { NetworkDetails } from '../../network/api/network-api.ts';
 import type { DockerApiContext } from '../context.ts';
 
 /** Rejects a connect or disconnect in the host, none or container network mode. @throws SwarmError as Docker does. */

@@ -6,7 +6,7 @@ import type {
   NetworkApi,
   NetworkStats,
   NetworkDetails,
-} from '../../network/network-api.ts';
+} from '../../network/api/network-api.ts';
 
 function fakeNetwork(id: string, name: string, driver: NetworkDetails['driver']): NetworkDetails {
   return {

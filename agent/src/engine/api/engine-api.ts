@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 
 import type { HostMetrics } from '@skep/wire';
 
-import type { VolumeApi } from '../../volume/volume-api.ts';
+import type { VolumeApi } from '../../volume/local/volume-api.ts';
 import type { BuildApi } from './build-api.ts';
 import type { ContainerApi } from './container-api.ts';
 import type { ExecApi } from './exec-api.ts';

@@ -2,7 +2,7 @@ import { Mutex } from '@skep/io/concurrency';
 import { DELAY_MAX_MS, resolvesWithin } from '@skep/io/timers';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 
-import { unlessAborted } from '../../volume/volume-gate.ts';
+import { unlessAborted } from '../../volume/local/volume-gate.ts';
 import { isAlive, volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { freeze, thaw } from './process/control.ts';

@@ -4,7 +4,7 @@ import { SwarmError } from '@skep/kernel';
 import type { ArchivePool, ImageStore } from '@skep/oci';
 import type { Logger } from 'pino';
 
-import type { LocalVolumes } from '../../volume/local-volumes.ts';
+import type { LocalVolumes } from '../../volume/local/local-volumes.ts';
 import type { NetworkProvider } from '../api/network-provider.ts';
 import type { AppArmor } from '../runtime/apparmor.ts';
 import type { CgroupHost } from '../runtime/cgroup-host.ts';

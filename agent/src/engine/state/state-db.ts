@@ -9,7 +9,7 @@ import {
   isDatabaseFull,
   type StateDatabaseOptions,
   type StateWrite,
-} from '../../process/state-file.ts';
+} from '../../process/state-database.ts';
 import { DiskReserve } from './disk-reserve.ts';
 
 const SCHEMA_VERSION = 1;

@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 
-import { queryResolver, type QueryOptions, type QueryResolver } from './ask-resolver.ts';
+import { queryResolver, type QueryOptions, type QueryResolver } from './query-resolver.ts';
 import { RCODE } from './dns-message.ts';
 
 export interface ForwardRequest extends QueryOptions {

@@ -6,7 +6,7 @@ import { applyNft } from '../kernel/apply.ts';
 import type { NftEvent } from '../kernel/notices.ts';
 import { observeNftJson } from '../kernel/observe.ts';
 import { nftTableOf } from '../nft/render-nft.ts';
-import type { NetworkPlan } from '../plan.ts';
+import type { NetworkPlan } from '../plan/plan.ts';
 import type { Naming } from '../state/naming.ts';
 import { isPortClosed } from './closed-ports.ts';
 import { filterChains, hasRulesForDevices, parseForeignTable, tablesWith } from './foreign-table.ts';

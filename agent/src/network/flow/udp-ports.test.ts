@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { planNetworks } from '../plan.ts';
+import { planNetworks } from '../plan/plan.ts';
 import type { PlanInput } from '../state/plan-input.ts';
 import { SAMPLE_CLUSTER, SAMPLE_INPUT } from '../testing/sample-cluster.ts';
 import type { Flow } from './conntrack-message.ts';

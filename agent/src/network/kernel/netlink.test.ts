@@ -1,8 +1,8 @@
 import { requireIp, requirePrefix } from '@skep/kernel';
 import { describe, expect, test } from 'vitest';
 
-import { containerRequests, hostRequests } from '../attach.ts';
-import type { InterfacePlan } from '../attach.ts';
+import { containerRequests, hostRequests } from '../container/interface-setup.ts';
+import type { InterfacePlan } from '../container/interface-setup.ts';
 import { DEFAULT_NAMING } from '../state/naming.ts';
 import { sampleAttachment } from '../testing/sample-cluster.ts';
 import { addAddress, addRoute, decodeAcks, encodeBatch } from './netlink.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
-import { planNetworks } from '../plan.ts';
+import { planNetworks } from '../plan/plan.ts';
 import { SAMPLE_CLUSTER, SAMPLE_INPUT } from '../testing/sample-cluster.ts';
 import { renderNftDelta, renderNftTable } from './render-nft.ts';
 import type { NftChain, NftModel, NftSet } from './render-nft.ts';

@@ -1,6 +1,6 @@
 import type { DataPathResult, WirePeer } from '@skep/wire';
 
-import { VXLAN_OVERHEAD_BYTES } from '../plan.ts';
+import { VXLAN_OVERHEAD_BYTES } from '../plan/plan.ts';
 import { HEARD, SMALL_BYTES, type Probe } from './probe-frame.ts';
 
 /** Bounds the work of a tick, whatever the size of the cluster. */

@@ -2,7 +2,7 @@ import { defined, errorMessage } from '@skep/kernel';
 import { pino } from 'pino';
 
 import type { LiveNetwork, NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
-import type { LocalNetworkSpec } from '../network-api.ts';
+import type { LocalNetworkSpec } from '../api/network-api.ts';
 import { NetworkManager } from '../network-manager.ts';
 import type { NetworkManagerOptions } from '../network-manager.ts';
 import type { ClusterNetworkState } from '../state/state.ts';

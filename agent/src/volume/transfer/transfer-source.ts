@@ -8,11 +8,11 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { HostResponse, VolumeRequest } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import type { LocalVolumes } from '../local-volumes.ts';
+import type { LocalVolumes } from '../local/local-volumes.ts';
 import { freeingWriter } from '../sync/streams.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
-import type { VolumeDetails } from '../volume-api.ts';
-import type { StagingPaths, TransferredVolume } from '../volume-layout.ts';
+import type { VolumeDetails } from '../local/volume-api.ts';
+import type { StagingPaths, TransferredVolume } from '../local/volume-layout.ts';
 import {
   CATALOG_PART_BYTES,
   HEADERS,

@@ -8,13 +8,13 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import { isErrno, syncDirectory, syncFilesystem } from '@skep/oci';
 import { isDiskFull } from '@skep/oci/confined';
 
-import type { LocalVolumes } from '../local-volumes.ts';
+import type { LocalVolumes } from '../local/local-volumes.ts';
 import {
   stagingPaths,
   transfersDirectory,
   type StagingPaths,
   type TransferredVolume,
-} from '../volume-layout.ts';
+} from '../local/volume-layout.ts';
 
 const TRANSFER_ID = /^[a-zA-Z0-9-]{1,64}$/;
 const TRASH_PREFIX = '.deleted-';

@@ -11,10 +11,10 @@ import type { HostResponse, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 
 import { sourceNode } from '../../images/node-identity.ts';
 import type { NodeTls } from '../../worker/state/identity-store.ts';
-import type { LocalVolumes } from '../local-volumes.ts';
+import type { LocalVolumes } from '../local/local-volumes.ts';
 import type { ApplyProgress } from '../sync/sync-job.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
-import { isStaged, type StagingPaths } from '../volume-layout.ts';
+import { isStaged, type StagingPaths } from '../local/volume-layout.ts';
 import { TransferClient } from './transfer-client.ts';
 import {
   CATALOG_PART_BYTES,

@@ -5,7 +5,7 @@ import { decodeCbor, encodeCbor } from '@skep/kernel';
 import { TaskStatus, isTerminalState } from '@skep/model';
 import { AssignmentChange, ExecEnded } from '@skep/wire';
 
-import { StateDatabase, type StateDatabaseOptions, type StateWrite } from '../../process/state-file.ts';
+import { StateDatabase, type StateDatabaseOptions, type StateWrite } from '../../process/state-database.ts';
 import { emptyAssignmentState, type AssignmentState } from './assignment-state.ts';
 
 const SCHEMA = `

@@ -6,7 +6,7 @@ import { Mutex } from '@skep/io/concurrency';
 import { isDiskFull, isErrno, moveAside, writeFileAtomically } from '@skep/oci';
 import { z } from 'zod';
 
-import { directoryBytes } from '../../../volume/local-volumes.ts';
+import { directoryBytes } from '../../../volume/local/local-volumes.ts';
 import type { BuildCacheRecord } from '../../api/build-api.ts';
 
 const indexSchema = z.record(

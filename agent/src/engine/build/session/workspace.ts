@@ -4,7 +4,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { SwarmError } from '@skep/kernel';
 import { chainIds, type ImageStore } from '@skep/oci';
 
-import { mountPoints } from '../../../volume/volume-mount.ts';
+import { mountPoints } from '../../../volume/local/volume-mount.ts';
 import { mountOverlay, mountReadOnly } from '../../container/rootfs/rootfs.ts';
 import { unmount } from '../../runtime/system-calls.ts';
 import type { Layer } from '../cache/step-result.ts';

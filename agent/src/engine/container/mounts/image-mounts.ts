@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { SwarmError, defined } from '@skep/kernel';
 import { chainIds } from '@skep/oci';
 
-import { MOUNT_FLAG } from '../../../volume/mount-options.ts';
+import { MOUNT_FLAG } from '../../../volume/local/mount-options.ts';
 import type { ImageMountConfig } from '../../api/container-config.ts';
 import { mount, openPathInRoot, unmount } from '../../runtime/system-calls.ts';
 import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';

@@ -2,7 +2,7 @@ import { chownSync, readdirSync, statSync } from 'node:fs';
 
 import { isHostVolume } from '@skep/model';
 
-import { isTaskContainer } from '../../../volume/host-volumes.ts';
+import { isTaskContainer } from '../../../volume/local/host-volumes.ts';
 import { existsInRoot } from '../../runtime/system-calls.ts';
 import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
 import type { EngineContext } from '../../state/engine-context.ts';

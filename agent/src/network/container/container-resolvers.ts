@@ -1,0 +1,61 @@
+import { containsIp, parseIp, requirePrefix } from '@skep/kernel';
+
+import { findNetwork, gatewayFor, isMacvlan, type JoinableNetwork } from './container-plan.ts';
+import type { GatewayNetworks } from './container-state.ts';
+import type { ClusterNetworkState, LocalAttachment } from '../state/state.ts';
+import { areReachableByContainers } from '../dns/resolv-conf.ts';
+
+/** Whether a resolver is on an overlay network of the container. The host itself is on none. */
+export function isOnOverlay(
+  server: string,
+  attachments: readonly LocalAttachment[],
+  networks: ClusterNetworkState['networks'],
+): boolean {
+  const address = parseIp(server);
+  const joined = new Set(attachments.map(({ networkId }) => networkId));
+  return (
+    address !== undefined &&
+    networks.some(
+      ({ id, subnets }) =>
+        joined.has(id) && subnets.some(({ subnet }) => containsIp(requirePrefix(subnet), address)),
+    )
+  );
+}
+
+/** Whether a container reaches a resolver through a macvlan interface: on its subnet, or by its default route. */
+export function isBehindMacvlan(
+  server: string,
+  joined: readonly JoinableNetwork[],
+  gateways: GatewayNetworks,
+): boolean {
+  const address = parseIp(server);
+  if (address === undefined || server.startsWith('127.') || server === '::1') {
+    return false;
+  }
+  const route =
+    joined.find((network) => gatewayFor(network, server) !== undefined) ??
+    joined.find(({ id }) => id === gateways[`ipv${address.family}`]);
+  return route !== undefined && isMacvlan(route);
+}
+
+/** The resolvers in a container's configuration, and those of the host. */
+export interface NamedResolvers {
+  readonly own?: readonly string[] | undefined;
+  readonly host: readonly string[];
+}
+
+/**
+ * Whether a container needs the embedded DNS server: it is on a user-defined network or cannot reach the host's
+ * resolvers.
+ */
+export function needsEmbeddedDns(
+  attachments: readonly LocalAttachment[],
+  networks: readonly JoinableNetwork[],
+  { own = [], host }: NamedResolvers,
+): boolean {
+  const isNamed = attachments.some((attachment) => {
+    const network = findNetwork(networks, attachment.networkId);
+    return network.kind === 'overlay' || !network.network.isDefault;
+  });
+  return isNamed || (own.length === 0 && !areReachableByContainers(host));
+}

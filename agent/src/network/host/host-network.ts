@@ -1,0 +1,189 @@
+import { defined } from '@skep/kernel';
+
+import { buildNameIndex } from '../dns/dns-names.ts';
+import type { NameIndex } from '../dns/dns-names.ts';
+import { subnetConflicts } from './subnet-conflicts.ts';
+import { NODE_INDEX_MAX } from '../state/naming.ts';
+import type { Naming } from '../state/naming.ts';
+import type { Ipv6Facts, PlanInput } from '../state/plan-input.ts';
+import type { ClusterNetworkState, LocalContainer, LocalNetwork } from '../state/state.ts';
+
+export interface HostNetworkOptions {
+  readonly naming: Naming;
+}
+
+/** Facts observed on the host that the plan needs. */
+export interface ObservedHost {
+  readonly underlayMtu: number;
+  readonly allRpFilter: number;
+  readonly hasShortcuts: boolean;
+  readonly hasNumberedMaps: boolean;
+  /** Absent where the host has no IPv6. */
+  readonly ipv6?: Ipv6Facts;
+  /** Gateways of the host's default routes. */
+  readonly gateways?: readonly string[];
+  readonly resolvers?: readonly string[];
+}
+
+/** The desired network state of this host: local networks, containers and the cluster state. Does no I/O. */
+export class HostNetwork {
+  readonly localNetworks = new Map<string, LocalNetwork>();
+  readonly containers = new Map<string, LocalContainer>();
+  heldPorts: ReadonlySet<string> = new Set();
+  earlierContainers: ReadonlySet<string> = new Set();
+  observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0, hasShortcuts: false, hasNumberedMaps: false };
+  readonly #options: HostNetworkOptions;
+  #cluster: ClusterNetworkState | undefined;
+  #nodeIndexes: ReadonlyMap<string, number> = new Map();
+  #names: NameIndex | undefined;
+
+  constructor(options: HostNetworkOptions) {
+    this.#options = options;
+  }
+
+  get cluster(): ClusterNetworkState | undefined {
+    return this.#cluster;
+  }
+
+  get nodeIndexes(): ReadonlyMap<string, number> {
+    return this.#nodeIndexes;
+  }
+
+  setCluster(cluster: ClusterNetworkState | undefined): void {
+    this.#cluster = cluster;
+    if (cluster !== undefined) {
+      this.#nodeIndexes = assignNodeIndexes(
+        this.#nodeIndexes,
+        cluster.peers.map((peer) => peer.nodeId),
+      );
+      this.#markServing(cluster);
+    }
+    this.#names = undefined;
+  }
+
+  /** A task that has served once does not count as starting when it stops. */
+  #markServing({ self, endpoints }: ClusterNetworkState): void {
+    const local = endpoints.filter(({ nodeId, isServing }) => isServing && nodeId === self.nodeId);
+    const serving = new Set(local.map(({ taskId }) => taskId));
+    for (const container of this.containers.values()) {
+      if (container.isStarting === true && serving.has(container.taskId ?? '')) {
+        this.containers.set(container.containerId, { ...container, isStarting: false });
+      }
+    }
+  }
+
+  restoreNodeIndexes(indexes: Readonly<Record<string, number>>): void {
+    this.#nodeIndexes = new Map(Object.entries(indexes));
+  }
+
+  putContainer(container: LocalContainer): void {
+    this.containers.set(container.containerId, container);
+    this.#names = undefined;
+  }
+
+  removeContainer(containerId: string): void {
+    this.containers.delete(containerId);
+    this.#names = undefined;
+  }
+
+  putLocalNetwork(network: LocalNetwork): void {
+    this.localNetworks.set(network.id, network);
+    this.#names = undefined;
+  }
+
+  removeLocalNetwork(networkId: string): void {
+    this.localNetworks.delete(networkId);
+    this.#names = undefined;
+  }
+
+  /** Returns the local networks, without their IPv6 settings if the host has no IPv6. */
+  usableLocalNetworks(): LocalNetwork[] {
+    return [...this.localNetworks.values()].map((network) => {
+      const { ipv6, ...rest } = network;
+      return ipv6 === undefined || this.observed.ipv6 !== undefined ? network : rest;
+    });
+  }
+
+  /** Returns the DNS name index, which is rebuilt lazily after each change. */
+  names(): NameIndex {
+    this.#names ??= buildNameIndex(
+      defined({
+        localNetworks: [...this.localNetworks.values()],
+        containers: [...this.containers.values()],
+        cluster: this.#cluster,
+      }),
+    );
+    return this.#names;
+  }
+
+  /**
+   * Returns the reason, by ID, for each overlay network that is skipped because its subnet conflicts with this host.
+   */
+  refusedNetworks(): ReadonlyMap<string, string> {
+    return this.#cluster === undefined ? new Map() : subnetConflicts(this.#cluster, this.observed);
+  }
+
+  /** Mesh ports of all services, as `tcp/8080`. */
+  meshPorts(): Set<string> {
+    return new Set(
+      (this.#cluster?.services ?? []).flatMap((service) =>
+        service.ingressPorts
+          .filter((port) => port.publishMode === 'ingress' && (port.publishedPort ?? 0) > 0)
+          .map((port) => `${port.protocol}/${String(port.publishedPort)}`),
+      ),
+    );
+  }
+
+  planInput(): PlanInput {
+    const cluster = this.#cluster;
+    const conflicting = this.refusedNetworks();
+    return defined({
+      naming: this.#options.naming,
+      host: defined({
+        underlayMtu: this.observed.underlayMtu,
+        allRpFilter: this.observed.allRpFilter,
+        hasShortcuts: this.observed.hasShortcuts,
+        hasNumberedMaps: this.observed.hasNumberedMaps,
+        ipv6: this.observed.ipv6,
+        nodeIndexes: this.#nodeIndexes,
+        earlierContainers: this.earlierContainers,
+        heldPorts: this.heldPorts,
+      }),
+      localNetworks: [...this.localNetworks.values()],
+      containers: [...this.containers.values()],
+      cluster:
+        cluster === undefined
+          ? undefined
+          : { ...cluster, networks: cluster.networks.filter(({ id }) => !conflicting.has(id)) },
+    });
+  }
+}
+
+/**
+ * Assigns each node an index for the routing mesh's packet marks. A node keeps its index. A freed index is reused as
+ * late as possible, because connections of its former node may still carry it.
+ */
+export function assignNodeIndexes(
+  previous: ReadonlyMap<string, number>,
+  nodeIds: readonly string[],
+): ReadonlyMap<string, number> {
+  const present = new Set(nodeIds);
+  const indexes = new Map([...previous].filter(([nodeId]) => present.has(nodeId)));
+  const used = new Set(indexes.values());
+  const formerMax = Math.max(0, ...previous.values());
+  let candidate = formerMax;
+  for (const nodeId of [...present].sort()) {
+    if (indexes.has(nodeId)) {
+      continue;
+    }
+    for (let tries = 0; tries < NODE_INDEX_MAX; tries += 1) {
+      candidate = (candidate % NODE_INDEX_MAX) + 1;
+      if (!used.has(candidate)) {
+        indexes.set(nodeId, candidate);
+        used.add(candidate);
+        break;
+      }
+    }
+  }
+  return indexes;
+}

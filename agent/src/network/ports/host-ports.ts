@@ -1,0 +1,250 @@
+import { ERRNO } from '@skep/io/libc/errno';
+import { SwarmError, isSwarmError, parseIp, requireIp } from '@skep/kernel';
+
+import type { TransportProtocol } from '../../engine/api/network-provider.ts';
+import { closeFd, openSocket } from '../kernel/libc.ts';
+import type { SocketRequest } from '../kernel/libc.ts';
+import { TcpRelay, UdpRelay } from './port-relay.ts';
+import type { RelayTarget } from './port-relay.ts';
+
+export interface PortRequest {
+  readonly owner: string;
+  readonly protocol: TransportProtocol;
+  /** `0.0.0.0` and `::` are the wildcards of their family. The same port is reserved on all addresses. */
+  readonly hostAddresses: readonly string[];
+  /** Range of acceptable ports. 0 means any free port. */
+  readonly first: number;
+  readonly last: number;
+  /** Whether IPv4 host addresses get a relay too. IPv6 addresses always get one. */
+  readonly isIpv4Relayed?: boolean;
+  /** Returns the target for traffic that the kernel cannot translate. */
+  readonly relayTo?: (port: number, hostAddress: string) => RelayTarget | undefined;
+}
+
+interface Reservation {
+  readonly owner: string;
+  readonly hostAddress: string;
+  readonly close: () => void;
+}
+
+const WILDCARD_ADDRESSES: readonly string[] = ['0.0.0.0', '::'];
+
+/** The kernel's ephemeral range, used as in Docker when no host port is specified. */
+const EPHEMERAL_FIRST = 32_768;
+const EPHEMERAL_LAST = 60_999;
+
+/**
+ * Allocator of published host ports. Each port is reserved by a bound socket that never listens. The kernel refuses
+ * untranslated packets, no other process can bind the port, and a port already in use is detected.
+ */
+export class HostPorts {
+  readonly #reservations = new Map<string, Reservation[]>();
+  #next = EPHEMERAL_FIRST;
+
+  /**
+   * Reserves one port for `owner`.
+   * @throws SwarmError `already_exists` if all requested ports are in use, `invalid_argument` for a non-local address.
+   */
+  take(request: PortRequest): number {
+    for (const address of request.hostAddresses.filter((one) => parseIp(one) === undefined)) {
+      throw new SwarmError(
+        'invalid_argument',
+        `cannot publish port: ${address.slice(0, 80)} is not an IP address`,
+      );
+    }
+    if (request.first === 0) {
+      return this.#reserveAny(request);
+    }
+    for (let port = request.first; port <= request.last; port += 1) {
+      if (this.#tryReserve(request, port)) {
+        return port;
+      }
+    }
+    throw new SwarmError(
+      'already_exists',
+      `Bind for ${formatHost(request.hostAddresses[0] ?? '')}:${String(request.last)} failed: port is already allocated`,
+      {
+        details: {
+          dockerStatus: 500,
+          port: request.last,
+          reason: 'start.port',
+          params: { port: String(request.last) },
+        },
+      },
+    );
+  }
+
+  /** Releases all ports of `owner`. Idempotent. */
+  release(owner: string): void {
+    for (const [key, list] of this.#reservations) {
+      const remaining = list.filter((held) => held.owner !== owner);
+      for (const held of list) {
+        if (held.owner === owner) {
+          held.close();
+        }
+      }
+      if (remaining.length === 0) {
+        this.#reservations.delete(key);
+      } else {
+        this.#reservations.set(key, remaining);
+      }
+    }
+  }
+
+  /**
+   * Sets the ports (`tcp/8080`) that `owner` reserves on all addresses. Returns those that another process or owner
+   * holds.
+   */
+  holdExactly(owner: string, desired: ReadonlySet<string>): Set<string> {
+    for (const [key, list] of this.#reservations) {
+      const mine = list.find((held) => held.owner === owner);
+      if (mine !== undefined && !desired.has(key)) {
+        mine.close();
+        this.#reservations.set(
+          key,
+          list.filter((held) => held !== mine),
+        );
+      }
+    }
+    const conflicts = new Set<string>();
+    for (const key of desired) {
+      const isMine = this.#reservations.get(key)?.some((held) => held.owner === owner) ?? false;
+      const [protocol, port] = key.split('/');
+      const request = { owner, hostAddresses: ['0.0.0.0'], first: Number(port), last: Number(port) };
+      if (
+        !isMine &&
+        !this.#tryReserve({ ...request, protocol: protocol as TransportProtocol }, Number(port))
+      ) {
+        conflicts.add(key);
+      }
+    }
+    return conflicts;
+  }
+
+  close(): void {
+    for (const held of [...this.#reservations.values()].flat()) {
+      held.close();
+    }
+    this.#reservations.clear();
+  }
+
+  #reserveAny(request: PortRequest): number {
+    for (let tries = 0; tries <= EPHEMERAL_LAST - EPHEMERAL_FIRST; tries += 1) {
+      const port = this.#next;
+      this.#next = port >= EPHEMERAL_LAST ? EPHEMERAL_FIRST : port + 1;
+      if (this.#tryReserve(request, port)) {
+        return port;
+      }
+    }
+    throw new SwarmError(
+      'resource_exhausted',
+      'no free port is left on this host; remove some published ports',
+    );
+  }
+
+  /** Reserves the port on all addresses or on none. */
+  #tryReserve(request: PortRequest, port: number): boolean {
+    const key = `${request.protocol}/${String(port)}`;
+    const list = this.#reservations.get(key) ?? [];
+    if (request.hostAddresses.some((address) => list.some((held) => overlaps(held.hostAddress, address)))) {
+      return false;
+    }
+    const reserved: Reservation[] = [];
+    const undo = (): void => {
+      reserved.forEach((held) => {
+        held.close();
+      });
+    };
+    try {
+      for (const hostAddress of request.hostAddresses) {
+        const close = hold(request, hostAddress, port);
+        if (close === undefined) {
+          undo();
+          return false;
+        }
+        reserved.push({ owner: request.owner, hostAddress, close });
+      }
+    } catch (error) {
+      undo();
+      throw error;
+    }
+    this.#reservations.set(key, [...list, ...reserved]);
+    return true;
+  }
+}
+
+/** Whether two addresses cannot share a port: they are equal, or one is the wildcard of their family. */
+function overlaps(a: string, b: string): boolean {
+  return (
+    parseIp(a)?.family === parseIp(b)?.family &&
+    (a === b || WILDCARD_ADDRESSES.includes(a) || WILDCARD_ADDRESSES.includes(b))
+  );
+}
+
+/** Binds a port on one address. Returns the function that releases it, or undefined if the port is in use. */
+function hold(request: PortRequest, hostAddress: string, port: number): (() => void) | undefined {
+  const { protocol, relayTo } = request;
+  const isRelayed =
+    protocol !== 'sctp' &&
+    relayTo !== undefined &&
+    (hostAddress.includes(':') || request.isIpv4Relayed === true);
+  if (!isRelayed) {
+    const fd = bindPort({ protocol, hostAddress, port });
+    return fd === undefined
+      ? undefined
+      : () => {
+          closeFd(fd);
+        };
+  }
+  const fd = tryOpen({ protocol, hostAddress, port, mode: protocol === 'tcp' ? 'serve' : 'hold' });
+  if (fd === undefined) {
+    return undefined;
+  }
+  const target = (): RelayTarget | undefined => relayTo(port, hostAddress);
+  const relay = protocol === 'tcp' ? new TcpRelay(fd, target) : new UdpRelay(fd, hostAddress, target);
+  return () => {
+    relay.close();
+  };
+}
+
+interface Binding {
+  readonly protocol: TransportProtocol;
+  readonly hostAddress: string;
+  readonly port: number;
+}
+
+/** Returns a bound socket, or undefined if the port is in use. */
+function bindPort(binding: Binding): number | undefined {
+  // A previous owner's connection in TIME_WAIT must not block the port.
+  return (
+    tryOpen({ ...binding, mode: 'hold' }) ??
+    (binding.protocol === 'udp' ? undefined : tryOpen({ ...binding, mode: 'hold-shared' }))
+  );
+}
+
+function tryOpen(binding: Binding & Pick<SocketRequest, 'mode'>): number | undefined {
+  const { hostAddress, ...request } = binding;
+  try {
+    return openSocket({ ...request, address: requireIp(hostAddress) });
+  } catch (error) {
+    if (errnoOf(error) === ERRNO.EADDRNOTAVAIL) {
+      throw new SwarmError(
+        'invalid_argument',
+        `port ${String(binding.port)}/${binding.protocol}: ${hostAddress} is not an address of this host`,
+        { cause: error },
+      );
+    }
+    if (errnoOf(error) === ERRNO.EADDRINUSE) {
+      return undefined;
+    }
+    throw error;
+  }
+}
+
+function formatHost(address: string): string {
+  return address.includes(':') ? `[${address}]` : address;
+}
+
+function errnoOf(error: unknown): unknown {
+  return isSwarmError(error) ? error.details['errno'] : undefined;
+}

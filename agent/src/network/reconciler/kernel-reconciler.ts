@@ -1,0 +1,299 @@
+import { SwarmError, errorMessage } from '@skep/kernel';
+import type { Logger } from 'pino';
+
+import { Firewalls } from '../firewall/firewalls.ts';
+import { applyKernelOps } from '../kernel/apply.ts';
+import type { FailedOp } from '../kernel/apply.ts';
+import { deviceOf } from '../kernel/kernel-object.ts';
+import type { KernelObject, KernelState } from '../kernel/kernel-object.ts';
+import { NetlinkMonitor } from '../kernel/kernel-watch.ts';
+import type { NetlinkEvents } from '../kernel/kernel-watch.ts';
+import { observeKernel } from '../kernel/observe.ts';
+import type { Observation } from '../kernel/observe.ts';
+import { applyOps, reconcile } from '../kernel/reconcile.ts';
+import { NftTables } from './nft-tables.ts';
+import { ourTableFamilies } from '../nft/parse-nft.ts';
+import type { NetworkPlan } from '../plan/plan.ts';
+import { CoalescingRunner } from './coalescing-runner.ts';
+import type { FastPath } from '../shortcut/shortcuts.ts';
+import type { Naming } from '../state/naming.ts';
+
+export interface KernelReconcilerOptions {
+  readonly naming: Naming;
+  readonly logger: Logger;
+  /** Computes the current desired state. */
+  readonly plan: () => NetworkPlan;
+  /** Called with each observation of the kernel, before the plan is computed. */
+  readonly onLook: (observation: Observation) => void;
+  /** Called after each successful pass, including retries. `isNewTable`: the pass replaced the nft tables. */
+  readonly onFollowed: (plan: NetworkPlan, isNewTable: boolean) => void;
+  readonly shortcuts: FastPath;
+  readonly monotonicMs: () => number;
+}
+
+export interface ReconcilerStats {
+  passes: number;
+  lastPassMs: number;
+  failures: number;
+  problems: readonly string[];
+}
+
+type Change = (state: KernelState) => KernelState;
+
+/** Backoff after a failed pass. Each retry observes the kernel again. */
+const RETRY_MS = [250, 1000, 4000, 15_000] as const;
+/** Interval of the periodic resync, which repairs changes by other programs. */
+const RESYNC_INTERVAL_MS = 60_000;
+/** How often netlink notifications are polled, and the minimum interval between the resyncs that they trigger. */
+const POLL_INTERVAL_MS = 250;
+const DRIFT_RESYNC_MS = 500;
+/** The minimum interval after lost notifications. A host may change thousands of unrelated routes a second. */
+const OVERRUN_RESYNC_MS = 10_000;
+
+/**
+ * Reconciles the kernel with the plan. Passes run one at a time, and requests that arrive during a pass share the next
+ * one, so a burst of containers costs only a few child processes.
+ */
+export class KernelReconciler {
+  readonly stats: ReconcilerStats = { passes: 0, lastPassMs: 0, failures: 0, problems: [] };
+  readonly #options: KernelReconcilerOptions;
+  /** Cache of the kernel's state. */
+  #observed: KernelState | undefined;
+  #mustObserve = true;
+  /** Changes recorded during an observation, whose result may predate them. */
+  #concurrentChanges: Change[] | undefined;
+  readonly #nft: NftTables;
+  readonly #firewalls: Firewalls;
+  #retries = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #watch: NetlinkMonitor | undefined;
+  #pollTimer: NodeJS.Timeout | undefined;
+  /** Whether another program has changed our objects since the last resync. */
+  #hasDrift = false;
+  /** Whether notifications were lost since the last resync. */
+  #hasLostEvents = false;
+  #resyncedAtMs = Number.NEGATIVE_INFINITY;
+  readonly #passes = new CoalescingRunner(() => this.#pass(), 'the network manager is shut down');
+
+  constructor(options: KernelReconcilerOptions) {
+    this.#options = options;
+    this.#nft = new NftTables(options.naming.nftTable);
+    this.#firewalls = new Firewalls(options.naming, options.logger);
+  }
+
+  /** Resolves when a pass that started after this call has applied the plan. Rejects if that pass fails. */
+  follow(): Promise<void> {
+    return this.#passes.run();
+  }
+
+  /** Records objects that were created outside a pass. */
+  note(objects: readonly KernelObject[]): void {
+    this.#change((state) => withObjects(state, objects));
+  }
+
+  /** Forgets devices that the kernel deletes with the namespace of their peer. */
+  forgetDevices(names: ReadonlySet<string>): void {
+    this.#change((state) => withoutDevices(state, names));
+  }
+
+  /** Stops reconciling and waits for the running pass. */
+  async close(): Promise<void> {
+    clearTimeout(this.#timer);
+    clearInterval(this.#pollTimer);
+    this.#watch?.close();
+    this.#watch = undefined;
+    await this.#passes.close();
+  }
+
+  /** Removes all our objects from the kernel. Call after {@link close}. */
+  async removeAll(): Promise<void> {
+    const { naming } = this.#options;
+    const { kernel, chains } = await observeKernel(naming, new Map());
+    this.#nft.seen(ourTableFamilies(naming.nftTable, chains));
+    this.#firewalls.seen(chains);
+    await this.#firewalls.removeAll();
+    await this.#nft.removeAll();
+    const failures = await applyKernelOps(reconcile(new Map(), kernel).removals);
+    if (failures.length > 0) {
+      throw failureOf(failures);
+    }
+  }
+
+  async #pass(): Promise<void> {
+    const { logger, monotonicMs, shortcuts: fastPath } = this.#options;
+    const startMs = monotonicMs();
+    this.#startWatching();
+    let plan = this.#options.plan();
+    try {
+      if (this.#mustObserve || this.#observed === undefined) {
+        this.#mustObserve = false;
+        this.#observed = await this.#observe(plan);
+        // Containers may have changed during the observation.
+        plan = this.#options.plan();
+      }
+      const observed = this.#observed;
+      const ops = reconcile(plan.kernel, observed);
+      const failures = await applyKernelOps(ops.additions);
+      const isNewTable = this.#nft.isUnknown;
+      await this.#nft.follow(plan);
+      await this.#firewalls.follow(plan);
+      failures.push(...(await applyKernelOps(ops.removals)));
+      void fastPath.follow(ops.additions);
+      const current = this.#observed;
+      this.#observed = applyOps(current, [...ops.additions, ...ops.removals]);
+      if (ops.lostVeths.length > 0) {
+        logger.error({ devices: ops.lostVeths }, 'container interfaces are missing');
+      }
+      this.stats.problems = [
+        ...plan.problems,
+        ...ops.lostVeths.map((name) => `container interface ${name} is missing; restart the container`),
+        ...this.#firewalls.problems,
+      ];
+      // Ignore failures on devices that were deleted in the meantime.
+      const real = failures.filter(
+        (failure) => failure.device === undefined || hasDevice(current, failure.device),
+      );
+      if (real.length > 0) {
+        throw failureOf(real);
+      }
+      this.#retries = 0;
+      this.#schedule(RESYNC_INTERVAL_MS);
+      this.#options.onFollowed(plan, isNewTable);
+    } catch (error) {
+      this.stats.failures += 1;
+      this.stats.problems = [...plan.problems, errorMessage(error)];
+      logger.warn({ err: error, retries: this.#retries }, 'failed to apply the network configuration');
+      this.#mustObserve = true;
+      this.#nft.forget();
+      const wait = RETRY_MS[Math.min(this.#retries, RETRY_MS.length - 1)] ?? RESYNC_INTERVAL_MS;
+      this.#retries += 1;
+      this.#schedule(wait);
+      throw error;
+    } finally {
+      fastPath.forgetFlows();
+      this.stats.passes += 1;
+      this.stats.lastPassMs = monotonicMs() - startMs;
+    }
+  }
+
+  async #observe(plan: NetworkPlan): Promise<KernelState> {
+    const changes: Change[] = [];
+    this.#concurrentChanges = changes;
+    try {
+      const observation = await observeKernel(this.#options.naming, plan.kernel);
+      this.#nft.seen(ourTableFamilies(this.#options.naming.nftTable, observation.chains));
+      this.#firewalls.seen(observation.chains);
+      this.#options.onLook(observation);
+      return changes.reduce((state, change) => change(state), observation.kernel);
+    } finally {
+      this.#concurrentChanges = undefined;
+    }
+  }
+
+  #change(change: Change): void {
+    this.#concurrentChanges?.push(change);
+    if (this.#observed !== undefined) {
+      this.#observed = change(this.#observed);
+    }
+  }
+
+  #schedule(delayMs: number): void {
+    clearTimeout(this.#timer);
+    if (this.#passes.isClosed) {
+      return;
+    }
+    this.#timer = setTimeout(() => {
+      void this.#resync();
+    }, delayMs);
+    this.#timer.unref();
+  }
+
+  /** Subscribes to netlink notifications, so that deleted objects are restored before the next periodic resync. */
+  #startWatching(): void {
+    if (this.#pollTimer !== undefined) {
+      return;
+    }
+    try {
+      this.#watch = new NetlinkMonitor();
+    } catch (err) {
+      this.#options.logger.warn(
+        { err },
+        'failed to subscribe to kernel network events; polling once a minute instead',
+      );
+    }
+    this.#pollTimer = setInterval(() => {
+      this.#pollEvents();
+    }, POLL_INTERVAL_MS).unref();
+  }
+
+  #pollEvents(): void {
+    // A running pass causes notifications itself. They are evaluated once its result is known.
+    if (this.#watch === undefined || this.#passes.isRunning || this.#passes.isClosed) {
+      return;
+    }
+    const events = this.#watch.read();
+    this.#hasDrift ||= this.#isDrift(events);
+    this.#hasLostEvents ||= events.isIncomplete;
+    const nowMs = this.#options.monotonicMs();
+    const elapsedMs = nowMs - this.#resyncedAtMs;
+    if (
+      (this.#hasDrift && elapsedMs >= DRIFT_RESYNC_MS) ||
+      (this.#hasLostEvents && elapsedMs >= OVERRUN_RESYNC_MS)
+    ) {
+      this.#hasDrift = false;
+      this.#hasLostEvents = false;
+      this.#resyncedAtMs = nowMs;
+      void this.#resync();
+    }
+  }
+
+  #isDrift({ removed, tables }: NetlinkEvents): boolean {
+    return (
+      removed.some((key) => this.#observed?.has(key)) ||
+      this.#nft.isRemoved(tables) ||
+      this.#firewalls.isConcernedBy(tables)
+    );
+  }
+
+  async #resync(): Promise<void> {
+    try {
+      if (!(await this.#nft.check())) {
+        this.#options.logger.warn('the nftables table was changed by another program');
+      }
+      this.#mustObserve = true;
+      await this.follow();
+    } catch {
+      // The pass has logged the error and scheduled a retry.
+    }
+  }
+}
+
+function withoutDevices(observed: KernelState, names: ReadonlySet<string>): KernelState {
+  return new Map(
+    [...observed].filter(([, object]) => {
+      const device = deviceOf(object);
+      return device === undefined || !names.has(device);
+    }),
+  );
+}
+
+function hasDevice(state: KernelState, device: string): boolean {
+  return state.has(`link ${device}`);
+}
+
+function withObjects(observed: KernelState, objects: readonly KernelObject[]): KernelState {
+  return applyOps(
+    observed,
+    objects.map((object) => ({ type: 'add', object })),
+  );
+}
+
+function failureOf(failures: readonly FailedOp[]): SwarmError {
+  const [first] = failures;
+  const more = failures.length > 1 ? ` (and ${String(failures.length - 1)} more)` : '';
+  return new SwarmError(
+    'unavailable',
+    `the kernel rejected "${first?.command ?? ''}": ${first?.reason ?? ''}${more}`,
+    { details: { failures: failures.slice(0, 20) } },
+  );
+}

@@ -1,0 +1,160 @@
+import { createHash, randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+
+import { SwarmError } from '@skep/kernel';
+
+import type { StateDb } from '../../engine/state/state-db.ts';
+import {
+  completeSwap,
+  hasEntries,
+  isStaged,
+  revertSwap,
+  stagingPaths,
+  type Swap,
+  type TransferredVolume,
+} from './volume-layout.ts';
+
+export interface VolumeRecord {
+  readonly name: string;
+  readonly createdAtMs: number;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly options: Readonly<Record<string, string>>;
+  readonly isAnonymous: boolean;
+  /**
+   * The source of the driver options: a container's mount, or a user who created the volume directly. Absent without
+   * options, and in records of versions up to 0.2.0.
+   */
+  readonly origin?: 'mount' | 'user';
+  /** Identifies this copy among all hosts. */
+  readonly copyId: string;
+  /** Identifies the data across moves. Absent: the same as `copyId`. */
+  readonly dataId?: string;
+  /** The transfer that the files came from. */
+  readonly transferId?: string;
+  /** Present while the commit of that transfer is incomplete. */
+  readonly swapId?: string;
+}
+
+/** Versions up to 0.2.0 did not store a copy id. */
+type StoredRecord = Omit<VolumeRecord, 'copyId'> & { readonly copyId?: string };
+
+export interface CommitRequest extends TransferredVolume {
+  readonly replace: boolean;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly dataId?: string | undefined;
+}
+
+export const newCopyId = (): string => randomBytes(16).toString('hex');
+
+/** The durable records of the volumes, and the commit of staged copies. The caller locks the volume. */
+export class VolumeRecords {
+  readonly #root: string;
+  readonly #db: StateDb;
+  readonly #records = new Map<string, VolumeRecord>();
+
+  constructor(root: string, db: StateDb) {
+    this.#root = root;
+    this.#db = db;
+    const engineId = db.load('meta').get('engine-id');
+    for (const [name, value] of db.load('volume')) {
+      const record = value as StoredRecord;
+      // The tasks of a global service can create their volumes in the same millisecond, hence the engine id.
+      const copyId =
+        record.copyId ??
+        createHash('sha256')
+          .update(JSON.stringify([engineId, name, record.createdAtMs]))
+          .digest('hex')
+          .slice(0, 32);
+      this.#records.set(name, { ...record, copyId });
+    }
+  }
+
+  get(name: string): VolumeRecord | undefined {
+    return this.#records.get(name);
+  }
+
+  list(): VolumeRecord[] {
+    return [...this.#records.values()];
+  }
+
+  mountpoint(name: string): string {
+    return join(this.#root, name, '_data');
+  }
+
+  async put(record: VolumeRecord): Promise<void> {
+    await this.#db.put('volume', record.name, record);
+    this.#records.set(record.name, record);
+  }
+
+  async delete(name: string): Promise<void> {
+    await this.#db.remove('volume', name);
+    this.#records.delete(name);
+  }
+
+  /** Whether the transfer was committed and nothing was staged since. */
+  isCommitted(request: TransferredVolume): boolean {
+    const record = this.get(request.volume);
+    return record?.transferId === request.transferId && !isStaged(stagingPaths(this.#root, request));
+  }
+
+  /** Turns the staged copy into the volume. The record is written first, so {@link repair} can finish after a crash. */
+  async commit(request: CommitRequest): Promise<void> {
+    const { volume: name, transferId, labels } = request;
+    const existing = this.get(name);
+    this.#checkCommit(request, existing);
+    const record: VolumeRecord = {
+      ...(existing ?? { name, createdAtMs: Date.now(), options: {}, copyId: newCopyId() }),
+      isAnonymous: false,
+      labels,
+      dataId: request.dataId ?? newCopyId(),
+      transferId,
+      swapId: newCopyId(),
+    };
+    await this.put(record);
+    try {
+      await this.repair(name);
+    } catch (error) {
+      if (await revertSwap(this.#swapOf(record))) {
+        await (existing === undefined ? this.delete(name) : this.put(existing));
+      }
+      throw error;
+    }
+  }
+
+  /** Finishes the volume's interrupted commit, if there is one. */
+  async repair(name: string): Promise<void> {
+    const record = this.get(name);
+    if (record?.swapId !== undefined) {
+      await completeSwap(this.#swapOf(record));
+      const { swapId: _done, ...rest } = record;
+      await this.put(rest);
+    }
+  }
+
+  #swapOf({ name, transferId = '', swapId = '' }: VolumeRecord): Swap {
+    const { directory, data } = stagingPaths(this.#root, { transferId, volume: name });
+    return { staged: data, live: this.mountpoint(name), replaced: join(directory, `replaced-${swapId}`) };
+  }
+
+  #checkCommit(request: CommitRequest, existing: VolumeRecord | undefined): void {
+    const { volume: name, transferId, replace } = request;
+    if (!isStaged(stagingPaths(this.#root, request))) {
+      throw new SwarmError(
+        'failed_precondition',
+        `the target node has no complete copy of volume ${name}; start the move or restore again`,
+      );
+    }
+    if (Object.keys(existing?.options ?? {}).length > 0) {
+      throw new SwarmError(
+        'failed_precondition',
+        `volume ${name} on the target node has driver options and cannot be replaced; remove it from that node first`,
+      );
+    }
+    if (!replace && existing?.transferId !== transferId && hasEntries(this.mountpoint(name))) {
+      throw new SwarmError(
+        'already_exists',
+        `volume ${name} already has data on the target node; use --replace to overwrite it, or remove it from that node first`,
+      );
+    }
+  }
+}
