@@ -1,25 +1,24 @@
-/** What managers said of their state at one log index. */
+/** The digests that managers reported for one log index. */
 export interface Digests {
   readonly leaderId: string;
-  /** By node id, the leader's own among them. */
+  /** By node ID, including the leader. */
   readonly byNode: ReadonlyMap<string, string>;
   readonly votersCount: number;
-  /** Whether no more answers are waited for. */
+  /** True if no more digests are expected. */
   readonly isLast: boolean;
 }
 
 export interface Verdict {
-  /** The digest that counts as the right one. */
+  /** The authoritative digest. */
   readonly digest: string;
-  /** Managers whose state is another. */
+  /** The managers with a different digest. */
   readonly diverged: readonly string[];
 }
 
 /**
- * Who has left the common state, when that can be told: those who differ from a majority of the managers. When all have
- * answered and there is no majority, the leader's state counts, for clients' changes were planned on it. Managers of
- * another version, which digest another state, are left out. Undefined
- * while all agree, or while it is too early to tell.
+ * Finds the managers that differ from the majority. If all have reported and there is no majority, the leader's digest
+ * wins, because client changes were planned on its state. Digests of another version are ignored. Returns undefined if
+ * all agree or it is too early to decide.
  */
 export function judge({ leaderId, byNode: told, votersCount, isLast }: Digests): Verdict | undefined {
   const version = versionOf(told.get(leaderId));
@@ -40,7 +39,7 @@ export function judge({ leaderId, byNode: told, votersCount, isLast }: Digests):
   return { digest, diverged: [...byNode].filter(([, other]) => other !== digest).map(([nodeId]) => nodeId) };
 }
 
-/** The version that a digest begins with. */
+/** Returns the version prefix of a digest. */
 function versionOf(digest: string | undefined): string {
   return digest?.split('.')[0] ?? '';
 }

@@ -1,7 +1,7 @@
-/** Bytes handed to the application and not yet applied, at which the hand-out stops. */
+/** Delivery pauses when this many bytes are delivered but not yet applied. */
 const WINDOW_BYTES = 32 * 1024 * 1024;
 
-/** Keeps account of what the application still has to apply. */
+/** Flow control for committed entries: tracks what the application has not applied yet. */
 export class Deliveries {
   #items: { readonly logIndex: number; readonly sizeBytes: number }[] = [];
   #sizeBytes = 0;

@@ -16,7 +16,7 @@ afterEach(async () => {
   await group?.close();
 });
 
-/** A file system of its own, just large enough for the log's first segments. */
+/** Mounts a tmpfs that is just large enough for the first WAL segments. */
 function mountSmallDisk(folder: string): void {
   mkdirSync(folder, { recursive: true });
   const { status, stderr } = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=20m', 'tmpfs', folder]);
@@ -36,7 +36,7 @@ test('a leader whose disk really is full hands over, and is back when there is r
     throw new Error('no n1');
   }
   await until('n1 leads', () => first.handle.status().role === 'leader');
-  // The ballast of an administrator who forgot a core dump: what remains is less than the next segment.
+  // Leaves less free space than the next segment needs.
   writeFileSync(join(disk, 'ballast'), Buffer.alloc(8 * 1024 * 1024));
   const value = Buffer.alloc(512 * 1024, 'x');
   let acknowledged = 0;

@@ -1,14 +1,14 @@
-/** `slow`: a write takes (or took lately) longer than an election may; `full`: there is no room to write. */
+/** `slow`: a current or recent write took longer than an election. `full`: there is no space to write. */
 export type DiskState = 'ok' | 'slow' | 'full';
 
-/** A write that is under way for this long has stalled: others could have led meanwhile. */
+/** A write that takes this long has stalled: another manager could have been elected in that time. */
 export const STALLED_WRITE_MS = 1_500;
-/** A disk that stalled counts as slow until it has been quick for this long. */
+/** A disk counts as slow for this long after its last stall. */
 export const RECOVERY_MS = 5_000;
-/** Writes that are remembered for {@link DiskHealth.slowestWriteMs}. */
+/** The number of writes that {@link DiskHealth.slowestWriteMs} covers. */
 const WRITES_REMEMBERED = 100;
 
-/** What the writes of the log say about the disk. Pure: the caller brings the time. */
+/** Derives the disk state from WAL writes. It is pure: the caller passes the time. */
 export class DiskHealth {
   #isFull = false;
   #writeStartedMs: number | undefined;
@@ -31,12 +31,12 @@ export class DiskHealth {
     this.#isFull = false;
   }
 
-  /** How long the slowest of the last hundred writes took; undefined before the first. */
+  /** The highest latency of the last 100 writes. Undefined before the first write. */
   get slowestWriteMs(): number | undefined {
     return this.#durationsMs.length === 0 ? undefined : Math.max(...this.#durationsMs);
   }
 
-  /** A write was refused for want of space. */
+  /** Records a write that failed for lack of space. */
   onNoSpace(): void {
     this.#writeStartedMs = undefined;
     this.#isFull = true;
@@ -56,7 +56,7 @@ export class DiskHealth {
 
 const NO_SPACE_CODES: readonly unknown[] = ['ENOSPC', 'EDQUOT'];
 
-/** Whether an error says that the disk (or the quota on it) is full, which passes when room is made. */
+/** Whether an error means that the disk or quota is full, which is recoverable. */
 export function isNoSpace(error: unknown): boolean {
   return error instanceof Error && 'code' in error && NO_SPACE_CODES.includes(error.code);
 }

@@ -10,11 +10,11 @@ export interface DiskWatchOptions {
   readonly logger: Logger;
   readonly electionTicks: number;
   readonly nowMs: () => number;
-  /** The state has changed. */
+  /** Called when the disk state changes. */
   readonly onChange: () => void;
 }
 
-/** A leader on a slow disk asks again after this many ticks when nobody took over. */
+/** A leader with an unhealthy disk retries the leadership transfer after this many ticks. */
 const ASK_AGAIN_TICKS = 600;
 
 const SAID: Readonly<Record<DiskState, string>> = {
@@ -24,8 +24,8 @@ const SAID: Readonly<Record<DiskState, string>> = {
 };
 
 /**
- * Keeps a manager whose disk is in trouble from leading. Full: it hands its leadership over, steps down when nobody
- * takes it, and does not campaign until a write succeeds. Slow: it hands over once, and goes on when nobody keeps up: a
+ * Moves leadership away from a manager with an unhealthy disk. With a full disk it transfers leadership, steps down if
+ * that fails, and does not campaign until a write succeeds. With a slow disk it only attempts the transfer, because a
  * slow leader is better than none.
  */
 export class DiskWatch {
@@ -80,7 +80,7 @@ export class DiskWatch {
   }
 }
 
-/** The voter that has most of the log, among those that answer. */
+/** Returns the reachable voter with the longest log. */
 function successorOf(node: RaftNode): number | undefined {
   const { followers, membership } = node.status();
   const able = followers.filter(

@@ -1,13 +1,13 @@
-/** For how long a manager that came back with an expired certificate takes those of others too. */
+/** How long a manager that started with an expired certificate accepts expired certificates of its peers. */
 const RETURN_MS = 3_600_000;
 
 /**
- * Whether members may talk to each other whose certificates have expired. Managers that were all off for longer than that
- * renew them once somebody leads, and nobody can lead before they talk. In a cluster that has a leader nobody needs it.
+ * Whether to accept members with expired certificates. After a long outage of all managers, renewal needs a leader, and
+ * an election needs connections. A cluster with a leader does not need this exception.
  */
 export function takesExpiredMembers(facts: {
   readonly hasQuorum: boolean;
-  /** Its own certificate was over when it began: it may be among the first that come back. */
+  /** This manager started with an expired certificate, so others may still have to renew theirs. */
   readonly wasExpired: boolean;
   readonly upMs: number;
 }): boolean {

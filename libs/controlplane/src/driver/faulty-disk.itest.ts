@@ -15,7 +15,7 @@ afterEach(async () => {
 const TIMEOUT = { timeoutMs: 20_000 };
 const threadUrl = new URL('./testing/faulty-disk-thread.ts', import.meta.url);
 
-/** Tells the disk of a member what to do; see testing/faulty-disk-thread.ts. */
+/** Injects a disk fault into a member. See testing/faulty-disk-thread.ts. */
 function setDisk(member: TestMember, order: 'full' | 'ok' | number): void {
   const file = join(group?.folder ?? '', `${member.nodeId}.disk`);
   if (order === 'ok') {

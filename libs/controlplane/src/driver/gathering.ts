@@ -1,13 +1,13 @@
 import { entrySizeBytes, type Entry } from '@skep/raft';
 
-/** How long committed entries wait for others to go with, where nobody waits for them. */
+/** How long committed entries are batched when nothing waits for them. */
 const GATHER_MS = 5;
-/** More than this does not wait: a wake-up is little beside it. */
+/** A larger batch is delivered immediately, because the cost of a wakeup is small by comparison. */
 const GATHER_BYTES_MAX = 128 * 1024;
 
 /**
- * Committed entries on their way to the application. A leader's go on at once. On a follower each batch would wake the
- * main thread for news that nobody there asked for, so they gather for a moment, unless a read waits for them.
+ * Batches committed entries for delivery to the application. The leader delivers immediately. A follower delays briefly
+ * to avoid waking the main thread for every commit, unless a read is waiting.
  */
 export class Gathering {
   readonly #pass: (entries: readonly Entry[]) => void;
@@ -33,13 +33,12 @@ export class Gathering {
     }
   }
 
-  /** A read waits until the application is at `logIndex`. */
+  /** Called when a read waits for `logIndex` to be applied. */
   onRead(logIndex: number): void {
     this.#awaitedIndex = Math.max(this.#awaitedIndex, logIndex);
     this.flush();
   }
 
-  /** Passes on what is there. */
   flush(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;

@@ -10,27 +10,26 @@ import type { RaftLoop } from './raft-loop.ts';
 
 export interface GroupAdminOptions {
   readonly node: RaftNode;
-  /** What drives the node. */
   readonly loop: Pick<RaftLoop, 'requests' | 'schedule' | 'withLeader'>;
-  /** This member, by the address it has now. */
+  /** Returns this member with its current address. */
   readonly self: () => Member;
-  /** A raft id that was never given before. */
+  /** Returns an unused Raft ID. */
   readonly newRaftId: () => number;
-  /** Asks the leader to take note of the address of this member. */
+  /** Sends this member's address to the leader. */
   readonly tellAddress: (leader: Member, self: Member) => Promise<unknown>;
-  /** Whether every manager's certificate may join; else only those that {@link GroupAdmin.admit} names. */
+  /** If true, any node with a manager certificate may join. Otherwise only those passed to {@link GroupAdmin.admit}. */
   readonly isOpenToAll: boolean;
   readonly logger: Logger;
 }
 
-/** How often the leader looks for learners to promote, and a member for its own address. */
+/** The intervals of the learner promotion check and of the address check. */
 const CHORES_TICKS = 3;
 const ADDRESS_TICKS = 60;
 const TRANSFER_TICKS = 100;
-/** How long a membership change may take. */
+/** The timeout of a membership change. */
 const MEMBERSHIP_TICKS = 200;
 
-/** Joins, promotions, removals, addresses and hand-overs: what the group does with itself. */
+/** Administers the Raft group: joins, promotions, removals, address changes and leadership transfers. */
 export class GroupAdmin {
   readonly #options: GroupAdminOptions;
   #tick = 0;
@@ -45,7 +44,7 @@ export class GroupAdmin {
     return this.#options.node.isLeader;
   }
 
-  /** These nodes may join from now on. */
+  /** Replaces the allowlist of nodes that may join. */
   admit(nodeIds: readonly string[]): void {
     this.#admitted = new Set(nodeIds);
   }
@@ -91,7 +90,7 @@ export class GroupAdmin {
     return { raftId: joining.raftId, members: [...node.membership.members] };
   }
 
-  /** Carries out a request and waits until it is applied. */
+  /** Proposes a membership change and waits until it is applied. */
   async #change(request: MembershipRequest): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       this.change(request, (error) => {
@@ -105,8 +104,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Carries out a request; `answer` is called when it is applied or has failed.
-   * @throws SwarmError when it is refused at once.
+   * Proposes a membership change. Calls `done` when it is applied or has failed.
+   * @throws SwarmError if it is rejected immediately.
    */
   change(request: MembershipRequest, answer: (error?: unknown) => void): void {
     const { node } = this.#options;
@@ -145,7 +144,7 @@ export class GroupAdmin {
   }
 
   /**
-   * Hands the leadership over; `answer` is called when someone else leads.
+   * Transfers leadership. Calls `done` when another member is the leader.
    * @throws SwarmError `not_leader`, `not_found`, `failed_precondition`.
    */
   transfer(nodeId: string | undefined, answer: (error?: unknown) => void): void {
@@ -175,7 +174,7 @@ export class GroupAdmin {
     loop.schedule();
   }
 
-  /** One tick of time: chores that are due now and then. */
+  /** Runs the periodic checks that are due. */
   tick(): void {
     this.#tick += 1;
     if (this.#isLeader && this.#tick % CHORES_TICKS === 0) {
@@ -203,7 +202,7 @@ export class GroupAdmin {
     }
   }
 
-  /** Tells the group the address of this member when it has changed since it was agreed on. */
+  /** Reports this member's address to the leader if it differs from the committed one. */
   #checkAddress(): void {
     const { node, logger, tellAddress } = this.#options;
     const self = this.#options.self();

@@ -15,8 +15,8 @@ export interface JoinGroupOptions {
 }
 
 /**
- * Asks the managers in turn to take this one in, following their word on who leads.
- * @throws SwarmError `unavailable` when nobody did within about 15 s; other refusals at once.
+ * Sends a join request to each peer in turn, and follows redirects to the leader.
+ * @throws SwarmError `unavailable` after about 15 s. A permanent error is thrown immediately.
  */
 export async function joinGroup(options: JoinGroupOptions): Promise<RpcResponse<'addMember'>> {
   const { peers, advertiseAddr, clusterId, tls, logger } = options;

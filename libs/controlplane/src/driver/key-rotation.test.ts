@@ -60,7 +60,7 @@ async function write(wal: Wal, from: number, to: number): Promise<void> {
   }
 }
 
-/** The ids of all keys that frames in a folder are sealed with. */
+/** Returns the IDs of the keys that encrypt the frames in a directory. */
 function keyIdsIn(folder: string): readonly number[] {
   const ids = new Set<number>();
   for (const name of readdirSync(join(dataDir, folder))) {

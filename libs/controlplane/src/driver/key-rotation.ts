@@ -16,8 +16,8 @@ export interface KeyRotationOptions {
 }
 
 /**
- * Changes the data key of a member and seals log and snapshots with the new one in the background. The old key is
- * forgotten last, so a crash at any point leaves everything readable, and the next start goes on.
+ * Rotates the data key and re-encrypts the WAL and snapshots in the background. The old key is deleted last, so
+ * everything stays readable after a crash, and the next start resumes.
  */
 export class KeyRotation {
   readonly #options: KeyRotationOptions;
@@ -28,14 +28,14 @@ export class KeyRotation {
     this.#options = options;
   }
 
-  /** Makes a new key, durably, and goes on in the background. */
+  /** Durably creates a new key and starts re-encryption. */
   start(): void {
     const { keys, dataDir } = this.#options;
     keys.rotate(dataDir);
     this.resume();
   }
 
-  /** Goes on with what the last start left undone, if anything. */
+  /** Resumes an unfinished re-encryption, if any. */
   resume(): void {
     if (this.#options.keys.hasOldKeys) {
       void this.#running.run(() => this.#resealAll());
@@ -48,7 +48,7 @@ export class KeyRotation {
     try {
       await wal.reseal();
       await snapshots.reseal();
-      // A later rotation has begun meanwhile: its own turn forgets the keys.
+      // If a later rotation has started, that one deletes the old keys.
       if (keys.currentKeyId === keyId && keys.hasOldKeys && !this.#isStopped) {
         keys.forgetOldKeys(dataDir);
         logger.info(
@@ -64,7 +64,7 @@ export class KeyRotation {
     }
   }
 
-  /** Waits for the work under way. */
+  /** Waits for the re-encryption in progress. */
   async settled(): Promise<void> {
     await this.#running.idle();
   }

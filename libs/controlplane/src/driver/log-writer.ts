@@ -21,23 +21,20 @@ export interface LogWriterOptions {
   readonly onError: (error: unknown) => void;
 }
 
-/** Much that came together is written in parts of this size: heartbeats have their turn in between, and a part is quick. */
+/** Large batches are written in parts of this size, so that heartbeats are not delayed. */
 const PART_BYTES = 1024 * 1024;
-/** A write that takes longer than this is told: the disk is slow. */
+/** A slower write logs a warning. */
 const SLOW_WRITE_MS = 500;
-/** A write that a full disk refused is tried again this often. */
+/** The retry interval for a write to a full disk. */
 const FULL_RETRY_MS = 250;
 
-/**
- * Makes what `Ready`s ask for durable, in order. Whatever comes while one write is under way goes into the next one
- * together: that is the group commit.
- */
+/** Persists `Ready`s in order, with group commit: those that arrive during a write are combined into the next one. */
 export class LogWriter {
   readonly #options: LogWriterOptions;
   #queue: Ready[] = [];
   #isWriting = false;
   #isStopped = false;
-  /** A hard state that need not be durable by itself and goes with the next write. */
+  /** A hard state that needs no fsync. It is included in the next write. */
   #lazyHardState: HardState | undefined;
   #idle: (() => void)[] = [];
   #writeCount = 0;
@@ -46,7 +43,7 @@ export class LogWriter {
     this.#options = options;
   }
 
-  /** Number of writes (and so of fdatasyncs) so far. */
+  /** The number of writes so far, each with one fdatasync. */
   get writeCount(): number {
     return this.#writeCount;
   }
@@ -95,8 +92,8 @@ export class LogWriter {
   }
 
   /**
-   * A full disk is waited for: nothing after this write may be answered before it, and nothing is lost meanwhile. Any
-   * other error is for good. False when the member was stopped first.
+   * Retries while the disk is full, because nothing later may be acknowledged before this write. Any other error is
+   * fatal. Returns false if the writer was stopped first.
    */
   async #writeWhenThereIsRoom(batch: readonly Ready[]): Promise<boolean> {
     for (;;) {
@@ -120,7 +117,7 @@ export class LogWriter {
     let startedMs = this.#begin();
     for (const { snapshot } of batch) {
       if (snapshot !== undefined) {
-        // The file first: a log that has forgotten what the snapshot replaces is worth nothing without it.
+        // Save the snapshot first: once the log is reset, it is unusable without that file.
         await this.#options.snapshots.save(snapshot);
       }
     }
@@ -168,7 +165,7 @@ export class LogWriter {
     return records;
   }
 
-  /** Takes nothing more and waits for the write under way. */
+  /** Stops accepting work and waits for the write in progress. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     if (this.#isWriting) {

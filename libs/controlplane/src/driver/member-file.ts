@@ -15,13 +15,13 @@ const memberFileSchema = z.strictObject({
   raftId: z.int().positive(),
   nodeId: z.string(),
   clusterId: z.string(),
-  /** Whom to talk to before the log says who is in the group. */
+  /** The initial peers, used until the log provides the membership. */
   peers: z.array(z.strictObject({ raftId: z.int().positive(), nodeId: z.string(), addr: z.string() })),
-  /** When the group was begun anew, by a forced recovery or from a backup: of two groups the newer one counts. */
+  /** The cluster epoch: the time of the last forced recovery or restore. Of two groups, the later epoch wins. */
   begunMs: z.int().nonnegative().optional(),
 });
 
-/** Who this member is in its group; written once, before it takes part. */
+/** The identity of this member in its Raft group. It is written before the member participates. */
 export type MemberFile = z.infer<typeof memberFileSchema>;
 
 /** @throws SwarmError `data_loss` when the file is damaged. */
@@ -58,12 +58,12 @@ export function writeMemberFile(dataDir: string, file: MemberFile): void {
   writeFileDurably(join(dataDir, FILE_NAME), [Buffer.from(`${JSON.stringify(file, null, 2)}\n`)]);
 }
 
-/** Whether a member has nothing of its group's log yet. */
+/** Whether a member has neither log entries nor a snapshot. */
 export function isNewMember({ entries, snapshot }: StoredState): boolean {
   return entries.length === 0 && snapshot === undefined;
 }
 
-/** The group that this member is in was begun anew. */
+/** Stores a new cluster epoch. */
 export function noteBegunAnew(dataDir: string, begunMs: number): void {
   const file = readMemberFile(dataDir);
   if (file !== undefined) {

@@ -11,12 +11,11 @@ import {
 
 import type { MembershipRequest } from './raft-handle.ts';
 
-/** The pure part of membership changes: what is asked for, as a change that the group can agree on. */
+/** The state from which a membership change is planned. */
 export interface MembershipView {
   readonly membership: Membership;
-  /** The member that makes the change. */
   readonly leaderId: number;
-  /** Whether a member was heard from lately; always true for oneself. */
+  /** Whether a member was recently active. Always true for the leader. */
   readonly isReachable: (raftId: number) => boolean;
 }
 
@@ -29,9 +28,9 @@ function memberOf(membership: Membership, nodeId: string): Member {
 }
 
 /**
- * Turns a request into a change.
- * @throws SwarmError `not_found` for an unknown node, `failed_precondition` when the change is impossible or would cost
- * the quorum.
+ * Converts a request to a Raft membership change.
+ * @throws SwarmError `not_found` for an unknown node, `failed_precondition` if the change is invalid or would lose the
+ * quorum.
  */
 export function planMembershipRequest(view: MembershipView, request: MembershipRequest): MembershipChange {
   const change = toChange(view.membership, request);
@@ -40,7 +39,7 @@ export function planMembershipRequest(view: MembershipView, request: MembershipR
     throw next.error;
   }
   if (!isVoter(next.value, view.leaderId)) {
-    // It would stop leading the moment it knows, and whoever should follow it might not know yet.
+    // The leader would step down when it applies the change, possibly before its successor knows that it is committed.
     throw new SwarmError('failed_precondition', 'the leader cannot remove itself; transfer leadership first');
   }
   assertQuorumRemains(view, next.value);
@@ -71,7 +70,7 @@ function toMemberChange(
   }
 }
 
-/** Refuses a change after which the voters that can be reached are no majority: nothing could be changed any more. */
+/** Rejects a change after which the reachable voters have no quorum, because it could not be undone. */
 function assertQuorumRemains(view: MembershipView, next: Membership): void {
   const losesVoter = view.membership.voters.some((raftId) => !next.voters.includes(raftId));
   const reachable = next.voters.filter((raftId) => view.isReachable(raftId)).length;
@@ -86,8 +85,8 @@ function assertQuorumRemains(view: MembershipView, next: Membership): void {
 }
 
 /**
- * The change that takes a manager in: as a learner with a new raft id. A node that is known already comes with an empty
- * disk; its old member, whose votes are forgotten, goes in the same step.
+ * Plans a join: adds a learner with a new Raft ID. A node that rejoins has an empty disk and has lost its votes, so its
+ * old member is removed in the same change.
  */
 export function planJoin(membership: Membership, joining: Member): MembershipChange {
   const changes: MemberChange[] = [{ kind: 'addLearner', member: joining }];

@@ -13,7 +13,7 @@ export class PendingProposals {
     return this.#pending.size;
   }
 
-  /** Proposals `firstId`, `firstId + 1`... stand at `logIndex`, `logIndex + 1`... */
+  /** Adds `count` proposals with consecutive IDs at consecutive log indexes. */
   add(firstId: number, count: number, place: { readonly logIndex: number; readonly term: number }): void {
     for (let i = 0; i < count; i += 1) {
       this.#pending.set(place.logIndex + i, { id: firstId + i, term: place.term });
@@ -21,8 +21,8 @@ export class PendingProposals {
   }
 
   /**
-   * Takes out what committed entries decide: an entry of the same term is the proposal, one of another term has taken
-   * its place, and the proposal will never be committed.
+   * Removes the proposals that committed entries decide. An entry of the same term is the proposal. An entry of another
+   * term has replaced it, so it will never be committed.
    */
   settle(entries: readonly Entry[]): {
     readonly resolved: readonly number[];
@@ -45,7 +45,7 @@ export class PendingProposals {
     return { resolved, lost };
   }
 
-  /** Takes out everything: nobody will tell this member what became of it. */
+  /** Removes and returns all proposals, when this member can no longer learn their outcome. */
   takeAll(): readonly number[] {
     const ids = [...this.#pending.values()].map((pending) => pending.id);
     this.#pending.clear();

@@ -25,12 +25,12 @@ import {
   type ThreadRequest,
 } from './thread-protocol.ts';
 
-/** Largest proposal; a snapshot may be larger. */
+/** The maximum size of a proposal. A snapshot may be larger. */
 export const PROPOSAL_BYTES_MAX = 8 * 1024 * 1024;
-/** Proposals that may wait for an outcome. */
+/** The maximum number of pending proposals. */
 const PROPOSALS_MAX = 50_000;
 const STOP_TIMEOUT_MS = 10_000;
-/** The thread hears this often how far the application is: it needs that for snapshots and to hold back, not at once. */
+/** How often the applied index is reported to the thread. Snapshots and backpressure do not need it immediately. */
 const TELL_APPLIED_MS = 10;
 
 type Settled<T> = { readonly resolve: (value: T) => void; readonly reject: (error: Error) => void };
@@ -41,7 +41,7 @@ interface PendingProposal extends Settled<{ readonly logIndex: number }> {
 
 type RequestBody = ThreadRequest extends infer R ? (R extends ThreadRequest ? Omit<R, 'id'> : never) : never;
 
-/** Makes the main thread's side of a Raft thread; nothing runs before `start`. */
+/** Creates the main thread's client of a Raft thread. Nothing runs before `start`. */
 export function createRaftHandle(options: { readonly logger: Logger }): RaftHandle {
   return new RaftClient(options.logger);
 }
@@ -61,11 +61,11 @@ class RaftClient implements RaftHandle {
   #tellingApplied: NodeJS.Timeout | undefined;
   readonly #requests = new Map<number, Settled<number>>();
   readonly #proposals = new Map<number, PendingProposal>();
-  /** Proposals of this turn of the event loop, which of one term go to the thread together. */
+  /** The proposals of this event loop iteration. Those of the same term are sent to the thread in one message. */
   #outgoing: Uint8Array[] = [];
   #outgoingFirstId = 0;
   #outgoingTerm: number | undefined;
-  /** The question of all reads of this turn. */
+  /** The ReadIndex request that all reads of this event loop iteration share. */
   #reading: Promise<number> | undefined;
   #onCommitted: ((batch: CommittedBatch) => void) | undefined;
   #onSnapshotNeeded: ((logIndex: number) => Promise<Uint8Array>) | undefined;
@@ -284,7 +284,7 @@ class RaftClient implements RaftHandle {
 
   readIndex(): Promise<number> {
     if (this.#reading === undefined) {
-      // Asked after the last read of the turn has begun, so the answer is good for all of them.
+      // Sent after the last read of this iteration has started, so the result is valid for all of them.
       this.#reading = new Promise((resolve) => setImmediate(resolve)).then(() => {
         this.#reading = undefined;
         return this.#ask({ op: 'readIndex' });
@@ -350,13 +350,13 @@ class RaftClient implements RaftHandle {
       void worker.terminate();
     }, STOP_TIMEOUT_MS);
     await this.#ask({ op: 'stop' }).catch(() => undefined);
-    // It ends by itself once everything in it is closed: nothing is torn down in the middle of its work.
+    // The thread exits after it has closed everything, so no work is interrupted.
     await ended;
     clearTimeout(late);
     this.channels.detach();
   }
 
-  /** Ends everything that waits. */
+  /** Rejects all pending requests and proposals. */
   #fail(error: SwarmError): void {
     if (this.#failure !== undefined) {
       return;
@@ -382,7 +382,7 @@ class RaftClient implements RaftHandle {
   }
 }
 
-/** The thread's script lies beside this file, in the same form (source or compiled). */
+/** The thread's script is next to this file and has the same extension. */
 function defaultThreadUrl(): URL {
   return new URL(`./raft-thread.${/\.(\w+)$/.exec(import.meta.url)?.[1] ?? 'mjs'}`, import.meta.url);
 }

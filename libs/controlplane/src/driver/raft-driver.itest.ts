@@ -159,7 +159,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     await other?.handle.transferLeadership(leader.nodeId);
     await until('it leads again', () => leader.handle.status().role === 'leader');
     const late = errorOf(leader.handle.propose(Buffer.from('late'), { ...TIMEOUT, term }));
-    // Another one of the same turn does not suffer from it.
+    // Another proposal in the same event loop iteration is not affected.
     const { logIndex } = await leader.handle.propose(Buffer.from('y'), TIMEOUT);
     expect((await late).code).toBe('not_leader');
     const current = { ...TIMEOUT, term: leader.handle.status().term };
@@ -223,7 +223,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     const leader = await group.leader();
     const moving = [...group.members.values()].find((member) => member !== leader);
     const { term } = leader.handle.status();
-    // All of 127.0.0.0/8 is this host, and a test's member listens on every address.
+    // All of 127.0.0.0/8 is loopback, and the members listen on every address.
     const addr = moving?.addr.replace('127.0.0.1', '127.0.0.2') ?? '';
     await moving?.handle.setAddress(addr);
     await until('all know the address', () =>

@@ -3,60 +3,62 @@ import type { MembershipChange, Member, Role } from '@skep/raft';
 import type { ChannelServer } from '../transport/channel.ts';
 import type { DiskState } from './disk-health.ts';
 
-/** Certificate, key and cluster root, PEM. */
+/** The certificate, key and root CA, in PEM format. */
 export interface TlsMaterial {
   readonly caPem: string;
   readonly certificatePem: string;
   readonly keyPem: string;
 }
 
-/** What a member does when its data folder is empty. With state on disk it always goes on from there. */
+/** How a member starts with an empty data directory. Existing state is always resumed. */
 export type RaftOrigin =
   | { readonly kind: 'bootstrap' }
-  /** Asks one of these managers (`host:port`) to be taken in; it is promoted to a voter when it has caught up. */
+  /** Joins through one of these managers (`host:port`) as a learner, which is promoted when it has caught up. */
   | { readonly kind: 'join'; readonly peers: readonly string[] }
-  /** Refuses to start: this member is expected to have state. */
+  /** Fails, because this member is expected to have state. */
   | { readonly kind: 'restart' }
-  /** Goes on from its state as the only member: the others are lost. A second start finds that done. */
+  /** Resumes its state as the only member, after the others are lost. Idempotent. */
   | { readonly kind: 'forceNewCluster' }
-  /** Begins a group of its own whose application state is this one. */
+  /** Starts a new group with this application state. */
   | { readonly kind: 'restore'; readonly logIndex: number; readonly data: Uint8Array };
 
 export interface RaftStartOptions {
-  /** Folder of log, snapshots and data key; made with mode 0700. */
+  /** The directory of the WAL, snapshots and data key. Created with mode 0700. */
   readonly dataDir: string;
   readonly nodeId: string;
   readonly clusterId: string;
   readonly listen: { readonly host: string; readonly port: number };
-  /** `host:port` at which other managers reach this one. A change is told to the group by itself. */
+  /** `host:port` at which other managers reach this one. A change is reported to the group automatically. */
   readonly advertiseAddr: string;
   readonly tls: TlsMaterial;
   readonly origin: RaftOrigin;
-  /** Key-encryption key (32 bytes) that wraps the data key; without one the data key is stored as it is. */
+  /** The key encryption key (32 bytes) that wraps the data key. Without it, the data key is stored in plaintext. */
   readonly keyEncryptionKey?: Uint8Array;
   /**
-   * Who may join the group: any manager of the cluster by its certificate (`any`, the default), or only the nodes
-   * named by {@link RaftHandle.admit}; a certificate outlives a demotion.
+   * Who may join: any node with a manager certificate (`any`, the default), or only the nodes passed to {@link
+   * RaftHandle.admit}. A manager certificate remains valid after a demotion.
    */
   readonly admission?: 'any' | 'named';
   /** Default: see raft-timing.ts. */
   readonly tickMs?: number;
-  /** A snapshot is asked for after this many entries; default 10,000. */
+  /** The number of entries between snapshots. Defaults to 10,000. */
   readonly snapshotIntervalEntries?: number;
-  /** Entries kept behind a snapshot for followers that are a little behind; default 500. */
+  /** The number of entries retained before a snapshot, for slow followers. Defaults to 500. */
   readonly snapshotKeepEntries?: number;
-  /** Script of the Raft thread; default is the one beside this file. Bundles name theirs here. */
+  /** Overrides the script of the Raft thread, for bundled builds. */
   readonly threadUrl?: URL;
 }
 
 export interface CommittedEntry {
   readonly logIndex: number;
   readonly term: number;
-  /** Empty for Raft's own entries (a new leader's first one, membership changes): they only move the index. */
+  /** Empty for Raft's internal entries (a leader's no-op, membership changes), which only advance the index. */
   readonly data: Uint8Array;
 }
 
-/** What was committed, in log order, each entry exactly once; `snapshot` comes before `entries` and replaces all. */
+/**
+ * Committed entries in log order, each delivered exactly once. `snapshot` replaces the state and precedes `entries`.
+ */
 export interface CommittedBatch {
   readonly entries: readonly CommittedEntry[];
   readonly snapshot?: { readonly logIndex: number; readonly data: Uint8Array };
@@ -68,7 +70,7 @@ export interface RaftMemberStatus extends Member {
   /** Only known on the leader. */
   readonly match?: number;
   readonly state?: 'probe' | 'replicate' | 'snapshot';
-  /** Heard from within the last election timeout; only known on the leader. */
+  /** Active within the last election timeout. Only known on the leader. */
   readonly isReachable?: boolean;
 }
 
@@ -77,7 +79,7 @@ export interface RaftStatus {
   readonly nodeId: string;
   readonly term: number;
   readonly role: Role;
-  /** Raft id, node id and address of the leader; undefined while there is none. */
+  /** Undefined while there is no leader. */
   readonly leader: Member | undefined;
   readonly commit: number;
   /** Last index that the application has acknowledged. */
@@ -85,22 +87,22 @@ export interface RaftStatus {
   readonly lastIndex: number;
   readonly snapshotIndex: number;
   readonly members: readonly RaftMemberStatus[];
-  /** Whether a joint membership change is under way. */
+  /** Whether the group is in joint consensus. */
   readonly isChangingMembership: boolean;
-  /** A leader that hears a quorum, or a follower that hears a leader. */
+  /** True on a leader in contact with a quorum, and on a follower in contact with a leader. */
   readonly hasQuorum: boolean;
   /** Set when this member was removed from the group. */
   readonly isRemoved: boolean;
-  /** A manager whose disk is `slow` or `full` does not lead if another one can. */
+  /** A manager whose disk is `slow` or `full` transfers leadership if it can. */
   readonly disk: DiskState;
-  /** How long the slowest of the last hundred writes of the log took; absent before the first. */
+  /** The highest latency of the last 100 WAL writes. Absent before the first write. */
   readonly slowestWriteMs?: number;
 }
 
 export interface ProposeOptions {
   /** After this the promise rejects with `deadline_exceeded`; the proposal may still be committed. */
   readonly timeoutMs: number;
-  /** Only as a proposal of this term: refused with `not_leader` when there was an election since. */
+  /** Restricts the proposal to this term. In any other term it is rejected with `not_leader`. */
   readonly term?: number | undefined;
 }
 
@@ -111,13 +113,13 @@ export type MembershipRequest =
   | { readonly kind: 'updateAddress'; readonly nodeId: string; readonly addr: string }
   | { readonly kind: 'change'; readonly change: MembershipChange };
 
-/** The main thread's side of the Raft thread. */
+/** The main thread's interface to the Raft thread. */
 export interface RaftHandle {
   /**
-   * Starts the thread and returns when the port listens and the state on disk is read (and, for `join`, when the group
-   * has taken this member in). Everything after that comes by the callbacks, which must be set before.
-   * @throws SwarmError `data_loss` for damaged files, `failed_precondition` for wrong options, `unavailable` when no
-   * peer answers a join.
+   * Starts the thread. Resolves when the port is listening, the stored state is loaded and, for `join`, the group has
+   * added this member. Set the callbacks before calling it.
+   * @throws SwarmError `data_loss` for corrupt files, `failed_precondition` for invalid options, `unavailable` if no
+   * peer accepts a join.
    */
   start(options: RaftStartOptions): Promise<void>;
   /**
@@ -126,16 +128,16 @@ export interface RaftHandle {
    * the outcome was known), `deadline_exceeded`, `resource_exhausted`, `too_large`.
    */
   propose(data: Uint8Array, options: ProposeOptions): Promise<{ readonly logIndex: number }>;
-  /** Called in log order. The application must acknowledge by {@link applied}, or delivery stops after a while. */
+  /** Called in log order. Delivery pauses unless the application acknowledges entries with {@link applied}. */
   onCommitted(callback: (batch: CommittedBatch) => void): void;
-  /** The application's state now contains everything up to `logIndex`. */
+  /** Acknowledges that the application has applied all entries up to `logIndex`. */
   applied(logIndex: number): void;
   /**
    * The index that must be applied before a linearizable read. Works on every member.
    * @throws SwarmError `unavailable` without a leader, `deadline_exceeded` after 5 s.
    */
   readIndex(): Promise<number>;
-  /** The newest status the thread has sent. */
+  /** Returns the latest status from the thread. */
   status(): RaftStatus;
   /** Called when leader, role, quorum or membership change. */
   onStatus(callback: (status: RaftStatus) => void): void;
@@ -144,31 +146,31 @@ export interface RaftHandle {
    * @throws SwarmError `not_leader`, `failed_precondition` (with the reason), `unavailable`.
    */
   changeMembership(request: MembershipRequest): Promise<void>;
-  /** With `admission: 'named'`: these nodes may join from now on, no others. Nobody may before the first call. */
+  /** Sets the allowlist for `admission: 'named'`. No node may join before the first call. */
   admit(nodeIds: readonly string[]): void;
   /** Replaces the snapshot settings that the member was started with. */
   setSnapshotPolicy(policy: SnapshotPolicy): void;
-  /** Hands the leadership to a member, by default the most advanced one, and waits until it is taken over. */
+  /** Transfers leadership to a member, by default the most up-to-date one, and waits for completion. */
   transferLeadership(nodeId?: string): Promise<void>;
   /**
-   * Sets who makes snapshots. It is called between two batches with the last index that was acknowledged by
-   * {@link applied}, and must capture the state of that index before it first waits for anything.
+   * Sets the snapshot callback. It is called between batches with the last index passed to {@link applied}, and must
+   * capture the state at that index synchronously.
    */
   snapshotNeeded(callback: (logIndex: number) => Promise<Uint8Array>): void;
-  /** Called when the thread has failed for good (disk error, damaged peer, bug); the process should exit. */
+  /** Called after a fatal error in the thread (disk error, corrupt peer, bug). The process should exit. */
   onFailure(callback: (error: Error) => void): void;
   /** Other connections to the manager port. */
   readonly channels: ChannelServer;
   /**
-   * This member is reached at another address from now on (`host:port`). Peers learn it when it dials them anew, and
-   * the group agrees on it as soon as it has a leader.
+   * Changes the advertised address (`host:port`). Peers learn it when this member reconnects, and the group commits it
+   * once there is a leader.
    */
   setAddress(addr: string): Promise<void>;
-  /** Replaces certificate, key and root for new connections. */
+  /** Replaces the TLS material for new connections. */
   setTls(tls: TlsMaterial): Promise<void>;
   /** Replaces (or, with undefined, removes) the key that wraps the data key on disk. */
   setKeyEncryptionKey(key: Uint8Array | undefined): Promise<void>;
-  /** Stops the thread after the write under way. */
+  /** Stops the thread after the write in progress. */
   stop(): Promise<void>;
 }
 

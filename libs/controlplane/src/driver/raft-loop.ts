@@ -30,14 +30,14 @@ export interface RaftLoopOptions {
   readonly snapshotIntervalEntries: number;
   readonly snapshotKeepEntries: number;
   readonly post: (event: ThreadEvent) => void;
-  /** Leader, role or membership have changed. */
+  /** Called when the leader, role or membership changes. */
   readonly onChange: () => void;
   readonly onFailure: (error: unknown) => void;
 }
 
 /**
- * Drives one {@link RaftNode}: everything that happens is stepped into it, and once per turn of the event loop its
- * `Ready`s are carried out, so that all that came in together shares one write and one round of messages.
+ * Drives a {@link RaftNode}. All inputs are stepped into it, and its `Ready`s are processed once per event loop
+ * iteration, so that concurrent inputs share one write and one round of messages.
  */
 export class RaftLoop {
   readonly #options: RaftLoopOptions;
@@ -100,7 +100,6 @@ export class RaftLoop {
     return this.#deliveries.applied;
   }
 
-  /** How the disk of the log does. */
   get disk(): DiskState {
     return this.#disk.state;
   }
@@ -113,7 +112,7 @@ export class RaftLoop {
     return this.#writer.writeCount;
   }
 
-  /** Answers a request of the main thread. */
+  /** Responds to a request from the main thread. */
   answer(id: number, value: number, error?: unknown): void {
     this.#options.post({
       op: 'answer',
@@ -123,7 +122,6 @@ export class RaftLoop {
     });
   }
 
-  /** One tick of time. */
   tick(): void {
     this.#node.tick();
     this.#disk.tick();
@@ -140,7 +138,7 @@ export class RaftLoop {
     this.schedule();
   }
 
-  /** Messages of other members. */
+  /** Steps messages from other members into the node. */
   step(messages: readonly Message[]): void {
     for (const message of messages) {
       this.#node.step(message);
@@ -148,7 +146,6 @@ export class RaftLoop {
     this.schedule();
   }
 
-  /** A command that concerns the log. */
   onCommand(command: Extract<ThreadCommand, { op: 'propose' | 'applied' | 'snapshot' | 'readIndex' }>): void {
     switch (command.op) {
       case 'propose':
@@ -185,7 +182,7 @@ export class RaftLoop {
     this.#options.post({ op: 'rejected', ids, error: toErrorRecord(error) });
   }
 
-  /** Adds to a `not_leader` where the leader is, and to `unavailable` what this manager lacks. */
+  /** Adds the leader's address to a `not_leader` error, and a full disk to an `unavailable` error. */
   withLeader(error: SwarmError): SwarmError {
     if (error.code === 'unavailable' && this.disk === 'full') {
       return new SwarmError(
@@ -212,7 +209,7 @@ export class RaftLoop {
     this.snapshotKeeper.onApplied(logIndex);
   }
 
-  /** Carries out what is due after everything that is ready now has been stepped in. */
+  /** Schedules `Ready` processing for after the pending I/O callbacks. */
   schedule(): void {
     if (!this.#isScheduled && !this.#isStopped) {
       this.#isScheduled = true;
@@ -235,7 +232,7 @@ export class RaftLoop {
   }
 
   #carryOut(ready: Ready): void {
-    // Others first, then the disk: both work while this thread does the rest.
+    // Send before writing, so that replication and the disk write run in parallel with the rest.
     this.#options.transport.send(ready.messages);
     this.#writer.add(ready);
     if (ready.committed.length > 0) {
@@ -260,7 +257,7 @@ export class RaftLoop {
     }
   }
 
-  /** See {@link TELL_COMMIT_MS}; each commit starts the time anew. */
+  /** Debounced by {@link COMMIT_BROADCAST_MS}. */
   #broadcastCommitSoon(): void {
     if (this.#tellingCommit !== undefined) {
       this.#tellingCommit.refresh();
@@ -281,7 +278,7 @@ export class RaftLoop {
     const entries = committed.map(({ logIndex, term, kind, data }) => ({
       logIndex,
       term,
-      // A membership change is not the application's business; its index is.
+      // The application sees only the index of a membership change.
       data: kind === 'normal' ? data : new Uint8Array(0),
     }));
     const packed = packEntries(entries);
@@ -312,7 +309,7 @@ export class RaftLoop {
     this.schedule();
   }
 
-  /** Finishes the write under way and does nothing more. */
+  /** Stops the loop and waits for the write in progress. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     clearTimeout(this.#tellingCommit);

@@ -9,13 +9,13 @@ export interface StatusInput {
   readonly applied: number;
   readonly snapshotIndex: number;
   readonly hasQuorum: boolean;
-  /** A peer said that this member was removed. */
+  /** A peer reported that this member was removed. */
   readonly isRemoved: boolean;
   readonly disk: DiskState;
   readonly slowestWriteMs?: number | undefined;
 }
 
-/** The status as the main thread sees it. */
+/** Converts the node's status to the form that the main thread sees. */
 export function toRaftStatus(input: StatusInput): RaftStatus {
   const node = input.isRemoved ? withoutGroup(input.node) : input.node;
   const { membership } = node;
@@ -38,7 +38,7 @@ export function toRaftStatus(input: StatusInput): RaftStatus {
   };
 }
 
-/** Whoever was left behind leads nobody and follows nobody, whatever its own log says. */
+/** A removed member is not the leader and has no leader, regardless of its local log. */
 function withoutGroup(node: RaftNodeStatus): RaftNodeStatus {
   return { ...node, role: node.role === 'leader' ? 'follower' : node.role, leaderId: 0 };
 }
@@ -61,7 +61,7 @@ function membersOf(node: RaftNodeStatus, membership: Membership): readonly RaftM
   });
 }
 
-/** What a change of is worth telling at once; progress alone is not. */
+/** Returns a key of the fields whose changes are reported immediately. It excludes log progress. */
 export function statusSignature(status: RaftStatus): string {
   const members = status.members.map(
     (member) => `${String(member.raftId)}/${member.addr}/${member.role}/${String(member.isReachable)}`,

@@ -22,7 +22,7 @@ import { joinGroup } from './join-group.ts';
 import { readMemberFile, writeMemberFile, type MemberFile } from './member-file.ts';
 import type { RaftStartOptions } from './raft-handle.ts';
 
-/** What a member has on disk, opened. */
+/** The opened on-disk state of a member. */
 export interface RaftStorage {
   readonly keys: DataKeys;
   readonly wal: Wal;
@@ -32,8 +32,8 @@ export interface RaftStorage {
 }
 
 /**
- * Opens log, snapshots and keys of a member.
- * @throws SwarmError `data_loss` when something is damaged, `failed_precondition` when it is locked.
+ * Opens the WAL, snapshots and keys of a member.
+ * @throws SwarmError `data_loss` if a file is corrupt, `failed_precondition` if the manager is locked.
  */
 export async function openStorage(
   options: Pick<RaftStartOptions, 'dataDir' | 'keyEncryptionKey'>,
@@ -59,19 +59,19 @@ export async function openStorage(
   return { keys, wal, snapshots, newest, stored };
 }
 
-/** Who this member is, and what it starts from. */
+/** The identity and initial state of a member. */
 export interface MemberStart {
   readonly self: Member;
-  /** Whom to talk to before the log says who is in the group. */
+  /** The initial peers, used until the log provides the membership. */
   readonly peers: readonly Member[];
   readonly stored: StoredState;
-  /** The state of a backup that this start has put on disk. */
+  /** The snapshot that this start restored from a backup. */
   readonly restored?: Snapshot;
 }
 
 /**
- * Decides how this member starts: from its disk, as the first of a new group, or as one that asks to be taken in.
- * @throws SwarmError `failed_precondition` when the disk belongs to another node or holds nothing and should.
+ * Starts a member from its stored state, or bootstraps, joins, forces or restores a group, depending on `origin`.
+ * @throws SwarmError `failed_precondition` if the data directory belongs to another node or is unexpectedly empty.
  */
 export async function startMember(
   options: RaftStartOptions,
@@ -113,7 +113,7 @@ export async function startMember(
   return { self, peers: [], stored };
 }
 
-/** @throws SwarmError when the folder belongs to another node, is incomplete, or is empty and must not be. */
+/** @throws SwarmError if the data directory belongs to another node, is incomplete, or is unexpectedly empty. */
 function assertOwnFolder(
   { dataDir, nodeId, clusterId, origin }: RaftStartOptions,
   file: MemberFile | undefined,
@@ -136,7 +136,7 @@ function assertOwnFolder(
   }
 }
 
-/** Makes this member the only one of its group, in its log, before anything runs. */
+/** Appends entries that make this member the only one in its group, before Raft starts. */
 async function forceNewGroup(
   { dataDir, nodeId, clusterId }: RaftStartOptions,
   storage: RaftStorage,
@@ -156,19 +156,19 @@ async function forceNewGroup(
   return { ...start, stored: { ...stored, hardState, entries: [...stored.entries, ...entries] } };
 }
 
-/** The time now, and in any case after the last time, whatever the clock says. */
+/** Returns the next cluster epoch: the current time, or the previous epoch plus one if the clock is behind. */
 function begunAnew(dataDir: string): number {
   return Math.max(Date.now(), (readMemberFile(dataDir)?.begunMs ?? 0) + 1);
 }
 
 const RESTORED_TERM = 1;
 
-/** Whether an earlier start was cut short between the snapshot of a restored state and its place in the log. */
+/** Whether an earlier restore was interrupted after it saved the snapshot and before it reset the log. */
 function isRestoring({ stored, newest }: RaftStorage): boolean {
   return newest?.meta.term === RESTORED_TERM && stored.entries.length === 0 && stored.hardState.term === 0;
 }
 
-/** Begins a group of one from a state that was backed up: as a snapshot that the log goes on after. */
+/** Starts a single-member group with the state of a backup as its first snapshot. */
 async function restoreMember(
   { dataDir, nodeId, clusterId, advertiseAddr }: RaftStartOptions,
   storage: RaftStorage,

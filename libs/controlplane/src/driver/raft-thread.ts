@@ -31,13 +31,13 @@ import { openStorage, startMember, type MemberStart, type RaftStorage } from './
 import { ELECTION_TICKS, HEARTBEAT_TICKS, INFLIGHT_MESSAGES_MAX, TICK_MS } from './raft-timing.ts';
 import { packEntries, type ThreadCommand, type ThreadData, type ThreadEvent } from './thread-protocol.ts';
 
-/** The status is looked at this often, for changes that no event tells of. */
+/** The polling interval for status changes that raise no event. */
 const STATUS_TICKS = 3;
 const OWN_ADDRESS_TICKS = 40;
-/** And sent this often even when it has not changed. */
+/** The status is also sent at this interval when it is unchanged. */
 const STATUS_REPEAT_TICKS = 20;
 
-/** What runs in the Raft thread, put together: storage, node, loop, port, peers. */
+/** Wires up the Raft thread: storage, node, loop, manager port and peer transport. */
 class RaftThread {
   readonly #options: RaftStartOptions;
   readonly #logger: Logger;
@@ -56,11 +56,11 @@ class RaftThread {
   #ticks = 0;
   readonly #removal: RemovalMark;
   #isRemoved = false;
-  /** Whether this manager began with a certificate whose time was over. */
+  /** Whether this manager started with an expired certificate. */
   readonly #wasExpired: boolean;
-  /** See `Introduction`; of a member without a log nobody has told it yet. */
+  /** The cluster epoch. Undefined for a new member until a peer reports it. */
   #begunMs: number | undefined;
-  /** The last term in which this member led. */
+  /** The last term in which this member was the leader. */
   #ledTerm = 0;
   #lastSignature = '';
 
@@ -127,7 +127,7 @@ class RaftThread {
     });
   }
 
-  /** Opens everything, joins where that is asked for, and starts to tick. */
+  /** Opens the storage and the port, joins the group if requested, and starts ticking. */
   static async start(data: ThreadData): Promise<RaftThread> {
     const { options } = data;
     const output = fstatSync(2).isFile() ? logFile((bytes) => writeSync(2, bytes)) : pino.destination(2);
@@ -145,7 +145,7 @@ class RaftThread {
       logger,
       pathOf: (path) => paths.get(path) ?? bridge.pathOf(path),
     });
-    // Listening comes before joining: the leader calls back at once.
+    // Listen before joining, because the leader connects back immediately.
     await server.listen(options.listen.host, options.listen.port);
     const member = await startMember(options, storage, logger);
     const thread = new RaftThread({ options, logger, bridge, storage }, server, member);
@@ -197,8 +197,8 @@ class RaftThread {
   }
 
   /**
-   * Talks to no member any more. Those that were left behind together might have a majority among themselves, and would
-   * go on as a second cluster.
+   * Disconnects from all members. Otherwise removed members could form a quorum among themselves and cause a split
+   * brain.
    */
   #standDown(): void {
     this.#isRemoved = true;
@@ -241,7 +241,7 @@ class RaftThread {
       this.#standDown();
     }
     const newest = member.restored ?? this.#storage.newest;
-    // First: whoever applies the snapshot may ask for the status.
+    // Send the status first, because the code that applies the snapshot may read it.
     this.#tellStatus();
     if (newest !== undefined) {
       const snapshot = { logIndex: newest.meta.logIndex, data: new Uint8Array(newest.data) };
@@ -253,7 +253,7 @@ class RaftThread {
     });
     this.#loop.schedule();
     if (membership.members.length === 0 && member.peers.length === 0) {
-      // The only member of a new group need not wait for an election timeout: nobody else can lead.
+      // The only member of a new group does not need to wait for an election timeout.
       setImmediate(() => {
         this.#node.campaign();
         this.#loop.schedule();
@@ -296,7 +296,7 @@ class RaftThread {
     }
   }
 
-  /** Carries out a command of the main thread. */
+  /** Executes a command from the main thread. */
   onCommand(command: ThreadCommand): void {
     switch (command.op) {
       case 'propose':
@@ -336,7 +336,7 @@ class RaftThread {
       case 'setKeyEncryptionKey':
         this.#request(command.id, (answer) => {
           this.#storage.keys.save(this.#options.dataDir, command.key);
-          // The old data key may have lain on this disk unwrapped, or under a key that is known too widely.
+          // The old data key may have been stored in plaintext, or wrapped with a compromised key.
           this.#rotation.start();
           answer();
         });
@@ -365,7 +365,7 @@ class RaftThread {
     this.#transport.reconnect();
   }
 
-  /** The host may have got another address while this runs (DHCP, a moved machine). */
+  /** Detects a change of the host's address at runtime, such as by DHCP. */
   #lookAtOwnAddress(): void {
     const listed = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
     const moved = this.#ownAddress.look(
@@ -398,7 +398,7 @@ class RaftThread {
 
 const port = present(parentPort, 'parent port of the Raft thread');
 
-/** Buffers of committed entries are made for the one message, so they move instead of being copied. */
+/** Buffers of committed entries belong to a single message, so they are transferred instead of copied. */
 function post(event: ThreadEvent): void {
   if (event.op !== 'committed') {
     port.postMessage(event);
@@ -411,7 +411,7 @@ function post(event: ThreadEvent): void {
   );
 }
 
-/** Nothing can go on: say why, and let the process decide. */
+/** Reports a fatal error to the main thread. */
 function failThread(error: unknown): void {
   post({ op: 'failed', error: toErrorRecord(error) });
 }

@@ -1,15 +1,15 @@
 import { SwarmError } from '@skep/kernel';
 import type { RaftNode } from '@skep/raft';
 
-/** A read is asked again after this many ticks without an answer: the question or the answer may be lost. */
+/** The retry interval of a read, because the request or the response may be lost. */
 const RETRY_TICKS = 10;
 const TIMEOUT_TICKS = 100;
 
-/** Linearizable reads of the main thread that wait for the leader's word. */
+/** Linearizable reads (ReadIndex) that wait for the leader's confirmation. */
 export class ReadRequests {
   readonly #node: RaftNode;
   readonly #answer: (id: number, logIndex: number, error?: unknown) => void;
-  /** By request id: ticks waited so far. */
+  /** The ticks waited so far, by request ID. */
   readonly #waiting = new Map<number, number>();
 
   constructor(node: RaftNode, answer: (id: number, logIndex: number, error?: unknown) => void) {
@@ -36,7 +36,7 @@ export class ReadRequests {
     }
   }
 
-  /** Asks again: the leader has changed, and the old one has forgotten. */
+  /** Retries all reads after a leader change, because the old leader has dropped them. */
   retry(): void {
     for (const id of this.#waiting.keys()) {
       this.#ask(id);

@@ -8,8 +8,8 @@ import { syncFolder, writeFileDurably } from '../wal/durable-file.ts';
 const FILE = RAFT_FILE.removed;
 
 /**
- * What a member keeps once another one has told it that the cluster goes on without it. Others that were left behind with
- * it could make a majority: without this mark they would lead a second cluster after each restart.
+ * A marker file that records this member's removal from the cluster. Without it, removed members could form a quorum
+ * after a restart and cause a split brain.
  */
 export class RemovalMark {
   readonly #folder: string;
@@ -27,7 +27,7 @@ export class RemovalMark {
     writeFileDurably(join(this.#folder, FILE), [Buffer.from(`${JSON.stringify(mark)}\n`)]);
   }
 
-  /** This member is to begin a cluster of its own, on purpose. */
+  /** Removes the marker, when this member deliberately starts a new cluster. */
   clear(): void {
     rmSync(join(this.#folder, FILE), { force: true });
     syncFolder(this.#folder);

@@ -7,12 +7,12 @@ interface Waiting {
   readonly late: readonly [ErrorCode, string];
 }
 
-/** Requests of the main thread that wait for something to become true. */
+/** Requests that wait for a condition, with a deadline in ticks. */
 export class RequestBook {
   #waiting: Waiting[] = [];
   #tick = 0;
 
-  /** Answers when `isDone`, or with the error `late` after `ticks`. An error thrown by `isDone` is the answer. */
+  /** Completes the request when `isDone` returns true or throws, or with `timeoutError` after `ticks`. */
   add(ticks: number, request: Omit<Waiting, 'deadlineTick'>): void {
     this.#waiting.push({ ...request, deadlineTick: this.#tick + ticks });
     this.check();
@@ -23,7 +23,7 @@ export class RequestBook {
     this.check();
   }
 
-  /** Called when anything has changed. */
+  /** Evaluates the conditions. Call it after every state change. */
   check(): void {
     this.#waiting = this.#waiting.filter((request) => !this.#settle(request));
   }

@@ -7,9 +7,9 @@ import { SnapshotKeeper } from './snapshot-keeper.ts';
 
 const MIB = 1024 * 1024;
 
-/** A keeper that asks for a snapshot after 100 entries, and an application that makes one at once. */
+/** Returns a snapshotter with an interval of 100 entries, whose application responds immediately. */
 function keeperOf(snapshotBytes: number): {
-  /** Entries of one size, each applied before the next comes; answers after which ones a snapshot was made. */
+  /** Applies entries of one size, one at a time. Returns the indexes at which snapshots were taken. */
   readonly log: (count: number, sizeBytes: number) => Promise<number[]>;
   readonly keptBytesMax: () => number;
 } {

@@ -12,27 +12,27 @@ export interface SnapshotKeeperOptions extends SnapshotPolicy {
   readonly wal: Pick<Wal, 'removeBefore'>;
   readonly snapshots: Pick<SnapshotFolder, 'save' | 'removeOld'>;
   readonly logger: Logger;
-  /** Asks the application for a snapshot of what it has applied. */
+  /** Requests a snapshot of the applied state from the application. */
   readonly ask: (logIndex: number) => void;
 }
 
 /**
- * The log is in memory. It may always take this much since the last snapshot, and as much again for followers that are a little
- * behind; more only where a snapshot is larger: to write it, or to send it, must not cost more than the log did.
+ * The memory limit of the log since the last snapshot. The same amount is retained for slow followers. If a snapshot is
+ * larger, its size is the limit, so that writing or sending it never costs more than the log did.
  */
 const LOG_BYTES = 64 * 1024 * 1024;
 
 const EMPTY = new Uint8Array(0);
 
-/** Decides when the log is long enough for a snapshot, stores it, and then forgets what it covers. */
+/** Triggers snapshots, stores them, and compacts the log. */
 export class SnapshotKeeper {
   #options: SnapshotKeeperOptions;
   #snapshotIndex: number;
   #isAsked = false;
   #isSaving = false;
-  /** After a failed one the next is not made before this index. */
+  /** After a failed snapshot, the next one waits for this index. */
   #notBefore = 0;
-  /** Size of the entries since a snapshot was asked for. */
+  /** The size of the entries since the last snapshot request. */
   #sinceBytes = 0;
   #logBytesMax = LOG_BYTES;
 
@@ -50,12 +50,12 @@ export class SnapshotKeeper {
     this.#options = { ...this.#options, ...policy };
   }
 
-  /** The application was given more of the log. */
+  /** Called when entries are delivered to the application. */
   onDelivered(sizeBytes: number): void {
     this.#sinceBytes += sizeBytes;
   }
 
-  /** The application has applied everything up to `logIndex`. */
+  /** Called when the application has applied all entries up to `logIndex`. */
   onApplied(logIndex: number): void {
     const count = logIndex - this.#snapshotIndex;
     const isLong =
@@ -67,14 +67,14 @@ export class SnapshotKeeper {
     }
   }
 
-  /** A snapshot of the leader was installed and is durable. */
+  /** Called when a snapshot from the leader is installed and durable. */
   onInstalled(logIndex: number): void {
     this.#snapshotIndex = Math.max(this.#snapshotIndex, logIndex);
     this.#options.node.releaseSnapshotData();
     this.#forget();
   }
 
-  /** The application's answer; without data it could not make one, and is asked again later. */
+  /** Handles the application's response. Without data the snapshot failed, and it is requested again later. */
   async onData(logIndex: number, data: Uint8Array | undefined): Promise<void> {
     const { node, snapshots, logger, keepEntries } = this.#options;
     if (data !== undefined && logIndex > this.#snapshotIndex && !this.#isSaving) {
@@ -95,7 +95,7 @@ export class SnapshotKeeper {
         if (!isNoSpace(error)) {
           throw error;
         }
-        // The log still holds everything; it only grows until a later snapshot finds room.
+        // No data is lost: the log grows until a later snapshot fits on the disk.
         this.#notBefore = logIndex + Math.ceil(this.#options.intervalEntries / 10);
         logger.error({ logIndex, err: error }, 'failed to save a snapshot: the disk is full');
       } finally {
@@ -105,7 +105,7 @@ export class SnapshotKeeper {
     this.#isAsked = false;
   }
 
-  /** Only what a durable snapshot covers. */
+  /** Deletes the WAL segments and snapshots that the newest durable snapshot supersedes. */
   #forget(): void {
     this.#options.wal.removeBefore(this.#snapshotIndex);
     this.#options.snapshots.removeOld(this.#options.keepOldSnapshots);

@@ -12,14 +12,14 @@ import type {
   TlsMaterial,
 } from './raft-handle.ts';
 
-/** What the thread is started with. */
+/** The `workerData` of the Raft thread. */
 export interface ThreadData {
   readonly options: Omit<RaftStartOptions, 'threadUrl'>;
   readonly channelPort: MessagePort;
   readonly logLevel: string;
 }
 
-/** A request that is answered by an {@link ThreadEvent} `answer` with the same id. */
+/** A request. Its response is the {@link ThreadEvent} `answer` with the same ID. */
 export type ThreadRequest =
   | { readonly op: 'readIndex'; readonly id: number }
   | { readonly op: 'changeMembership'; readonly id: number; readonly request: MembershipRequest }
@@ -52,7 +52,7 @@ export type ThreadEvent =
       /** Packed by {@link packEntries}. */
       readonly packed: Uint8Array;
       readonly snapshot: { readonly logIndex: number; readonly data: Uint8Array } | undefined;
-      /** Pairs of proposal id and log index that are hereby committed. */
+      /** Pairs of proposal ID and log index for the proposals in this batch. */
       readonly resolved: readonly number[];
     }
   | { readonly op: 'rejected'; readonly ids: readonly number[]; readonly error: ErrorRecord }
@@ -65,7 +65,7 @@ export type ThreadEvent =
   | { readonly op: 'status'; readonly status: RaftStatus }
   | { readonly op: 'snapshotNeeded'; readonly logIndex: number };
 
-/** Many byte strings as one, so that a message between threads carries one buffer. */
+/** Packs byte strings into one buffer, so that a message between threads needs one transfer. */
 export function packItems(items: readonly Uint8Array[]): Uint8Array {
   const writer = new ByteWriter(items.reduce((sum, item) => sum + item.length + 8, 8));
   writer.list(items, (item) => {

@@ -11,7 +11,7 @@ const IDLE = new Map([
   ['n3', 0],
 ]);
 
-/** Node n0 looks for `app`; what is not said is the simplest. */
+/** Node n0 searches for `app`. Other fields default to the simplest case. */
 const find = ({ image = 'app', ...search }: Partial<Search> & { readonly image?: string }): Finding =>
   findImage({
     name: readImageName(image),

@@ -3,38 +3,38 @@ import { meaningOf, mostHeld, type Namesake } from './image-meaning.ts';
 import type { ImageName } from './image-name.ts';
 import type { Turn } from './registry-turns.ts';
 
-/** A node gives an image to so many others at once: those that have it by then give it to the rest. */
+/** The maximum number of concurrent uploads per node. Nodes that have finished downloading serve the rest. */
 const GIVES_MAX = 6;
-/** That one node is told of. */
+/** The maximum number of sources in one response. */
 export const SOURCES_MAX = 16;
 
-/** A node's search for an image, and what is known of it. */
+/** The input of a node's search for an image. */
 export interface Search {
   readonly name: ImageName;
   readonly nodeId: string;
   readonly lineId: number;
   readonly hasRegistryFailed: boolean;
-  /** Of nodes that are ready; see `copiesFor`. */
+  /** The copies on ready nodes. See `copiesFor`. */
   readonly copies: readonly Copy[];
-  /** The nodes that it can get an image from, with how many they are giving one to now. */
+  /** The nodes that can serve the image, with their current number of uploads. */
   readonly givers: ReadonlyMap<string, number>;
-  /** Whether every node has told what it has. */
+  /** Whether every node has reported its images. */
   readonly isComplete: boolean;
-  /** Whose turn it is, or was just now, to ask the registry for it. */
+  /** The current or recent registry pull lease for the image. */
   readonly turn: Turn | undefined;
-  /** From 0 up to 1. */
+  /** In the range [0, 1). */
   readonly random: number;
 }
 
 export type Finding =
   | { readonly do: 'fetch'; readonly manifest: string; readonly nodeIds: readonly string[] }
-  /** `isForAll`: the others wait for what becomes of it. */
+  /** With `isForAll`, the node takes the pull lease, and other nodes wait for its result. */
   | { readonly do: 'askRegistry'; readonly isForAll: boolean }
   | { readonly do: 'wait' }
   | { readonly do: 'refuse'; readonly namesakes: readonly Namesake[] }
   | { readonly do: 'giveUp' };
 
-/** Where a node gets an image from: nodes before registries, and each registry is asked by one node for all. */
+/** Decides where a node gets an image. Peers are preferred, and only one node at a time pulls from the registry. */
 export function findImage(search: Search): Finding {
   const { name, copies, isComplete, hasRegistryFailed } = search;
   if (name.digest !== undefined) {
@@ -49,20 +49,20 @@ export function findImage(search: Search): Finding {
     return { do: 'wait' };
   }
   if (meaning.is === 'several') {
-    // A node that has one of its own goes on with that, as it always did: it will when the registry does not know the name.
+    // A node with a local image of that name falls back to it if the registry does not have the name.
     const hasOwn = copies.some(({ nodeId }) => nodeId === search.nodeId);
     return hasOwn ? { do: 'askRegistry', isForAll: false } : { do: 'refuse', namesakes: meaning.images };
   }
   return fromNodes(search, copies) ?? fromRegistry(search);
 }
 
-/** Whether a copy is what the registry gave to the node that asked it for all. */
+/** Returns a predicate for the copies that match the image that the lease holder pulled. */
 function isFresh({ turn, copies }: Search): (copy: Copy) => boolean {
   const got = turn?.state === 'got' ? copies.find(({ nodeId }) => nodeId === turn.nodeId) : undefined;
   return ({ image }) => image.manifest === got?.image.manifest;
 }
 
-/** Undefined when no node can give it. */
+/** Returns undefined if no node can serve the image. */
 function fromNodes({ givers, random }: Search, copies: readonly Copy[]): Finding | undefined {
   const given = copies.filter(({ nodeId }) => givers.has(nodeId));
   const manifest = mostHeld(given);
@@ -86,7 +86,7 @@ function fromRegistry({ turn, lineId, copies, isComplete, hasRegistryFailed, nam
     return { do: 'wait' };
   }
   if (hasRegistryFailed) {
-    // What this node has itself, or others could not give, is not gone: what the registry said is all there is to tell.
+    // A local or unservable copy exists, so the image is not gone. The registry's error is the result to report.
     return copies.length === 0 ? { do: 'giveUp' } : { do: 'askRegistry', isForAll: false };
   }
   return { do: 'askRegistry', isForAll: turn?.state !== 'failed' };

@@ -5,7 +5,7 @@ import { type ImageReport, type NodeImage } from '@skep/wire';
 import { Listeners } from '../listeners.ts';
 import { fullTag, type ImageName } from './image-name.ts';
 
-/** How long a node may take to tell of its images before others do without them. */
+/** How long to wait for a node's image report. */
 const REPORT_MS = 10_000;
 
 /** An image that a node has. */
@@ -20,19 +20,19 @@ interface Shelf {
 }
 
 /**
- * What the leader was told of the images on each node. Nothing of it is on disk: the nodes tell a new leader anew. Whether a
- * node is there now is the store's to say.
+ * The leader's in-memory index of the images on each node. Nodes report again to a new leader. Node readiness comes
+ * from the store.
  */
 export class ImageBook {
   readonly #shelves = new Map<string, Shelf>();
-  /** By name, and by each digest that leads to the image. */
+  /** By name, and by each digest of the image. */
   readonly #copies = new Map<string, Set<Copy>>();
-  /** Nodes that have yet to tell, and until when that matters. */
+  /** The nodes whose report is pending, with its deadline. */
   readonly #awaited = new Map<string, number>();
-  /** Told of each node that has told of its images. */
+  /** Emits the ID of each node that has reported its images. */
   readonly onReport = new Listeners<string>();
 
-  /** A node has a session, or will open one with this new leader. Agents below the level never tell. */
+  /** Expects a report from a node that has a session or will open one. Older agents never report. */
   expect(nodeId: string, level: number, nowMs: number): void {
     if (!sessionSupports(level, 'imageSharing')) {
       this.forget(nodeId);
@@ -78,7 +78,7 @@ export class ImageBook {
     this.#awaited.clear();
   }
 
-  /** Whether all nodes have told, or had the time to. */
+  /** Whether every expected report has arrived or timed out. */
   isComplete(nowMs: number): boolean {
     for (const [nodeId, untilMs] of this.#awaited) {
       if (untilMs > nowMs) {
@@ -89,7 +89,7 @@ export class ImageBook {
     return true;
   }
 
-  /** Where a node gives images to others; undefined when it does not. */
+  /** Returns the port on which a node serves images to peers, if it does. */
   portOf(nodeId: string): number | undefined {
     return this.#shelves.get(nodeId)?.port;
   }
@@ -98,7 +98,9 @@ export class ImageBook {
     return this.#shelves.get(nodeId)?.copies.map(({ image }) => image) ?? [];
   }
 
-  /** What nodes have under a name. With a digest, that alone counts: of the manifest, or as the registry has it. */
+  /**
+   * Returns the copies of a reference. If it has a digest, only that is matched, against manifest and registry digests.
+   */
   copiesOf(name: ImageName): readonly Copy[] {
     return this.copiesBy(name.digest ?? fullTag(name));
   }
@@ -108,7 +110,7 @@ export class ImageBook {
   }
 }
 
-/** What nodes have under a name, those alone that are ready. */
+/** Returns the copies of a reference on ready nodes. */
 export function readyCopies(tx: ReadTx, book: ImageBook, name: ImageName): readonly Copy[] {
   return book.copiesOf(name).filter(({ nodeId }) => isReady(tx, nodeId));
 }

@@ -7,12 +7,12 @@ export interface Namesake {
   readonly nodeIds: readonly string[];
 }
 
-/** What a name without a digest means to the cluster. */
+/** What a tag resolves to in the cluster. */
 export type Meaning =
   | { readonly is: 'nothing' }
-  /** A registry has the name, and says what it means now. */
+  /** A registry has the name and is authoritative for it. */
   | { readonly is: 'registry' }
-  /** Only nodes have it, and all the same. */
+  /** Only nodes have the name, and they all have the same image. */
   | { readonly is: 'image'; readonly manifest: string }
   | { readonly is: 'several'; readonly images: readonly Namesake[] };
 
@@ -31,7 +31,10 @@ export function meaningOf({ repository }: ImageName, copies: readonly Copy[]): M
   return manifest === undefined ? { is: 'nothing' } : { is: 'image', manifest };
 }
 
-/** The manifest that most nodes have. One image may have several: its layers can be packed in more than one way. */
+/**
+ * Returns the manifest that most nodes have. One image may have several, because its layers can be compressed
+ * differently.
+ */
 export function mostHeld(copies: readonly Copy[]): string | undefined {
   const counts = new Map<string, number>();
   for (const { image } of copies) {
@@ -42,7 +45,7 @@ export function mostHeld(copies: readonly Copy[]): string | undefined {
 
 const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' };
 
-/** `linux/arm64`, from what a node tells of itself or of an image; a variant is left out. */
+/** Returns a normalized platform such as `linux/arm64`, without the variant. */
 export function platformName(os: string, architecture = ''): string {
   const name = architecture.toLowerCase();
   return `${os.toLowerCase()}/${ARCHITECTURES[name] ?? name}`;
@@ -54,8 +57,8 @@ export function platformOfImage({ image }: Copy): string {
 }
 
 /**
- * What of the copies a node of this platform can use. Where only nodes have the image, and none for its platform, it gets
- * what there is: hosts can be set up to run programs of others.
+ * Returns the copies that a node of this platform can use. If only nodes have the image and no copy matches, all copies
+ * are returned, because a host may emulate other architectures.
  */
 export function copiesFor(platform: string, name: ImageName, copies: readonly Copy[]): readonly Copy[] {
   const fitting = copies.filter((copy) => platformOfImage(copy) === platform);

@@ -1,17 +1,17 @@
 import { imageRepositoryOf } from '@skep/model';
 
-/** An image as a spec or a person names it, in full. */
+/** A parsed and normalized image reference. */
 export interface ImageName {
-  /** As people wrote it. */
+  /** The original text. */
   readonly text: string;
   /** `docker.io/library/app` */
   readonly repository: string;
-  /** Absent where only the digest counts. */
+  /** Absent for a reference with only a digest. */
   readonly tag?: string;
   readonly digest?: string;
 }
 
-/** Reads a name by Docker's rules: without tag and digest it means `latest`. */
+/** Parses a reference by Docker's rules. Without a tag or digest, the tag is `latest`. */
 export function readImageName(text: string): ImageName {
   const [name = '', digest] = text.split('@');
   const { registry, repository } = imageRepositoryOf(text);
@@ -23,5 +23,5 @@ export function readImageName(text: string): ImageName {
   };
 }
 
-/** `docker.io/library/app:latest`, as nodes tell their names. */
+/** Returns the form that nodes report, such as `docker.io/library/app:latest`. */
 export const fullTag = ({ repository, tag = 'latest' }: ImageName): string => `${repository}:${tag}`;

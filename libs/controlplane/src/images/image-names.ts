@@ -11,7 +11,7 @@ import { fullTag, readImageName, type ImageName } from './image-name.ts';
 import { nameImage, withDigest } from './name-image.ts';
 import { newerBuild } from './newer-build.ts';
 
-/** After a change of leader the nodes tell what they have within moments; one that is gone is not waited for. */
+/** How long to wait for image reports after a failover. It is short, because a node may be down. */
 const SETTLE_MS = 1_000;
 const LOOK_MS = 25;
 
@@ -20,7 +20,7 @@ interface Ports extends ReadsState {
   readonly book: ImageBook;
 }
 
-/** What names of images mean to the cluster, for specs that are about to be written. Only the leader knows any. */
+/** Resolves image names for specs that are about to be stored. Only the leader has the inventories. */
 export class ImageNames {
   readonly #ports: Ports;
 
@@ -28,7 +28,7 @@ export class ImageNames {
     this.#ports = ports;
   }
 
-  /** Waits for a moment while a node that has yet to tell could change what one of the names means. */
+  /** Waits briefly while a pending image report could change how one of the names resolves. */
   async settle(images: readonly string[]): Promise<void> {
     const { book, clock } = this.#ports;
     const names = images.map(readImageName).filter(({ digest }) => digest === undefined);
@@ -45,9 +45,9 @@ export class ImageNames {
   }
 
   /**
-   * The image with the digest of what only nodes have under its name, so that all run the same, also after the next build.
-   * It stays as it is where registries know it or nobody does, and as long as there are agents that cannot find it by digest.
-   * `before`: the image that a service has already.
+   * Pins an image that exists only on nodes to its digest, so that all tasks run the same image even after a rebuild.
+   * The reference is unchanged if a registry has it, if no node has it, or if an older agent could not find it by
+   * digest. `before` is the service's current image.
    * @throws SwarmError `failed_precondition` with the reason `image.ambiguous`.
    */
   pinned(tx: ReadTx, image: string, before?: string): string {
@@ -60,7 +60,7 @@ export class ImageNames {
       return this.#isWithoutName(tx, name, before) ? before : image;
     }
     if (before === image && meaningOf(name, copies).is === 'several') {
-      // Its nodes have run one of their own each since before names were looked after.
+      // The service predates pinning, and its nodes already run different images.
       return image;
     }
     const manifest = nameImage(name, copies, (id) => nodeTitle(tx, id));
@@ -88,7 +88,10 @@ export class ImageNames {
         };
   }
 
-  /** The node that built an image is away: the others have it by its digest alone, and no registry has it. */
+  /**
+   * Whether the pinned image exists only untagged on nodes, because the node that built it is down and no registry has
+   * it.
+   */
   #isWithoutName(tx: ReadTx, name: ImageName, before: string | undefined): before is string {
     const had = before === undefined ? undefined : readImageName(before);
     if (had?.digest === undefined || fullTag(had) !== fullTag(name)) {

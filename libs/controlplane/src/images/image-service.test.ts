@@ -64,7 +64,7 @@ test('one node asks the registry, and the others get the image from it', () => {
 });
 
 test('who comes later is told of those that are getting it too, behind the one that has it', () => {
-  // Each of them has a port by then, and no image.
+  // These nodes serve images but have none yet.
   ['n1', 'n2'].forEach((id) => {
     has(id);
   });

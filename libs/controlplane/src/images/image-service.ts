@@ -14,16 +14,16 @@ import { isNeeded, isPinnedLocally, neededImages } from './needed-images.ts';
 import { RegistryTurns } from './registry-turns.ts';
 import { spareImages } from './spare-images.ts';
 
-/** A node that waits asks again after this. */
+/** The retry delay for a node that must wait. */
 const WAIT_MS = 1_000;
 
 export interface ImagePorts {
   readonly clock: Clock;
   readonly book: ImageBook;
-  /** From 0 up to 1. */
+  /** Returns a number in the range [0, 1). */
   readonly random: () => number;
   view<T>(fn: (tx: ReadTx) => T): T;
-  /** The text of a stack's kept revision. */
+  /** Decodes a stored stack revision. */
   readCopy(packed: string): string;
 }
 
@@ -37,7 +37,7 @@ interface ImageLine {
   fetching?: { readonly manifest: string; readonly nodeId: string } | undefined;
 }
 
-/** Answers the nodes' questions about images by what the book and the store say. */
+/** Serves the image RPCs of nodes from the image index and the store. */
 export class ImageService {
   readonly #ports: ImagePorts;
   readonly #turns = new RegistryTurns();
@@ -160,7 +160,7 @@ export class ImageService {
     }
   }
 
-  /** A connection is about one image at a time. */
+  /** A connection searches for one image at a time, so a new key releases its lease. */
   #begin(line: ImageLine, key: string): void {
     if (line.key !== key) {
       this.#turns.end(line.id, this.#held, this.#nowMs());
@@ -169,7 +169,7 @@ export class ImageService {
     line.fetching = undefined;
   }
 
-  /** The nodes that can give one of the copies, and how many others each gives one to. */
+  /** Returns the nodes that can serve one of the copies, with their current number of uploads. */
   #givers(copies: readonly Copy[], except: readonly string[]): ReadonlyMap<string, number> {
     const excepted = new Set(except);
     const givers = new Map<string, number>();
@@ -187,7 +187,7 @@ export class ImageService {
     return givers;
   }
 
-  /** Other nodes that are getting an image now: they give on the layers that they have. */
+  /** Returns the other nodes that are downloading an image. They can serve the layers that they already have. */
   #getting(manifest: string, except: readonly string[]): readonly string[] {
     const getting = [...this.#lines.values()]
       .filter((line) => line.fetching?.manifest === manifest)
@@ -245,7 +245,7 @@ export class ImageService {
     }
   }
 
-  /** What a node has under the key of a turn. */
+  /** Returns the manifest that a node has for a lease key. */
   readonly #held = (key: string, nodeId: string): string | undefined =>
     this.#holds(nodeId, key.slice(key.indexOf(' ') + 1));
 

@@ -5,8 +5,8 @@ import { meaningOf, platformOfImage, type Namesake } from './image-meaning.ts';
 import type { ImageName } from './image-name.ts';
 
 /**
- * The manifest that a name means, where only nodes have it; undefined where there is nothing to write down: registries are to
- * be asked, or each platform has an image of its own.
+ * Returns the manifest to pin for a name that exists only on nodes. Undefined if a registry has the name, or if each
+ * platform has a different image.
  * @throws SwarmError `failed_precondition` with the reason `image.ambiguous`.
  */
 export function nameImage(
@@ -37,7 +37,7 @@ const some = (items: readonly string[], max: number, separator: string): string 
     ? items.join(separator)
     : `${items.slice(0, max).join(separator)}${separator}and ${String(items.length - max)} more`;
 
-/** Says which node has what under a name, and what to do about it. */
+/** Returns the error for an ambiguous name. It lists the image on each node and suggests a fix. */
 export function ambiguousImage(
   { text }: ImageName,
   namesakes: readonly Namesake[],
@@ -56,7 +56,7 @@ export function ambiguousImage(
   );
 }
 
-/** `app:latest@sha256:…`: people go on reading the name, and every node runs the same. */
+/** Returns `app:latest@sha256:…`. The tag is for readers, and the digest makes every node run the same image. */
 export function withDigest({ text, tag = 'latest' }: ImageName, manifest: string): string {
   const hasTag = text.endsWith(`:${tag}`);
   return `${text}${hasTag ? '' : `:${tag}`}@${manifest}`;

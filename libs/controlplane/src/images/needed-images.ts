@@ -4,16 +4,16 @@ import type { NodeImage } from '@skep/wire';
 
 import { fullTag, readImageName } from './image-name.ts';
 
-/** What services run, ran before their last update, or would run if a stack went back to a revision that is kept. */
+/** The images that services run, would roll back to, or that a stored stack revision references. */
 export interface Needs {
   readonly digests: ReadonlySet<string>;
-  /** In full, of references without a digest. */
+  /** The normalized references without a digest. */
   readonly names: ReadonlySet<string>;
-  /** Files of stacks: what they name by its digest. */
+  /** The Compose files that reference images by digest. */
   readonly texts: readonly string[];
 }
 
-/** `readCopy` gives the text of a stack's kept revision. */
+/** `readCopy` decodes a stored stack revision. */
 export function neededImages(tx: ReadTx, readCopy: (packed: string) => string): Needs {
   const specs = tx.list('service').flatMap(({ spec, previousSpec }) => [spec, previousSpec ?? spec]);
   const references = specs
@@ -33,7 +33,7 @@ export const isNeeded = ({ digests, names, texts }: Needs, { manifest, names: ow
   own.some((name) => names.has(name)) ||
   texts.some((text) => text.includes(manifest));
 
-/** Whether a registry has this very manifest. A push compresses local layers, which gives the image another digest. */
+/** Whether a registry has this exact manifest. A push compresses local layers, which gives the image another digest. */
 export const isManifestInRegistry = ({ manifest, digests }: NodeImage): boolean =>
   digests.some((name) => name.endsWith(`@${manifest}`));
 

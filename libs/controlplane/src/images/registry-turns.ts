@@ -1,21 +1,21 @@
-/** After a node has got an image from its registry, what the others get is its copy for so long. */
+/** After a successful pull, other nodes fetch that copy for this long instead of contacting the registry. */
 const FRESH_MS = 60_000;
-/** After a registry has not given it, nobody waits for anybody for so long. */
+/** After a failed pull, nodes pull without a lease for this long. */
 const FREE_MS = 30_000;
 
-/** One node asks a registry for an image, for all. */
+/** A registry pull lease: one node pulls an image on behalf of all. */
 export interface Turn {
   readonly nodeId: string;
-  /** The connection that the turn lasts as long as. */
+  /** The lease lasts as long as this connection. */
   readonly lineId: number;
-  /** What the node had under the name before. */
+  /** The manifest that the node had under that name before the pull. */
   readonly before: string | undefined;
   readonly state: 'asking' | 'got' | 'failed';
-  /** Since when it is so. */
+  /** The time of the last state change. */
   readonly sinceMs: number;
 }
 
-/** The manifest that a node has under the key of a turn. */
+/** Returns the manifest that a node has for a lease key. */
 type Held = (key: string, nodeId: string) => string | undefined;
 
 const LIFE_MS: Readonly<Record<Turn['state'], number>> = {
@@ -24,7 +24,7 @@ const LIFE_MS: Readonly<Record<Turn['state'], number>> = {
   failed: FREE_MS,
 };
 
-/** Whose turn it is to ask a registry, by image and platform. */
+/** The registry pull leases, by image and platform. */
 export class RegistryTurns {
   readonly #turns = new Map<string, Turn>();
 
@@ -42,7 +42,7 @@ export class RegistryTurns {
     this.#turns.set(key, { ...turn, state: 'asking', sinceMs: nowMs });
   }
 
-  /** The registry did not give it to this connection. */
+  /** Records that the pull on this connection failed. */
   fail(key: string, lineId: number, nowMs: number): void {
     const turn = this.#turns.get(key);
     if (turn?.state === 'asking' && turn.lineId === lineId) {
@@ -50,7 +50,10 @@ export class RegistryTurns {
     }
   }
 
-  /** A connection has ended, or is about something else now: what its node has by then is what it got. */
+  /**
+   * Releases the leases of a connection that has closed or moved to another image. The pull succeeded if its node has
+   * the image.
+   */
   end(lineId: number, held: Held, nowMs: number): void {
     this.#settle(
       (key, turn) =>
@@ -63,7 +66,10 @@ export class RegistryTurns {
     );
   }
 
-  /** A node has told of its images: something new under the name ends its turn, also when its connection was faster. */
+  /**
+   * Handles a node's image report. A new manifest under the name completes its pull, even if the connection closed
+   * first.
+   */
   told(nodeId: string, held: Held, nowMs: number): void {
     this.#settle((key, turn) => {
       const now = turn.nodeId === nodeId && turn.state !== 'got' ? held(key, nodeId) : undefined;

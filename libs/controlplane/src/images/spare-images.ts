@@ -1,19 +1,19 @@
 import { sha256Hex } from '@skep/kernel';
 import type { NodeImage } from '@skep/wire';
 
-/** An image that a node would like to remove. */
+/** An image that a node proposes to remove. */
 export interface Candidate {
   readonly image: NodeImage;
-  /** The nodes that have it and are ready. */
+  /** The ready nodes that have it. */
   readonly holders: readonly string[];
   /** It is needed under a digest that no registry has. */
   readonly isPinnedLocally?: boolean;
 }
 
 /**
- * The images that the cluster can do without on one node. What a registry or another node has can be had again. Of the rest,
- * somebody gave those with a name their name; what has none is left from builds, and goes unless something may run it yet.
- * With `isRequested`, a user wants them removed, and a name does not count.
+ * Returns the images that a node can safely remove. An image in a registry or on another node can be fetched again. Of
+ * the rest, tagged images are retained, and untagged build leftovers are removed unless they are needed. With
+ * `isRequested`, a user has requested the removal, so a tag does not protect an image.
  */
 export function spareImages(
   nodeId: string,
@@ -35,8 +35,8 @@ export function spareImages(
 }
 
 /**
- * One of the holders does not remove it, so that two which ask at the same time, of two leaders even, do not both rely on the
- * other. Which one differs from image to image: no node keeps them all.
+ * Chooses the node that retains an image, by rendezvous hashing. Two nodes that prune concurrently, even under
+ * different leaders, thus cannot each rely on the other's copy. The choice varies by image.
  */
 function keeperOf(manifest: string, holders: readonly string[]): string | undefined {
   const rank = (nodeId: string): string => sha256Hex(Buffer.from(`${manifest} ${nodeId}`));

@@ -8,23 +8,23 @@ import type { RegistryCredentials } from '@skep/model';
 
 const TIMEOUT_MS = 20_000;
 const OUTPUT_BYTES_MAX = 128 * 1024;
-/** What Docker's clients ask helpers for when they mean Docker Hub. */
+/** The server URL that Docker clients pass to helpers for Docker Hub. */
 const DOCKER_HUB_URL = 'https://index.docker.io/v1/';
-/** Stands for a user name when the secret is an identity token. */
+/** The user name that marks the secret as an identity token. */
 const TOKEN_USER = '<token>';
 
 const HelperAnswer = z.object({ Username: z.string(), Secret: z.string().min(1) });
 
 /**
- * Asks `docker-credential-NAME` on this host for the login to a registry, by Docker's protocol. It runs without a shell, as
- * the manager's unprivileged user, and sees of the environment only where programs and that user's home are.
- * @throws SwarmError `failed_precondition` with the helper's own words.
+ * Gets registry credentials from `docker-credential-NAME`, using Docker's helper protocol. The helper runs without a
+ * shell, as the manager's unprivileged user, with only PATH, LANG and HOME set.
+ * @throws SwarmError `failed_precondition` with the helper's error message.
  */
 export async function askHelper(name: string, registry: string): Promise<RegistryCredentials> {
   const program = `docker-credential-${name}`;
   const { code, output } = await runHelper(program, registry === 'docker.io' ? DOCKER_HUB_URL : registry);
   if (code !== 0) {
-    // Helpers say on the standard output why they refuse.
+    // Helpers print their errors to stdout.
     const why = output.trim().split('\n')[0]?.slice(0, 200) ?? '';
     const exit = code === null ? 'it was killed by a signal' : `it exited with code ${String(code)}`;
     throw refusal(program, why === '' ? exit : why);

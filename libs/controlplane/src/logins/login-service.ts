@@ -13,14 +13,14 @@ import type { Logger } from 'pino';
 
 import type { CredentialUse } from '../credential-audit.ts';
 
-/** Nodes that pull at the same time share one answer of a helper. */
+/** A helper's result is cached for this long, so that concurrent pulls share it. */
 const HELPER_ANSWER_MS = 30_000;
 
 export interface LoginPorts {
   readonly clock: Clock;
   readonly log: Logger;
   view<T>(fn: (tx: ReadTx) => T): T;
-  /** @throws SwarmError when the helper has no login. */
+  /** @throws SwarmError if the helper has no credentials. */
   askHelper(name: string, registry: string): Promise<RegistryCredentials>;
   audit(use: CredentialUse): void;
 }
@@ -30,7 +30,7 @@ interface HelperAnswer {
   readonly untilMs: number;
 }
 
-/** Hands a node the login for a pull that a task of its own needs, and nothing else. */
+/** Gives a node the registry credentials that one of its tasks needs, and no others. */
 export class LoginService {
   readonly #ports: LoginPorts;
   readonly #helperAnswers = new Map<string, HelperAnswer>();

@@ -54,7 +54,7 @@ describe('replicated services', () => {
     const id = deploy(cluster, aSpec('web', 6));
     const tookMs = cluster.until(() => cluster.running(id).length === 6);
     expect(nodesOf(cluster, id)).toEqual(['n1', 'n1', 'n2', 'n2', 'n3', 'n3']);
-    // One commit of the loops, and the agent's three steps: nothing waits.
+    // One commit by the loops and three steps by the agent, with no other delay.
     expect(tookMs).toBeLessThanOrEqual(cluster.commitMs + 3 * cluster.stepMs);
   });
 
@@ -101,7 +101,7 @@ describe('replicated services', () => {
     cluster.until(() => states(id).every((state) => state === 'shutdown'));
     cluster.pass(900);
     expect(states(id)).toEqual(['shutdown', 'shutdown', 'shutdown']);
-    // Ended long ago, but told to go only now.
+    // These tasks ended long ago, but were only now marked for removal.
     expect(states(gaveUp)).toEqual(['failed', 'failed']);
     cluster.pass(200);
     expect([...states(id), ...states(gaveUp)]).toEqual([]);
@@ -152,7 +152,7 @@ describe('restarts', () => {
     expect(cluster.nowMs - failedMs).toBeLessThan(2100);
     expect(cluster.running(id)[0]).toMatchObject({ slot: 1, restarts: { count: 1 } });
     cluster.pass(60_000);
-    // The history limit of 5 counts the task that is wanted.
+    // The history limit of 5 includes the active task.
     expect(cluster.store.view().tasksByService(id).length).toBe(5);
     const latest = cluster.tasks(id)[0]!;
     expect(latest.restarts!.count).toBeGreaterThan(10);
@@ -217,7 +217,7 @@ describe('restarts', () => {
     expect(tasks).toHaveLength(4);
     expect(tasks.every((task) => task.desiredState === 'shutdown')).toBe(true);
     expect(tasks.filter((task) => task.status.reason?.code === 'run.maxattempts')).toHaveLength(1);
-    // Each event names whom it is about: the feed shows many services side by side.
+    // Each event names its subject, because the event feed mixes many services.
     expect(messages.filter((message) => message.startsWith('web.1: '))).toHaveLength(5);
     expect(messages).toContainEqual(expect.stringMatching(/^web\.1: exited 3 times in/));
     expect(messages).toContain('web: stopped restarting after 3 attempts');

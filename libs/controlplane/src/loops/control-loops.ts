@@ -13,7 +13,7 @@ export interface LoopLog {
   warn(facts: object, message: string): void;
 }
 
-/** All that the loops touch. */
+/** The dependencies of the control loops. */
 export interface ControlLoopPorts extends ReadsState {
   readonly clock: Pick<Clock, 'nowMs'>;
   readonly timers: Timers;
@@ -21,36 +21,36 @@ export interface ControlLoopPorts extends ReadsState {
   /** A new 25-character object id. */
   readonly newId: () => string;
   /**
-   * Plans on the newest applied state and proposes what comes of it, in as many entries as needed. Calls `onDone` once,
-   * when all of them are applied (false: one was refused, or its fate is unknown).
+   * Runs `fn` on the latest applied state and proposes its writes in as many entries as needed. Calls `onDone` once
+   * when all are applied, with false if one conflicted or its outcome is unknown.
    */
   change(fn: (tx: WriteTx) => void, onDone: (isOk: boolean) => void): void;
-  /** Called after each applied entry. Returns the function that ends it. */
+  /** Subscribes to applied entries. Returns a function that unsubscribes. */
   onApplied(callback: (applied: AppliedEntry) => void): () => void;
-  /** Called after a snapshot replaced the state. Returns the function that ends it. */
+  /** Subscribes to snapshot restores. Returns a function that unsubscribes. */
   onRestored(callback: () => void): () => void;
-  /** See {@link TURN_CREATE_MAX}; tests have less. */
+  /** Overrides {@link PASS_CREATE_MAX}, for tests. */
   readonly createMax?: number;
 }
 
-/** Most new tasks in one turn: as many as one log entry takes. */
+/** The maximum number of new tasks per pass: as many as fit into one log entry. */
 const TURN_CREATE_MAX = 200;
 
-/** How often at most tasks that found no node are tried again: the more tasks and nodes there are, the more seldom. */
+/** The bounds of the retry interval for unschedulable tasks. It grows with the number of tasks and nodes. */
 const RETRY_MIN_MS = 10;
 const RETRY_MAX_MS = 100;
 
-/** Waiting time after a refused change: from the first to the last. */
+/** The bounds of the backoff after a failed pass. */
 const BACKOFF_FIRST_MS = 20;
 const BACKOFF_LAST_MS = 2000;
 
-/** How often what depends on time alone is looked at: lost nodes, sessions that ended. */
+/** The interval of the sweep for orphaned tasks and expired sessions. */
 const SWEEP_INTERVAL_MS = 60_000;
 
 /**
- * The control loops of the leader: orchestrators, updater, restart supervisor, constraint enforcer, allocator,
- * scheduler and reaper. They wake on applied entries, think in one turn over one transaction, and propose. One turn is
- * under way at a time: when idle a change is answered at once, under load changes gather for the next turn.
+ * The leader's control loops: orchestrators, updater, restart supervisor, constraint enforcer, allocator, scheduler and
+ * reaper. Applied entries trigger a reconcile pass, which runs all of them in one transaction. One pass runs at a time,
+ * so an idle cluster reacts immediately, and a busy one batches changes.
  */
 export class ControlLoops {
   readonly #ports: ControlLoopPorts;
@@ -62,7 +62,7 @@ export class ControlLoops {
   #turnAtMs = Number.POSITIVE_INFINITY;
   #isTurning = false;
   #isRunning = false;
-  /** Tells the callbacks of an earlier leadership from those of this one. */
+  /** Fences callbacks from an earlier leadership term. */
   #term = 0;
   #lastPlaceMs = Number.NEGATIVE_INFINITY;
   #failures = 0;
@@ -71,7 +71,7 @@ export class ControlLoops {
     this.#ports = ports;
   }
 
-  /** On gaining leadership, once the state holds everything that was committed before. */
+  /** Called on the new leader, once it has applied all earlier entries. */
   start(): void {
     if (this.#isRunning) {
       return;
@@ -89,7 +89,7 @@ export class ControlLoops {
     this.#rebuild();
   }
 
-  /** On losing leadership. What was proposed may still be applied. */
+  /** Called when leadership is lost. Pending proposals may still be applied. */
   stop(): void {
     this.#isRunning = false;
     this.#term += 1;
@@ -113,7 +113,7 @@ export class ControlLoops {
     this.#scheduleTurn();
   }
 
-  /** Plans the next turn: now when there is work, else when a service or a retry is due. */
+  /** Schedules the next pass: immediately if there is work, otherwise when a service or a retry is due. */
   #scheduleTurn(): void {
     if (!this.#isRunning || this.#isTurning) {
       return;
@@ -162,7 +162,7 @@ export class ControlLoops {
       this.#scheduleTurn();
       return;
     }
-    // A turn that was caused by something else does not try unplaceable tasks more often than allowed.
+    // Rate-limits retries of unschedulable tasks, even if something else triggered this pass.
     const isRetryDue = work.isRetryDue;
     work.isRetryDue &&= nowMs >= this.#retryAtMs;
     const isRetrying = work.isRetryDue;
@@ -223,7 +223,7 @@ export class ControlLoops {
     this.#stops.push(cancel);
   }
 
-  /** Finds tasks on nodes that have been down for a day, and removes sessions that ended. */
+  /** Finds tasks on nodes that have been down for a day, and removes expired sessions. */
   #sweep(): void {
     const nowMs = this.#ports.clock.nowMs();
     this.#ports.view((tx) => {

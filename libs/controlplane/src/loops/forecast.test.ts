@@ -28,7 +28,7 @@ function specOf({ replicas, gib, constraints = [], ...update }: Wanted, image: s
   });
 }
 
-/** One node has 8 GiB. What the plan says has to be what the loops then do. */
+/** The only node has 8 GiB. The forecast must match what the loops then do. */
 test.each<[name: string, present: Present, wanted: Wanted, waiting: number]>([
   ['smaller tasks leave room for one more', { replicas: 2, gib: 4 }, { replicas: 3, gib: 2 }, 0],
   ['equal tasks leave none', { replicas: 2, gib: 4 }, { replicas: 3, gib: 4 }, 1],

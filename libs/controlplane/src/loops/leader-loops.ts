@@ -8,7 +8,7 @@ import { ControlLoops } from './control-loops.ts';
 
 const ACTOR: Actor = { name: 'system', from: 'leader', via: 'system' };
 
-/** The control loops as a part of the control plane: pass this as its `loops` option. */
+/** Adapts the control loops to the ports of the control plane. This is the default of its `loops` option. */
 export function leaderLoops(ports: LoopPorts, timers: Timers = processTimers): LeaderDuty {
   let turns = 0;
   return new ControlLoops({

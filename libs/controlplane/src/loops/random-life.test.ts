@@ -33,7 +33,7 @@ const STEPS = 120;
 const NAMES = ['a', 'b', 'c', 'd'];
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
-/** A cluster that lives a random life: users change services, hosts die and return, the leader changes. */
+/** Runs random operations on a cluster: service changes, node failures and recoveries, and failovers. */
 class RandomLife {
   readonly cluster: MiniCluster;
   readonly #prng: Prng;
@@ -45,7 +45,7 @@ class RandomLife {
 
   constructor(seed: number) {
     this.#prng = new Prng(seed);
-    // Some services take more than one turn.
+    // With a small limit, some services need several passes.
     this.cluster = new MiniCluster(seed, { createMax: this.#prng.pick([2, 5, 200]) });
     this.cluster.images.set('bad:1', { endsAs: 'failed' });
     this.cluster.images.set('bad:2', { endsAs: 'rejected' });
@@ -94,7 +94,7 @@ class RandomLife {
     }
   }
 
-  /** All faults end; services with images that cannot run get one that can. */
+  /** Ends all faults, gives every service a working image, and waits for convergence. */
   heal(): void {
     this.cluster.loops.stop();
     this.cluster.loops.start();
@@ -123,7 +123,7 @@ class RandomLife {
     }
   }
 
-  /** A node goes and returns; then a new leader, which looks at everything, finds nothing that was left undone. */
+  /** Fails and recovers a node. The full reconciliation of a new leader must then find nothing to do. */
   losesNode(): void {
     const { cluster } = this;
     const isConverged = (): boolean => convergenceProblem(cluster.store.view()) === undefined;
@@ -139,7 +139,7 @@ class RandomLife {
     expect(cluster.store.logIndex).toBe(logIndex);
   }
 
-  /** The scheduler's summary that was kept up change by change is what the store says. */
+  /** The scheduler's incrementally updated node set must match the store. */
   assertNothingLeaked(): void {
     const view = this.cluster.store.view();
     expect(describeNodes(this.#work.nodes)).toBe(describeNodes(NodeSet.fromStore(view)));
@@ -259,7 +259,7 @@ class RandomLife {
     }
   }
 
-  /** The leader changes, or a follower that was restored from a snapshot takes over. */
+  /** Simulates a failover, sometimes to a follower that was restored from a snapshot. */
   #leader(): void {
     this.cluster.loops.stop();
     if (this.#prng.chance(0.5)) {

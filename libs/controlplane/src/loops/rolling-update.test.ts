@@ -34,7 +34,7 @@ function update(cluster: MiniCluster, id: string, image: string, config: UpdateC
   });
 }
 
-/** Most copies that any slot had running at once, from now on. */
+/** Tracks the highest number of concurrently running tasks in any slot. */
 function watchCopies(cluster: MiniCluster, id: string): () => number {
   let most = 0;
   cluster.check = () => {
@@ -56,7 +56,7 @@ describe('rolling updates', () => {
     ['one by one', {}, 5, 6],
     ['two by two', { parallelism: 2 }, 4, 6],
     ['all at once', { parallelism: 0 }, 0, 6],
-    // As in Swarm the next new task does not wait for the last old one to have stopped.
+    // As in Docker Swarm, the next new task does not wait for the previous old one to stop.
     ['start-first', { order: 'start-first' }, 6, 8],
   ] as const)('%s never have fewer running than the policy allows', (_name, config, floor, ceiling) => {
     const cluster = setUp();
@@ -82,14 +82,14 @@ describe('rolling updates', () => {
 
   test.each([
     ['before it ran', 'assigned', 'ready'],
-    // Its start was under way: it runs for a moment, and serves nobody.
+    // It was already starting, so it runs briefly without serving traffic.
     ['while it started', 'ready', 'running'],
   ])('a new task that lost its node %s still holds its place in the batch', (_when, state, desiredState) => {
-    // One node more than tasks: the first new task is alone on it.
+    // There is one more node than tasks, so the first new task is alone on its node.
     const cluster = setUp(7);
     const id = deploy(cluster, aSpec('web', 6));
     cluster.until(() => cluster.running(id).length === 6);
-    // Slower to start than to stop, so that the end of the first new task is known before the second one runs.
+    // Starting is slower than stopping, so the first new task ends before the second one runs.
     cluster.stepMs = 500;
     update(cluster, id, 'good:2');
     const made = () => cluster.tasks(id).filter(({ spec }) => spec.container.image === 'good:2');

@@ -14,7 +14,7 @@ describe('a service that is as it should be', () => {
   let stop: () => void;
   const work = new WorkList();
 
-  /** A turn of loops of its own, beside those of the cluster; answers how many tasks it looked at. */
+  /** Runs a separate reconcile pass without committing it. Returns the number of tasks that it read. */
   function lookedAt(): number {
     let count = 0;
     cluster.store.plan(

@@ -22,7 +22,7 @@ import { ROLLOUT_PLACE, placeKey } from './work-list.ts';
 
 export type ServiceContext = TurnContext & { readonly created: Task[]; readonly volumes: VolumeIndex };
 
-/** Reconciles one service; true when it wants another turn at once. */
+/** Reconciles a service in full. Returns true if it needs another pass immediately. */
 export function turnService(tx: WriteTx, serviceId: string, context: ServiceContext): boolean {
   const { work, wakeTimes } = context;
   const stored = tx.get('service', serviceId);
@@ -65,7 +65,7 @@ export function turnService(tx: WriteTx, serviceId: string, context: ServiceCont
   return plan.hasMore === true && !hasSettled;
 }
 
-/** Makes the next new places of settled services, as far as there is room for them in this turn. */
+/** Creates the next slots of settled services that are scaling up, within the limit of this pass. */
 export function growServices(tx: WriteTx, context: ServiceContext): void {
   const { work, created } = context;
   for (const [serviceId, growth] of work.growth) {
@@ -94,8 +94,7 @@ export function growServices(tx: WriteTx, context: ServiceContext): void {
 }
 
 /**
- * Looks after some places of a service that is settled. False, and nothing is changed, when the whole service has to be
- * looked at.
+ * Reconciles individual slots of a settled service. Returns false, without changes, if the service needs a full pass.
  */
 export function turnPlaces(
   tx: WriteTx,
@@ -141,7 +140,7 @@ function earliest(...timesMs: readonly (number | undefined)[]): number | undefin
   return known.length === 0 ? undefined : Math.min(...known);
 }
 
-/** Tasks that outlived their service. Answers when to look again. */
+/** Removes the tasks of a deleted service. Returns when to check again. */
 function dropTasks(tx: WriteTx, serviceId: string): number | undefined {
   for (const task of tx.tasksByService(serviceId)) {
     if (task.desiredState !== 'remove') {

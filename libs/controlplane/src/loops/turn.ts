@@ -14,17 +14,17 @@ import { growServices, turnPlaces, turnService, type ServiceContext } from './tu
 import type { WakeTimes } from './wake-times.ts';
 import type { WorkList } from './work-list.ts';
 
-/** Most tasks placed in one turn. */
+/** The maximum number of tasks scheduled per pass. */
 const TURN_PLACE_MAX = 4000;
 
 export interface TurnContext {
-  /** Most new tasks in one turn, so that a huge service does not keep others from theirs. */
+  /** The maximum number of new tasks per pass, so that a huge service does not starve the others. */
   readonly createMax: number;
   readonly work: WorkList;
   readonly wakeTimes: WakeTimes;
   readonly allocator: AddressAllocator;
   readonly newId: () => string;
-  /** Told of what could not be allocated. */
+  /** Called for each allocation failure. */
   readonly onProblem: (problem: {
     readonly kind: string;
     readonly id: string;
@@ -33,18 +33,18 @@ export interface TurnContext {
 }
 
 export interface TurnResult {
-  /** Services that want another turn at once. */
+  /** Services that need another pass immediately. */
   readonly unfinished: readonly string[];
-  /** Places that were not looked at: there was enough to do without them. */
+  /** Slots that were deferred to the next pass, by service. */
   readonly leftPlaces: ReadonlyMap<string, Set<number>>;
-  /** Tasks for which there is no address or node at the moment. */
+  /** The number of tasks for which no address or node is available. */
   readonly unplacedCount: number;
 }
 
 /**
- * One turn of all loops over one transaction: allocate networks; reconcile services (orchestrators, restart and update
- * policies, constraint enforcer, reaper); allocate and schedule tasks. A task that is made here leaves in the same
- * entry with its addresses and its node. Calls only pure functions; what it decides is in the transaction.
+ * Runs one reconcile pass of all loops in one transaction: allocates networks, reconciles services (orchestrators,
+ * restart and update policies, constraint enforcer, reaper), then allocates and schedules tasks. A new task is
+ * committed with its addresses and node in the same entry. It does no I/O: all decisions are in the transaction.
  */
 export function runTurn(tx: WriteTx, context: TurnContext): TurnResult {
   const { work } = context;
@@ -70,7 +70,9 @@ export function runTurn(tx: WriteTx, context: TurnContext): TurnResult {
   return { unfinished, leftPlaces, unplacedCount };
 }
 
-/** Looks after single places of services; `lookAtAll` is called for those that need more. Answers what is left for the next turn. */
+/**
+ * Reconciles the dirty slots, and calls `reconcileAll` for services that need a full pass. Returns the deferred slots.
+ */
 function lookAtPlaces(
   tx: WriteTx,
   context: ServiceContext,
@@ -78,13 +80,13 @@ function lookAtPlaces(
 ): Map<string, Set<number>> {
   const left = new Map<string, Set<number>>();
   const { work } = context;
-  // Each may get a new task.
+  // Each slot may create one task.
   let room = context.createMax;
   for (const [serviceId, slots] of work.places) {
     if (work.services.has(serviceId)) {
       continue;
     }
-    // A rollout must know of all that happened before it goes on, or it would replace a task twice.
+    // An update must see all changed slots before it continues, or it would replace a task twice.
     const some = work.rollouts.has(serviceId) ? [...slots] : [...slots].slice(0, room);
     room = Math.max(0, room - some.length);
     if (slots.size > some.length) {
@@ -111,7 +113,7 @@ function allocateNetworks(tx: WriteTx, { work, onProblem }: TurnContext): void {
   }
 }
 
-/** Networks that wait for their last address to be given back. */
+/** Removes deleted networks whose last address has been released. */
 function releaseNetworks(tx: WriteTx): void {
   for (const network of tx.list('network')) {
     if (network.pendingDelete === true && tx.countAddresses(network.id) === 0) {
@@ -120,7 +122,7 @@ function releaseNetworks(tx: WriteTx): void {
   }
 }
 
-/** New tasks, and those that waited if something happened that may help them; oldest first. */
+/** Returns the new tasks and, if a retry is due, the pending ones, oldest first. */
 function tasksToPlace(tx: ReadTx, created: readonly Task[], work: WorkList): Task[] {
   const waited: Task[] = [];
   if (work.isRetryDue) {
@@ -135,7 +137,7 @@ function tasksToPlace(tx: ReadTx, created: readonly Task[], work: WorkList): Tas
   return [...waited, ...created];
 }
 
-/** Answers how many tasks were left without address or node. */
+/** Returns the number of tasks that got no address or node. */
 function placeTasks(
   tx: WriteTx,
   tasks: readonly Task[],

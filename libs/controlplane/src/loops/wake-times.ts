@@ -1,10 +1,10 @@
-/** When each service, or a place of one, wants to be looked at again although nothing happens to it. */
+/** The times at which services or slots are requeued without an event. */
 export class WakeTimes {
   readonly #times = new Map<string, number>();
-  /** None is earlier; the earliest may be later, where a time was cleared since. */
+  /** A lower bound of all times. The earliest may be later if a time was cleared. */
   #nextMs = Number.POSITIVE_INFINITY;
 
-  /** Sets or (undefined) clears a time; there is one for each key. */
+  /** Sets the time of a key, or clears it with undefined. */
   set(key: string, atMs: number | undefined): void {
     if (atMs === undefined) {
       this.#times.delete(key);
@@ -14,7 +14,7 @@ export class WakeTimes {
     }
   }
 
-  /** Removes and answers those whose time has come. */
+  /** Removes and returns the keys that are due. */
   takeDue(nowMs: number): string[] {
     if (nowMs < this.#nextMs) {
       return [];
@@ -32,7 +32,7 @@ export class WakeTimes {
     return due;
   }
 
-  /** When to ask {@link takeDue} again. */
+  /** Returns when to call {@link takeDue} next. */
   next(): number {
     return this.#nextMs;
   }

@@ -25,7 +25,7 @@ function isWaiting(task: Task | undefined): boolean {
   );
 }
 
-/** Whether a task's change can matter to its service's plan: progress between two steps of starting does not. */
+/** Whether a task change can affect its service's plan. Intermediate start states cannot. */
 function mattersToService(before: Task | undefined, after: Task | undefined): boolean {
   if (before === undefined || after === undefined) {
     return true;
@@ -38,7 +38,7 @@ function mattersToService(before: Task | undefined, after: Task | undefined): bo
   );
 }
 
-/** Whether a node's change can matter to where tasks are: not its heartbeats, versions or certificates. */
+/** Whether a node change can affect task placement. Heartbeats, versions and certificates cannot. */
 function mattersToTasks(before: Node | undefined, after: Node | undefined): boolean {
   if (before === undefined || after === undefined) {
     return true;
@@ -51,7 +51,9 @@ function mattersToTasks(before: Node | undefined, after: Node | undefined): bool
   );
 }
 
-/** Under a limit of replicas per node a new task goes where the one runs that it replaces: it does so from now on. */
+/**
+ * Whether a task with a per-node replica limit has started, so that its replacement may now be placed on the same node.
+ */
 function makesWayBeside(before: Task | undefined, after: Task | undefined): boolean {
   return (
     after?.status.state === 'running' &&
@@ -60,35 +62,35 @@ function makesWayBeside(before: Task | undefined, after: Task | undefined): bool
   );
 }
 
-/** Stands for the rollout of a service where places are told by number: none has this one. */
+/** The pseudo slot number for the update of a service. Real slots start at 1. */
 export const ROLLOUT_PLACE = 0;
 
-/** By what the time of a place is kept; that of a whole service is kept by its id. */
+/** Returns the {@link WakeTimes} key of a slot. The key of a service is its ID. */
 export function placeKey(serviceId: string, slot: number): string {
   return `${serviceId}/${String(slot)}`;
 }
 
 /**
- * What the control loops have to look at, gathered from applied changes, and the summary of nodes that the scheduler
- * needs. All of it can be made anew from the store.
+ * The work queue of the control loops, derived from applied changes, and the scheduler's node set. All of it can be
+ * rebuilt from the store.
  */
 export class WorkList {
   nodes = new NodeSet();
-  /** Services to be reconciled. */
+  /** Services that need a full pass. */
   readonly services = new Set<string>();
-  /** Places to be looked after by themselves, by service: in large ones a change must not cost a look at all. */
+  /** Slots to reconcile individually, by service, so that one change does not scan a large service. */
   readonly places = new Map<string, Set<number>>();
-  /** Services that are looked after place by place until they themselves change; see `isSettled`. */
+  /** Services that are reconciled slot by slot until the service changes. See `isSettled`. */
   readonly settled = new Set<string>();
-  /** How far settled services are with their rollouts. */
+  /** The update progress of settled services. */
   readonly rollouts = new Map<string, RolloutProgress>();
-  /** What settled services have yet to get. */
+  /** The pending scale-ups of settled services. */
   readonly growth = new Map<string, PendingScaleUp>();
-  /** Services that have a task on each node. */
+  /** Global services and global jobs. */
   readonly #onAllNodes = new Set<string>();
   /** Tasks without addresses or node. */
   readonly waiting = new Set<string>();
-  /** Something changed that may help tasks that wait. */
+  /** A change may have made pending tasks schedulable. */
   isRetryDue = false;
   hasNewNetworks = false;
   /** Tasks may run without a binding to their volumes; see `adoptTasks`. */
@@ -102,7 +104,7 @@ export class WorkList {
     return !this.hasServices && !this.hasNewNetworks && !(this.isRetryDue && this.waiting.size > 0);
   }
 
-  /** Takes everything from the store: on becoming leader, after a snapshot, or when a change was refused. */
+  /** Rebuilds the queue from the store, after an election, a snapshot restore or a failed pass. */
   rebuild(tx: ReadTx): void {
     this.nodes = NodeSet.fromStore(tx);
     this.waiting.clear();
@@ -125,7 +127,7 @@ export class WorkList {
     this.isAdoptionDue = true;
   }
 
-  /** Takes the changes of one applied entry. */
+  /** Queues the work for the events of an applied entry. */
   note(tx: ReadTx, events: readonly StoreEvent[]): void {
     for (const event of events) {
       switch (event.kind) {
@@ -158,7 +160,7 @@ export class WorkList {
     }
   }
 
-  /** What a look at a whole service came to; without a plan it is not settled. */
+  /** Records the result of a full pass. Without a plan, the service is not settled. */
   noteLook(serviceId: string, plan?: Pick<TaskPlan, 'growth' | 'progress'>): void {
     this.rollouts.delete(serviceId);
     if (plan === undefined) {
@@ -181,7 +183,7 @@ export class WorkList {
     }
   }
 
-  /** Something happened to a task of this place. */
+  /** Queues a slot, or its service if that is not settled. */
   notePlace(serviceId: string, slot: number): void {
     if (!this.settled.has(serviceId)) {
       this.services.add(serviceId);
@@ -191,14 +193,14 @@ export class WorkList {
     this.places.set(serviceId, slots.add(slot));
   }
 
-  /** The tasks of a node may have to go elsewhere. */
+  /** Queues the slots of all tasks on a node, because they may have to move. */
   noteNodeTasks(tx: ReadTx, nodeId: string): void {
     tx.tasksByNode(nodeId).forEach(({ serviceId, slot }) => {
       this.notePlace(serviceId, slot);
     });
   }
 
-  /** All was looked at but this. */
+  /** Replaces the queue with the work that a pass left unfinished. */
   looked(left: {
     readonly unfinished: readonly string[];
     readonly leftPlaces: ReadonlyMap<string, Set<number>>;
@@ -209,7 +211,7 @@ export class WorkList {
     left.leftPlaces.forEach((slots, id) => this.places.set(id, slots));
   }
 
-  /** The time of a service or place has come; see {@link placeKey}. */
+  /** Queues a service or slot whose wake time is due. See {@link slotKey}. */
   noteDue(key: string): void {
     const slash = key.indexOf('/');
     if (slash < 0) {

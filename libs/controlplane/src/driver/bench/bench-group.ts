@@ -7,7 +7,7 @@ import { reservePort } from '@skep/kernel/testing';
 import type { RaftStartOptions, RaftStatus } from '../raft-handle.ts';
 import { TestAuthority } from '../testing/test-group.ts';
 
-/** Asks a forked process for something and waits for its answer; one question at a time. */
+/** Sends a command to a child process and waits for its response. Calls must not overlap. */
 export async function ask<T>(child: ChildProcess, order: object): Promise<T> {
   child.send(order);
   const [answer] = (await once(child, 'message')) as [{ value?: T; error?: string }];
@@ -17,7 +17,7 @@ export async function ask<T>(child: ChildProcess, order: object): Promise<T> {
   return answer.value as T;
 }
 
-/** Waits until `check` says yes. */
+/** Polls until `check` returns true. */
 export async function waitUntil(what: string, check: () => Promise<boolean>, everyMs = 50): Promise<void> {
   const deadlineMs = Date.now() + 60_000;
   while (!(await check())) {
@@ -31,7 +31,6 @@ export async function waitUntil(what: string, check: () => Promise<boolean>, eve
 /** One member of a system under test. */
 export interface BenchMember {
   readonly process: ChildProcess;
-  /** Where clients connect. */
   readonly clientPort: number;
 }
 
@@ -41,7 +40,7 @@ async function ended(child: ChildProcess): Promise<void> {
   }
 }
 
-/** Ends processes that this benchmark started. */
+/** Kills processes that this benchmark started. */
 export async function killMembers(members: readonly BenchMember[]): Promise<void> {
   for (const member of members) {
     member.process.kill('SIGKILL');
@@ -49,7 +48,7 @@ export async function killMembers(members: readonly BenchMember[]): Promise<void
   }
 }
 
-/** Three members of this project's Raft, each a process of its own, with fsync, encryption and mutual TLS. */
+/** Starts three Skep Raft members as separate processes, with fsync, encryption and mutual TLS. */
 export async function startSkep(
   folder: string,
   execArgv: readonly string[] = [],
@@ -94,7 +93,7 @@ export async function statusOf(member: BenchMember): Promise<RaftStatus> {
   return ask<RaftStatus>(member.process, { op: 'status' });
 }
 
-/** Three members of etcd as Debian ships it, with its defaults but for addresses; fsync is always on there. */
+/** Starts three etcd members with default settings, apart from their addresses. etcd always uses fsync. */
 export async function startEtcd(folder: string): Promise<readonly BenchMember[]> {
   const names = ['e1', 'e2', 'e3'];
   const ports = await Promise.all(
@@ -119,7 +118,7 @@ export async function startEtcd(folder: string): Promise<readonly BenchMember[]>
   return members;
 }
 
-/** The member of etcd that leads, by its JSON gateway. */
+/** Finds the etcd leader through the JSON gateway. */
 export async function etcdLeader(members: readonly BenchMember[]): Promise<BenchMember | undefined> {
   for (const member of members) {
     const response = await fetch(`http://127.0.0.1:${String(member.clientPort)}/v3/maintenance/status`, {

@@ -8,8 +8,8 @@ import {
 import type { Ask, LoadTarget } from './wire-load.ts';
 
 /**
- * etcd's own gRPC calls (etcdserverpb.KV/Put and /Range) on cleartext HTTP/2. Two messages with two fields each do not
- * need a protocol compiler: field 1 is the key, field 2 the value, both bytes.
+ * etcd's gRPC calls over cleartext HTTP/2. The messages are encoded by hand: field 1 is the key and field 2 the value,
+ * both bytes.
  */
 const PUT = '/etcdserverpb.KV/Put';
 const RANGE = '/etcdserverpb.KV/Range';
@@ -35,7 +35,7 @@ function requestOf(kind: 'write' | 'read', key: number, value: Buffer): Buffer {
   return grpcMessage(kind === 'write' ? Buffer.concat([name, bytesField(2, value)]) : name);
 }
 
-/** One member of etcd, at a client port. */
+/** A load target for the client port of an etcd member. */
 export function etcdTarget(port: number, valueBytes: number): LoadTarget {
   const value = Buffer.alloc(valueBytes, 7);
   return {

@@ -1,7 +1,7 @@
 import { etcdTarget } from './etcd-target.ts';
 import { memberTarget, runLoad, type LoadRun } from './wire-load.ts';
 
-/** The clients of a benchmark, in a process of their own: the same program loads both systems. */
+/** A command for the load generator process. The same program drives both systems. */
 export interface LoadOrder extends LoadRun {
   readonly system: 'skep' | 'etcd';
   readonly port: number;

@@ -7,7 +7,7 @@ import { createRaftHandle } from '../raft-client.ts';
 import type { RaftStartOptions } from '../raft-handle.ts';
 import { ANSWER_BYTES, REQUEST_HEAD_BYTES } from './wire-load.ts';
 
-/** One member of the benchmark's group, in a process of its own: a replicated table of values behind a plain port. */
+/** A benchmark member process: a replicated key-value table behind a plain TCP port. */
 const handle = createRaftHandle({ logger: pino({ level: 'warn' }, pino.destination(2)) });
 const table = new Map<number, Uint8Array>();
 let applied = 0;
@@ -43,7 +43,7 @@ async function linearizableRead(key: number): Promise<Uint8Array | undefined> {
   return table.get(key);
 }
 
-/** Reads requests and writes answers; those of one turn of the event loop share one write. */
+/** Serves a client connection. The responses of one event loop iteration share one write. */
 function serve(socket: Socket): void {
   let rest: Buffer = Buffer.alloc(0);
   let outgoing: Buffer[] = [];

@@ -19,8 +19,8 @@ import type { LoadOrder } from './load-process.ts';
 import type { LoadResult, LoadRun } from './wire-load.ts';
 
 /**
- * Durable writes and linearizable reads per second of three members on this machine, and the time without a leader after
- * the leader is killed; beside three members of etcd, where it is installed, loaded by the same program.
+ * Measures the throughput of durable writes and linearizable reads on three local members, and the failover time after
+ * the leader is killed. If etcd is installed, the same load runs against three etcd members.
  */
 const RUNS = [
   { kind: 'write', clients: 1 },
@@ -30,7 +30,7 @@ const RUNS = [
   { kind: 'read', clients: 1000 },
 ] as const;
 const VALUE_BYTES = 256;
-/** Both systems run for long in earnest, and just-in-time compilers need a while. */
+/** Both systems are long-running in production, and the JIT compiler needs time to warm up. */
 const WARM_UP = { kind: 'write', clients: 64, seconds: 3 } as const;
 
 type System = LoadOrder['system'];
@@ -52,7 +52,7 @@ function say(line: string): void {
   (flags.json ? process.stderr : process.stdout).write(`${line}\n`);
 }
 
-/** A group under load, and the process with its clients. */
+/** A group under test, and its load generator process. */
 interface Contender {
   readonly system: System;
   readonly members: readonly BenchMember[];
@@ -79,7 +79,7 @@ async function load(
   return ask<LoadResult>(client, order);
 }
 
-/** In turns, so that what else the machine does meets both alike. */
+/** Alternates between the systems, so that background load affects both equally. */
 async function compare(contenders: readonly Contender[]): Promise<void> {
   for (const item of contenders) {
     await load(item, WARM_UP);
@@ -101,7 +101,7 @@ async function compare(contenders: readonly Contender[]): Promise<void> {
   contenders.forEach(({ client }) => client.kill());
 }
 
-/** The round in the middle, with the errors of all: a single one may meet a bad moment of the machine. */
+/** Returns the median round, with the errors of all rounds. A single round can be an outlier. */
 function middleOf(results: readonly LoadResult[]): LoadResult {
   const sorted = results.toSorted((a, b) => a.perSecond - b.perSecond);
   const errors = results.reduce((sum, result) => sum + result.errors, 0);
@@ -121,7 +121,9 @@ async function openSkep(folder: string): Promise<Contender> {
   return contender('skep', members, members[0] as BenchMember);
 }
 
-/** Ends the group; says how long it was without a leader when the leader went first, unless that one was profiled. */
+/**
+ * Stops the group, leader first, and returns the failover time. A profiled leader is stopped cleanly and not measured.
+ */
 async function closeSkep({ members, leader }: Contender): Promise<readonly number[]> {
   const rest = members.slice(1);
   if (flags.profile !== undefined) {
@@ -139,7 +141,7 @@ async function closeSkep({ members, leader }: Contender): Promise<readonly numbe
   return electionsMs;
 }
 
-/** Full load for a while: how often the leader changed without need. */
+/** Runs at full load and counts spurious elections. */
 async function soak(folder: string, seconds: number): Promise<void> {
   const members = await startSkep(folder);
   const leader = members[0] as BenchMember;

@@ -1,6 +1,5 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 
-/** What one load run measured. */
 export interface LoadResult {
   readonly perSecond: number;
   readonly p50Ms: number;
@@ -8,12 +7,12 @@ export interface LoadResult {
   readonly errors: number;
 }
 
-/** Sends one request and resolves with its answer; many may be under way. */
+/** Sends one request and resolves on its response. Many may be in flight. */
 export type Ask = (kind: 'write' | 'read', key: number) => Promise<void>;
 
-/** A server under load, reached over its own protocol. */
+/** A server under load, with a client for its protocol. */
 export interface LoadTarget {
-  /** Opens `count` connections; the answer asks over one of them each, by the number of the client. */
+  /** Opens `count` connections and returns a sender for each. */
   readonly open: (count: number) => Promise<{ readonly askers: readonly Ask[]; readonly close: () => void }>;
 }
 
@@ -29,7 +28,9 @@ export interface LoadRun {
   readonly seconds: number;
 }
 
-/** Closed loop: each client waits for the answer before it asks again. Half a second of warm-up is not counted. */
+/**
+ * A closed-loop load generator: each client waits for a response before its next request. The first 500 ms are warm-up.
+ */
 export async function runLoad(target: LoadTarget, run: LoadRun): Promise<LoadResult> {
   const { askers, close } = await target.open(Math.min(run.clients, CONNECTIONS_MAX));
   const latencies: number[] = [];
@@ -59,11 +60,14 @@ export async function runLoad(target: LoadTarget, run: LoadRun): Promise<LoadRes
   return { perSecond: latencies.length / run.seconds, p50Ms: at(0.5), p99Ms: at(0.99), errors };
 }
 
-/** The bench members' own protocol: u32 request number, u8 kind, u32 length of the value, u32 key; then the value. */
+/**
+ * The request header of the benchmark protocol: u32 request number, u8 kind, u32 value length, u32 key. The value
+ * follows.
+ */
 export const REQUEST_HEAD_BYTES = 13;
 export const ANSWER_BYTES = 5;
 
-/** Members of the benchmark's group, over plain TCP as etcd is. */
+/** A load target for a benchmark member. Like the etcd target, it uses plain TCP. */
 export function memberTarget(port: number, valueBytes: number): LoadTarget {
   return {
     open: async (count) => {

@@ -5,8 +5,8 @@ import { workerData } from 'node:worker_threads';
 import type { ThreadData } from '../thread-protocol.ts';
 
 /**
- * The Raft thread on a disk that obeys a file: `full` refuses writes as a full disk does, a number holds each one back
- * for so many milliseconds. The file is beside the member's folder and is looked at before each write.
+ * The Raft thread with disk fault injection. A file next to the member's directory is read before each write: `full`
+ * fails the write with ENOSPC, and a number delays it by that many milliseconds.
  */
 const { dataDir } = (workerData as ThreadData).options;
 

@@ -17,7 +17,7 @@ import type { RaftHandle, RaftOrigin, RaftStartOptions, TlsMaterial } from '../r
 
 const DAY_MS = 86_400_000;
 
-/** A certificate authority with certificates for nodes, made for one test. */
+/** A CA that issues node certificates for one test. */
 export class TestAuthority {
   readonly clusterId = newObjectId((count) => randomBytes(count));
   readonly #root: RootCa;
@@ -34,7 +34,6 @@ export class TestAuthority {
     return this.#root.certificatePem;
   }
 
-  /** A certificate whose time is over. */
   issueExpired(nodeId: string, role: 'manager' | 'worker'): Promise<TlsMaterial> {
     return this.issue(nodeId, role, this.clusterId, Date.now() - 100 * DAY_MS);
   }
@@ -70,7 +69,7 @@ export class TestAuthority {
   }
 }
 
-/** One member as a test sees it: a counter of what was applied, and the list itself. */
+/** A test member and the values that it has applied. */
 export interface TestMember {
   readonly nodeId: string;
   readonly addr: string;
@@ -81,12 +80,11 @@ export interface TestMember {
   snapshotsRestored: number;
 }
 
-/** A group of members in this process, over TLS on the loopback, each with a folder of its own. */
+/** An in-process Raft group that uses TLS on loopback. Each member has a separate directory. */
 export class TestGroup {
   readonly authority: TestAuthority;
   readonly folder: string;
   readonly members = new Map<string, TestMember>();
-  /** Where members listen; their addresses name a port of it. */
   listenHost = '127.0.0.1';
   readonly #overrides: Partial<RaftStartOptions>;
   readonly #tls = new Map<string, TlsMaterial>();
@@ -101,7 +99,7 @@ export class TestGroup {
     return new TestGroup(await TestAuthority.create(), { tickMs: 30, ...overrides });
   }
 
-  /** Starts a member that was not there before. */
+  /** Starts a new member. */
   async add(nodeId: string, origin: RaftOrigin, addr?: string): Promise<TestMember> {
     const member: TestMember = {
       nodeId,
@@ -123,7 +121,7 @@ export class TestGroup {
     return tls;
   }
 
-  /** What a member begins with from now on. */
+  /** Sets the TLS material for the member's next start. */
   setTls(nodeId: string, tls: TlsMaterial): void {
     this.#tls.set(nodeId, tls);
   }
@@ -131,7 +129,7 @@ export class TestGroup {
   async #start(member: TestMember, origin: RaftOrigin): Promise<void> {
     const { handle } = member;
     handle.onCommitted(({ entries, snapshot }) => {
-      // Whoever applies an entry may ask for the status, from the first one on.
+      // The status must be available from the first entry on.
       handle.status();
       if (snapshot !== undefined) {
         member.applied.splice(0);
@@ -175,7 +173,7 @@ export class TestGroup {
     return this.add(nodeId, { kind: 'restart' }, addr ?? before?.addr);
   }
 
-  /** A group of `count` voters, all caught up. */
+  /** Starts a group of `count` voters and waits until all have caught up. */
   async grow(count: number): Promise<TestMember> {
     const first = await this.add('n1', { kind: 'bootstrap' });
     for (let i = 2; i <= count; i += 1) {
@@ -185,12 +183,12 @@ export class TestGroup {
       const { members } = first.handle.status();
       return members.length === count && members.every((member) => member.role === 'voter');
     });
-    // A group of one is made before it has elected itself.
+    // A single member is a voter before it has won its election.
     await this.leader();
     return first;
   }
 
-  /** The member that leads, as those who are asked see it. */
+  /** Waits for a leader with a quorum among the given members. */
   async leader(among: readonly string[] = [...this.members.keys()]): Promise<TestMember> {
     const find = (): TestMember | undefined =>
       among

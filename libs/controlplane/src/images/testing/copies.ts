@@ -2,7 +2,7 @@ import type { NodeImage } from '@skep/wire';
 
 import type { Copy } from '../image-book.ts';
 
-/** An image with this id and a manifest of its own, under `app:latest` where nothing else is said. */
+/** Returns an image with this ID and a matching manifest. It is tagged `app:latest` by default. */
 export function anImage(id: string, changes: Partial<NodeImage> = {}): NodeImage {
   return {
     id: `sha256:${id}`,
@@ -20,5 +20,5 @@ export const aCopy = (nodeId: string, id: string, changes: Partial<NodeImage> = 
   image: anImage(id, changes),
 });
 
-/** As an image looks that was pulled from its registry. */
+/** The fields of an image that was pulled from a registry. */
 export const PULLED: Partial<NodeImage> = { digests: ['docker.io/library/app@sha256:index'] };
