@@ -26,7 +26,7 @@ function mountSmallDisk(folder: string): void {
   mounted = folder;
 }
 
-test('a leader whose disk really is full hands over, and is back when there is room', async () => {
+test('a leader on a full file system transfers leadership, and recovers when space is freed', async () => {
   group = await TestGroup.create();
   const disk = join(group.folder, 'n1');
   mountSmallDisk(disk);

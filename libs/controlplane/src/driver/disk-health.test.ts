@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { DiskHealth, RECOVERY_MS, STALLED_WRITE_MS, isNoSpace } from './disk-health.ts';
 
 describe('a disk', () => {
-  test('is slow while a write stalls, and until it has been quick for a while', () => {
+  test('is slow during a stalled write and for the recovery period after it', () => {
     const health = new DiskHealth();
     health.onWriteStart(0);
     expect(health.stateAt(STALLED_WRITE_MS - 1)).toBe('ok');
@@ -15,7 +15,7 @@ describe('a disk', () => {
     expect(health.stateAt(3_000 + RECOVERY_MS)).toBe('ok');
   });
 
-  test('tells its slowest write of late, and forgets it after a hundred quicker ones', () => {
+  test('reports the highest latency of the last 100 writes', () => {
     const health = new DiskHealth();
     expect(health.slowestWriteMs).toBeUndefined();
     const write = (atMs: number, durationMs: number): void => {
@@ -46,7 +46,7 @@ describe('a disk', () => {
     ['EDQUOT', true],
     ['EIO', false],
     [undefined, false],
-  ])('of the error %s', (code, expected) => {
+  ])('recognizes whether error %s means no space', (code, expected) => {
     expect(isNoSpace(Object.assign(new Error('x'), { code }))).toBe(expected);
   });
 });

@@ -33,8 +33,8 @@ async function threeOnFaultyDisks(): Promise<{ leader: TestMember; others: reado
   return { leader, others: ['n1', 'n2', 'n3'].filter((nodeId) => nodeId !== leader.nodeId) };
 }
 
-describe('a leader on a bad disk', { timeout: 60_000 }, () => {
-  test('that is full hands over, says so, follows again when there is room, and lost nothing', async () => {
+describe('a leader with a faulty disk', { timeout: 60_000 }, () => {
+  test('transfers leadership when the disk is full, reports it, and catches up without data loss', async () => {
     const { leader, others } = await threeOnFaultyDisks();
     setDisk(leader, 'full');
     const inFlight = leader.handle.propose(Buffer.from('x'), TIMEOUT).catch(() => undefined);
@@ -52,7 +52,7 @@ describe('a leader on a bad disk', { timeout: 60_000 }, () => {
     await leader.handle.propose(Buffer.from('leads again'), TIMEOUT);
   });
 
-  test('that stalls hands over to one that keeps up', async () => {
+  test('transfers leadership to an up-to-date member when writes stall', async () => {
     const { leader, others } = await threeOnFaultyDisks();
     const { term } = leader.handle.status();
     setDisk(leader, 4_000);
@@ -66,7 +66,7 @@ describe('a leader on a bad disk', { timeout: 60_000 }, () => {
     expect(leader.applied).toEqual(next.applied);
   });
 
-  test('stays when nobody else is there, and says what is wrong', async () => {
+  test('as the only member, reports the full disk and leads again when space is freed', async () => {
     group = await TestGroup.create({ threadUrl });
     const only = await group.grow(1);
     await only.handle.propose(Buffer.from('before'), TIMEOUT);

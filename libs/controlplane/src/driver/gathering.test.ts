@@ -21,7 +21,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test('what nobody waits for goes on together, after a moment', () => {
+test('batches entries that are not urgent after a short delay', () => {
   gathering.add([entry(1)], false);
   gathering.add([entry(2), entry(3)], false);
   expect(passed).toEqual([]);
@@ -31,7 +31,7 @@ test('what nobody waits for goes on together, after a moment', () => {
   expect(passed).toHaveLength(1);
 });
 
-test('urgent entries take along, in order, what gathered before them', () => {
+test('flushes earlier entries in order with an urgent one', () => {
   gathering.add([entry(1)], false);
   gathering.add([entry(2)], true);
   expect(passed).toEqual([[1, 2]]);
@@ -39,7 +39,7 @@ test('urgent entries take along, in order, what gathered before them', () => {
   expect(passed).toHaveLength(1);
 });
 
-test('a read is not kept waiting, neither for what is here nor for what is to come', () => {
+test('does not delay entries that a read waits for, including future ones', () => {
   gathering.add([entry(1)], false);
   gathering.onRead(3);
   gathering.add([entry(2)], false);
@@ -48,7 +48,7 @@ test('a read is not kept waiting, neither for what is here nor for what is to co
   expect(passed).toEqual([[1], [2], [3]]);
 });
 
-test('much at once does not wait', () => {
+test('flushes a large batch immediately', () => {
   gathering.add([entry(1, 1_000_000)], false);
   expect(passed).toEqual([[1]]);
 });

@@ -9,7 +9,7 @@ afterEach(async () => {
   group = undefined;
 });
 
-test('a member that asks a follower first is sent on to the leader', async () => {
+test('a join request to a follower is redirected to the leader', async () => {
   group = await TestGroup.create();
   const first = await group.grow(2);
   const follower = group.members.get('n2');

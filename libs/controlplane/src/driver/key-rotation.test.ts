@@ -87,8 +87,8 @@ const meta = {
   },
 };
 
-describe('a new data key', () => {
-  test('seals everything anew while the log is written on, and the old one is forgotten', async () => {
+describe('data key rotation', () => {
+  test('re-encrypts everything during concurrent writes, and deletes the old key', async () => {
     const { wal, keys, snapshots, rotation } = await openDisk();
     await snapshots.save({ meta, data: new Uint8Array(2_000_000).fill(3) });
     await write(wal, 1, 200);
@@ -106,7 +106,7 @@ describe('a new data key', () => {
     await again.wal.close();
   });
 
-  test('that a crash left half-way is readable, and the next start finishes', async () => {
+  test('leaves the log readable after a crash, and finishes at the next start', async () => {
     const first = await openDisk();
     await write(first.wal, 1, 100);
     first.keys.rotate(dataDir);
@@ -124,7 +124,7 @@ describe('a new data key', () => {
     await third.wal.close();
   });
 
-  test('does not bring back a segment that was removed meanwhile', async () => {
+  test('does not recreate a segment that was removed concurrently', async () => {
     const { wal, rotation, snapshots } = await openDisk();
     await write(wal, 1, 200);
     await snapshots.save({ meta: { ...meta, logIndex: 200 }, data: new Uint8Array(1) });

@@ -24,7 +24,7 @@ async function errorOf(promise: Promise<unknown>): Promise<SwarmError> {
 }
 
 describe('three managers over TLS', { timeout: 90_000 }, () => {
-  test('elect a leader, agree, survive its loss, and take it back with its state', async () => {
+  test('elect a leader, replicate, fail over, and let the old leader catch up', async () => {
     group = await TestGroup.create();
     await group.grow(3);
     const first = await group.leader();
@@ -41,7 +41,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     expect(back.applied).toHaveLength(21);
   });
 
-  test('all stop at once and come back with every acknowledged change', async () => {
+  test('retain every acknowledged change when all restart', async () => {
     group = await TestGroup.create();
     await group.grow(3);
     const leader = await group.leader();
@@ -66,7 +66,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     }
   });
 
-  test('a fourth joins by snapshot, and restarts from its own', async () => {
+  test('a fourth member joins from a snapshot, and restarts from its local snapshot', async () => {
     group = await TestGroup.create({ snapshotIntervalEntries: 50, snapshotKeepEntries: 5 });
     await group.grow(3);
     const leader = await group.leader();
@@ -91,7 +91,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     expect(back.applied).toEqual(leader.applied);
   });
 
-  test('managers that were off until their certificates had expired lead again, and renew them one by one', async () => {
+  test('elect a leader with expired certificates after a long outage, and renew them one by one', async () => {
     group = await TestGroup.create();
     await group.grow(3);
     const names = [...group.members.keys()];
@@ -112,7 +112,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     await until('all have everything', () => members.every(({ applied }) => applied.at(-1) === names.at(-1)));
   });
 
-  test('a minority refuses writes and reads, and goes on when the others are back', async () => {
+  test('a minority rejects writes and reads, and resumes when the quorum returns', async () => {
     group = await TestGroup.create();
     await group.grow(3);
     const leader = await group.leader();
@@ -129,7 +129,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     expect(next.applied).not.toContain('y');
   });
 
-  test('a follower names the leader, reads its index, and can be handed the leadership', async () => {
+  test('a follower redirects to the leader, serves ReadIndex, and accepts a leadership transfer', async () => {
     group = await TestGroup.create();
     await group.grow(3);
     const leader = await group.leader();
@@ -147,7 +147,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     await follower.handle.propose(Buffer.from('y'), TIMEOUT);
   });
 
-  test('a proposal of an earlier term is refused, although the same manager leads again', async () => {
+  test('a proposal of an earlier term is rejected, even if the same manager was reelected', async () => {
     group = await TestGroup.create();
     await group.grow(3);
     const leader = await group.leader();
@@ -166,7 +166,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     expect((await leader.handle.propose(Buffer.from('z'), current)).logIndex).toBe(logIndex + 1);
   });
 
-  test('a removed member hears of it', async () => {
+  test('a removed member learns of its removal', async () => {
     group = await TestGroup.create();
     await group.grow(3);
     const leader = await group.leader();
@@ -183,7 +183,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     );
   });
 
-  test('a change that would cost the quorum is refused', async () => {
+  test('a membership change that would lose the quorum is rejected', async () => {
     group = await TestGroup.create();
     await group.grow(3);
     const leader = await group.leader();
@@ -201,7 +201,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     await leader.handle.propose(Buffer.from('alone'), TIMEOUT);
   });
 
-  test('a member that moves to another address tells the others', async () => {
+  test('a member that restarts at another address reports it to the others', async () => {
     group = await TestGroup.create();
     await group.grow(3);
     const leader = await group.leader();
@@ -216,7 +216,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     await until('it follows', () => moved.lastIndex >= logIndex);
   });
 
-  test('an address that changes while it runs is agreed on, and the others dial it there', async () => {
+  test('an address change at runtime is committed, and peers connect to the new address', async () => {
     group = await TestGroup.create();
     group.listenHost = '0.0.0.0';
     await group.grow(3);
@@ -236,7 +236,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     expect(leader.handle.status().term).toBe(term);
   });
 
-  test('a folder of another node, and a restart of nothing, are refused', async () => {
+  test('a restart without stored state is rejected', async () => {
     group = await TestGroup.create();
     const refused = await errorOf(group.add('n1', { kind: 'restart' }));
     expect(refused.code).toBe('failed_precondition');

@@ -54,17 +54,17 @@ function keeperOf(snapshotBytes: number): {
   };
 }
 
-test('small entries are counted', async () => {
+test('takes a snapshot at each interval of small entries', async () => {
   expect(await keeperOf(1000).log(250, 300)).toEqual([100, 200]);
 });
 
-test('the log never takes more memory than a limit, however large its entries are', async () => {
+test('takes a snapshot when large entries reach the memory limit', async () => {
   const { log, keptBytesMax } = keeperOf(1000);
   expect(await log(200, MIB)).toEqual([64, 128, 192]);
   expect(keptBytesMax()).toBe(64 * MIB);
 });
 
-test('a large snapshot is not made for less of the log than it takes itself', async () => {
+test('lets the log grow to the size of a large snapshot before it takes the next', async () => {
   const { log, keptBytesMax } = keeperOf(80 * MIB);
   expect(await log(230, MIB)).toEqual([64, 144, 224]);
   expect(keptBytesMax()).toBe(80 * MIB);

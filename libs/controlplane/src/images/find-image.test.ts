@@ -93,7 +93,7 @@ describe('a tag that a registry has', () => {
   });
 });
 
-test('a name of several images is refused, but not to a node that has one of them', () => {
+test('rejects an ambiguous name, except on a node that has one of its images', () => {
   const copies = [aCopy('n1', 'a'), aCopy('n2', 'b')];
   expect(find({ copies })).toEqual({
     do: 'refuse',
@@ -105,7 +105,7 @@ test('a name of several images is refused, but not to a node that has one of the
   expect(find({ copies: [...copies, aCopy('n0', 'a')] })).toEqual(ASK_ALONE);
 });
 
-test('those that give least come first, the others by chance, and nobody gives to too many', () => {
+test('orders sources by load, breaks ties randomly, and limits the uploads per node', () => {
   const copies = ['n1', 'n2', 'n3'].map((nodeId) => aCopy(nodeId, 'a'));
   const givers = (...loads: number[]): Search['givers'] =>
     new Map(loads.map((load, index) => [`n${String(index + 1)}`, load]));

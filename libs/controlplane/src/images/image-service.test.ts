@@ -50,7 +50,7 @@ const find = (
 ): RpcResponse<'findImage'> =>
   service.find({ image, failedNodes: [], hasRegistryFailed: false, ...changes }, line);
 
-test('one node asks the registry, and the others get the image from it', () => {
+test('one node pulls from the registry, and the others fetch the image from that node', () => {
   const [first, second] = [lineOf('n1'), lineOf('n2')];
   expect(find(first, 'app')).toEqual({ t: 'registry' });
   expect(find(second, 'docker.io/library/app:latest')).toMatchObject({ t: 'wait' });
@@ -63,7 +63,7 @@ test('one node asks the registry, and the others get the image from it', () => {
   expect(find(second, 'app', { failedNodes: ['n1'] })).toEqual({ t: 'registry' });
 });
 
-test('who comes later is told of those that are getting it too, behind the one that has it', () => {
+test('lists nodes that are still downloading after the node that has the image', () => {
   // These nodes serve images but have none yet.
   ['n1', 'n2'].forEach((id) => {
     has(id);
@@ -77,7 +77,7 @@ test('who comes later is told of those that are getting it too, behind the one t
   ]);
 });
 
-test('an image is nowhere only once every node has told, and one that is down has none', () => {
+test('reports an image as gone only after all nodes have reported, and ignores nodes that are down', () => {
   book.expect('n2', levelOf('imageSharing'), nowMs);
   const search = { hasRegistryFailed: true };
   expect(find(lineOf('n1'), 'app', search)).toMatchObject({ t: 'wait' });
@@ -87,14 +87,14 @@ test('an image is nowhere only once every node has told, and one that is down ha
   expect(() => find(lineOf('n1'), 'app', search)).toThrow('image app is no longer on any node');
 });
 
-test('a node that never tells is waited for no longer than it takes', () => {
+test("stops waiting for a node's report after the timeout", () => {
   book.expect('n2', levelOf('imageSharing'), nowMs);
   expect(service.resolve({ image: 'app' }, 'n1')).toMatchObject({ t: 'wait' });
   nowMs += 10_000;
   expect(service.resolve({ image: 'app' }, 'n1')).toEqual({ t: 'named' });
 });
 
-test('what a service would go back to stays, as does what a revision of a stack names', () => {
+test('retains images that a rollback or a stack revision needs', () => {
   const left = (id: string): NodeImage => anImage(id, { names: [] });
   has('n1', left('a'), left('b'), left('c'));
   const spec = (image: string) => ({
@@ -120,7 +120,7 @@ test('what a service would go back to stays, as does what a revision of a stack 
   expect(spare(true)).toEqual({ t: 'spare', images: ['sha256:c'] });
 });
 
-test('a node that was removed is told nothing', () => {
+test('rejects a removed node', () => {
   expect(() => find(lineOf('n9'), 'app')).toThrow('removed');
 });
 

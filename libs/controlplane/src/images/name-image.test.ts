@@ -9,13 +9,13 @@ test.each([
   ['app:1', 'docker.io/library/app:1', 'app:1@sha256:m'],
   ['team/app:latest', 'docker.io/team/app:latest', 'team/app:latest@sha256:m'],
   ['localhost:5000/app', 'localhost:5000/app:latest', 'localhost:5000/app:latest@sha256:m'],
-])('%s is %s, and with its digest %s', (text, full, pinned) => {
+])('normalizes %s to %s, and pins it as %s', (text, full, pinned) => {
   const name = readImageName(text);
   expect(fullTag(name)).toBe(full);
   expect(withDigest(name, 'sha256:m')).toBe(pinned);
 });
 
-test('a digest is all that counts beside a tag', () => {
+test('parses a digest with and without a tag', () => {
   expect(readImageName('app:1@sha256:m')).toMatchObject({ tag: '1', digest: 'sha256:m' });
   expect(readImageName('app@sha256:m').tag).toBeUndefined();
 });
@@ -37,11 +37,11 @@ test.each([
     [aCopy('n1', 'a', { manifest: 'sha256:z' }), aCopy('n2', 'a'), aCopy('n3', 'a')],
     'sha256:m-a',
   ],
-])('what a name means when %s has it', (_who, copies, manifest) => {
+])('resolves a name that exists on %s', (_who, copies, manifest) => {
   expect(nameImage(readImageName('app'), copies, (id) => id)).toBe(manifest);
 });
 
-test('a name of several images is refused with who has which, and what to do', () => {
+test('rejects an ambiguous name with the images of each node and a remedy', () => {
   const copies = [aCopy('n2', 'aaaaaaaaaaaaaaaa'), aCopy('n1', 'aaaaaaaaaaaaaaaa'), aCopy('n3', 'b')];
   const title = (id: string): string => `host-${id}`;
   expect(() => nameImage(readImageName('app'), copies, title)).toThrow(

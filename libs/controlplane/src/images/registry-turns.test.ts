@@ -14,14 +14,14 @@ beforeEach(() => {
   turns.begin('app', { nodeId: 'n1', lineId: LINE, before: undefined }, 0);
 });
 
-test('a turn lasts as long as its connection, and its failure for half a minute', () => {
+test('holds a lease until its connection closes, and remembers a failure for 30 seconds', () => {
   expect(state(1e9)).toBe('asking');
   turns.end(LINE, look, 1_000);
   expect(state(30_999)).toBe('failed');
   expect(state(31_000)).toBeUndefined();
 });
 
-test('what it got is good for a minute', () => {
+test('remembers a successful pull for a minute', () => {
   turns.told('n1', look, 500);
   expect(state(500)).toBe('asking');
   held = 'a';
@@ -32,7 +32,7 @@ test('what it got is good for a minute', () => {
   expect(state(61_000)).toBeUndefined();
 });
 
-test('an image that the registry still has as it was is got when the connection ends, not before', () => {
+test('completes the pull of an unchanged image only when the connection closes', () => {
   held = 'a';
   turns.begin('app', { nodeId: 'n1', lineId: LINE, before: 'a' }, 0);
   turns.told('n1', look, 1);
@@ -41,14 +41,14 @@ test('an image that the registry still has as it was is got when the connection 
   expect(state(2)).toBe('got');
 });
 
-test('a node that tells after its connection has ended has got it all the same', () => {
+test("completes the pull if the node's report arrives after its connection has closed", () => {
   turns.end(LINE, look, 1);
   held = 'a';
   turns.told('n1', look, 2);
   expect(state(2)).toBe('got');
 });
 
-test('only whose turn it is can say that the registry has failed', () => {
+test('lets only the lease holder report a registry failure', () => {
   turns.fail('app', 2, 1);
   expect(state(1)).toBe('asking');
   turns.fail('app', LINE, 1);

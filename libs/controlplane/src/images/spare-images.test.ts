@@ -30,7 +30,7 @@ test.each([
   expect(spareImages('n1', [candidate], always, true)).toEqual(isSpare ? [image.id] : []);
 });
 
-test('of the nodes that have an image one keeps it, and not always the same', () => {
+test('exactly one node retains each image, and the choice varies by image', () => {
   const holders = ['n1', 'n2', 'n3'];
   const keepers = Array.from({ length: 20 }, (_, index) => {
     const image = anImage(String(index));

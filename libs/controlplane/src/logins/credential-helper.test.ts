@@ -22,7 +22,7 @@ function install(name: string, script: string): void {
   writeFileSync(join(folder, `docker-credential-${name}`), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
 }
 
-test('a helper is asked for the registry, and sees nothing of the manager', async () => {
+test("passes the registry to the helper, but not the manager's environment", async () => {
   install('echo', `read -r url; printf '{"Username":"%s","Secret":"%s"}' "$1 $url" "$DATABASE_PASSWORD-"`);
   expect(await askHelper('echo', 'registry.example.com')).toEqual({
     username: 'get registry.example.com',
@@ -31,7 +31,7 @@ test('a helper is asked for the registry, and sees nothing of the manager', asyn
   expect(await askHelper('echo', 'docker.io')).toMatchObject({ username: 'get https://index.docker.io/v1/' });
 });
 
-test('an identity token is told by its user name', async () => {
+test('recognizes an identity token by its user name', async () => {
   install('token', `echo '{"ServerURL":"x","Username":"<token>","Secret":"abc"}'`);
   expect(await askHelper('token', 'registry.example.com')).toEqual({ identityToken: 'abc' });
 });
@@ -40,12 +40,12 @@ test.each([
   ['a refusal', 'echo "credentials not found in native keychain"; exit 1', /keychain$/],
   ['silence', 'exit 3', /exited with code 3$/],
   ['something else', 'echo secret-looking text', /its output is not valid credentials$/],
-])('%s is told in the words of the helper', async (_, script, expected) => {
+])("reports the helper's error for %s", async (_, script, expected) => {
   install('failing', script);
   await expect(askHelper('failing', 'registry.example.com')).rejects.toThrow(expected);
 });
 
-test('one that is not there is named', async () => {
+test('names a helper that is not installed', async () => {
   await expect(askHelper('nosuch', 'registry.example.com')).rejects.toThrow(
     'docker-credential-nosuch returned no credentials: it is not installed',
   );

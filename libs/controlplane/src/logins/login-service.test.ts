@@ -60,7 +60,7 @@ function aCluster(
 
 const credentials = { username: 'ada', password: 'pw' };
 
-test('the login goes to the node that has to pull, and to no other', async () => {
+test('sends credentials only to the node whose task needs the image', async () => {
   const { ask, run } = aCluster([{ credentials }]);
   expect(await ask()).toEqual({ t: 'login', login: { id: 'l0', credentials } });
   await expect(ask({}, 'n2')).rejects.toThrow('no task on this node currently needs');
@@ -71,14 +71,14 @@ test('the login goes to the node that has to pull, and to no other', async () =>
   await expect(ask()).rejects.toThrow('no task on this node currently needs');
 });
 
-test('after a refusal the next one is given, until none is left', async () => {
+test('returns the next credentials after a rejection, until none are left', async () => {
   const { ask } = aCluster([{ serviceId: 's1', credentials }, { credentials: { username: 'all' } }]);
   expect(await ask()).toMatchObject({ login: { id: 'l0' } });
   expect(await ask({ refused: ['l0'] })).toMatchObject({ login: { id: 'l1' } });
   expect(await ask({ refused: ['l0', 'l1'] })).toEqual({ t: 'login' });
 });
 
-test('nodes that ask together share an answer of the helper', async () => {
+test('shares one helper result between concurrent requests', async () => {
   let asked = 0;
   const askHelper = (name: string, registry: string): Promise<typeof credentials> => {
     asked += 1;
@@ -90,18 +90,18 @@ test('nodes that ask together share an answer of the helper', async () => {
   expect(asked).toBe(1);
 });
 
-test('a helper that fails is told only when no other login is left', async () => {
+test("reports a helper's error only when no other credentials are left", async () => {
   const failing = { helper: 'broken', repositories: 'team' };
   await expect(aCluster([failing]).ask()).rejects.toThrow('no login');
   expect(await aCluster([failing, { credentials }]).ask()).toMatchObject({ login: { credentials } });
 });
 
-test('a follower names the leader', async () => {
+test('a follower redirects to the leader', async () => {
   const { ask } = aCluster([], {}, following('10.0.0.1:2377'));
   await expect(ask()).rejects.toMatchObject({ code: 'not_leader', details: { leaderAddr: '10.0.0.1:2377' } });
 });
 
-test('handing out a login is audited with registry and node', async () => {
+test('audits each use of credentials with the registry and node', async () => {
   const uses: unknown[] = [];
   await aCluster([{ credentials }], { audit: (use) => uses.push(use) }).ask();
   const target = { kind: 'registryLogin', id: 'l0', name: 'registry.example.com' };

@@ -49,7 +49,7 @@ const image = (cluster: MiniCluster, id: string): string[] =>
   cluster.running(id).map((task) => task.spec.container.image);
 
 describe('replicated services', () => {
-  test('replicas are spread and run soon', () => {
+  test('spreads replicas across nodes and starts them without delay', () => {
     const cluster = setUp();
     const id = deploy(cluster, aSpec('web', 6));
     const tookMs = cluster.until(() => cluster.running(id).length === 6);
@@ -58,7 +58,7 @@ describe('replicated services', () => {
     expect(tookMs).toBeLessThanOrEqual(cluster.commitMs + 3 * cluster.stepMs);
   });
 
-  test('scaling up and down keeps the spread and forgets what was removed', () => {
+  test('keeps the spread when scaling up and down, and deletes the removed tasks', () => {
     const cluster = setUp();
     const id = deploy(cluster, aSpec('web', 9));
     cluster.until(() => cluster.running(id).length === 9);
@@ -81,7 +81,7 @@ describe('replicated services', () => {
     expect(cluster.store.view().tasksByService(id)).toEqual([]);
   });
 
-  test('ended tasks of a removed service can be seen for a second, then they go by themselves', () => {
+  test('keeps the ended tasks of a removed service for a second, and then deletes them', () => {
     const cluster = setUp();
     cluster.images.set('bad', { endsAs: 'failed' });
     const restart = { delayNs: SECOND / 10, maxAttempts: 1 };
@@ -108,7 +108,7 @@ describe('replicated services', () => {
     expect(cluster.store.view().list('service')).toEqual([]);
   });
 
-  test('a slot that was taken away and comes back begins anew', () => {
+  test('runs a new task in a slot that was scaled away and added again', () => {
     const cluster = setUp();
     cluster.images.set('once', { endsAs: 'complete', runsMs: 100 });
     const restart = { condition: 'none' } as const;
@@ -126,7 +126,7 @@ describe('replicated services', () => {
     cluster.until(() => ended() === 2, 500);
   });
 
-  test('a thousand replicas come in several turns and entries', () => {
+  test('schedules 1,000 replicas evenly over several passes', () => {
     const cluster = setUp(10);
     const id = deploy(cluster, aSpec('web', 1000));
     cluster.until(() => cluster.tasks(id).filter((task) => task.nodeId !== undefined).length === 1000);
@@ -137,7 +137,7 @@ describe('replicated services', () => {
 });
 
 describe('restarts', () => {
-  test('a task that fails is made anew in its slot after the delay', () => {
+  test('replaces a failed task in its slot after the restart delay', () => {
     const cluster = setUp();
     cluster.images.set('flaky', { endsAs: 'failed', runsMs: 1000 });
     const spec = aSpec('web', 1);
@@ -158,7 +158,7 @@ describe('restarts', () => {
     expect(latest.restarts!.count).toBeGreaterThan(10);
   });
 
-  test('the delay lies between attempts that fail before they start, too', () => {
+  test('applies the restart delay to tasks that are rejected before they start', () => {
     const cluster = setUp();
     cluster.images.set('missing', { endsAs: 'rejected' });
     const restart = { delayNs: 2 * SECOND };
@@ -168,7 +168,7 @@ describe('restarts', () => {
   });
 
   test.each(['complete', 'failed'] as const)(
-    'a place whose tasks end as %s again and again loops',
+    'detects a crash loop in a slot whose tasks repeatedly end as %s',
     (endsAs) => {
       const cluster = setUp();
       const looping: string[] = [];
@@ -191,7 +191,7 @@ describe('restarts', () => {
     },
   );
 
-  test('a new version of a looping service begins without its past', () => {
+  test('clears the crash loop when the service is updated', () => {
     const cluster = setUp();
     cluster.images.set('bad', { endsAs: 'failed', runsMs: 100 });
     const restart = { delayNs: SECOND };
@@ -203,7 +203,7 @@ describe('restarts', () => {
     expect(crashLoopOf(cluster.running(id)[0]!, cluster.nowMs)).toBeUndefined();
   });
 
-  test('attempts are counted and given up, and the last task says so', () => {
+  test('stops restarting after the maximum attempts, and records the reason in the last task', () => {
     const cluster = setUp();
     const messages: string[] = [];
     cluster.store.onApplied(({ history }) => {
@@ -239,7 +239,7 @@ describe('restarts', () => {
 });
 
 describe('nodes', () => {
-  test('tasks of a lost node run elsewhere at once, and are stopped when it returns', () => {
+  test('reschedules the tasks of a lost node immediately, and stops the old ones when it returns', () => {
     const cluster = setUp();
     const id = deploy(cluster, aSpec('web', 6));
     cluster.until(() => cluster.running(id).length === 6);
@@ -263,7 +263,7 @@ describe('nodes', () => {
     expect(cluster.running(id)).toHaveLength(6);
   });
 
-  test('a paused node keeps the tasks it has, gets no new ones, and all is as it should be', () => {
+  test('a paused node keeps its tasks and gets no new ones, and services still converge', () => {
     const cluster = setUp(2);
     const web = deploy(cluster, aSpec('web', 4));
     const everywhere = deploy(cluster, aSpec('all', 1, { mode: { type: 'global' } }));
@@ -309,7 +309,7 @@ describe('nodes', () => {
     cluster.until(() => nodesOf(cluster, id).join() === 'n2,n2');
   });
 
-  test('a removed node gives up its tasks', () => {
+  test('orphans and reschedules the tasks of a removed node', () => {
     const cluster = setUp(2);
     const id = deploy(cluster, aSpec('web', 4));
     cluster.until(() => cluster.running(id).length === 4);
@@ -331,7 +331,7 @@ describe('nodes', () => {
     expect(cluster.running(id)).toHaveLength(2);
   });
 
-  test('a task for which there is no node says why, and runs when one comes', () => {
+  test('an unschedulable task reports the reason, and runs when a matching node joins', () => {
     const cluster = setUp(2);
     const placement = { constraints: ['node.labels.disk==ssd'] };
     const id = deploy(cluster, aSpec('db', 1, { task: { container: { image: 'good:1' }, placement } }));
@@ -381,7 +381,7 @@ describe('global services', () => {
 });
 
 describe('jobs', () => {
-  test('a replicated job completes as often as asked, no more than allowed at a time', () => {
+  test('a replicated job reaches its total completions within its concurrency limit', () => {
     const cluster = setUp();
     cluster.images.set('job', { endsAs: 'complete', runsMs: 500 });
     const id = deploy(cluster, {
@@ -406,7 +406,7 @@ describe('jobs', () => {
     cluster.until(() => completed().filter((task) => task.jobIteration === 1).length === 10);
   });
 
-  test('a global job runs once on each node; failures are tried again', () => {
+  test('a global job runs once on each node, and retries failures', () => {
     const cluster = setUp();
     cluster.images.set('job', { endsAs: 'failed', runsMs: 50 });
     const task = {
@@ -470,7 +470,7 @@ describe('networks', () => {
     expect(cluster.tasks(id)[0]?.networks[0]?.addresses).toEqual(['10.0.0.3/24']);
   });
 
-  test('a full network is said, and used again when an address is given back', () => {
+  test('reports an exhausted subnet, and reuses a released address', () => {
     const cluster = setUp();
     const ipam = { configs: [{ subnet: '10.9.0.0/29' }] };
     cluster.run((tx) => createNetwork(tx, { name: 'small', ipam }, cluster));
@@ -489,7 +489,7 @@ describe('networks', () => {
     expect(cluster.running(id)).toHaveLength(4);
   });
 
-  test('a network can be removed right after its service, and its subnet comes back', () => {
+  test('a network can be removed right after its service, and a new one gets the next subnet', () => {
     const cluster = setUp();
     const network = cluster.run((tx) => createNetwork(tx, { name: 'net' }, cluster));
     const id = deploy(cluster, aSpec('web', 3, onNetwork('net')));

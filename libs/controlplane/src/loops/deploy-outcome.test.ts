@@ -177,7 +177,7 @@ describe('the runs of a job', () => {
     expect(history(cluster, id)).toEqual(['ok:1 complete', ...Array<string>(4).fill('ok:2 complete')]);
   });
 
-  test('do not overlap, and failed attempts do not pile up', () => {
+  test('do not overlap, and failed attempts stay within the history limit', () => {
     const cluster = setUp();
     const id = create(cluster, 'job', { mode: JOB });
     cluster.pass(5000);

@@ -73,7 +73,7 @@ test.each<[string, Partial<ServiceSpec>]>([
   ['a volume', { task: WITH_VOLUME }],
   ['a global service', { mode: { type: 'global' } }],
 ])(
-  'a new task that needs the node because of %s names the disk, and starts when there is room',
+  'a new task that needs the node because of %s reports disk pressure, and starts when space is freed',
   (_, changes) => {
     const cluster = new Cluster();
     cluster.setPressure(true);

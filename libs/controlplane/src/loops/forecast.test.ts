@@ -55,7 +55,7 @@ test.each<[name: string, present: Present, wanted: Wanted, waiting: number]>([
     { replicas: 3, gib: 1, constraints: ['node.labels.gpu==1'] },
     3,
   ],
-])('the plan tells how many tasks wait: %s', (_name, present, wanted, waiting) => {
+])('forecasts the number of pending tasks: %s', (_name, present, wanted, waiting) => {
   const cluster = new MiniCluster();
   cluster.addNode('n1');
   const { id } = cluster.run((tx) => createService(tx, specOf(present, 'web:1'), cluster));

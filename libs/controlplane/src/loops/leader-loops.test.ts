@@ -14,7 +14,7 @@ afterEach(async () => {
   cluster = undefined;
 });
 
-test('a service that is created on a real control plane gets its tasks, which run on a real session', async () => {
+test('schedules a service on a real control plane and runs its tasks over a real session', async () => {
   cluster = new TestCluster({ loops: leaderLoops });
   const manager = await cluster.bootstrap();
   const token = manager.view((tx) => tx.cluster()?.joinTokens.worker ?? '');

@@ -282,7 +282,7 @@ function describeNodes(nodes: NodeSet): string {
     .join('\n');
 }
 
-describe('a random life', () => {
+describe('random operations', () => {
   test.each(Array.from({ length: SEEDS }, (_value, index) => index + FIRST))(
     'seed %i',
     (seed) => {

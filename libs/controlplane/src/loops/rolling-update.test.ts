@@ -58,33 +58,36 @@ describe('rolling updates', () => {
     ['all at once', { parallelism: 0 }, 0, 6],
     // As in Docker Swarm, the next new task does not wait for the previous old one to stop.
     ['start-first', { order: 'start-first' }, 6, 8],
-  ] as const)('%s never have fewer running than the policy allows', (_name, config, floor, ceiling) => {
-    const cluster = setUp();
-    const id = deploy(cluster, aSpec('web', 6));
-    cluster.until(() => cluster.running(id).length === 6);
-    let least = 6;
-    let most = 6;
-    cluster.check = () => {
-      const count = cluster.store
-        .view()
-        .tasksByService(id)
-        .filter((task) => task.status.state === 'running').length;
-      least = Math.min(least, count);
-      most = Math.max(most, count);
-    };
-    update(cluster, id, 'good:2', config);
-    expect(service(cluster, id)?.updateStatus?.state).toBe('updating');
-    cluster.until(() => service(cluster, id)?.updateStatus?.state === 'completed');
-    expect(image(cluster, id)).toEqual(Array.from({ length: 6 }, () => 'good:2'));
-    expect(least).toBe(floor);
-    expect(most).toBe(ceiling);
-  });
+  ] as const)(
+    "%s keep the number of running tasks within the policy's bounds",
+    (_name, config, floor, ceiling) => {
+      const cluster = setUp();
+      const id = deploy(cluster, aSpec('web', 6));
+      cluster.until(() => cluster.running(id).length === 6);
+      let least = 6;
+      let most = 6;
+      cluster.check = () => {
+        const count = cluster.store
+          .view()
+          .tasksByService(id)
+          .filter((task) => task.status.state === 'running').length;
+        least = Math.min(least, count);
+        most = Math.max(most, count);
+      };
+      update(cluster, id, 'good:2', config);
+      expect(service(cluster, id)?.updateStatus?.state).toBe('updating');
+      cluster.until(() => service(cluster, id)?.updateStatus?.state === 'completed');
+      expect(image(cluster, id)).toEqual(Array.from({ length: 6 }, () => 'good:2'));
+      expect(least).toBe(floor);
+      expect(most).toBe(ceiling);
+    },
+  );
 
   test.each([
     ['before it ran', 'assigned', 'ready'],
     // It was already starting, so it runs briefly without serving traffic.
     ['while it started', 'ready', 'running'],
-  ])('a new task that lost its node %s still holds its place in the batch', (_when, state, desiredState) => {
+  ])('a new task that lost its node %s still counts toward its batch', (_when, state, desiredState) => {
     // There is one more node than tasks, so the first new task is alone on its node.
     const cluster = setUp(7);
     const id = deploy(cluster, aSpec('web', 6));
@@ -105,7 +108,7 @@ describe('rolling updates', () => {
     cluster.until(() => service(cluster, id)?.updateStatus?.state === 'completed');
   });
 
-  test('the delay lies between batches and the monitor period at the end', () => {
+  test('waits for the delay between batches, and for the monitor period at the end', () => {
     const cluster = setUp();
     const id = deploy(cluster, aSpec('web', 4));
     cluster.until(() => cluster.running(id).length === 4);
@@ -136,7 +139,7 @@ describe('rolling updates', () => {
     expect(image(cluster, id)).toEqual(['good:2', 'good:2', 'good:2', 'good:2']);
   });
 
-  test('a failing image is rolled back when the policy says so', () => {
+  test('rolls back a failing image if the failure action is rollback', () => {
     const cluster = setUp();
     cluster.images.set('bad', { endsAs: 'rejected' });
     const id = deploy(cluster, aSpec('web', 4));
@@ -162,7 +165,7 @@ describe('rolling updates', () => {
     expect(cluster.tasks(id).map(({ spec }) => spec.container.image)).toEqual(['good:1', 'good:1', 'good:1']);
   });
 
-  test('a tolerated share of failures does not stop the update', () => {
+  test('continues until failures exceed the maximum failure ratio', () => {
     const cluster = setUp();
     cluster.images.set('bad', { endsAs: 'failed' });
     const id = deploy(cluster, aSpec('web', 4));
@@ -172,7 +175,7 @@ describe('rolling updates', () => {
     expect(cluster.tasks(id).filter((task) => task.spec.container.image === 'bad')).toHaveLength(3);
   });
 
-  test('an automatic rollback is a version that people can go back to', () => {
+  test('records an automatic rollback as a revision', () => {
     const cluster = setUp(1);
     cluster.images.set('bad', { endsAs: 'failed' });
     const id = deploy(cluster, aSpec('web', 2));
@@ -194,7 +197,7 @@ describe('rolling updates', () => {
     ]);
   });
 
-  test('a manual rollback goes back by the rollback policy', () => {
+  test('a manual rollback restores the previous image', () => {
     const cluster = setUp();
     const id = deploy(cluster, aSpec('web', 3));
     cluster.until(() => cluster.running(id).length === 3);
@@ -205,7 +208,7 @@ describe('rolling updates', () => {
     expect(image(cluster, id)).toEqual(['good:1', 'good:1', 'good:1']);
   });
 
-  test('a new leader goes on with a half-done update', () => {
+  test('a new leader resumes an update in progress', () => {
     const cluster = setUp();
     const id = deploy(cluster, aSpec('web', 6));
     cluster.until(() => cluster.running(id).length === 6);
@@ -219,7 +222,7 @@ describe('rolling updates', () => {
     expect(image(cluster, id)).toEqual(Array.from({ length: 6 }, () => 'good:2'));
   });
 
-  test('one that somebody paused stays so over a change of leader, and goes on where it was', () => {
+  test('a manually paused update stays paused across a failover, and resumes where it stopped', () => {
     const cluster = setUp();
     const id = deploy(cluster, aSpec('web', 6));
     cluster.until(() => cluster.running(id).length === 6);
@@ -243,7 +246,7 @@ describe('rolling updates', () => {
     expect(ids).toEqual(expect.arrayContaining(made.map((task) => task.id)));
   });
 
-  test('one that failures paused tries them again when it is resumed', () => {
+  test('an update that failures paused retries the failed slots when it is resumed', () => {
     const cluster = setUp();
     cluster.images.set('flaky', { endsAs: 'failed' });
     const id = deploy(cluster, aSpec('web', 3));
@@ -259,7 +262,7 @@ describe('rolling updates', () => {
   describe('start-first', () => {
     const startFirst = { order: 'start-first', monitorNs: 5 * SECOND } as const;
 
-    test('an old task goes when the new one has run for the monitor period', () => {
+    test('stops an old task after its replacement has run for the monitor period', () => {
       const cluster = setUp();
       const id = deploy(cluster, aSpec('web', 2));
       cluster.until(() => cluster.running(id).length === 2);
@@ -271,7 +274,7 @@ describe('rolling updates', () => {
       expect(image(cluster, id)).toEqual(['good:2', 'good:2']);
     });
 
-    test('a new task that ends within the monitor period has cost nothing', () => {
+    test('keeps the old tasks if a new task fails within the monitor period', () => {
       const cluster = setUp();
       cluster.images.set('bad', { endsAs: 'failed', runsMs: 3000 });
       const id = deploy(cluster, aSpec('web', 2));
@@ -284,7 +287,7 @@ describe('rolling updates', () => {
     });
 
     test.each(['any', 'none'] as const)(
-      'new tasks that always fail keep no tolerant update going; restart %s',
+      'completes an update that continues on failure even if all new tasks fail, with restart %s',
       (condition) => {
         const cluster = setUp();
         cluster.images.set('bad', { endsAs: 'failed' });
@@ -311,7 +314,7 @@ describe('rolling updates', () => {
       },
     );
 
-    test('a limit of replicas per node does not keep new tasks waiting for the old ones', () => {
+    test('does not block new tasks on the limit of replicas per node', () => {
       const cluster = setUp(2);
       const placement = { maxReplicasPerNode: 1 };
       const task = { container: { image: 'good:1' }, placement };
@@ -325,7 +328,7 @@ describe('rolling updates', () => {
       }
     });
 
-    test('such a limit does not keep them waiting either when the old ones had to wait for a node too', () => {
+    test('does not block on that limit when the old tasks were also pending', () => {
       const cluster = new MiniCluster();
       ['n1', 'n2'].forEach((id) => cluster.addNode(id, { availability: 'pause' }));
       const task = { container: { image: 'good:1' }, placement: { maxReplicasPerNode: 1 } };
@@ -338,7 +341,7 @@ describe('rolling updates', () => {
       expect(image(cluster, id)).toEqual(['good:2', 'good:2']);
     });
 
-    test('updates on top of each other leave no slot with more than two copies', () => {
+    test('overlapping updates never run more than two tasks in a slot', () => {
       const cluster = setUp();
       const id = deploy(cluster, aSpec('web', 3));
       cluster.until(() => cluster.running(id).length === 3);
@@ -352,7 +355,7 @@ describe('rolling updates', () => {
       expect(most()).toBe(2);
     });
 
-    test('a third copy does not start before the second one, whose node is drained, has ended', () => {
+    test('does not start a third task in a slot until the second one, on a drained node, has ended', () => {
       const cluster = setUp();
       const id = deploy(cluster, aSpec('web', 1));
       cluster.until(() => cluster.running(id).length === 1);
@@ -373,7 +376,7 @@ describe('rolling updates', () => {
     });
   });
 
-  test('a slot that has one copy too many, from whatever time, gives it back', () => {
+  test('removes a surplus task from a slot', () => {
     const cluster = setUp();
     const id = deploy(cluster, aSpec('web', 2));
     cluster.until(() => cluster.running(id).length === 2);
@@ -398,7 +401,7 @@ describe('rolling updates', () => {
     expect(cluster.tasks(id)[0]?.id).toBe(first?.id);
   });
 
-  test('fewer places per node count for what runs now', () => {
+  test('applies a lower limit of replicas per node to running tasks', () => {
     const cluster = setUp(1);
     const task = { container: { image: 'good:1' } };
     const id = deploy(cluster, aSpec('web', 3, { task }));
@@ -419,7 +422,7 @@ describe('rolling updates', () => {
     expect(waiting?.status.reason).toEqual({ code: 'sched.maxreplicas', params: { n: '1' } });
   });
 
-  test('more replicas than there is room for do not keep the others from being updated', () => {
+  test('updates the running tasks even if additional replicas cannot be scheduled', () => {
     const cluster = setUp(2);
     const task = { container: { image: 'good:1' }, resources: { reservations: { nanoCpus: 3e9 } } };
     const id = deploy(cluster, aSpec('web', 2, { task }));

@@ -29,8 +29,8 @@ function change(cluster: MiniCluster, id: string, image: string): void {
 const imagesOf = (cluster: MiniCluster, id: string): string[] =>
   cluster.running(id).map((task) => task.spec.container.image);
 
-describe('a service that comes after another', () => {
-  test('is prepared, says why it waits, and starts once the other is there', () => {
+describe('a service with a start dependency', () => {
+  test('is prepared, reports why it waits, and starts when the dependency is healthy', () => {
     const cluster = setUp();
     cluster.images.set('bad', { endsAs: 'failed' });
     const web = deploy(cluster, 'web', after('db:healthy'));
@@ -48,13 +48,13 @@ describe('a service that comes after another', () => {
     expect(cluster.running(web).map(({ status }) => status.reason)).toEqual([undefined, undefined]);
   });
 
-  test('starts at once when there is nobody to wait for', () => {
+  test('starts immediately if the dependency does not exist', () => {
     const cluster = setUp();
     const web = deploy(cluster, 'web', after('nobody:started'));
     cluster.until(() => cluster.running(web).length === 2);
   });
 
-  test('keeps its old tasks until the changed one is there, and does not stop with it', () => {
+  test('keeps running when the dependency is removed, and updates only after it has started again', () => {
     const cluster = setUp();
     const db = deploy(cluster, 'db');
     const web = deploy(cluster, 'web', after('db:started'));

@@ -8,7 +8,7 @@ import { WorkList } from './work-list.ts';
 
 const REPLICAS = 20;
 
-describe('a service that is as it should be', () => {
+describe('a converged service', () => {
   let cluster: MiniCluster;
   let serviceId: string;
   let stop: () => void;
@@ -64,14 +64,14 @@ describe('a service that is as it should be', () => {
     cluster.run((tx) => tx.setTaskStatus(task?.id ?? '', { state: 'failed', atMs: 1, message: '' }));
   };
 
-  test('costs a look at one place when one of its tasks ends', () => {
+  test('reconciles only one slot when a task ends', () => {
     end(7);
     expect(work.services.size).toBe(0);
     expect(lookedAt()).toBeLessThan(5);
     expect(work.hasServices).toBe(false);
   });
 
-  test('is looked at whole when it changes itself', () => {
+  test('is reconciled in full when the service changes', () => {
     end(7);
     cluster.run((tx) => removeService(tx, 'web'));
     expect(lookedAt()).toBeGreaterThanOrEqual(REPLICAS);
