@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import {
-  ImageBook,
-  ImageNames,
+  ImageIndex,
+  ImageResolver,
   Leadership,
   sealBackup,
   type Backup,
@@ -140,8 +140,8 @@ export class FakeManager implements ControlPlane {
   /** What it knows of the use of nodes and tasks. */
   measured: UsageView = { node: () => undefined, task: () => undefined };
   /** What images nodes have. */
-  readonly imageBook = new ImageBook();
-  readonly images = new ImageNames({
+  readonly imageBook = new ImageIndex();
+  readonly images = new ImageResolver({
     book: this.imageBook,
     clock: { monotonicMs: () => performance.now() },
     view: (fn) => this.view(fn),

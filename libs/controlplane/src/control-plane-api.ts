@@ -4,7 +4,7 @@ import type { Subscription, WatchOptions } from '@skep/store';
 import type { ClusterBackups } from './backups/cluster-backups.ts';
 import type { DiskState } from './driver/disk-health.ts';
 import type { UsageView } from './dispatcher/usage-cache.ts';
-import type { ImageNames } from './images/image-names.ts';
+import type { ImageResolver } from './images/image-names.ts';
 import type { DutyRole, LeaderDuty } from './leadership.ts';
 import type { NodeVolumes } from './recovery/node-volumes.ts';
 import type { ChangesState } from './state-access.ts';
@@ -156,7 +156,7 @@ export interface ControlPlane extends ChangesState {
   usage(): UsageView;
 
   /** Resolves the names of images that exist only on nodes, using the inventories reported to the leader. */
-  readonly images: ImageNames;
+  readonly images: ImageResolver;
 
   /** The upgrade packages uploaded to this manager. The leader serves them to the nodes. */
   readonly packages: PackageStore;

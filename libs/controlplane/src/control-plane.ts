@@ -25,7 +25,7 @@ import type { ControlPlaneOptions } from './control-plane-options.ts';
 import { assertNotDiverged } from './divergence/diagnostics.ts';
 import type { UsageView } from './dispatcher/usage-cache.ts';
 import type { RaftStatus } from './driver/raft-handle.ts';
-import type { ImageNames } from './images/image-names.ts';
+import type { ImageResolver } from './images/image-names.ts';
 import type { DutyRole, LeaderDuty } from './leadership.ts';
 import { Listeners } from './listeners.ts';
 import { remoteLeader, notLeaderError } from './manager-list.ts';
@@ -212,7 +212,7 @@ class Manager implements ControlPlane {
     return this.#components.packages;
   }
 
-  get images(): ImageNames {
+  get images(): ImageResolver {
     return this.#components.imageNames;
   }
 

@@ -42,11 +42,11 @@ import {
   toControlPlaneStatus,
   toManagerAddress,
 } from './manager-list.ts';
-import { ImageNames } from './images/image-names.ts';
+import { ImageResolver } from './images/image-names.ts';
 import { ImageService } from './images/image-service.ts';
-import { askHelper } from './logins/credential-helper.ts';
+import { getHelperCredentials } from './logins/credential-helper.ts';
 import { systemCredentialAudit } from './credential-audit.ts';
-import { LoginService } from './logins/login-service.ts';
+import { CredentialService } from './logins/login-service.ts';
 import { KeyLock } from './recovery/key-lock.ts';
 import { makeBackup } from './recovery/make-backup.ts';
 import { nodeVolumes } from './recovery/node-volumes.ts';
@@ -73,10 +73,10 @@ export class ManagerComponents {
   readonly dispatcher: Dispatcher;
   readonly membership: MembershipController;
   readonly certificates: CertificateService;
-  readonly logins: LoginService;
+  readonly logins: CredentialService;
   readonly attachments: AttachmentService;
   readonly images: ImageService;
-  readonly imageNames: ImageNames;
+  readonly imageNames: ImageResolver;
   readonly packages: PackageStore;
   readonly upgrades: UpgradeService;
   readonly streams: LeaderStreams;
@@ -117,7 +117,12 @@ export class ManagerComponents {
     this.membership = this.#newMembership();
     this.certificates = new CertificateService({ ...ports, log: log.child({ component: 'ca' }) });
     const audit = systemCredentialAudit({ ...ports, nodeId: this.nodeId, log });
-    this.logins = new LoginService({ ...ports, log: log.child({ component: 'logins' }), askHelper, audit });
+    this.logins = new CredentialService({
+      ...ports,
+      log: log.child({ component: 'logins' }),
+      askHelper: getHelperCredentials,
+      audit,
+    });
     this.attachments = new AttachmentService(ports);
     this.images = new ImageService({
       ...ports,
@@ -125,7 +130,7 @@ export class ManagerComponents {
       random: () => Math.random(),
       readCopy: options.readStackCopy ?? (() => ''),
     });
-    this.imageNames = new ImageNames({ ...ports, book: this.dispatcher.images });
+    this.imageNames = new ImageResolver({ ...ports, book: this.dispatcher.images });
     this.packages = new PackageStore(join(options.raftDir, 'packages'));
     const upgradePorts = { ...ports, log: log.child({ component: 'upgrade' }), packages: this.packages };
     const copier = new PackageCopier({

@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import { formatBackupDestination, type BackupDestinationSpec } from '@skep/model';
 import { backupNamePrefix, copyHealthOf } from '@skep/orchestrator';
 
-import type { ImageBook } from '../images/image-book.ts';
+import type { ImageIndex } from '../images/image-book.ts';
 import type { LeaderDuty } from '../leadership.ts';
 import type { ArchivedVolume, VolumeArchive } from './archive/volume-archive.ts';
 import { requireBackupPlan } from './backup-jobs.ts';
@@ -17,7 +17,7 @@ import { StorageDestination, type BackupHostPorts, type BackupSource } from './s
 const PROBE_ATTEMPTS = 3;
 
 interface Ports extends BackupSource, Omit<BackupLoopPorts, 'open' | 'localImages' | 'areImagesKnown'> {
-  readonly imageBook: ImageBook;
+  readonly imageBook: ImageIndex;
 }
 
 interface StageOptions {

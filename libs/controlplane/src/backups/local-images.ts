@@ -1,8 +1,8 @@
 import { imagesOf } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { isReady, type ImageBook } from '../images/image-book.ts';
-import { readImageName } from '../images/image-name.ts';
+import { isReady, type ImageIndex } from '../images/image-book.ts';
+import { parseImageName } from '../images/image-name.ts';
 import { isManifestInRegistry } from '../images/needed-images.ts';
 import type { ImageToSave } from './backup-destination.ts';
 
@@ -11,12 +11,12 @@ import type { ImageToSave } from './backup-destination.ts';
  * remains in the result, without nodes, if an earlier backup has it. The new backup then reports it as missing, and retention
  * keeps the earlier copy.
  */
-export function localImages(tx: ReadTx, book: ImageBook): ImageToSave[] {
+export function localImages(tx: ReadTx, book: ImageIndex): ImageToSave[] {
   const specs = tx.list('service').flatMap(({ spec, previousSpec }) => [spec, previousSpec ?? spec]);
   const names = new Set(specs.flatMap(({ task }) => imagesOf(task.container)));
   const saved = new Set(tx.list('backup').flatMap(({ images = [] }) => images.map(({ name }) => name)));
   return [...names].sort().flatMap((name) => {
-    const reference = readImageName(name);
+    const reference = parseImageName(name);
     const copies = book.copiesOf(reference);
     const isLocal =
       copies.length === 0

@@ -14,7 +14,7 @@ import {
 } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import { ImageBook } from '../images/image-book.ts';
+import { ImageIndex } from '../images/image-book.ts';
 import { Listeners } from '../listeners.ts';
 import type { ChangesStateInBatches } from '../state-access.ts';
 import type { Channel } from '../transport/channel.ts';
@@ -64,7 +64,7 @@ export class Dispatcher {
   readonly #timers: Timers;
   readonly #handshakes: TimeSlicedQueue;
   /** The image inventories that nodes have reported. Empty on a follower. */
-  readonly images = new ImageBook();
+  readonly images = new ImageIndex();
   readonly volumes = new VolumeReports();
   readonly clones: CloneGuard;
   readonly #onSession = new Listeners<string>();

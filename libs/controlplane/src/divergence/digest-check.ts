@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 
-import { judge, type Verdict } from './verdict.ts';
+import { findDiverged, type Verdict } from './verdict.ts';
 
 /** The number of log entries between state comparisons. */
 const DIGEST_EVERY_ENTRIES = 1_000;
@@ -59,7 +59,7 @@ export class DigestCheck {
     if (!this.#ports.isLeading() || !byNode.has(leaderId)) {
       return;
     }
-    const verdict = judge({ leaderId, byNode, votersCount: this.#ports.votersCount(), isLast });
+    const verdict = findDiverged({ leaderId, byNode, votersCount: this.#ports.votersCount(), isLast });
     for (const nodeId of verdict?.diverged ?? []) {
       const key = `${nodeId}/${String(logIndex)}`;
       if (verdict === undefined || this.#reported.has(key)) {

@@ -7,7 +7,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 
 import type { ControlPlane, UpdateContext } from '../control-plane-api.ts';
 import { TestCluster, eventually } from '../testing/test-cluster.ts';
-import { judge } from './verdict.ts';
+import { findDiverged } from './verdict.ts';
 
 let cluster: TestCluster | undefined;
 
@@ -19,7 +19,7 @@ afterEach(async () => {
 
 describe('findDiverged', () => {
   const of = (digests: Readonly<Record<string, string>>, votersCount: number, isLast = false) =>
-    judge({ leaderId: 'L', byNode: new Map(Object.entries(digests)), votersCount, isLast });
+    findDiverged({ leaderId: 'L', byNode: new Map(Object.entries(digests)), votersCount, isLast });
 
   test('finds no divergence while all digests match', () => {
     expect(of({ L: '1.x', a: '1.x', b: '1.x' }, 3)).toBeUndefined();

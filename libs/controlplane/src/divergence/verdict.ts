@@ -20,9 +20,14 @@ export interface Verdict {
  * wins, because client changes were planned on its state. Digests of another version are ignored. Returns undefined if
  * all agree or it is too early to decide.
  */
-export function judge({ leaderId, byNode: told, votersCount, isLast }: Digests): Verdict | undefined {
-  const version = versionOf(told.get(leaderId));
-  const byNode = new Map([...told].filter(([, digest]) => versionOf(digest) === version));
+export function findDiverged({
+  leaderId,
+  byNode: reported,
+  votersCount,
+  isLast,
+}: Digests): Verdict | undefined {
+  const version = versionOf(reported.get(leaderId));
+  const byNode = new Map([...reported].filter(([, digest]) => versionOf(digest) === version));
   const counts = new Map<string, number>();
   for (const digest of byNode.values()) {
     counts.set(digest, (counts.get(digest) ?? 0) + 1);
@@ -30,9 +35,9 @@ export function judge({ leaderId, byNode: told, votersCount, isLast }: Digests):
   if (counts.size <= 1) {
     return undefined;
   }
-  const major = [...counts].find(([, count]) => count > votersCount / 2)?.[0];
-  const isComplete = isLast || told.size >= votersCount;
-  const digest = major ?? (isComplete ? byNode.get(leaderId) : undefined);
+  const majority = [...counts].find(([, count]) => count > votersCount / 2)?.[0];
+  const isComplete = isLast || reported.size >= votersCount;
+  const digest = majority ?? (isComplete ? byNode.get(leaderId) : undefined);
   if (digest === undefined) {
     return undefined;
   }

@@ -2,7 +2,7 @@
 const WINDOW_BYTES = 32 * 1024 * 1024;
 
 /** Flow control for committed entries: tracks what the application has not applied yet. */
-export class Deliveries {
+export class ApplyWindow {
   #items: { readonly logIndex: number; readonly sizeBytes: number }[] = [];
   #sizeBytes = 0;
   #applied = 0;
@@ -22,8 +22,8 @@ export class Deliveries {
 
   onApplied(logIndex: number): void {
     this.#applied = Math.max(this.#applied, logIndex);
-    const kept = this.#items.findIndex((item) => item.logIndex > logIndex);
-    const done = this.#items.splice(0, kept < 0 ? this.#items.length : kept);
+    const firstPending = this.#items.findIndex((item) => item.logIndex > logIndex);
+    const done = this.#items.splice(0, firstPending < 0 ? this.#items.length : firstPending);
     this.#sizeBytes -= done.reduce((sum, item) => sum + item.sizeBytes, 0);
   }
 }

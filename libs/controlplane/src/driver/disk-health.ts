@@ -6,7 +6,7 @@ export const STALLED_WRITE_MS = 1_500;
 /** A disk counts as slow for this long after its last stall. */
 export const RECOVERY_MS = 5_000;
 /** The number of writes that {@link DiskHealth.slowestWriteMs} covers. */
-const WRITES_REMEMBERED = 100;
+const LATENCY_SAMPLES = 100;
 
 /** Derives the disk state from WAL writes. It is pure: the caller passes the time. */
 export class DiskHealth {
@@ -25,7 +25,7 @@ export class DiskHealth {
     }
     if (this.#writeStartedMs !== undefined) {
       this.#durationsMs.push(nowMs - this.#writeStartedMs);
-      this.#durationsMs.splice(0, this.#durationsMs.length - WRITES_REMEMBERED);
+      this.#durationsMs.splice(0, this.#durationsMs.length - LATENCY_SAMPLES);
     }
     this.#writeStartedMs = undefined;
     this.#isFull = false;

@@ -4,7 +4,7 @@ import type { RaftNode } from '@skep/raft';
 
 import type { DiskHealth, DiskState } from './disk-health.ts';
 
-export interface DiskWatchOptions {
+export interface DiskMonitorOptions {
   readonly node: RaftNode;
   readonly health: DiskHealth;
   readonly logger: Logger;
@@ -15,9 +15,9 @@ export interface DiskWatchOptions {
 }
 
 /** A leader with an unhealthy disk retries the leadership transfer after this many ticks. */
-const ASK_AGAIN_TICKS = 600;
+const TRANSFER_RETRY_TICKS = 600;
 
-const SAID: Readonly<Record<DiskState, string>> = {
+const LOG_MESSAGES: Readonly<Record<DiskState, string>> = {
   ok: 'the Raft log disk has recovered; this manager can be leader again',
   slow: 'the Raft log disk is slow; this manager transfers leadership if another manager is up to date',
   full: 'the Raft log disk is full; this manager cannot be leader until space is freed',
@@ -28,12 +28,12 @@ const SAID: Readonly<Record<DiskState, string>> = {
  * that fails, and does not campaign until a write succeeds. With a slow disk it only attempts the transfer, because a
  * slow leader is better than none.
  */
-export class DiskWatch {
-  readonly #options: DiskWatchOptions;
+export class DiskMonitor {
+  readonly #options: DiskMonitorOptions;
   #state: DiskState = 'ok';
-  #ticksSinceAsked = Number.MAX_SAFE_INTEGER;
+  #ticksSinceTransfer = Number.MAX_SAFE_INTEGER;
 
-  constructor(options: DiskWatchOptions) {
+  constructor(options: DiskMonitorOptions) {
     this.#options = options;
   }
 
@@ -43,38 +43,38 @@ export class DiskWatch {
 
   tick(): void {
     const { health, nowMs } = this.#options;
-    this.#ticksSinceAsked += 1;
-    this.#note(health.stateAt(nowMs()));
+    this.#ticksSinceTransfer += 1;
+    this.#setState(health.stateAt(nowMs()));
     if (this.#options.node.isLeader && this.#state !== 'ok') {
-      this.#leadNoLonger();
+      this.#yieldLeadership();
     }
   }
 
-  #note(state: DiskState): void {
+  #setState(state: DiskState): void {
     const { node, logger, onChange } = this.#options;
     if (state === this.#state) {
       return;
     }
-    logger[state === 'ok' ? 'info' : 'error']({ disk: state, was: this.#state }, SAID[state]);
+    logger[state === 'ok' ? 'info' : 'error']({ disk: state, was: this.#state }, LOG_MESSAGES[state]);
     this.#state = state;
-    this.#ticksSinceAsked = Number.MAX_SAFE_INTEGER;
+    this.#ticksSinceTransfer = Number.MAX_SAFE_INTEGER;
     node.setCampaignDisabled(state === 'full');
     onChange();
   }
 
-  #leadNoLonger(): void {
+  #yieldLeadership(): void {
     const { node, electionTicks } = this.#options;
-    const isFirst = this.#ticksSinceAsked > ASK_AGAIN_TICKS;
-    if (isFirst) {
+    const isTransferDue = this.#ticksSinceTransfer > TRANSFER_RETRY_TICKS;
+    if (isTransferDue) {
       const successor = successorOf(node);
-      this.#ticksSinceAsked = 0;
+      this.#ticksSinceTransfer = 0;
       if (successor !== undefined) {
         node.transferLeadership(successor);
         return;
       }
     }
-    const isUnheard = this.#ticksSinceAsked === 0 || this.#ticksSinceAsked > electionTicks;
-    if (this.#state === 'full' && isUnheard) {
+    const hasTransferFailed = this.#ticksSinceTransfer === 0 || this.#ticksSinceTransfer > electionTicks;
+    if (this.#state === 'full' && hasTransferFailed) {
       node.stepDown();
     }
   }
@@ -83,8 +83,8 @@ export class DiskWatch {
 /** Returns the reachable voter with the longest log. */
 function successorOf(node: RaftNode): number | undefined {
   const { followers, membership } = node.status();
-  const able = followers.filter(
+  const candidates = followers.filter(
     (item) => item.raftId !== node.raftId && item.isRecentlyActive && membership.voters.includes(item.raftId),
   );
-  return able.sort((a, b) => b.match - a.match)[0]?.raftId;
+  return candidates.sort((a, b) => b.match - a.match)[0]?.raftId;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { takesExpiredMembers } from './expired-members.ts';
+import { acceptsExpiredMembers } from './expired-members.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -17,6 +17,6 @@ test.each([
     true,
   ],
   ['long after such a return', { hasQuorum: true, wasExpired: true, upMs: DAY_MS }, false],
-])('%s', (_what, facts, isTaken) => {
-  expect(takesExpiredMembers(facts)).toBe(isTaken);
+])('%s', (_what, facts, isAccepted) => {
+  expect(acceptsExpiredMembers(facts)).toBe(isAccepted);
 });

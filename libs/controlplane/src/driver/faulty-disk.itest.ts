@@ -16,12 +16,12 @@ const TIMEOUT = { timeoutMs: 20_000 };
 const threadUrl = new URL('./testing/faulty-disk-thread.ts', import.meta.url);
 
 /** Injects a disk fault into a member. See testing/faulty-disk-thread.ts. */
-function setDisk(member: TestMember, order: 'full' | 'ok' | number): void {
+function setDisk(member: TestMember, fault: 'full' | 'ok' | number): void {
   const file = join(group?.folder ?? '', `${member.nodeId}.disk`);
-  if (order === 'ok') {
+  if (fault === 'ok') {
     rmSync(file, { force: true });
   } else {
-    writeFileSync(file, String(order));
+    writeFileSync(file, String(fault));
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Entry } from '@skep/raft';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { Gathering } from './gathering.ts';
+import { CommitBatcher } from './gathering.ts';
 
 const entry = (logIndex: number, sizeBytes = 10): Entry => ({
   ...{ logIndex, term: 1 },
@@ -9,46 +9,46 @@ const entry = (logIndex: number, sizeBytes = 10): Entry => ({
   data: new Uint8Array(sizeBytes),
 });
 
-let passed: number[][] = [];
-let gathering: Gathering;
+let delivered: number[][] = [];
+let batcher: CommitBatcher;
 
 beforeEach(() => {
   vi.useFakeTimers();
-  passed = [];
-  gathering = new Gathering((entries) => passed.push(entries.map(({ logIndex }) => logIndex)));
+  delivered = [];
+  batcher = new CommitBatcher((entries) => delivered.push(entries.map(({ logIndex }) => logIndex)));
 });
 afterEach(() => {
   vi.useRealTimers();
 });
 
 test('batches entries that are not urgent after a short delay', () => {
-  gathering.add([entry(1)], false);
-  gathering.add([entry(2), entry(3)], false);
-  expect(passed).toEqual([]);
+  batcher.add([entry(1)], false);
+  batcher.add([entry(2), entry(3)], false);
+  expect(delivered).toEqual([]);
   vi.runAllTimers();
-  expect(passed).toEqual([[1, 2, 3]]);
-  gathering.flush();
-  expect(passed).toHaveLength(1);
+  expect(delivered).toEqual([[1, 2, 3]]);
+  batcher.flush();
+  expect(delivered).toHaveLength(1);
 });
 
 test('flushes earlier entries in order with an urgent one', () => {
-  gathering.add([entry(1)], false);
-  gathering.add([entry(2)], true);
-  expect(passed).toEqual([[1, 2]]);
+  batcher.add([entry(1)], false);
+  batcher.add([entry(2)], true);
+  expect(delivered).toEqual([[1, 2]]);
   vi.runAllTimers();
-  expect(passed).toHaveLength(1);
+  expect(delivered).toHaveLength(1);
 });
 
 test('does not delay entries that a read waits for, including future ones', () => {
-  gathering.add([entry(1)], false);
-  gathering.onRead(3);
-  gathering.add([entry(2)], false);
-  gathering.add([entry(3)], false);
-  gathering.add([entry(4)], false);
-  expect(passed).toEqual([[1], [2], [3]]);
+  batcher.add([entry(1)], false);
+  batcher.onRead(3);
+  batcher.add([entry(2)], false);
+  batcher.add([entry(3)], false);
+  batcher.add([entry(4)], false);
+  expect(delivered).toEqual([[1], [2], [3]]);
 });
 
 test('flushes a large batch immediately', () => {
-  gathering.add([entry(1, 1_000_000)], false);
-  expect(passed).toEqual([[1]]);
+  batcher.add([entry(1, 1_000_000)], false);
+  expect(delivered).toEqual([[1]]);
 });

@@ -23,7 +23,7 @@ export interface GroupAdminOptions {
 }
 
 /** The intervals of the learner promotion check and of the address check. */
-const CHORES_TICKS = 3;
+const PROMOTION_TICKS = 3;
 const ADDRESS_TICKS = 60;
 const TRANSFER_TICKS = 100;
 /** The timeout of a membership change. */
@@ -33,7 +33,7 @@ const MEMBERSHIP_TICKS = 200;
 export class GroupAdmin {
   readonly #options: GroupAdminOptions;
   #tick = 0;
-  #isAskingAddress = false;
+  #isUpdatingAddress = false;
   #admitted: ReadonlySet<string> | undefined;
 
   constructor(options: GroupAdminOptions) {
@@ -107,21 +107,21 @@ export class GroupAdmin {
    * Proposes a membership change. Calls `done` when it is applied or has failed.
    * @throws SwarmError if it is rejected immediately.
    */
-  change(request: MembershipRequest, answer: (error?: unknown) => void): void {
+  change(request: MembershipRequest, done: (error?: unknown) => void): void {
     const { node } = this.#options;
     const status = node.status();
-    const heard = new Set(
+    const active = new Set(
       status.followers.filter((item) => item.isRecentlyActive).map((item) => item.raftId),
     );
-    const isReachable = (raftId: number): boolean => raftId === node.raftId || heard.has(raftId);
+    const isReachable = (raftId: number): boolean => raftId === node.raftId || active.has(raftId);
     this.assertLeader();
     this.#propose(
       planMembershipRequest({ membership: status.membership, leaderId: node.raftId, isReachable }, request),
-      answer,
+      done,
     );
   }
 
-  #propose(change: MembershipChange, answer: (error?: unknown) => void): void {
+  #propose(change: MembershipChange, done: (error?: unknown) => void): void {
     const { node, loop } = this.#options;
     const proposed = node.proposeMembership(change);
     if (!proposed.ok) {
@@ -139,7 +139,7 @@ export class GroupAdmin {
       'deadline_exceeded',
       'timed out waiting for the membership change to be committed',
     ] as const;
-    loop.requests.add(MEMBERSHIP_TICKS, { isDone, answer, late });
+    loop.requests.add(MEMBERSHIP_TICKS, { isDone, answer: done, late });
     loop.schedule();
   }
 
@@ -147,7 +147,7 @@ export class GroupAdmin {
    * Transfers leadership. Calls `done` when another member is the leader.
    * @throws SwarmError `not_leader`, `not_found`, `failed_precondition`.
    */
-  transfer(nodeId: string | undefined, answer: (error?: unknown) => void): void {
+  transfer(nodeId: string | undefined, done: (error?: unknown) => void): void {
     const { node, loop } = this.#options;
     if (!this.#isLeader) {
       throw loop.withLeader(new SwarmError('not_leader', 'this manager is not the leader'));
@@ -156,10 +156,10 @@ export class GroupAdmin {
     const voters = followers
       .filter((item) => item.raftId !== node.raftId && membership.voters.includes(item.raftId))
       .sort((a, b) => b.match - a.match);
-    const wanted = membership.members.find((member) => member.nodeId === nodeId)?.raftId;
-    const target = nodeId === undefined ? voters.find((item) => item.isRecentlyActive)?.raftId : wanted;
+    const requested = membership.members.find((member) => member.nodeId === nodeId)?.raftId;
+    const target = nodeId === undefined ? voters.find((item) => item.isRecentlyActive)?.raftId : requested;
     if (target === node.raftId) {
-      answer();
+      done();
       return;
     }
     if (target === undefined || !voters.some((item) => item.raftId === target)) {
@@ -168,7 +168,7 @@ export class GroupAdmin {
     node.transferLeadership(target);
     loop.requests.add(TRANSFER_TICKS, {
       isDone: () => node.term > term && node.leaderId !== 0 && node.leaderId !== node.raftId,
-      answer,
+      answer: done,
       late: ['deadline_exceeded', 'the leadership transfer timed out'],
     });
     loop.schedule();
@@ -177,7 +177,7 @@ export class GroupAdmin {
   /** Runs the periodic checks that are due. */
   tick(): void {
     this.#tick += 1;
-    if (this.#isLeader && this.#tick % CHORES_TICKS === 0) {
+    if (this.#isLeader && this.#tick % PROMOTION_TICKS === 0) {
       this.#promoteLearner();
     }
     if (this.#tick % ADDRESS_TICKS === 0) {
@@ -206,17 +206,22 @@ export class GroupAdmin {
   #checkAddress(): void {
     const { node, logger, tellAddress } = this.#options;
     const self = this.#options.self();
-    const agreed = node.membership.members.find((member) => member.raftId === self.raftId);
+    const committed = node.membership.members.find((member) => member.raftId === self.raftId);
     const leader = node.membership.members.find((member) => member.raftId === node.leaderId);
-    if (agreed === undefined || leader === undefined || agreed.addr === self.addr || this.#isAskingAddress) {
+    if (
+      committed === undefined ||
+      leader === undefined ||
+      committed.addr === self.addr ||
+      this.#isUpdatingAddress
+    ) {
       return;
     }
-    this.#isAskingAddress = true;
+    this.#isUpdatingAddress = true;
     const { nodeId, addr } = self;
-    const told = this.#isLeader
+    const update = this.#isLeader
       ? this.#change({ kind: 'updateAddress', nodeId, addr })
       : tellAddress(leader, self);
-    told
+    update
       .then(
         () => {
           logger.info({ addr }, "sent this manager's new address to the other managers");
@@ -229,7 +234,7 @@ export class GroupAdmin {
         },
       )
       .finally(() => {
-        this.#isAskingAddress = false;
+        this.#isUpdatingAddress = false;
       });
   }
 }

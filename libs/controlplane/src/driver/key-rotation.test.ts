@@ -100,10 +100,10 @@ describe('data key rotation', () => {
     expect([keyIdsIn('wal'), keyIdsIn('snapshots'), keys.hasOldKeys]).toEqual([[2], [2], false]);
     expect(readFileSync(join(dataDir, 'data-key.json'), 'utf8')).not.toContain('"keyId": 1');
     await wal.close();
-    const again = await openDisk();
-    expect(again.indexes).toEqual(upTo(270));
-    expect(again.snapshots.loadNewest()?.data).toHaveLength(2_000_000);
-    await again.wal.close();
+    const reopened = await openDisk();
+    expect(reopened.indexes).toEqual(upTo(270));
+    expect(reopened.snapshots.loadNewest()?.data).toHaveLength(2_000_000);
+    await reopened.wal.close();
   });
 
   test('leaves the log readable after a crash, and finishes at the next start', async () => {
@@ -131,8 +131,8 @@ describe('data key rotation', () => {
     rotation.start();
     wal.removeBefore(200);
     await rotation.settled();
-    const left = readdirSync(join(dataDir, 'wal')).filter((name) => name.endsWith('.wal'));
-    expect(left).toHaveLength(wal.segmentCount);
+    const remaining = readdirSync(join(dataDir, 'wal')).filter((name) => name.endsWith('.wal'));
+    expect(remaining).toHaveLength(wal.segmentCount);
     await wal.close();
   });
 });

@@ -38,11 +38,11 @@ export class KeyRotation {
   /** Resumes an unfinished re-encryption, if any. */
   resume(): void {
     if (this.#options.keys.hasOldKeys) {
-      void this.#running.run(() => this.#resealAll());
+      void this.#running.run(() => this.#reencryptAll());
     }
   }
 
-  async #resealAll(): Promise<void> {
+  async #reencryptAll(): Promise<void> {
     const { keys, wal, snapshots, dataDir, logger } = this.#options;
     const keyId = keys.currentKeyId;
     try {

@@ -72,7 +72,7 @@ export class LogWriter {
       const batch = this.#queue;
       this.#queue = [];
       if (batch.some((ready) => ready.mustSync)) {
-        if (!(await this.#writeWhenThereIsRoom(batch))) {
+        if (!(await this.#writeWithRetry(batch))) {
           break;
         }
       } else {
@@ -95,7 +95,7 @@ export class LogWriter {
    * Retries while the disk is full, because nothing later may be acknowledged before this write. Any other error is
    * fatal. Returns false if the writer was stopped first.
    */
-  async #writeWhenThereIsRoom(batch: readonly Ready[]): Promise<boolean> {
+  async #writeWithRetry(batch: readonly Ready[]): Promise<boolean> {
     for (;;) {
       try {
         await this.#write(batch);

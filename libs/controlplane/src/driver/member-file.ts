@@ -64,7 +64,7 @@ export function isNewMember({ entries, snapshot }: StoredState): boolean {
 }
 
 /** Stores a new cluster epoch. */
-export function noteBegunAnew(dataDir: string, begunMs: number): void {
+export function saveClusterEpoch(dataDir: string, begunMs: number): void {
   const file = readMemberFile(dataDir);
   if (file !== undefined) {
     writeMemberFile(dataDir, { ...file, begunMs });

@@ -14,9 +14,9 @@ export class PendingProposals {
   }
 
   /** Adds `count` proposals with consecutive IDs at consecutive log indexes. */
-  add(firstId: number, count: number, place: { readonly logIndex: number; readonly term: number }): void {
+  add(firstId: number, count: number, position: { readonly logIndex: number; readonly term: number }): void {
     for (let i = 0; i < count; i += 1) {
-      this.#pending.set(place.logIndex + i, { id: firstId + i, term: place.term });
+      this.#pending.set(position.logIndex + i, { id: firstId + i, term: position.term });
     }
   }
 

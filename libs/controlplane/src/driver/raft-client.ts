@@ -31,11 +31,11 @@ export const PROPOSAL_BYTES_MAX = 8 * 1024 * 1024;
 const PROPOSALS_MAX = 50_000;
 const STOP_TIMEOUT_MS = 10_000;
 /** How often the applied index is reported to the thread. Snapshots and backpressure do not need it immediately. */
-const TELL_APPLIED_MS = 10;
+const REPORT_APPLIED_MS = 10;
 
-type Settled<T> = { readonly resolve: (value: T) => void; readonly reject: (error: Error) => void };
+type Deferred<T> = { readonly resolve: (value: T) => void; readonly reject: (error: Error) => void };
 
-interface PendingProposal extends Settled<{ readonly logIndex: number }> {
+interface PendingProposal extends Deferred<{ readonly logIndex: number }> {
   readonly timer: NodeJS.Timeout;
 }
 
@@ -51,15 +51,15 @@ class RaftClient implements RaftHandle {
   readonly #logger: Logger;
   #worker: Worker | undefined;
   #status: RaftStatus | undefined;
-  #starting: Settled<void> | undefined;
+  #starting: Deferred<void> | undefined;
   #failure: SwarmError | undefined;
   #isStopping = false;
   #lastId = 0;
   #lastProposalId = 0;
   #delivered = 0;
   #applied = 0;
-  #tellingApplied: NodeJS.Timeout | undefined;
-  readonly #requests = new Map<number, Settled<number>>();
+  #appliedTimer: NodeJS.Timeout | undefined;
+  readonly #requests = new Map<number, Deferred<number>>();
   readonly #proposals = new Map<number, PendingProposal>();
   /** The proposals of this event loop iteration. Those of the same term are sent to the thread in one message. */
   #outgoing: Uint8Array[] = [];
@@ -127,13 +127,13 @@ class RaftClient implements RaftHandle {
         this.#rejectProposals(event.ids, event.error);
         break;
       case 'answer':
-        this.#onAnswer(event.id, event.value, event.error);
+        this.#onResponse(event.id, event.value, event.error);
         break;
       case 'status':
         this.#setStatus(event.status);
         break;
       case 'snapshotNeeded':
-        this.#makeSnapshot();
+        this.#createSnapshot();
         break;
     }
   }
@@ -161,7 +161,7 @@ class RaftClient implements RaftHandle {
     }
   }
 
-  #onAnswer(id: number, value: number, error: ErrorRecord | undefined): void {
+  #onResponse(id: number, value: number, error: ErrorRecord | undefined): void {
     const request = this.#requests.get(id);
     this.#requests.delete(id);
     if (error === undefined) {
@@ -179,9 +179,9 @@ class RaftClient implements RaftHandle {
   }
 
   propose(data: Uint8Array, { timeoutMs, term }: ProposeOptions): Promise<{ readonly logIndex: number }> {
-    const refused = this.#refusal(data);
-    if (refused !== undefined) {
-      return Promise.reject(refused);
+    const error = this.#checkProposal(data);
+    if (error !== undefined) {
+      return Promise.reject(error);
     }
     this.#lastProposalId += 1;
     const id = this.#lastProposalId;
@@ -206,7 +206,7 @@ class RaftClient implements RaftHandle {
     });
   }
 
-  #refusal(data: Uint8Array): SwarmError | undefined {
+  #checkProposal(data: Uint8Array): SwarmError | undefined {
     if (this.#failure !== undefined || this.#worker === undefined) {
       return this.#failure ?? new SwarmError('unavailable', 'the manager is not started');
     }
@@ -243,26 +243,26 @@ class RaftClient implements RaftHandle {
 
   applied(logIndex: number): void {
     this.#applied = Math.max(this.#applied, logIndex);
-    if (this.#tellingApplied === undefined) {
-      this.#tellingApplied = setTimeout(() => {
-        this.#tellingApplied = undefined;
+    if (this.#appliedTimer === undefined) {
+      this.#appliedTimer = setTimeout(() => {
+        this.#appliedTimer = undefined;
         this.#post({ op: 'applied', logIndex: this.#applied });
-      }, TELL_APPLIED_MS);
+      }, REPORT_APPLIED_MS);
     }
   }
 
-  #makeSnapshot(): void {
+  #createSnapshot(): void {
     const logIndex = this.#applied;
-    const answer = (data: Uint8Array | undefined): void => {
+    const respond = (data: Uint8Array | undefined): void => {
       this.#post({ op: 'snapshot', logIndex, data });
     };
     if (this.#onSnapshotNeeded === undefined) {
-      answer(undefined);
+      respond(undefined);
       return;
     }
-    this.#onSnapshotNeeded(logIndex).then(answer, (error: unknown) => {
+    this.#onSnapshotNeeded(logIndex).then(respond, (error: unknown) => {
       this.#logger.error({ err: error, logIndex }, 'failed to create a snapshot');
-      answer(undefined);
+      respond(undefined);
     });
   }
 
@@ -270,7 +270,7 @@ class RaftClient implements RaftHandle {
     this.#onSnapshotNeeded = callback;
   }
 
-  #ask(body: RequestBody): Promise<number> {
+  #request(body: RequestBody): Promise<number> {
     if (this.#failure !== undefined || this.#worker === undefined) {
       return Promise.reject(this.#failure ?? new SwarmError('unavailable', 'the manager is not started'));
     }
@@ -287,7 +287,7 @@ class RaftClient implements RaftHandle {
       // Sent after the last read of this iteration has started, so the result is valid for all of them.
       this.#reading = new Promise((resolve) => setImmediate(resolve)).then(() => {
         this.#reading = undefined;
-        return this.#ask({ op: 'readIndex' });
+        return this.#request({ op: 'readIndex' });
       });
     }
     return this.#reading;
@@ -311,11 +311,11 @@ class RaftClient implements RaftHandle {
   }
 
   async changeMembership(request: MembershipRequest): Promise<void> {
-    await this.#ask({ op: 'changeMembership', request });
+    await this.#request({ op: 'changeMembership', request });
   }
 
   async transferLeadership(nodeId?: string): Promise<void> {
-    await this.#ask({ op: 'transfer', nodeId });
+    await this.#request({ op: 'transfer', nodeId });
   }
 
   admit(nodeIds: readonly string[]): void {
@@ -327,15 +327,15 @@ class RaftClient implements RaftHandle {
   }
 
   async setAddress(addr: string): Promise<void> {
-    await this.#ask({ op: 'setAddress', addr });
+    await this.#request({ op: 'setAddress', addr });
   }
 
   async setTls(tls: TlsMaterial): Promise<void> {
-    await this.#ask({ op: 'setTls', tls });
+    await this.#request({ op: 'setTls', tls });
   }
 
   async setKeyEncryptionKey(key: Uint8Array | undefined): Promise<void> {
-    await this.#ask({ op: 'setKeyEncryptionKey', key });
+    await this.#request({ op: 'setKeyEncryptionKey', key });
   }
 
   async stop(): Promise<void> {
@@ -345,14 +345,14 @@ class RaftClient implements RaftHandle {
     }
     this.#isStopping = true;
     const ended = once(worker, 'exit');
-    const late = setTimeout(() => {
+    const timeout = setTimeout(() => {
       this.#logger.warn('the Raft thread did not stop in time; terminating it');
       void worker.terminate();
     }, STOP_TIMEOUT_MS);
-    await this.#ask({ op: 'stop' }).catch(() => undefined);
+    await this.#request({ op: 'stop' }).catch(() => undefined);
     // The thread exits after it has closed everything, so no work is interrupted.
     await ended;
-    clearTimeout(late);
+    clearTimeout(timeout);
     this.channels.detach();
   }
 

@@ -35,10 +35,10 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     const rest = ['n1', 'n2', 'n3'].filter((nodeId) => nodeId !== first.nodeId);
     const second = await group.leader(rest);
     await second.handle.propose(Buffer.from('b'), TIMEOUT);
-    const back = await group.restart(first.nodeId);
-    await until('the old leader has everything', () => back.applied.at(-1) === 'b');
-    expect(back.applied).toEqual(second.applied);
-    expect(back.applied).toHaveLength(21);
+    const restarted = await group.restart(first.nodeId);
+    await until('the old leader has everything', () => restarted.applied.at(-1) === 'b');
+    expect(restarted.applied).toEqual(second.applied);
+    expect(restarted.applied).toHaveLength(21);
   });
 
   test('retain every acknowledged change when all restart', async () => {
@@ -86,9 +86,9 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
       return self?.role === 'voter';
     });
     await group.stop('n4');
-    const back = await group.restart('n4');
-    await until('it has everything again', () => back.applied.length === 180);
-    expect(back.applied).toEqual(leader.applied);
+    const restarted = await group.restart('n4');
+    await until('it has everything again', () => restarted.applied.length === 180);
+    expect(restarted.applied).toEqual(leader.applied);
   });
 
   test('elect a leader with expired certificates after a long outage, and renew them one by one', async () => {
@@ -137,9 +137,9 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     if (follower === undefined) {
       throw new Error('no follower');
     }
-    const refused = await errorOf(follower.handle.propose(Buffer.from('x'), TIMEOUT));
-    expect(refused.code).toBe('not_leader');
-    expect(refused.details['leaderAddr']).toBe(leader.addr);
+    const rejection = await errorOf(follower.handle.propose(Buffer.from('x'), TIMEOUT));
+    expect(rejection.code).toBe('not_leader');
+    expect(rejection.details['leaderAddr']).toBe(leader.addr);
     const { logIndex } = await leader.handle.propose(Buffer.from('x'), TIMEOUT);
     expect(await follower.handle.readIndex()).toBeGreaterThanOrEqual(logIndex);
     await leader.handle.transferLeadership(follower.nodeId);
@@ -170,15 +170,15 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     group = await TestGroup.create();
     await group.grow(3);
     const leader = await group.leader();
-    const gone = ['n1', 'n2', 'n3'].find((nodeId) => nodeId !== leader.nodeId) ?? '';
-    await leader.handle.changeMembership({ kind: 'remove', nodeId: gone });
+    const removedId = ['n1', 'n2', 'n3'].find((nodeId) => nodeId !== leader.nodeId) ?? '';
+    await leader.handle.changeMembership({ kind: 'remove', nodeId: removedId });
     expect(leader.handle.status().members).toHaveLength(2);
     const itself = await errorOf(leader.handle.changeMembership({ kind: 'remove', nodeId: leader.nodeId }));
     expect(itself.message).toContain('transfer leadership first');
-    const removed = group.members.get(gone);
+    const removed = group.members.get(removedId);
     await until('it knows', () => removed?.handle.status().isRemoved === true);
     await leader.handle.propose(Buffer.from('x'), TIMEOUT);
-    expect((await errorOf(leader.handle.changeMembership({ kind: 'remove', nodeId: gone }))).code).toBe(
+    expect((await errorOf(leader.handle.changeMembership({ kind: 'remove', nodeId: removedId }))).code).toBe(
       'not_found',
     );
   });
@@ -187,16 +187,16 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     group = await TestGroup.create();
     await group.grow(3);
     const leader = await group.leader();
-    const [away = '', live = ''] = ['n1', 'n2', 'n3'].filter((nodeId) => nodeId !== leader.nodeId);
-    await group.stop(away);
+    const [offline = '', live = ''] = ['n1', 'n2', 'n3'].filter((nodeId) => nodeId !== leader.nodeId);
+    await group.stop(offline);
     await until('it is missed', () => {
       const { members } = leader.handle.status();
-      return members.some((member) => member.nodeId === away && member.isReachable === false);
+      return members.some((member) => member.nodeId === offline && member.isReachable === false);
     });
-    const refused = await errorOf(leader.handle.changeMembership({ kind: 'demote', nodeId: live }));
-    expect(refused.code).toBe('failed_precondition');
-    expect(refused.message).toContain('2 managers with 1 reachable, but quorum requires 2');
-    await leader.handle.changeMembership({ kind: 'remove', nodeId: away });
+    const rejection = await errorOf(leader.handle.changeMembership({ kind: 'demote', nodeId: live }));
+    expect(rejection.code).toBe('failed_precondition');
+    expect(rejection.message).toContain('2 managers with 1 reachable, but quorum requires 2');
+    await leader.handle.changeMembership({ kind: 'remove', nodeId: offline });
     await leader.handle.changeMembership({ kind: 'demote', nodeId: live });
     await leader.handle.propose(Buffer.from('alone'), TIMEOUT);
   });
@@ -238,8 +238,8 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
 
   test('a restart without stored state is rejected', async () => {
     group = await TestGroup.create();
-    const refused = await errorOf(group.add('n1', { kind: 'restart' }));
-    expect(refused.code).toBe('failed_precondition');
-    expect(refused.message).toContain('no manager state');
+    const rejection = await errorOf(group.add('n1', { kind: 'restart' }));
+    expect(rejection.code).toBe('failed_precondition');
+    expect(rejection.message).toContain('no manager state');
   });
 });

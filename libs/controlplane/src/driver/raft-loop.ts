@@ -6,17 +6,17 @@ import type { Entry, Membership, Message, RaftNode, Ready } from '@skep/raft';
 import type { RaftTransport } from '../transport/raft-transport.ts';
 import type { SnapshotFolder } from '../wal/snapshot-file.ts';
 import type { Wal } from '../wal/wal.ts';
-import { Deliveries } from './deliveries.ts';
+import { ApplyWindow } from './deliveries.ts';
 import { DiskHealth, type DiskState } from './disk-health.ts';
 import { staleTermError } from '../election-since.ts';
-import { DiskWatch } from './disk-watch.ts';
-import { Gathering } from './gathering.ts';
+import { DiskMonitor } from './disk-watch.ts';
+import { CommitBatcher } from './gathering.ts';
 import { LogWriter } from './log-writer.ts';
 import { PendingProposals } from './pending-proposals.ts';
 import { ReadRequests } from './read-requests.ts';
-import { TELL_COMMIT_MS } from './raft-timing.ts';
-import { RequestBook } from './request-book.ts';
-import { SnapshotKeeper } from './snapshot-keeper.ts';
+import { COMMIT_BROADCAST_MS } from './raft-timing.ts';
+import { PendingRequests } from './request-book.ts';
+import { Snapshotter } from './snapshot-keeper.ts';
 import { packEntries, unpackItems, type ThreadCommand, type ThreadEvent } from './thread-protocol.ts';
 
 export interface RaftLoopOptions {
@@ -44,19 +44,19 @@ export class RaftLoop {
   readonly #node: RaftNode;
   readonly #writer: LogWriter;
   readonly #health = new DiskHealth();
-  readonly #disk: DiskWatch;
+  readonly #disk: DiskMonitor;
   readonly #proposals = new PendingProposals();
-  readonly #deliveries = new Deliveries();
-  readonly #gathering = new Gathering((entries) => {
+  readonly #applyWindow = new ApplyWindow();
+  readonly #batcher = new CommitBatcher((entries) => {
     this.#deliver(entries);
   });
   readonly #reads: ReadRequests;
-  readonly requests = new RequestBook();
-  readonly snapshotKeeper: SnapshotKeeper;
+  readonly requests = new PendingRequests();
+  readonly snapshotKeeper: Snapshotter;
   #isScheduled = false;
   #isStopped = false;
   #ticksWithoutLeadership = 0;
-  #tellingCommit: NodeJS.Timeout | undefined;
+  #commitTimer: NodeJS.Timeout | undefined;
 
   constructor(options: RaftLoopOptions) {
     this.#options = options;
@@ -65,7 +65,7 @@ export class RaftLoop {
     const health = this.#health;
     const { electionTicks, onChange } = options;
     const nowMs = (): number => performance.now();
-    this.#disk = new DiskWatch({ node, health, logger, electionTicks, nowMs, onChange });
+    this.#disk = new DiskMonitor({ node, health, logger, electionTicks, nowMs, onChange });
     this.#writer = new LogWriter({
       wal,
       snapshots,
@@ -79,7 +79,7 @@ export class RaftLoop {
     this.#reads = new ReadRequests(node, (id, value, error) => {
       this.answer(id, value, error);
     });
-    this.snapshotKeeper = new SnapshotKeeper(
+    this.snapshotKeeper = new Snapshotter(
       {
         node,
         wal,
@@ -93,11 +93,11 @@ export class RaftLoop {
       },
       options.snapshotIndex,
     );
-    this.#deliveries.onApplied(options.snapshotIndex);
+    this.#applyWindow.onApplied(options.snapshotIndex);
   }
 
   get applied(): number {
-    return this.#deliveries.applied;
+    return this.#applyWindow.applied;
   }
 
   get disk(): DiskState {
@@ -204,8 +204,8 @@ export class RaftLoop {
   }
 
   #onApplied(logIndex: number): void {
-    this.#deliveries.onApplied(logIndex);
-    this.#node.setApplyPaused(this.#deliveries.isFull);
+    this.#applyWindow.onApplied(logIndex);
+    this.#node.setApplyPaused(this.#applyWindow.isFull);
     this.snapshotKeeper.onApplied(logIndex);
   }
 
@@ -223,7 +223,7 @@ export class RaftLoop {
   #run(): void {
     try {
       while (!this.#isStopped && this.#node.hasReady()) {
-        this.#carryOut(this.#node.ready());
+        this.#processReady(this.#node.ready());
       }
       this.requests.check();
     } catch (error) {
@@ -231,15 +231,15 @@ export class RaftLoop {
     }
   }
 
-  #carryOut(ready: Ready): void {
+  #processReady(ready: Ready): void {
     // Send before writing, so that replication and the disk write run in parallel with the rest.
     this.#options.transport.send(ready.messages);
     this.#writer.add(ready);
     if (ready.committed.length > 0) {
-      this.#gathering.add(ready.committed, this.#node.isLeader || this.#proposals.size > 0);
+      this.#batcher.add(ready.committed, this.#node.isLeader || this.#proposals.size > 0);
     }
     for (const read of ready.readStates) {
-      this.#gathering.onRead(read.logIndex);
+      this.#batcher.onRead(read.logIndex);
       this.#reads.onConfirmed(read.context, read.logIndex);
     }
     if (ready.membership !== undefined) {
@@ -247,7 +247,7 @@ export class RaftLoop {
     }
     if (ready.softState !== undefined) {
       this.#reads.retry();
-      this.#gathering.flush();
+      this.#batcher.flush();
     }
     if (ready.membership !== undefined || ready.softState !== undefined) {
       this.#options.onChange();
@@ -259,14 +259,14 @@ export class RaftLoop {
 
   /** Debounced by {@link COMMIT_BROADCAST_MS}. */
   #broadcastCommitSoon(): void {
-    if (this.#tellingCommit !== undefined) {
-      this.#tellingCommit.refresh();
+    if (this.#commitTimer !== undefined) {
+      this.#commitTimer.refresh();
       return;
     }
-    this.#tellingCommit = setTimeout(() => {
+    this.#commitTimer = setTimeout(() => {
       this.#node.broadcastCommit();
       this.schedule();
-    }, TELL_COMMIT_MS);
+    }, COMMIT_BROADCAST_MS);
   }
 
   #onMembership(membership: Membership): void {
@@ -282,9 +282,9 @@ export class RaftLoop {
       data: kind === 'normal' ? data : new Uint8Array(0),
     }));
     const packed = packEntries(entries);
-    this.#deliveries.add(entries.at(-1)?.logIndex ?? 0, packed.length);
+    this.#applyWindow.add(entries.at(-1)?.logIndex ?? 0, packed.length);
     this.snapshotKeeper.onDelivered(packed.length);
-    this.#node.setApplyPaused(this.#deliveries.isFull);
+    this.#node.setApplyPaused(this.#applyWindow.isFull);
     this.#options.post({ op: 'committed', packed, snapshot: undefined, resolved });
     if (lost.length > 0) {
       const replaced = 'the change was not applied: another change was committed at its log index';
@@ -294,7 +294,7 @@ export class RaftLoop {
 
   #onDurable(ready: Ready): void {
     if (ready.snapshot !== undefined) {
-      this.#gathering.flush();
+      this.#batcher.flush();
       const { meta, data } = ready.snapshot;
       const { logIndex } = meta;
       this.#options.logger.info({ logIndex, sizeBytes: data.length }, 'installed a snapshot from the leader');
@@ -312,8 +312,8 @@ export class RaftLoop {
   /** Stops the loop and waits for the write in progress. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    clearTimeout(this.#tellingCommit);
-    this.#gathering.flush();
+    clearTimeout(this.#commitTimer);
+    this.#batcher.flush();
     await this.#writer.stop();
   }
 }

@@ -81,7 +81,7 @@ export async function startMember(
   const { dataDir, nodeId, clusterId, advertiseAddr, origin } = options;
   const file = readMemberFile(dataDir);
   const isEmpty = storage.stored.entries.length === 0 && storage.newest === undefined;
-  assertOwnFolder(options, file, isEmpty);
+  assertDataDir(options, file, isEmpty);
   if (origin.kind === 'restore' && (isEmpty || isRestoring(storage))) {
     return restoreMember(options, storage, origin);
   }
@@ -93,16 +93,16 @@ export async function startMember(
     return { self, peers: file.peers, stored: storage.stored };
   }
   if (origin.kind === 'join' && file === undefined) {
-    const answer = await joinGroup({
+    const response = await joinGroup({
       peers: origin.peers,
       advertiseAddr,
       clusterId,
       tls: options.tls,
       logger,
     });
-    const peers = answer.members.filter((member) => member.raftId !== answer.raftId);
-    writeMemberFile(dataDir, { version: 1, raftId: answer.raftId, nodeId, clusterId, peers });
-    return { self: { raftId: answer.raftId, nodeId, addr: advertiseAddr }, peers, stored: storage.stored };
+    const peers = response.members.filter((member) => member.raftId !== response.raftId);
+    writeMemberFile(dataDir, { version: 1, raftId: response.raftId, nodeId, clusterId, peers });
+    return { self: { raftId: response.raftId, nodeId, addr: advertiseAddr }, peers, stored: storage.stored };
   }
   const raftId = file?.raftId ?? newRaftId();
   const self = { raftId, nodeId, addr: advertiseAddr };
@@ -114,7 +114,7 @@ export async function startMember(
 }
 
 /** @throws SwarmError if the data directory belongs to another node, is incomplete, or is unexpectedly empty. */
-function assertOwnFolder(
+function assertDataDir(
   { dataDir, nodeId, clusterId, origin }: RaftStartOptions,
   file: MemberFile | undefined,
   isEmpty: boolean,
@@ -146,7 +146,7 @@ async function forceNewGroup(
   const entries = soleSurvivorEntries(stored, self);
   const last = entries.at(-1);
   const start = { self, peers: [] };
-  const begunMs = begunAnew(dataDir);
+  const begunMs = nextClusterEpoch(dataDir);
   writeMemberFile(dataDir, { version: 1, raftId: self.raftId, nodeId, clusterId, peers: [], begunMs });
   if (last === undefined) {
     return { ...start, stored };
@@ -157,7 +157,7 @@ async function forceNewGroup(
 }
 
 /** Returns the next cluster epoch: the current time, or the previous epoch plus one if the clock is behind. */
-function begunAnew(dataDir: string): number {
+function nextClusterEpoch(dataDir: string): number {
   return Math.max(Date.now(), (readMemberFile(dataDir)?.begunMs ?? 0) + 1);
 }
 
@@ -176,7 +176,14 @@ async function restoreMember(
 ): Promise<MemberStart> {
   const raftId = readMemberFile(dataDir)?.raftId ?? newRaftId();
   const self = { raftId, nodeId, addr: advertiseAddr };
-  writeMemberFile(dataDir, { version: 1, raftId, nodeId, clusterId, peers: [], begunMs: begunAnew(dataDir) });
+  writeMemberFile(dataDir, {
+    version: 1,
+    raftId,
+    nodeId,
+    clusterId,
+    peers: [],
+    begunMs: nextClusterEpoch(dataDir),
+  });
   const meta = { logIndex, term: RESTORED_TERM, membership: initialMembership([self]) };
   await storage.snapshots.save({ meta, data });
   const hardState: HardState = { term: RESTORED_TERM, vote: 0, commit: logIndex };

@@ -21,9 +21,9 @@ import { CallServer } from '../transport/rpc-server.ts';
 import { GroupAdmin } from './group-admin.ts';
 import type { RaftStartOptions, RaftStatus, TlsMaterial } from './raft-handle.ts';
 import { KeyRotation } from './key-rotation.ts';
-import { isNewMember, noteBegunAnew, readMemberFile } from './member-file.ts';
+import { isNewMember, saveClusterEpoch, readMemberFile } from './member-file.ts';
 import { newRaftId } from './raft-id.ts';
-import { takesExpiredMembers } from './expired-members.ts';
+import { acceptsExpiredMembers } from './expired-members.ts';
 import { RaftLoop } from './raft-loop.ts';
 import { RemovalMark } from './removal-mark.ts';
 import { statusSignature, toRaftStatus } from './raft-status.ts';
@@ -33,7 +33,7 @@ import { packEntries, type ThreadCommand, type ThreadData, type ThreadEvent } fr
 
 /** The polling interval for status changes that raise no event. */
 const STATUS_TICKS = 3;
-const OWN_ADDRESS_TICKS = 40;
+const LOCAL_ADDRESS_TICKS = 40;
 /** The status is also sent at this interval when it is unchanged. */
 const STATUS_REPEAT_TICKS = 20;
 
@@ -49,7 +49,7 @@ class RaftThread {
   readonly #loop: RaftLoop;
   readonly #admin: GroupAdmin;
   readonly #rotation: KeyRotation;
-  readonly #ownAddress: OwnAddress;
+  readonly #localAddress: OwnAddress;
   #self: Member;
   #tls: TlsMaterial;
   #stopTimer: (() => void) | undefined;
@@ -59,7 +59,7 @@ class RaftThread {
   /** Whether this manager started with an expired certificate. */
   readonly #wasExpired: boolean;
   /** The cluster epoch. Undefined for a new member until a peer reports it. */
-  #begunMs: number | undefined;
+  #epochMs: number | undefined;
   /** The last term in which this member was the leader. */
   #ledTerm = 0;
   #lastSignature = '';
@@ -90,10 +90,10 @@ class RaftThread {
       member.stored,
     );
     this.#self = member.self;
-    this.#ownAddress = new OwnAddress(member.self.addr);
+    this.#localAddress = new OwnAddress(member.self.addr);
     this.#removal = new RemovalMark(options.dataDir);
-    this.#begunMs = readMemberFile(options.dataDir)?.begunMs ?? (isNewMember(member.stored) ? undefined : 0);
-    this.#transport = this.#makeTransport();
+    this.#epochMs = readMemberFile(options.dataDir)?.begunMs ?? (isNewMember(member.stored) ? undefined : 0);
+    this.#transport = this.#createTransport();
     this.#loop = new RaftLoop({
       node: this.#node,
       wal: storage.wal,
@@ -106,7 +106,7 @@ class RaftThread {
       snapshotKeepEntries: options.snapshotKeepEntries ?? 500,
       post,
       onChange: () => {
-        this.#tellStatus();
+        this.#reportStatus();
       },
       onFailure: failThread,
     });
@@ -150,17 +150,17 @@ class RaftThread {
     const member = await startMember(options, storage, logger);
     const thread = new RaftThread({ options, logger, bridge, storage }, server, member);
     thread.#servePaths(paths, logger);
-    thread.#begin(member);
+    thread.#run(member);
     return thread;
   }
 
-  #makeTransport(): RaftTransport {
+  #createTransport(): RaftTransport {
     const { clusterId, tls } = this.#options;
     return new RaftTransport({
       clusterId,
       self: () => this.#self,
       tls,
-      takesExpired: () => this.#takesExpired(),
+      takesExpired: () => this.#acceptsExpired(),
       logger: this.#logger,
       onMessages: (messages) => {
         this.#loop.step(messages);
@@ -179,38 +179,38 @@ class RaftThread {
             'this manager was removed from the cluster; it no longer accepts changes and cannot be leader',
           );
           this.#removal.set({ isLastLeader: this.#ledTerm === this.#node.term });
-          this.#standDown();
+          this.#isolate();
         }
       },
-      begunMs: () => this.#begunMs,
+      begunMs: () => this.#epochMs,
       onBegunAnew: (begunMs) => {
-        this.#begunMs = begunMs;
-        noteBegunAnew(this.#options.dataDir, begunMs);
+        this.#epochMs = begunMs;
+        saveClusterEpoch(this.#options.dataDir, begunMs);
       },
       loadSnapshot: (meta) => this.#storage.snapshots.load(meta).data,
     });
   }
 
-  #takesExpired(): boolean {
+  #acceptsExpired(): boolean {
     const { hasQuorum } = this.#node;
-    return takesExpiredMembers({ hasQuorum, wasExpired: this.#wasExpired, upMs: performance.now() });
+    return acceptsExpiredMembers({ hasQuorum, wasExpired: this.#wasExpired, upMs: performance.now() });
   }
 
   /**
    * Disconnects from all members. Otherwise removed members could form a quorum among themselves and cause a split
    * brain.
    */
-  #standDown(): void {
+  #isolate(): void {
     this.#isRemoved = true;
     this.#transport.close();
-    this.#tellStatus();
+    this.#reportStatus();
   }
 
   #servePaths(paths: Map<string, ServerPath>, log: Logger): void {
     paths.set('/raft', {
       roles: ['manager'],
       isOpenToAll: false,
-      takesExpired: () => this.#takesExpired(),
+      takesExpired: () => this.#acceptsExpired(),
       frameBytesMax: RAFT_FRAME_BYTES_MAX,
       accept: (accepted) => {
         this.#transport.accept(accepted);
@@ -231,18 +231,18 @@ class RaftThread {
     );
   }
 
-  #begin(member: MemberStart): void {
+  #run(member: MemberStart): void {
     const { membership } = this.#node;
     const members = membership.members.length > 0 ? membership.members : member.peers;
     this.#transport.setMembers(members, membership.removed);
     if (this.#options.origin.kind === 'forceNewCluster') {
       this.#removal.clear();
     } else if (this.#removal.isSet) {
-      this.#standDown();
+      this.#isolate();
     }
     const newest = member.restored ?? this.#storage.newest;
     // Send the status first, because the code that applies the snapshot may read it.
-    this.#tellStatus();
+    this.#reportStatus();
     if (newest !== undefined) {
       const snapshot = { logIndex: newest.meta.logIndex, data: new Uint8Array(newest.data) };
       post({ op: 'committed', packed: packEntries([]), snapshot, resolved: [] });
@@ -265,15 +265,15 @@ class RaftThread {
     this.#ticks += 1;
     this.#loop.tick();
     this.#admin.tick();
-    if (this.#ticks % OWN_ADDRESS_TICKS === 0) {
-      this.#lookAtOwnAddress();
+    if (this.#ticks % LOCAL_ADDRESS_TICKS === 0) {
+      this.#checkLocalAddress();
     }
     if (this.#ticks % STATUS_TICKS === 0) {
-      this.#tellStatus();
+      this.#reportStatus();
     }
   }
 
-  #tellStatus(): void {
+  #reportStatus(): void {
     this.#ledTerm = this.#node.isLeader ? this.#node.term : this.#ledTerm;
     const status: RaftStatus = toRaftStatus({
       node: this.#node.status(),
@@ -306,13 +306,13 @@ class RaftThread {
         this.#loop.onCommand(command);
         break;
       case 'changeMembership':
-        this.#request(command.id, (answer) => {
-          this.#admin.change(command.request, answer);
+        this.#request(command.id, (done) => {
+          this.#admin.change(command.request, done);
         });
         break;
       case 'transfer':
-        this.#request(command.id, (answer) => {
-          this.#admin.transfer(command.nodeId, answer);
+        this.#request(command.id, (done) => {
+          this.#admin.transfer(command.nodeId, done);
         });
         break;
       case 'setSnapshotPolicy':
@@ -322,23 +322,23 @@ class RaftThread {
         this.#admin.admit(command.nodeIds);
         break;
       case 'setAddress':
-        this.#request(command.id, (answer) => {
+        this.#request(command.id, (done) => {
           this.#setAddress(command.addr);
-          answer();
+          done();
         });
         break;
       case 'setTls':
-        this.#request(command.id, (answer) => {
+        this.#request(command.id, (done) => {
           this.#setTls(command.tls);
-          answer();
+          done();
         });
         break;
       case 'setKeyEncryptionKey':
-        this.#request(command.id, (answer) => {
+        this.#request(command.id, (done) => {
           this.#storage.keys.save(this.#options.dataDir, command.key);
           // The old data key may have been stored in plaintext, or wrapped with a compromised key.
           this.#rotation.start();
-          answer();
+          done();
         });
         break;
       case 'stop':
@@ -347,28 +347,28 @@ class RaftThread {
     }
   }
 
-  #request(id: number, run: (answer: (error?: unknown) => void) => void): void {
-    const answer = (error?: unknown): void => {
+  #request(id: number, run: (done: (error?: unknown) => void) => void): void {
+    const done = (error?: unknown): void => {
       this.#loop.answer(id, 0, error);
     };
     try {
-      run(answer);
+      run(done);
     } catch (error) {
-      answer(error);
+      done(error);
     }
   }
 
   #setAddress(addr: string): void {
     this.#logger.info({ addr, was: this.#self.addr }, 'the address of this manager changed');
     this.#self = { ...this.#self, addr };
-    this.#ownAddress.set(addr);
+    this.#localAddress.set(addr);
     this.#transport.reconnect();
   }
 
   /** Detects a change of the host's address at runtime, such as by DHCP. */
-  #lookAtOwnAddress(): void {
+  #checkLocalAddress(): void {
     const listed = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
-    const moved = this.#ownAddress.look(
+    const moved = this.#localAddress.look(
       listed.map((item) => item.address),
       this.#transport.localAddress,
     );

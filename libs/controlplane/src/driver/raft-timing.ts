@@ -11,7 +11,7 @@ export const ELECTION_TICKS = 10;
  * Followers learn the commit index with the next entries, or after this idle time. Consecutive changes then cost one
  * round of messages each instead of two.
  */
-export const TELL_COMMIT_MS = 5;
+export const COMMIT_BROADCAST_MS = 5;
 
 /**
  * The maximum number of unacknowledged append messages per follower. A small window causes batching: proposals that

@@ -8,38 +8,38 @@ const TIMEOUT_TICKS = 100;
 /** Linearizable reads (ReadIndex) that wait for the leader's confirmation. */
 export class ReadRequests {
   readonly #node: RaftNode;
-  readonly #answer: (id: number, logIndex: number, error?: unknown) => void;
+  readonly #respond: (id: number, logIndex: number, error?: unknown) => void;
   /** The ticks waited so far, by request ID. */
   readonly #waiting = new Map<number, number>();
 
-  constructor(node: RaftNode, answer: (id: number, logIndex: number, error?: unknown) => void) {
+  constructor(node: RaftNode, respond: (id: number, logIndex: number, error?: unknown) => void) {
     this.#node = node;
-    this.#answer = answer;
+    this.#respond = respond;
   }
 
   add(id: number): void {
     this.#waiting.set(id, 0);
-    this.#ask(id);
+    this.#send(id);
   }
 
-  #ask(id: number): void {
-    const asked = this.#node.readIndex(id);
-    if (!asked.ok && asked.error.code === 'resource_exhausted') {
+  #send(id: number): void {
+    const result = this.#node.readIndex(id);
+    if (!result.ok && result.error.code === 'resource_exhausted') {
       this.#waiting.delete(id);
-      this.#answer(id, 0, asked.error);
+      this.#respond(id, 0, result.error);
     }
   }
 
   onConfirmed(id: number, logIndex: number): void {
     if (this.#waiting.delete(id)) {
-      this.#answer(id, logIndex);
+      this.#respond(id, logIndex);
     }
   }
 
   /** Retries all reads after a leader change, because the old leader has dropped them. */
   retry(): void {
     for (const id of this.#waiting.keys()) {
-      this.#ask(id);
+      this.#send(id);
     }
   }
 
@@ -48,9 +48,9 @@ export class ReadRequests {
       this.#waiting.set(id, ticks + 1);
       if (ticks >= TIMEOUT_TICKS) {
         this.#waiting.delete(id);
-        this.#answer(id, 0, new SwarmError('unavailable', 'the cluster has no leader with a quorum'));
+        this.#respond(id, 0, new SwarmError('unavailable', 'the cluster has no leader with a quorum'));
       } else if (ticks > 0 && ticks % RETRY_TICKS === 0) {
-        this.#ask(id);
+        this.#send(id);
       }
     }
   }

@@ -1,6 +1,6 @@
 import { SwarmError, type ErrorCode } from '@skep/kernel';
 
-interface Waiting {
+interface PendingRequest {
   readonly deadlineTick: number;
   readonly isDone: () => boolean;
   readonly answer: (error?: unknown) => void;
@@ -8,12 +8,12 @@ interface Waiting {
 }
 
 /** Requests that wait for a condition, with a deadline in ticks. */
-export class RequestBook {
-  #waiting: Waiting[] = [];
+export class PendingRequests {
+  #waiting: PendingRequest[] = [];
   #tick = 0;
 
   /** Completes the request when `isDone` returns true or throws, or with `timeoutError` after `ticks`. */
-  add(ticks: number, request: Omit<Waiting, 'deadlineTick'>): void {
+  add(ticks: number, request: Omit<PendingRequest, 'deadlineTick'>): void {
     this.#waiting.push({ ...request, deadlineTick: this.#tick + ticks });
     this.check();
   }
@@ -28,7 +28,7 @@ export class RequestBook {
     this.#waiting = this.#waiting.filter((request) => !this.#settle(request));
   }
 
-  #settle(request: Waiting): boolean {
+  #settle(request: PendingRequest): boolean {
     try {
       if (request.isDone()) {
         request.answer();

@@ -7,7 +7,7 @@ import type { Wal } from '../wal/wal.ts';
 import { isNoSpace } from './disk-health.ts';
 import type { SnapshotPolicy } from './raft-handle.ts';
 
-export interface SnapshotKeeperOptions extends SnapshotPolicy {
+export interface SnapshotterOptions extends SnapshotPolicy {
   readonly node: Pick<RaftNode, 'compact' | 'releaseSnapshotData' | 'snapshotMetaAt'>;
   readonly wal: Pick<Wal, 'removeBefore'>;
   readonly snapshots: Pick<SnapshotFolder, 'save' | 'removeOld'>;
@@ -25,10 +25,10 @@ const LOG_BYTES = 64 * 1024 * 1024;
 const EMPTY = new Uint8Array(0);
 
 /** Triggers snapshots, stores them, and compacts the log. */
-export class SnapshotKeeper {
-  #options: SnapshotKeeperOptions;
+export class Snapshotter {
+  #options: SnapshotterOptions;
   #snapshotIndex: number;
-  #isAsked = false;
+  #isRequested = false;
   #isSaving = false;
   /** After a failed snapshot, the next one waits for this index. */
   #notBefore = 0;
@@ -36,7 +36,7 @@ export class SnapshotKeeper {
   #sinceBytes = 0;
   #logBytesMax = LOG_BYTES;
 
-  constructor(options: SnapshotKeeperOptions, snapshotIndex: number) {
+  constructor(options: SnapshotterOptions, snapshotIndex: number) {
     this.#options = options;
     this.#snapshotIndex = snapshotIndex;
   }
@@ -60,8 +60,8 @@ export class SnapshotKeeper {
     const count = logIndex - this.#snapshotIndex;
     const isLong =
       count >= this.#options.intervalEntries || (count > 0 && this.#sinceBytes >= this.#logBytesMax);
-    if (!this.#isAsked && isLong && logIndex >= this.#notBefore) {
-      this.#isAsked = true;
+    if (!this.#isRequested && isLong && logIndex >= this.#notBefore) {
+      this.#isRequested = true;
       this.#sinceBytes = 0;
       this.#options.ask(logIndex);
     }
@@ -71,7 +71,7 @@ export class SnapshotKeeper {
   onInstalled(logIndex: number): void {
     this.#snapshotIndex = Math.max(this.#snapshotIndex, logIndex);
     this.#options.node.releaseSnapshotData();
-    this.#forget();
+    this.#purge();
   }
 
   /** Handles the application's response. Without data the snapshot failed, and it is requested again later. */
@@ -87,7 +87,7 @@ export class SnapshotKeeper {
           this.#snapshotIndex = logIndex;
           this.#logBytesMax = Math.max(LOG_BYTES, data.length);
           node.compact({ meta, data: EMPTY }, Math.max(0, logIndex - keepEntries), this.#logBytesMax);
-          this.#forget();
+          this.#purge();
         }
         const durMs = Math.round(performance.now() - startedMs);
         logger.info({ logIndex, sizeBytes: data.length, durMs }, 'saved a snapshot');
@@ -102,11 +102,11 @@ export class SnapshotKeeper {
         this.#isSaving = false;
       }
     }
-    this.#isAsked = false;
+    this.#isRequested = false;
   }
 
   /** Deletes the WAL segments and snapshots that the newest durable snapshot supersedes. */
-  #forget(): void {
+  #purge(): void {
     this.#options.wal.removeBefore(this.#snapshotIndex);
     this.#options.snapshots.removeOld(this.#options.keepOldSnapshots);
   }

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 
-import { findImage, type Finding, type Search } from './find-image.ts';
-import { readImageName } from './image-name.ts';
-import type { Turn } from './registry-turns.ts';
+import { findImage, type PullDecision, type Search } from './find-image.ts';
+import { parseImageName } from './image-name.ts';
+import type { PullLease } from './registry-turns.ts';
 import { PULLED, aCopy } from './testing/copies.ts';
 
 const IDLE = new Map([
@@ -12,9 +12,9 @@ const IDLE = new Map([
 ]);
 
 /** Node n0 searches for `app`. Other fields default to the simplest case. */
-const find = ({ image = 'app', ...search }: Partial<Search> & { readonly image?: string }): Finding =>
+const find = ({ image = 'app', ...search }: Partial<Search> & { readonly image?: string }): PullDecision =>
   findImage({
-    name: readImageName(image),
+    name: parseImageName(image),
     nodeId: 'n0',
     lineId: 1,
     hasRegistryFailed: false,
@@ -26,7 +26,7 @@ const find = ({ image = 'app', ...search }: Partial<Search> & { readonly image?:
     ...search,
   });
 
-const turn = (state: Turn['state'], changes: Partial<Turn> = {}): Turn => ({
+const lease = (state: PullLease['state'], changes: Partial<PullLease> = {}): PullLease => ({
   nodeId: 'n1',
   lineId: 2,
   before: undefined,
@@ -35,10 +35,10 @@ const turn = (state: Turn['state'], changes: Partial<Turn> = {}): Turn => ({
   ...changes,
 });
 
-const ASK = { do: 'askRegistry', isForAll: true };
-const ASK_ALONE = { do: 'askRegistry', isForAll: false };
+const PULL = { do: 'askRegistry', isForAll: true };
+const PULL_WITHOUT_LEASE = { do: 'askRegistry', isForAll: false };
 const WAIT = { do: 'wait' };
-const from = (id: string, ...nodeIds: string[]): Finding => ({
+const from = (id: string, ...nodeIds: string[]): PullDecision => ({
   do: 'fetch',
   manifest: `sha256:m-${id}`,
   nodeIds,
@@ -48,16 +48,20 @@ const pulled = [aCopy('n1', 'a', PULLED), aCopy('n2', 'b', PULLED)];
 
 describe('an image', () => {
   test.each<[string, Parameters<typeof find>[0], unknown]>([
-    ['that nobody has is asked for at its registry by one node', {}, ASK],
-    ['while others wait', { turn: turn('asking') }, WAIT],
-    ['and nobody does after that has failed', { turn: turn('failed') }, ASK_ALONE],
+    ['that nobody has is asked for at its registry by one node', {}, PULL],
+    ['while others wait', { turn: lease('asking') }, WAIT],
+    ['and nobody does after that has failed', { turn: lease('failed') }, PULL_WITHOUT_LEASE],
     ['that no registry has either is given up', { hasRegistryFailed: true }, { do: 'giveUp' }],
-    ['but not while another node asks', { hasRegistryFailed: true, turn: turn('asking') }, WAIT],
+    ['but not while another node asks', { hasRegistryFailed: true, turn: lease('asking') }, WAIT],
     ['nor before all nodes have told', { hasRegistryFailed: true, isComplete: false }, WAIT],
     ['that may be on a node that has not told yet is waited for', { isComplete: false }, WAIT],
     ['that only nodes have comes from them', { copies: [aCopy('n1', 'a')] }, from('a', 'n1')],
-    ['that only this node has is as it was', { copies: [aCopy('n0', 'a')] }, ASK],
-    ['also when the registry has failed', { copies: [aCopy('n0', 'a')], hasRegistryFailed: true }, ASK_ALONE],
+    ['that only this node has is as it was', { copies: [aCopy('n0', 'a')] }, PULL],
+    [
+      'also when the registry has failed',
+      { copies: [aCopy('n0', 'a')], hasRegistryFailed: true },
+      PULL_WITHOUT_LEASE,
+    ],
     [
       'by its digest comes from any node',
       { image: 'app@sha256:m-a', copies: [aCopy('n2', 'a')] },
@@ -75,11 +79,11 @@ describe('an image', () => {
 
 describe('a tag that a registry has', () => {
   test.each<[string, Partial<Search>, unknown]>([
-    ['is looked up there by one node', { copies: pulled }, ASK],
-    ['while others wait', { copies: pulled, turn: turn('asking') }, WAIT],
+    ['is looked up there by one node', { copies: pulled }, PULL],
+    ['while others wait', { copies: pulled, turn: lease('asking') }, WAIT],
     [
       'and then get what that node got',
-      { copies: pulled, turn: turn('got', { nodeId: 'n2' }) },
+      { copies: pulled, turn: lease('got', { nodeId: 'n2' }) },
       from('b', 'n2'),
     ],
     [
@@ -87,7 +91,7 @@ describe('a tag that a registry has', () => {
       { copies: pulled, hasRegistryFailed: true },
       from('a', 'n1'),
     ],
-    ['does not wait for nodes that have yet to tell', { copies: pulled, isComplete: false }, ASK],
+    ['does not wait for nodes that have yet to tell', { copies: pulled, isComplete: false }, PULL],
   ])('%s', (_what, search, expected) => {
     expect(find(search)).toEqual(expected);
   });
@@ -102,15 +106,15 @@ test('rejects an ambiguous name, except on a node that has one of its images', (
       { id: 'sha256:b', nodeIds: ['n2'] },
     ],
   });
-  expect(find({ copies: [...copies, aCopy('n0', 'a')] })).toEqual(ASK_ALONE);
+  expect(find({ copies: [...copies, aCopy('n0', 'a')] })).toEqual(PULL_WITHOUT_LEASE);
 });
 
 test('orders sources by load, breaks ties randomly, and limits the uploads per node', () => {
   const copies = ['n1', 'n2', 'n3'].map((nodeId) => aCopy(nodeId, 'a'));
-  const givers = (...loads: number[]): Search['givers'] =>
+  const sources = (...loads: number[]): Search['givers'] =>
     new Map(loads.map((load, index) => [`n${String(index + 1)}`, load]));
-  expect(find({ copies, givers: givers(2, 0, 1) })).toEqual(from('a', 'n2', 'n3', 'n1'));
+  expect(find({ copies, givers: sources(2, 0, 1) })).toEqual(from('a', 'n2', 'n3', 'n1'));
   expect(find({ copies, random: 0.5 })).toEqual(from('a', 'n2', 'n3', 'n1'));
-  expect(find({ copies, givers: givers(6, 1, 6) })).toEqual(from('a', 'n2'));
-  expect(find({ copies, givers: givers(6, 6, 6) })).toEqual(WAIT);
+  expect(find({ copies, givers: sources(6, 1, 6) })).toEqual(from('a', 'n2'));
+  expect(find({ copies, givers: sources(6, 6, 6) })).toEqual(WAIT);
 });

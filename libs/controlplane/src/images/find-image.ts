@@ -1,10 +1,10 @@
 import type { Copy } from './image-book.ts';
-import { meaningOf, mostHeld, type Namesake } from './image-meaning.ts';
+import { resolveTag, mostCommonManifest, type ImageCandidate } from './image-meaning.ts';
 import type { ImageName } from './image-name.ts';
-import type { Turn } from './registry-turns.ts';
+import type { PullLease } from './registry-turns.ts';
 
 /** The maximum number of concurrent uploads per node. Nodes that have finished downloading serve the rest. */
-const GIVES_MAX = 6;
+const UPLOADS_MAX = 6;
 /** The maximum number of sources in one response. */
 export const SOURCES_MAX = 16;
 
@@ -21,68 +21,68 @@ export interface Search {
   /** Whether every node has reported its images. */
   readonly isComplete: boolean;
   /** The current or recent registry pull lease for the image. */
-  readonly turn: Turn | undefined;
+  readonly turn: PullLease | undefined;
   /** In the range [0, 1). */
   readonly random: number;
 }
 
-export type Finding =
+export type PullDecision =
   | { readonly do: 'fetch'; readonly manifest: string; readonly nodeIds: readonly string[] }
   /** With `isForAll`, the node takes the pull lease, and other nodes wait for its result. */
   | { readonly do: 'askRegistry'; readonly isForAll: boolean }
   | { readonly do: 'wait' }
-  | { readonly do: 'refuse'; readonly namesakes: readonly Namesake[] }
+  | { readonly do: 'refuse'; readonly namesakes: readonly ImageCandidate[] }
   | { readonly do: 'giveUp' };
 
 /** Decides where a node gets an image. Peers are preferred, and only one node at a time pulls from the registry. */
-export function findImage(search: Search): Finding {
+export function findImage(search: Search): PullDecision {
   const { name, copies, isComplete, hasRegistryFailed } = search;
   if (name.digest !== undefined) {
     return fromNodes(search, copies) ?? fromRegistry(search);
   }
-  const meaning = meaningOf(name, copies);
-  if (meaning.is === 'registry') {
+  const resolution = resolveTag(name, copies);
+  if (resolution.is === 'registry') {
     const fresh = hasRegistryFailed ? copies : copies.filter(isFresh(search));
     return fromNodes(search, fresh) ?? fromRegistry(search);
   }
   if (!isComplete) {
     return { do: 'wait' };
   }
-  if (meaning.is === 'several') {
+  if (resolution.is === 'several') {
     // A node with a local image of that name falls back to it if the registry does not have the name.
     const hasOwn = copies.some(({ nodeId }) => nodeId === search.nodeId);
-    return hasOwn ? { do: 'askRegistry', isForAll: false } : { do: 'refuse', namesakes: meaning.images };
+    return hasOwn ? { do: 'askRegistry', isForAll: false } : { do: 'refuse', namesakes: resolution.images };
   }
   return fromNodes(search, copies) ?? fromRegistry(search);
 }
 
 /** Returns a predicate for the copies that match the image that the lease holder pulled. */
 function isFresh({ turn, copies }: Search): (copy: Copy) => boolean {
-  const got = turn?.state === 'got' ? copies.find(({ nodeId }) => nodeId === turn.nodeId) : undefined;
-  return ({ image }) => image.manifest === got?.image.manifest;
+  const pulled = turn?.state === 'got' ? copies.find(({ nodeId }) => nodeId === turn.nodeId) : undefined;
+  return ({ image }) => image.manifest === pulled?.image.manifest;
 }
 
 /** Returns undefined if no node can serve the image. */
-function fromNodes({ givers, random }: Search, copies: readonly Copy[]): Finding | undefined {
-  const given = copies.filter(({ nodeId }) => givers.has(nodeId));
-  const manifest = mostHeld(given);
+function fromNodes({ givers, random }: Search, copies: readonly Copy[]): PullDecision | undefined {
+  const servable = copies.filter(({ nodeId }) => givers.has(nodeId));
+  const manifest = mostCommonManifest(servable);
   if (manifest === undefined) {
     return undefined;
   }
-  const able = given.filter(({ image }) => image.manifest === manifest).map(({ nodeId }) => nodeId);
-  const start = Math.floor(random * able.length);
+  const holders = servable.filter(({ image }) => image.manifest === manifest).map(({ nodeId }) => nodeId);
+  const start = Math.floor(random * holders.length);
   const load = (nodeId: string): number => givers.get(nodeId) ?? 0;
-  const nodeIds = [...able.slice(start), ...able.slice(0, start)]
-    .filter((nodeId) => load(nodeId) < GIVES_MAX)
+  const nodeIds = [...holders.slice(start), ...holders.slice(0, start)]
+    .filter((nodeId) => load(nodeId) < UPLOADS_MAX)
     .toSorted((a, b) => load(a) - load(b))
     .slice(0, SOURCES_MAX);
   return nodeIds.length === 0 ? { do: 'wait' } : { do: 'fetch', manifest, nodeIds };
 }
 
-function fromRegistry({ turn, lineId, copies, isComplete, hasRegistryFailed, name }: Search): Finding {
-  const isOthersTurn = turn?.state === 'asking' && turn.lineId !== lineId;
-  const mayBeToldYet = !isComplete && (hasRegistryFailed || name.digest !== undefined);
-  if (isOthersTurn || mayBeToldYet) {
+function fromRegistry({ turn, lineId, copies, isComplete, hasRegistryFailed, name }: Search): PullDecision {
+  const isLeasedByOther = turn?.state === 'asking' && turn.lineId !== lineId;
+  const isReportPending = !isComplete && (hasRegistryFailed || name.digest !== undefined);
+  if (isLeasedByOther || isReportPending) {
     return { do: 'wait' };
   }
   if (hasRegistryFailed) {

@@ -6,7 +6,7 @@ import { Listeners } from '../listeners.ts';
 import { fullTag, type ImageName } from './image-name.ts';
 
 /** How long to wait for a node's image report. */
-const REPORT_MS = 10_000;
+const REPORT_TIMEOUT_MS = 10_000;
 
 /** An image that a node has. */
 export interface Copy {
@@ -14,7 +14,7 @@ export interface Copy {
   readonly image: NodeImage;
 }
 
-interface Shelf {
+interface Inventory {
   readonly port: number | undefined;
   readonly copies: readonly Copy[];
 }
@@ -23,8 +23,8 @@ interface Shelf {
  * The leader's in-memory index of the images on each node. Nodes report again to a new leader. Node readiness comes
  * from the store.
  */
-export class ImageBook {
-  readonly #shelves = new Map<string, Shelf>();
+export class ImageIndex {
+  readonly #inventories = new Map<string, Inventory>();
   /** By name, and by each digest of the image. */
   readonly #copies = new Map<string, Set<Copy>>();
   /** The nodes whose report is pending, with its deadline. */
@@ -36,15 +36,15 @@ export class ImageBook {
   expect(nodeId: string, level: number, nowMs: number): void {
     if (!sessionSupports(level, 'imageSharing')) {
       this.forget(nodeId);
-    } else if (!this.#shelves.has(nodeId)) {
-      this.#awaited.set(nodeId, nowMs + REPORT_MS);
+    } else if (!this.#inventories.has(nodeId)) {
+      this.#awaited.set(nodeId, nowMs + REPORT_TIMEOUT_MS);
     }
   }
 
   take(nodeId: string, { port, images }: ImageReport): void {
     this.forget(nodeId);
     const copies = images.map((image): Copy => ({ nodeId, image }));
-    this.#shelves.set(nodeId, { port, copies });
+    this.#inventories.set(nodeId, { port, copies });
     for (const copy of copies) {
       for (const key of keysOf(copy.image)) {
         const found = this.#copies.get(key);
@@ -60,7 +60,7 @@ export class ImageBook {
 
   forget(nodeId: string): void {
     this.#awaited.delete(nodeId);
-    for (const copy of this.#shelves.get(nodeId)?.copies ?? []) {
+    for (const copy of this.#inventories.get(nodeId)?.copies ?? []) {
       for (const key of keysOf(copy.image)) {
         const found = this.#copies.get(key);
         found?.delete(copy);
@@ -69,11 +69,11 @@ export class ImageBook {
         }
       }
     }
-    this.#shelves.delete(nodeId);
+    this.#inventories.delete(nodeId);
   }
 
   clear(): void {
-    this.#shelves.clear();
+    this.#inventories.clear();
     this.#copies.clear();
     this.#awaited.clear();
   }
@@ -91,11 +91,11 @@ export class ImageBook {
 
   /** Returns the port on which a node serves images to peers, if it does. */
   portOf(nodeId: string): number | undefined {
-    return this.#shelves.get(nodeId)?.port;
+    return this.#inventories.get(nodeId)?.port;
   }
 
   imagesOf(nodeId: string): readonly NodeImage[] {
-    return this.#shelves.get(nodeId)?.copies.map(({ image }) => image) ?? [];
+    return this.#inventories.get(nodeId)?.copies.map(({ image }) => image) ?? [];
   }
 
   /**
@@ -111,8 +111,8 @@ export class ImageBook {
 }
 
 /** Returns the copies of a reference on ready nodes. */
-export function readyCopies(tx: ReadTx, book: ImageBook, name: ImageName): readonly Copy[] {
-  return book.copiesOf(name).filter(({ nodeId }) => isReady(tx, nodeId));
+export function readyCopies(tx: ReadTx, index: ImageIndex, name: ImageName): readonly Copy[] {
+  return index.copiesOf(name).filter(({ nodeId }) => isReady(tx, nodeId));
 }
 
 export const isReady = (tx: ReadTx, nodeId: string): boolean =>

@@ -2,21 +2,21 @@ import type { Copy } from './image-book.ts';
 import type { ImageName } from './image-name.ts';
 
 /** One of several images with the same name. */
-export interface Namesake {
+export interface ImageCandidate {
   readonly id: string;
   readonly nodeIds: readonly string[];
 }
 
 /** What a tag resolves to in the cluster. */
-export type Meaning =
+export type TagResolution =
   | { readonly is: 'nothing' }
   /** A registry has the name and is authoritative for it. */
   | { readonly is: 'registry' }
   /** Only nodes have the name, and they all have the same image. */
   | { readonly is: 'image'; readonly manifest: string }
-  | { readonly is: 'several'; readonly images: readonly Namesake[] };
+  | { readonly is: 'several'; readonly images: readonly ImageCandidate[] };
 
-export function meaningOf({ repository }: ImageName, copies: readonly Copy[]): Meaning {
+export function resolveTag({ repository }: ImageName, copies: readonly Copy[]): TagResolution {
   if (copies.some(({ image }) => image.digests.some((digest) => digest.startsWith(`${repository}@`)))) {
     return { is: 'registry' };
   }
@@ -27,7 +27,7 @@ export function meaningOf({ repository }: ImageName, copies: readonly Copy[]): M
   if (holders.size > 1) {
     return { is: 'several', images: [...holders].map(([id, nodeIds]) => ({ id, nodeIds })) };
   }
-  const manifest = mostHeld(copies);
+  const manifest = mostCommonManifest(copies);
   return manifest === undefined ? { is: 'nothing' } : { is: 'image', manifest };
 }
 
@@ -35,7 +35,7 @@ export function meaningOf({ repository }: ImageName, copies: readonly Copy[]): M
  * Returns the manifest that most nodes have. One image may have several, because its layers can be compressed
  * differently.
  */
-export function mostHeld(copies: readonly Copy[]): string | undefined {
+export function mostCommonManifest(copies: readonly Copy[]): string | undefined {
   const counts = new Map<string, number>();
   for (const { image } of copies) {
     counts.set(image.manifest, (counts.get(image.manifest) ?? 0) + 1);
@@ -61,6 +61,6 @@ export function platformOfImage({ image }: Copy): string {
  * are returned, because a host may emulate other architectures.
  */
 export function copiesFor(platform: string, name: ImageName, copies: readonly Copy[]): readonly Copy[] {
-  const fitting = copies.filter((copy) => platformOfImage(copy) === platform);
-  return fitting.length > 0 || meaningOf(name, copies).is === 'registry' ? fitting : copies;
+  const matching = copies.filter((copy) => platformOfImage(copy) === platform);
+  return matching.length > 0 || resolveTag(name, copies).is === 'registry' ? matching : copies;
 }

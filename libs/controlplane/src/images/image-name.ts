@@ -12,7 +12,7 @@ export interface ImageName {
 }
 
 /** Parses a reference by Docker's rules. Without a tag or digest, the tag is `latest`. */
-export function readImageName(text: string): ImageName {
+export function parseImageName(text: string): ImageName {
   const [name = '', digest] = text.split('@');
   const { registry, repository } = imageRepositoryOf(text);
   const tag = name.slice(name.lastIndexOf('/') + 1).split(':')[1];

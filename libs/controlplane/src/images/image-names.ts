@@ -5,23 +5,23 @@ import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import type { ReadsState } from '../state-access.ts';
-import { readyCopies, type ImageBook } from './image-book.ts';
-import { meaningOf } from './image-meaning.ts';
-import { fullTag, readImageName, type ImageName } from './image-name.ts';
-import { nameImage, withDigest } from './name-image.ts';
+import { readyCopies, type ImageIndex } from './image-book.ts';
+import { resolveTag } from './image-meaning.ts';
+import { fullTag, parseImageName, type ImageName } from './image-name.ts';
+import { manifestToPin, withDigest } from './name-image.ts';
 import { newerBuild } from './newer-build.ts';
 
 /** How long to wait for image reports after a failover. It is short, because a node may be down. */
 const SETTLE_MS = 1_000;
-const LOOK_MS = 25;
+const POLL_MS = 25;
 
 interface Ports extends ReadsState {
   readonly clock: Pick<Clock, 'monotonicMs'>;
-  readonly book: ImageBook;
+  readonly book: ImageIndex;
 }
 
 /** Resolves image names for specs that are about to be stored. Only the leader has the inventories. */
-export class ImageNames {
+export class ImageResolver {
   readonly #ports: Ports;
 
   constructor(ports: Ports) {
@@ -31,16 +31,16 @@ export class ImageNames {
   /** Waits briefly while a pending image report could change how one of the names resolves. */
   async settle(images: readonly string[]): Promise<void> {
     const { book, clock } = this.#ports;
-    const names = images.map(readImageName).filter(({ digest }) => digest === undefined);
+    const names = images.map(parseImageName).filter(({ digest }) => digest === undefined);
     const mayChange = (tx: ReadTx): boolean =>
-      names.some((name) => meaningOf(name, readyCopies(tx, book, name)).is !== 'registry');
+      names.some((name) => resolveTag(name, readyCopies(tx, book, name)).is !== 'registry');
     const endMs = clock.monotonicMs() + SETTLE_MS;
     while (
       clock.monotonicMs() < endMs &&
       !book.isComplete(clock.monotonicMs()) &&
       this.#ports.view(mayChange)
     ) {
-      await sleep(LOOK_MS);
+      await sleep(POLL_MS);
     }
   }
 
@@ -51,19 +51,19 @@ export class ImageNames {
    * @throws SwarmError `failed_precondition` with the reason `image.ambiguous`.
    */
   pinned(tx: ReadTx, image: string, before?: string): string {
-    const name = readImageName(image);
+    const name = parseImageName(image);
     if (name.digest !== undefined || hasOldAgents(tx)) {
       return image;
     }
     const copies = readyCopies(tx, this.#ports.book, name);
     if (copies.length === 0) {
-      return this.#isWithoutName(tx, name, before) ? before : image;
+      return this.#isOnlyUntagged(tx, name, before) ? before : image;
     }
-    if (before === image && meaningOf(name, copies).is === 'several') {
+    if (before === image && resolveTag(name, copies).is === 'several') {
       // The service predates pinning, and its nodes already run different images.
       return image;
     }
-    const manifest = nameImage(name, copies, (id) => nodeTitle(tx, id));
+    const manifest = manifestToPin(name, copies, (id) => nodeTitle(tx, id));
     return manifest === undefined ? image : withDigest(name, manifest);
   }
 
@@ -72,12 +72,12 @@ export class ImageNames {
     tx: ReadTx,
     image: string,
   ): { readonly image: string; readonly nodes: readonly string[] } | undefined {
-    const name = readImageName(image);
+    const name = parseImageName(image);
     if (name.digest === undefined || name.tag === undefined) {
       return undefined;
     }
     const { book } = this.#ports;
-    const tag = readImageName(image.slice(0, image.indexOf('@')));
+    const tag = parseImageName(image.slice(0, image.indexOf('@')));
     const copies = newerBuild(tag, book.copiesOf(name), readyCopies(tx, book, tag));
     const [first] = copies;
     return first === undefined
@@ -92,12 +92,12 @@ export class ImageNames {
    * Whether the pinned image exists only untagged on nodes, because the node that built it is down and no registry has
    * it.
    */
-  #isWithoutName(tx: ReadTx, name: ImageName, before: string | undefined): before is string {
-    const had = before === undefined ? undefined : readImageName(before);
-    if (had?.digest === undefined || fullTag(had) !== fullTag(name)) {
+  #isOnlyUntagged(tx: ReadTx, name: ImageName, before: string | undefined): before is string {
+    const previous = before === undefined ? undefined : parseImageName(before);
+    if (previous?.digest === undefined || fullTag(previous) !== fullTag(name)) {
       return false;
     }
-    const copies = readyCopies(tx, this.#ports.book, had);
+    const copies = readyCopies(tx, this.#ports.book, previous);
     return copies.length > 0 && copies.every(({ image }) => image.digests.length === 0);
   }
 }

@@ -5,32 +5,32 @@ import { beforeEach, expect, test } from 'vitest';
 import { MiniCluster } from '../loops/testing/mini-cluster.ts';
 import type { RpcContext } from '../transport/rpc-server.ts';
 import { RpcLoopback } from '../transport/testing/rpc-loopback.ts';
-import { ImageBook } from './image-book.ts';
+import { ImageIndex } from './image-book.ts';
 import { ImageService } from './image-service.ts';
 import { PULLED, anImage } from './testing/copies.ts';
 
 let nowMs: number;
 let cluster: MiniCluster;
-let book: ImageBook;
+let index: ImageIndex;
 let service: ImageService;
 
 beforeEach(() => {
   nowMs = 1_000;
   cluster = new MiniCluster();
-  book = new ImageBook();
+  index = new ImageIndex();
   ['n1', 'n2', 'n3'].forEach((id) => {
     cluster.addNode(id);
   });
   service = new ImageService({
     clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },
-    book,
+    book: index,
     random: () => 0,
     view: (fn) => fn(cluster.store.view()),
     readCopy: (packed) => packed,
   });
 });
 
-const lineOf = (nodeId: string): RpcContext => ({
+const connectionOf = (nodeId: string): RpcContext => ({
   nodeId,
   channel: {
     id: Number(nodeId.slice(1)),
@@ -41,17 +41,17 @@ const lineOf = (nodeId: string): RpcContext => ({
   },
 });
 const has = (nodeId: string, ...images: NodeImage[]): void => {
-  book.take(nodeId, { t: 'images', port: 7946, images });
+  index.take(nodeId, { t: 'images', port: 7946, images });
 };
 const find = (
-  line: RpcContext,
+  connection: RpcContext,
   image: string,
   changes: Partial<RpcRequest<'findImage'>> = {},
 ): RpcResponse<'findImage'> =>
-  service.find({ image, failedNodes: [], hasRegistryFailed: false, ...changes }, line);
+  service.find({ image, failedNodes: [], hasRegistryFailed: false, ...changes }, connection);
 
 test('one node pulls from the registry, and the others fetch the image from that node', () => {
-  const [first, second] = [lineOf('n1'), lineOf('n2')];
+  const [first, second] = [connectionOf('n1'), connectionOf('n2')];
   expect(find(first, 'app')).toEqual({ t: 'registry' });
   expect(find(second, 'docker.io/library/app:latest')).toMatchObject({ t: 'wait' });
   has('n1', anImage('a', PULLED));
@@ -69,8 +69,8 @@ test('lists nodes that are still downloading after the node that has the image',
     has(id);
   });
   has('n3', anImage('a'));
-  const lines = [lineOf('n1'), lineOf('n2')];
-  const sources = lines.map((line) => find(line, 'app'));
+  const connections = [connectionOf('n1'), connectionOf('n2')];
+  const sources = connections.map((connection) => find(connection, 'app'));
   expect(sources).toMatchObject([
     { sources: [{ nodeId: 'n3' }] },
     { sources: [{ nodeId: 'n3' }, { nodeId: 'n1' }] },
@@ -78,25 +78,25 @@ test('lists nodes that are still downloading after the node that has the image',
 });
 
 test('reports an image as gone only after all nodes have reported, and ignores nodes that are down', () => {
-  book.expect('n2', levelOf('imageSharing'), nowMs);
+  index.expect('n2', levelOf('imageSharing'), nowMs);
   const search = { hasRegistryFailed: true };
-  expect(find(lineOf('n1'), 'app', search)).toMatchObject({ t: 'wait' });
+  expect(find(connectionOf('n1'), 'app', search)).toMatchObject({ t: 'wait' });
   has('n2', anImage('a'));
-  expect(find(lineOf('n1'), 'app', search)).toMatchObject({ t: 'nodes' });
+  expect(find(connectionOf('n1'), 'app', search)).toMatchObject({ t: 'nodes' });
   cluster.run((tx) => tx.patch('node', 'n2', { status: { state: 'down', addr: '' } }));
-  expect(() => find(lineOf('n1'), 'app', search)).toThrow('image app is no longer on any node');
+  expect(() => find(connectionOf('n1'), 'app', search)).toThrow('image app is no longer on any node');
 });
 
 test("stops waiting for a node's report after the timeout", () => {
-  book.expect('n2', levelOf('imageSharing'), nowMs);
+  index.expect('n2', levelOf('imageSharing'), nowMs);
   expect(service.resolve({ image: 'app' }, 'n1')).toMatchObject({ t: 'wait' });
   nowMs += 10_000;
   expect(service.resolve({ image: 'app' }, 'n1')).toEqual({ t: 'named' });
 });
 
 test('retains images that a rollback or a stack revision needs', () => {
-  const left = (id: string): NodeImage => anImage(id, { names: [] });
-  has('n1', left('a'), left('b'), left('c'));
+  const untagged = (id: string): NodeImage => anImage(id, { names: [] });
+  has('n1', untagged('a'), untagged('b'), untagged('c'));
   const spec = (image: string) => ({
     name: 'web',
     task: { container: { image } },
@@ -109,8 +109,8 @@ test('retains images that a rollback or a stack revision needs', () => {
     tx.create('stack', { id: 'k1', name: 'shop', revision: 2, deployedBy: 'ada', copies });
   });
   const images = ['sha256:a', 'sha256:b', 'sha256:c'];
-  const answer = service.spare({ images }, 'n1');
-  expect(answer).toEqual({ t: 'spare', images: ['sha256:c'] });
+  const response = service.spare({ images }, 'n1');
+  expect(response).toEqual({ t: 'spare', images: ['sha256:c'] });
 
   const named = (id: string, tag: string): NodeImage =>
     anImage(id, { names: [`docker.io/library/app:${tag}`] });
@@ -121,7 +121,7 @@ test('retains images that a rollback or a stack revision needs', () => {
 });
 
 test('rejects a removed node', () => {
-  expect(() => find(lineOf('n9'), 'app')).toThrow('removed');
+  expect(() => find(connectionOf('n9'), 'app')).toThrow('removed');
 });
 
 test('the registry pull lease ends when its connection closes', async () => {

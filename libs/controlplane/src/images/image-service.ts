@@ -5,13 +5,13 @@ import type { ReadTx } from '@skep/store';
 import type { ImageSource, RpcRequest, RpcResponse } from '@skep/wire';
 
 import type { RpcContext } from '../transport/rpc-server.ts';
-import { SOURCES_MAX, findImage, type Finding } from './find-image.ts';
-import { isReady, readyCopies, type Copy, type ImageBook } from './image-book.ts';
+import { SOURCES_MAX, findImage, type PullDecision } from './find-image.ts';
+import { isReady, readyCopies, type Copy, type ImageIndex } from './image-book.ts';
 import { copiesFor, platformName } from './image-meaning.ts';
-import { fullTag, readImageName, type ImageName } from './image-name.ts';
-import { ambiguousImage, nameImage } from './name-image.ts';
+import { fullTag, parseImageName, type ImageName } from './image-name.ts';
+import { ambiguousImage, manifestToPin } from './name-image.ts';
 import { isNeeded, isPinnedLocally, neededImages } from './needed-images.ts';
-import { RegistryTurns } from './registry-turns.ts';
+import { PullLeases } from './registry-turns.ts';
 import { spareImages } from './spare-images.ts';
 
 /** The retry delay for a node that must wait. */
@@ -19,7 +19,7 @@ const WAIT_MS = 1_000;
 
 export interface ImagePorts {
   readonly clock: Clock;
-  readonly book: ImageBook;
+  readonly book: ImageIndex;
   /** Returns a number in the range [0, 1). */
   readonly random: () => number;
   view<T>(fn: (tx: ReadTx) => T): T;
@@ -28,7 +28,7 @@ export interface ImagePorts {
 }
 
 /** The state of a connection on which a node searches for an image. */
-interface ImageLine {
+interface ImageConnection {
   readonly id: number;
   readonly nodeId: string;
   /** The image, as the key of its registry pull lease. */
@@ -40,25 +40,25 @@ interface ImageLine {
 /** Serves the image RPCs of nodes from the image index and the store. */
 export class ImageService {
   readonly #ports: ImagePorts;
-  readonly #turns = new RegistryTurns();
-  readonly #lines = new Map<number, ImageLine>();
+  readonly #leases = new PullLeases();
+  readonly #connections = new Map<number, ImageConnection>();
 
   constructor(ports: ImagePorts) {
     this.#ports = ports;
     ports.book.onReport.add((nodeId) => {
-      this.#told(nodeId);
+      this.#onReport(nodeId);
     });
   }
 
   /** @throws SwarmError `permission_denied`, `not_found`, `failed_precondition` for an ambiguous name. */
   find(request: RpcRequest<'findImage'>, context: RpcContext): RpcResponse<'findImage'> {
     return this.#viewAs(context.nodeId, (tx, node) =>
-      this.#find(tx, { line: this.#lineOf(context), node }, request),
+      this.#find(tx, { line: this.#connectionOf(context), node }, request),
     );
   }
 
   resolve({ image }: RpcRequest<'resolveImage'>, nodeId: string): RpcResponse<'resolveImage'> {
-    return this.#viewAs(nodeId, (tx) => this.#name(tx, image));
+    return this.#viewAs(nodeId, (tx) => this.#resolve(tx, image));
   }
 
   spare(request: RpcRequest<'spareImages'>, nodeId: string): RpcResponse<'spareImages'> {
@@ -75,82 +75,85 @@ export class ImageService {
     });
   }
 
-  #lineOf({ nodeId, channel }: RpcContext): ImageLine {
+  #connectionOf({ nodeId, channel }: RpcContext): ImageConnection {
     const { id } = channel;
-    let line = this.#lines.get(id);
-    if (line === undefined) {
-      line = { id, nodeId };
-      this.#lines.set(id, line);
+    let connection = this.#connections.get(id);
+    if (connection === undefined) {
+      connection = { id, nodeId };
+      this.#connections.set(id, connection);
       channel.onClose(() => {
-        this.#lines.delete(id);
-        this.#turns.end(id, this.#held, this.#nowMs());
+        this.#connections.delete(id);
+        this.#leases.end(id, this.#manifestForLease, this.#nowMs());
       });
     }
-    return line;
+    return connection;
   }
 
   #find(
     tx: ReadTx,
-    { line, node }: { readonly line: ImageLine; readonly node: Node },
+    { line: connection, node }: { readonly line: ImageConnection; readonly node: Node },
     { image, failedNodes, hasRegistryFailed }: RpcRequest<'findImage'>,
   ): RpcResponse<'findImage'> {
     const nowMs = this.#nowMs();
-    const name = readImageName(image);
+    const name = parseImageName(image);
     const { os = 'linux', architecture } = node.description?.platform ?? {};
     const platform = platformName(os, architecture);
     const key = `${platform} ${name.digest ?? fullTag(name)}`;
-    this.#begin(line, key);
+    this.#selectImage(connection, key);
     if (hasRegistryFailed) {
-      this.#turns.fail(key, line.id, nowMs);
+      this.#leases.fail(key, connection.id, nowMs);
     }
     const copies = copiesFor(platform, name, readyCopies(tx, this.#ports.book, name));
-    const finding = findImage({
+    const decision = findImage({
       name,
       nodeId: node.id,
-      lineId: line.id,
+      lineId: connection.id,
       hasRegistryFailed,
       copies,
-      givers: this.#givers(copies, [...failedNodes, node.id]),
+      givers: this.#uploadCounts(copies, [...failedNodes, node.id]),
       isComplete: this.#ports.book.isComplete(nowMs),
-      turn: this.#turns.of(key, nowMs),
+      turn: this.#leases.of(key, nowMs),
       random: this.#ports.random(),
     });
-    return this.#tell(tx, finding, { line, key, name, copies });
+    return this.#toResponse(tx, decision, { line: connection, key, name, copies });
   }
 
-  #tell(
+  #toResponse(
     tx: ReadTx,
-    finding: Finding,
+    decision: PullDecision,
     {
-      line,
+      line: connection,
       key,
       name,
       copies,
     }: {
-      readonly line: ImageLine;
+      readonly line: ImageConnection;
       readonly key: string;
       readonly name: ImageName;
       readonly copies: readonly Copy[];
     },
   ): RpcResponse<'findImage'> {
-    const { nodeId } = line;
-    switch (finding.do) {
+    const { nodeId } = connection;
+    switch (decision.do) {
       case 'wait':
         return { t: 'wait', afterMs: WAIT_MS };
       case 'askRegistry':
-        if (finding.isForAll) {
+        if (decision.isForAll) {
           const before = copies.find((copy) => copy.nodeId === nodeId)?.image.manifest;
-          this.#turns.begin(key, { nodeId, lineId: line.id, before }, this.#nowMs());
+          this.#leases.begin(key, { nodeId, lineId: connection.id, before }, this.#nowMs());
         }
         return { t: 'registry' };
       case 'fetch': {
-        const { manifest, nodeIds } = finding;
-        const sources = [...nodeIds, ...this.#getting(manifest, [nodeId, ...nodeIds])].slice(0, SOURCES_MAX);
-        line.fetching = { manifest, nodeId: nodeIds[0] ?? '' };
+        const { manifest, nodeIds } = decision;
+        const sources = [...nodeIds, ...this.#downloadingNodes(manifest, [nodeId, ...nodeIds])].slice(
+          0,
+          SOURCES_MAX,
+        );
+        connection.fetching = { manifest, nodeId: nodeIds[0] ?? '' };
         return { t: 'nodes', manifest, sources: sources.map((id) => this.#sourceOf(tx, id)) };
       }
       case 'refuse':
-        throw ambiguousImage(name, finding.namesakes, (id) => nodeTitle(tx, id));
+        throw ambiguousImage(name, decision.namesakes, (id) => nodeTitle(tx, id));
       case 'giveUp':
         throw new SwarmError(
           'not_found',
@@ -161,38 +164,38 @@ export class ImageService {
   }
 
   /** A connection searches for one image at a time, so a new key releases its lease. */
-  #begin(line: ImageLine, key: string): void {
-    if (line.key !== key) {
-      this.#turns.end(line.id, this.#held, this.#nowMs());
+  #selectImage(connection: ImageConnection, key: string): void {
+    if (connection.key !== key) {
+      this.#leases.end(connection.id, this.#manifestForLease, this.#nowMs());
     }
-    line.key = key;
-    line.fetching = undefined;
+    connection.key = key;
+    connection.fetching = undefined;
   }
 
   /** Returns the nodes that can serve one of the copies, with their current number of uploads. */
-  #givers(copies: readonly Copy[], except: readonly string[]): ReadonlyMap<string, number> {
+  #uploadCounts(copies: readonly Copy[], except: readonly string[]): ReadonlyMap<string, number> {
     const excepted = new Set(except);
-    const givers = new Map<string, number>();
+    const uploads = new Map<string, number>();
     for (const { nodeId } of copies) {
       if (!excepted.has(nodeId) && this.#ports.book.portOf(nodeId) !== undefined) {
-        givers.set(nodeId, 0);
+        uploads.set(nodeId, 0);
       }
     }
-    for (const { fetching } of this.#lines.values()) {
-      const load = givers.get(fetching?.nodeId ?? '');
+    for (const { fetching } of this.#connections.values()) {
+      const load = uploads.get(fetching?.nodeId ?? '');
       if (fetching !== undefined && load !== undefined) {
-        givers.set(fetching.nodeId, load + 1);
+        uploads.set(fetching.nodeId, load + 1);
       }
     }
-    return givers;
+    return uploads;
   }
 
   /** Returns the other nodes that are downloading an image. They can serve the layers that they already have. */
-  #getting(manifest: string, except: readonly string[]): readonly string[] {
-    const getting = [...this.#lines.values()]
-      .filter((line) => line.fetching?.manifest === manifest)
-      .map((line) => line.nodeId);
-    return [...new Set(getting)].filter(
+  #downloadingNodes(manifest: string, except: readonly string[]): readonly string[] {
+    const downloading = [...this.#connections.values()]
+      .filter((connection) => connection.fetching?.manifest === manifest)
+      .map((connection) => connection.nodeId);
+    return [...new Set(downloading)].filter(
       (id) => !except.includes(id) && this.#ports.book.portOf(id) !== undefined,
     );
   }
@@ -202,13 +205,13 @@ export class ImageService {
     return { nodeId, addr: formatHostPort(host, this.#ports.book.portOf(nodeId) ?? 0) };
   }
 
-  #name(tx: ReadTx, image: string): RpcResponse<'resolveImage'> {
+  #resolve(tx: ReadTx, image: string): RpcResponse<'resolveImage'> {
     const { book } = this.#ports;
-    const name = readImageName(image);
+    const name = parseImageName(image);
     if (name.digest === undefined && !book.isComplete(this.#nowMs())) {
       return { t: 'wait', afterMs: WAIT_MS };
     }
-    const manifest = nameImage(name, readyCopies(tx, book, name), (id) => nodeTitle(tx, id));
+    const manifest = manifestToPin(name, readyCopies(tx, book, name), (id) => nodeTitle(tx, id));
     return { t: 'named', manifest };
   }
 
@@ -218,11 +221,11 @@ export class ImageService {
     { images, isRequested }: RpcRequest<'spareImages'>,
   ): RpcResponse<'spareImages'> {
     const { book } = this.#ports;
-    const asked = new Set(images);
+    const requested = new Set(images);
     const needs = neededImages(tx, (packed) => this.#ports.readCopy(packed));
     const candidates = book
       .imagesOf(node.id)
-      .filter(({ id }) => asked.has(id))
+      .filter(({ id }) => requested.has(id))
       .map((image) => {
         const holders = book.copiesBy(image.manifest).map(({ nodeId }) => nodeId);
         return {
@@ -235,21 +238,21 @@ export class ImageService {
     return { t: 'spare', images: [...spare] };
   }
 
-  #told(nodeId: string): void {
-    this.#turns.told(nodeId, this.#held, this.#nowMs());
-    for (const line of this.#lines.values()) {
-      const manifest = line.nodeId === nodeId ? line.fetching?.manifest : undefined;
-      if (manifest !== undefined && this.#holds(nodeId, manifest) !== undefined) {
-        line.fetching = undefined;
+  #onReport(nodeId: string): void {
+    this.#leases.told(nodeId, this.#manifestForLease, this.#nowMs());
+    for (const connection of this.#connections.values()) {
+      const manifest = connection.nodeId === nodeId ? connection.fetching?.manifest : undefined;
+      if (manifest !== undefined && this.#manifestOn(nodeId, manifest) !== undefined) {
+        connection.fetching = undefined;
       }
     }
   }
 
   /** Returns the manifest that a node has for a lease key. */
-  readonly #held = (key: string, nodeId: string): string | undefined =>
-    this.#holds(nodeId, key.slice(key.indexOf(' ') + 1));
+  readonly #manifestForLease = (key: string, nodeId: string): string | undefined =>
+    this.#manifestOn(nodeId, key.slice(key.indexOf(' ') + 1));
 
-  #holds(nodeId: string, key: string): string | undefined {
+  #manifestOn(nodeId: string, key: string): string | undefined {
     return this.#ports.book.copiesBy(key).find((copy) => copy.nodeId === nodeId)?.image.manifest;
   }
 

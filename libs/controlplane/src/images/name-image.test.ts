@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { fullTag, readImageName } from './image-name.ts';
-import { nameImage, withDigest } from './name-image.ts';
+import { fullTag, parseImageName } from './image-name.ts';
+import { manifestToPin, withDigest } from './name-image.ts';
 import { PULLED, aCopy } from './testing/copies.ts';
 
 test.each([
@@ -10,14 +10,14 @@ test.each([
   ['team/app:latest', 'docker.io/team/app:latest', 'team/app:latest@sha256:m'],
   ['localhost:5000/app', 'localhost:5000/app:latest', 'localhost:5000/app:latest@sha256:m'],
 ])('normalizes %s to %s, and pins it as %s', (text, full, pinned) => {
-  const name = readImageName(text);
+  const name = parseImageName(text);
   expect(fullTag(name)).toBe(full);
   expect(withDigest(name, 'sha256:m')).toBe(pinned);
 });
 
 test('parses a digest with and without a tag', () => {
-  expect(readImageName('app:1@sha256:m')).toMatchObject({ tag: '1', digest: 'sha256:m' });
-  expect(readImageName('app@sha256:m').tag).toBeUndefined();
+  expect(parseImageName('app:1@sha256:m')).toMatchObject({ tag: '1', digest: 'sha256:m' });
+  expect(parseImageName('app@sha256:m').tag).toBeUndefined();
 });
 
 const ARM = { platform: 'linux/arm64/v8' };
@@ -38,13 +38,13 @@ test.each([
     'sha256:m-a',
   ],
 ])('resolves a name that exists on %s', (_who, copies, manifest) => {
-  expect(nameImage(readImageName('app'), copies, (id) => id)).toBe(manifest);
+  expect(manifestToPin(parseImageName('app'), copies, (id) => id)).toBe(manifest);
 });
 
 test('rejects an ambiguous name with the images of each node and a remedy', () => {
   const copies = [aCopy('n2', 'aaaaaaaaaaaaaaaa'), aCopy('n1', 'aaaaaaaaaaaaaaaa'), aCopy('n3', 'b')];
   const title = (id: string): string => `host-${id}`;
-  expect(() => nameImage(readImageName('app'), copies, title)).toThrow(
+  expect(() => manifestToPin(parseImageName('app'), copies, title)).toThrow(
     'app refers to different images on different nodes: aaaaaaaaaaaa on host-n1, host-n2; b on host-n3; ' +
       'specify the image by digest, or copy the correct one to all nodes: swarm image push --from NODE --all-nodes app',
   );

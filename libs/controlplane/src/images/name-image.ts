@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 
 import type { Copy } from './image-book.ts';
-import { meaningOf, platformOfImage, type Namesake } from './image-meaning.ts';
+import { resolveTag, platformOfImage, type ImageCandidate } from './image-meaning.ts';
 import type { ImageName } from './image-name.ts';
 
 /**
@@ -9,30 +9,30 @@ import type { ImageName } from './image-name.ts';
  * platform has a different image.
  * @throws SwarmError `failed_precondition` with the reason `image.ambiguous`.
  */
-export function nameImage(
+export function manifestToPin(
   name: ImageName,
   copies: readonly Copy[],
   nodeName: (nodeId: string) => string,
 ): string | undefined {
-  if (name.digest !== undefined || meaningOf(name, copies).is === 'registry') {
+  if (name.digest !== undefined || resolveTag(name, copies).is === 'registry') {
     return undefined;
   }
   const platforms = Map.groupBy(copies, platformOfImage);
-  const meanings = [...platforms.values()].map((group) => meaningOf(name, group));
-  for (const meaning of meanings) {
-    if (meaning.is === 'several') {
-      throw ambiguousImage(name, meaning.images, nodeName);
+  const resolutions = [...platforms.values()].map((group) => resolveTag(name, group));
+  for (const resolution of resolutions) {
+    if (resolution.is === 'several') {
+      throw ambiguousImage(name, resolution.images, nodeName);
     }
   }
-  const [only, another] = meanings;
+  const [only, another] = resolutions;
   return only?.is === 'image' && another === undefined ? only.manifest : undefined;
 }
 
 const SHORT_ID_LENGTH = 12;
-const NAMESAKES_TOLD_MAX = 5;
-const NODES_TOLD_MAX = 5;
+const IMAGES_LISTED_MAX = 5;
+const NODES_LISTED_MAX = 5;
 
-const some = (items: readonly string[], max: number, separator: string): string =>
+const joinTruncated = (items: readonly string[], max: number, separator: string): string =>
   items.length <= max
     ? items.join(separator)
     : `${items.slice(0, max).join(separator)}${separator}and ${String(items.length - max)} more`;
@@ -40,14 +40,14 @@ const some = (items: readonly string[], max: number, separator: string): string 
 /** Returns the error for an ambiguous name. It lists the image on each node and suggests a fix. */
 export function ambiguousImage(
   { text }: ImageName,
-  namesakes: readonly Namesake[],
+  candidates: readonly ImageCandidate[],
   nodeName: (nodeId: string) => string,
 ): SwarmError {
-  const each = namesakes.map(({ id, nodeIds }) => {
+  const each = candidates.map(({ id, nodeIds }) => {
     const nodes = nodeIds.map(nodeName).toSorted();
-    return `${id.replace('sha256:', '').slice(0, SHORT_ID_LENGTH)} on ${some(nodes, NODES_TOLD_MAX, ', ')}`;
+    return `${id.replace('sha256:', '').slice(0, SHORT_ID_LENGTH)} on ${joinTruncated(nodes, NODES_LISTED_MAX, ', ')}`;
   });
-  const images = some(each, NAMESAKES_TOLD_MAX, '; ');
+  const images = joinTruncated(each, IMAGES_LISTED_MAX, '; ');
   return new SwarmError(
     'failed_precondition',
     `${text} refers to different images on different nodes: ${images}; ` +

@@ -2,10 +2,10 @@ import { imagesOf } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import type { NodeImage } from '@skep/wire';
 
-import { fullTag, readImageName } from './image-name.ts';
+import { fullTag, parseImageName } from './image-name.ts';
 
 /** The images that services run, would roll back to, or that a stored stack revision references. */
-export interface Needs {
+export interface NeededImages {
   readonly digests: ReadonlySet<string>;
   /** The normalized references without a digest. */
   readonly names: ReadonlySet<string>;
@@ -14,11 +14,11 @@ export interface Needs {
 }
 
 /** `readCopy` decodes a stored stack revision. */
-export function neededImages(tx: ReadTx, readCopy: (packed: string) => string): Needs {
+export function neededImages(tx: ReadTx, readCopy: (packed: string) => string): NeededImages {
   const specs = tx.list('service').flatMap(({ spec, previousSpec }) => [spec, previousSpec ?? spec]);
   const references = specs
     .flatMap(({ task }) => imagesOf(task.container))
-    .map((image) => readImageName(image));
+    .map((image) => parseImageName(image));
   const digests = references.flatMap(({ digest }) => digest ?? []);
   const names = references.filter(({ digest }) => digest === undefined).map(fullTag);
   const texts = tx
@@ -28,9 +28,12 @@ export function neededImages(tx: ReadTx, readCopy: (packed: string) => string): 
   return { digests: new Set(digests), names: new Set(names), texts };
 }
 
-export const isNeeded = ({ digests, names, texts }: Needs, { manifest, names: own }: NodeImage): boolean =>
+export const isNeeded = (
+  { digests, names, texts }: NeededImages,
+  { manifest, names: imageNames }: NodeImage,
+): boolean =>
   digests.has(manifest) ||
-  own.some((name) => names.has(name)) ||
+  imageNames.some((name) => names.has(name)) ||
   texts.some((text) => text.includes(manifest));
 
 /** Whether a registry has this exact manifest. A push compresses local layers, which gives the image another digest. */
@@ -38,5 +41,5 @@ export const isManifestInRegistry = ({ manifest, digests }: NodeImage): boolean 
   digests.some((name) => name.endsWith(`@${manifest}`));
 
 /** Whether a service or a stack revision refers to an image by a digest that only nodes can serve. */
-export const isPinnedLocally = (needs: Needs, image: NodeImage): boolean =>
+export const isPinnedLocally = (needs: NeededImages, image: NodeImage): boolean =>
   !isManifestInRegistry(image) && isNeeded(needs, { ...image, names: [] });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { readImageName } from './image-name.ts';
+import { parseImageName } from './image-name.ts';
 import { newerBuild } from './newer-build.ts';
 import { PULLED, aCopy } from './testing/copies.ts';
 
@@ -16,5 +16,5 @@ test.each([
   ['an image from a registry', [aCopy('n2', 'b', PULLED)], []],
   ['another platform', [aCopy('n2', 'b', { platform: 'linux/arm64' })], []],
 ])('finds the nodes with a newer build when the tag is on %s', (_what, tagged, nodes) => {
-  expect(newerBuild(readImageName('app'), [pinned], tagged).map(({ nodeId }) => nodeId)).toEqual(nodes);
+  expect(newerBuild(parseImageName('app'), [pinned], tagged).map(({ nodeId }) => nodeId)).toEqual(nodes);
 });

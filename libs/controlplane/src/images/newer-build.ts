@@ -1,5 +1,5 @@
 import type { Copy } from './image-book.ts';
-import { meaningOf, platformOfImage } from './image-meaning.ts';
+import { resolveTag, platformOfImage } from './image-meaning.ts';
 import type { ImageName } from './image-name.ts';
 
 /**
@@ -22,7 +22,7 @@ export function newerBuild(
     (copy) =>
       copy.image.id !== own.image.id &&
       platformOfImage(copy) === platformOfImage(own) &&
-      meaningOf(name, [copy]).is === 'image' &&
+      resolveTag(name, [copy]).is === 'image' &&
       (!hasTag || builtMs(copy) >= (own.image.createdAtMs ?? 0)),
   );
   const [newest] = candidates.toSorted((a, b) => builtMs(b) - builtMs(a));

@@ -1,56 +1,56 @@
 import { beforeEach, expect, test } from 'vitest';
 
-import { RegistryTurns } from './registry-turns.ts';
+import { PullLeases } from './registry-turns.ts';
 
-const LINE = 1;
-let turns: RegistryTurns;
+const CONNECTION = 1;
+let leases: PullLeases;
 let held: string | undefined;
-const look = (): string | undefined => held;
-const state = (nowMs: number): string | undefined => turns.of('app', nowMs)?.state;
+const manifestOf = (): string | undefined => held;
+const state = (nowMs: number): string | undefined => leases.of('app', nowMs)?.state;
 
 beforeEach(() => {
-  turns = new RegistryTurns();
+  leases = new PullLeases();
   held = undefined;
-  turns.begin('app', { nodeId: 'n1', lineId: LINE, before: undefined }, 0);
+  leases.begin('app', { nodeId: 'n1', lineId: CONNECTION, before: undefined }, 0);
 });
 
 test('holds a lease until its connection closes, and remembers a failure for 30 seconds', () => {
   expect(state(1e9)).toBe('asking');
-  turns.end(LINE, look, 1_000);
+  leases.end(CONNECTION, manifestOf, 1_000);
   expect(state(30_999)).toBe('failed');
   expect(state(31_000)).toBeUndefined();
 });
 
 test('remembers a successful pull for a minute', () => {
-  turns.told('n1', look, 500);
+  leases.told('n1', manifestOf, 500);
   expect(state(500)).toBe('asking');
   held = 'a';
-  turns.told('n2', look, 500);
+  leases.told('n2', manifestOf, 500);
   expect(state(500)).toBe('asking');
-  turns.told('n1', look, 1_000);
+  leases.told('n1', manifestOf, 1_000);
   expect(state(60_999)).toBe('got');
   expect(state(61_000)).toBeUndefined();
 });
 
 test('completes the pull of an unchanged image only when the connection closes', () => {
   held = 'a';
-  turns.begin('app', { nodeId: 'n1', lineId: LINE, before: 'a' }, 0);
-  turns.told('n1', look, 1);
+  leases.begin('app', { nodeId: 'n1', lineId: CONNECTION, before: 'a' }, 0);
+  leases.told('n1', manifestOf, 1);
   expect(state(1)).toBe('asking');
-  turns.end(LINE, look, 2);
+  leases.end(CONNECTION, manifestOf, 2);
   expect(state(2)).toBe('got');
 });
 
 test("completes the pull if the node's report arrives after its connection has closed", () => {
-  turns.end(LINE, look, 1);
+  leases.end(CONNECTION, manifestOf, 1);
   held = 'a';
-  turns.told('n1', look, 2);
+  leases.told('n1', manifestOf, 2);
   expect(state(2)).toBe('got');
 });
 
 test('lets only the lease holder report a registry failure', () => {
-  turns.fail('app', 2, 1);
+  leases.fail('app', 2, 1);
   expect(state(1)).toBe('asking');
-  turns.fail('app', LINE, 1);
+  leases.fail('app', CONNECTION, 1);
   expect(state(1)).toBe('failed');
 });

@@ -1,10 +1,10 @@
 /** After a successful pull, other nodes fetch that copy for this long instead of contacting the registry. */
 const FRESH_MS = 60_000;
 /** After a failed pull, nodes pull without a lease for this long. */
-const FREE_MS = 30_000;
+const FAILED_MS = 30_000;
 
 /** A registry pull lease: one node pulls an image on behalf of all. */
-export interface Turn {
+export interface PullLease {
   readonly nodeId: string;
   /** The lease lasts as long as this connection. */
   readonly lineId: number;
@@ -16,37 +16,37 @@ export interface Turn {
 }
 
 /** Returns the manifest that a node has for a lease key. */
-type Held = (key: string, nodeId: string) => string | undefined;
+type ManifestLookup = (key: string, nodeId: string) => string | undefined;
 
-const LIFE_MS: Readonly<Record<Turn['state'], number>> = {
+const TTL_MS: Readonly<Record<PullLease['state'], number>> = {
   asking: Number.POSITIVE_INFINITY,
   got: FRESH_MS,
-  failed: FREE_MS,
+  failed: FAILED_MS,
 };
 
 /** The registry pull leases, by image and platform. */
-export class RegistryTurns {
-  readonly #turns = new Map<string, Turn>();
+export class PullLeases {
+  readonly #leases = new Map<string, PullLease>();
 
-  of(key: string, nowMs: number): Turn | undefined {
-    const turn = this.#turns.get(key);
-    return turn !== undefined && nowMs - turn.sinceMs < LIFE_MS[turn.state] ? turn : undefined;
+  of(key: string, nowMs: number): PullLease | undefined {
+    const lease = this.#leases.get(key);
+    return lease !== undefined && nowMs - lease.sinceMs < TTL_MS[lease.state] ? lease : undefined;
   }
 
-  begin(key: string, turn: Pick<Turn, 'nodeId' | 'lineId' | 'before'>, nowMs: number): void {
-    for (const [old, { state, sinceMs }] of this.#turns) {
-      if (nowMs - sinceMs >= LIFE_MS[state]) {
-        this.#turns.delete(old);
+  begin(key: string, lease: Pick<PullLease, 'nodeId' | 'lineId' | 'before'>, nowMs: number): void {
+    for (const [old, { state, sinceMs }] of this.#leases) {
+      if (nowMs - sinceMs >= TTL_MS[state]) {
+        this.#leases.delete(old);
       }
     }
-    this.#turns.set(key, { ...turn, state: 'asking', sinceMs: nowMs });
+    this.#leases.set(key, { ...lease, state: 'asking', sinceMs: nowMs });
   }
 
   /** Records that the pull on this connection failed. */
-  fail(key: string, lineId: number, nowMs: number): void {
-    const turn = this.#turns.get(key);
-    if (turn?.state === 'asking' && turn.lineId === lineId) {
-      this.#turns.set(key, { ...turn, state: 'failed', sinceMs: nowMs });
+  fail(key: string, connectionId: number, nowMs: number): void {
+    const lease = this.#leases.get(key);
+    if (lease?.state === 'asking' && lease.lineId === connectionId) {
+      this.#leases.set(key, { ...lease, state: 'failed', sinceMs: nowMs });
     }
   }
 
@@ -54,11 +54,11 @@ export class RegistryTurns {
    * Releases the leases of a connection that has closed or moved to another image. The pull succeeded if its node has
    * the image.
    */
-  end(lineId: number, held: Held, nowMs: number): void {
+  end(connectionId: number, manifestOf: ManifestLookup, nowMs: number): void {
     this.#settle(
-      (key, turn) =>
-        turn.state === 'asking' && turn.lineId === lineId
-          ? held(key, turn.nodeId) === undefined
+      (key, lease) =>
+        lease.state === 'asking' && lease.lineId === connectionId
+          ? manifestOf(key, lease.nodeId) === undefined
             ? 'failed'
             : 'got'
           : undefined,
@@ -70,22 +70,22 @@ export class RegistryTurns {
    * Handles a node's image report. A new manifest under the name completes its pull, even if the connection closed
    * first.
    */
-  told(nodeId: string, held: Held, nowMs: number): void {
-    this.#settle((key, turn) => {
-      const now = turn.nodeId === nodeId && turn.state !== 'got' ? held(key, nodeId) : undefined;
-      return now !== undefined && now !== turn.before ? 'got' : undefined;
+  told(nodeId: string, manifestOf: ManifestLookup, nowMs: number): void {
+    this.#settle((key, lease) => {
+      const now = lease.nodeId === nodeId && lease.state !== 'got' ? manifestOf(key, nodeId) : undefined;
+      return now !== undefined && now !== lease.before ? 'got' : undefined;
     }, nowMs);
   }
 
   clear(): void {
-    this.#turns.clear();
+    this.#leases.clear();
   }
 
-  #settle(next: (key: string, turn: Turn) => Turn['state'] | undefined, nowMs: number): void {
-    for (const [key, turn] of this.#turns) {
-      const state = next(key, turn);
+  #settle(next: (key: string, lease: PullLease) => PullLease['state'] | undefined, nowMs: number): void {
+    for (const [key, lease] of this.#leases) {
+      const state = next(key, lease);
       if (state !== undefined) {
-        this.#turns.set(key, { ...turn, state, sinceMs: nowMs });
+        this.#leases.set(key, { ...lease, state, sinceMs: nowMs });
       }
     }
   }

@@ -32,7 +32,7 @@ test.each([
 
 test('exactly one node retains each image, and the choice varies by image', () => {
   const holders = ['n1', 'n2', 'n3'];
-  const keepers = Array.from({ length: 20 }, (_, index) => {
+  const retainers = Array.from({ length: 20 }, (_, index) => {
     const image = anImage(String(index));
     const keeping = holders.filter(
       (nodeId) => spareImages(nodeId, [{ image, holders }], always).length === 0,
@@ -40,5 +40,5 @@ test('exactly one node retains each image, and the choice varies by image', () =
     expect(keeping).toHaveLength(1);
     return keeping[0];
   });
-  expect(new Set(keepers).size).toBe(3);
+  expect(new Set(retainers).size).toBe(3);
 });

@@ -24,7 +24,7 @@ export function spareImages(
   return candidates
     .filter(({ image, holders, isPinnedLocally = false }) => {
       const { digests, manifest, names } = image;
-      const isKeptElsewhere = holders.length > 1 && keeperOf(manifest, holders) !== nodeId;
+      const isKeptElsewhere = holders.length > 1 && retainingNode(manifest, holders) !== nodeId;
       return (
         (digests.length > 0 && !isPinnedLocally) ||
         isKeptElsewhere ||
@@ -38,7 +38,7 @@ export function spareImages(
  * Chooses the node that retains an image, by rendezvous hashing. Two nodes that prune concurrently, even under
  * different leaders, thus cannot each rely on the other's copy. The choice varies by image.
  */
-function keeperOf(manifest: string, holders: readonly string[]): string | undefined {
+function retainingNode(manifest: string, holders: readonly string[]): string | undefined {
   const rank = (nodeId: string): string => sha256Hex(Buffer.from(`${manifest} ${nodeId}`));
   return holders
     .map((nodeId) => ({ nodeId, rank: rank(nodeId) }))

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
-import { askHelper } from './credential-helper.ts';
+import { getHelperCredentials } from './credential-helper.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'skep-helper-'));
 
@@ -24,16 +24,18 @@ function install(name: string, script: string): void {
 
 test("passes the registry to the helper, but not the manager's environment", async () => {
   install('echo', `read -r url; printf '{"Username":"%s","Secret":"%s"}' "$1 $url" "$DATABASE_PASSWORD-"`);
-  expect(await askHelper('echo', 'registry.example.com')).toEqual({
+  expect(await getHelperCredentials('echo', 'registry.example.com')).toEqual({
     username: 'get registry.example.com',
     password: '-',
   });
-  expect(await askHelper('echo', 'docker.io')).toMatchObject({ username: 'get https://index.docker.io/v1/' });
+  expect(await getHelperCredentials('echo', 'docker.io')).toMatchObject({
+    username: 'get https://index.docker.io/v1/',
+  });
 });
 
 test('recognizes an identity token by its user name', async () => {
   install('token', `echo '{"ServerURL":"x","Username":"<token>","Secret":"abc"}'`);
-  expect(await askHelper('token', 'registry.example.com')).toEqual({ identityToken: 'abc' });
+  expect(await getHelperCredentials('token', 'registry.example.com')).toEqual({ identityToken: 'abc' });
 });
 
 test.each([
@@ -42,11 +44,11 @@ test.each([
   ['something else', 'echo secret-looking text', /its output is not valid credentials$/],
 ])("reports the helper's error for %s", async (_, script, expected) => {
   install('failing', script);
-  await expect(askHelper('failing', 'registry.example.com')).rejects.toThrow(expected);
+  await expect(getHelperCredentials('failing', 'registry.example.com')).rejects.toThrow(expected);
 });
 
 test('names a helper that is not installed', async () => {
-  await expect(askHelper('nosuch', 'registry.example.com')).rejects.toThrow(
+  await expect(getHelperCredentials('nosuch', 'registry.example.com')).rejects.toThrow(
     'docker-credential-nosuch returned no credentials: it is not installed',
   );
 });

@@ -13,27 +13,27 @@ const DOCKER_HUB_URL = 'https://index.docker.io/v1/';
 /** The user name that marks the secret as an identity token. */
 const TOKEN_USER = '<token>';
 
-const HelperAnswer = z.object({ Username: z.string(), Secret: z.string().min(1) });
+const HelperOutput = z.object({ Username: z.string(), Secret: z.string().min(1) });
 
 /**
  * Gets registry credentials from `docker-credential-NAME`, using Docker's helper protocol. The helper runs without a
  * shell, as the manager's unprivileged user, with only PATH, LANG and HOME set.
  * @throws SwarmError `failed_precondition` with the helper's error message.
  */
-export async function askHelper(name: string, registry: string): Promise<RegistryCredentials> {
+export async function getHelperCredentials(name: string, registry: string): Promise<RegistryCredentials> {
   const program = `docker-credential-${name}`;
   const { code, output } = await runHelper(program, registry === 'docker.io' ? DOCKER_HUB_URL : registry);
   if (code !== 0) {
     // Helpers print their errors to stdout.
-    const why = output.trim().split('\n')[0]?.slice(0, 200) ?? '';
+    const reason = output.trim().split('\n')[0]?.slice(0, 200) ?? '';
     const exit = code === null ? 'it was killed by a signal' : `it exited with code ${String(code)}`;
-    throw refusal(program, why === '' ? exit : why);
+    throw helperError(program, reason === '' ? exit : reason);
   }
-  const answer = HelperAnswer.safeParse(parseJson(output));
-  if (!answer.success) {
-    throw refusal(program, 'its output is not valid credentials');
+  const parsed = HelperOutput.safeParse(parseJson(output));
+  if (!parsed.success) {
+    throw helperError(program, 'its output is not valid credentials');
   }
-  const { Username, Secret } = answer.data;
+  const { Username, Secret } = parsed.data;
   return Username === TOKEN_USER ? { identityToken: Secret } : { username: Username, password: Secret };
 }
 
@@ -51,12 +51,12 @@ async function runHelper(program: string, input: string): Promise<{ code: number
     return { code: exitCode, output: stdout.toString() };
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
-    throw refusal(program, isMissing ? 'it is not installed' : errorMessage(error));
+    throw helperError(program, isMissing ? 'it is not installed' : errorMessage(error));
   }
 }
 
-function refusal(program: string, why: string): SwarmError {
-  return new SwarmError('failed_precondition', `${program} returned no credentials: ${why}`);
+function helperError(program: string, reason: string): SwarmError {
+  return new SwarmError('failed_precondition', `${program} returned no credentials: ${reason}`);
 }
 
 function parseJson(text: string): unknown {

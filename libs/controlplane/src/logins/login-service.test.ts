@@ -7,14 +7,14 @@ import { expect, test } from 'vitest';
 
 import type { RpcServerPorts } from '../transport/rpc-server.ts';
 import { RpcLoopback, following } from '../transport/testing/rpc-loopback.ts';
-import { LoginService, type LoginPorts } from './login-service.ts';
+import { CredentialService, type CredentialPorts } from './login-service.ts';
 
 const IMAGE = 'registry.example.com/team/web:1';
 
 /** Node n1 has the task t1 of the service s1. */
-function aCluster(
+function newCluster(
   logins: readonly Partial<Login>[],
-  ports: Partial<LoginPorts> = {},
+  ports: Partial<CredentialPorts> = {},
   server: Partial<RpcServerPorts> = {},
 ) {
   const store = new Store();
@@ -41,7 +41,7 @@ function aCluster(
       tx.create('login', { id: `l${String(index)}`, registry: 'registry.example.com', ...login });
     });
   });
-  const service = new LoginService({
+  const service = new CredentialService({
     clock: { nowMs: () => 0, monotonicMs: () => 0 },
     log: pino({ level: 'silent' }),
     view: (fn) => fn(store.view()),
@@ -61,7 +61,7 @@ function aCluster(
 const credentials = { username: 'ada', password: 'pw' };
 
 test('sends credentials only to the node whose task needs the image', async () => {
-  const { ask, run } = aCluster([{ credentials }]);
+  const { ask, run } = newCluster([{ credentials }]);
   expect(await ask()).toEqual({ t: 'login', login: { id: 'l0', credentials } });
   await expect(ask({}, 'n2')).rejects.toThrow('no task on this node currently needs');
   await expect(ask({ image: 'registry.example.com/other' })).rejects.toThrow(
@@ -72,44 +72,44 @@ test('sends credentials only to the node whose task needs the image', async () =
 });
 
 test('returns the next credentials after a rejection, until none are left', async () => {
-  const { ask } = aCluster([{ serviceId: 's1', credentials }, { credentials: { username: 'all' } }]);
+  const { ask } = newCluster([{ serviceId: 's1', credentials }, { credentials: { username: 'all' } }]);
   expect(await ask()).toMatchObject({ login: { id: 'l0' } });
   expect(await ask({ refused: ['l0'] })).toMatchObject({ login: { id: 'l1' } });
   expect(await ask({ refused: ['l0', 'l1'] })).toEqual({ t: 'login' });
 });
 
 test('shares one helper result between concurrent requests', async () => {
-  let asked = 0;
+  let calls = 0;
   const askHelper = (name: string, registry: string): Promise<typeof credentials> => {
-    asked += 1;
+    calls += 1;
     return Promise.resolve({ username: `${name}@${registry}`, password: 'pw' });
   };
-  const { ask } = aCluster([{ helper: 'ecr-login' }], { askHelper });
+  const { ask } = newCluster([{ helper: 'ecr-login' }], { askHelper });
   const [first] = await Promise.all([ask(), ask()]);
   expect(first).toMatchObject({ login: { credentials: { username: 'ecr-login@registry.example.com' } } });
-  expect(asked).toBe(1);
+  expect(calls).toBe(1);
 });
 
 test("reports a helper's error only when no other credentials are left", async () => {
   const failing = { helper: 'broken', repositories: 'team' };
-  await expect(aCluster([failing]).ask()).rejects.toThrow('no login');
-  expect(await aCluster([failing, { credentials }]).ask()).toMatchObject({ login: { credentials } });
+  await expect(newCluster([failing]).ask()).rejects.toThrow('no login');
+  expect(await newCluster([failing, { credentials }]).ask()).toMatchObject({ login: { credentials } });
 });
 
 test('a follower redirects to the leader', async () => {
-  const { ask } = aCluster([], {}, following('10.0.0.1:2377'));
+  const { ask } = newCluster([], {}, following('10.0.0.1:2377'));
   await expect(ask()).rejects.toMatchObject({ code: 'not_leader', details: { leaderAddr: '10.0.0.1:2377' } });
 });
 
 test('audits each use of credentials with the registry and node', async () => {
   const uses: unknown[] = [];
-  await aCluster([{ credentials }], { audit: (use) => uses.push(use) }).ask();
+  await newCluster([{ credentials }], { audit: (use) => uses.push(use) }).ask();
   const target = { kind: 'registryLogin', id: 'l0', name: 'registry.example.com' };
   expect(uses).toEqual([{ target, sentTo: 'node n1 for registry.example.com' }]);
 });
 
 test('a node gets credentials for an image that its task mounts', async () => {
-  const { ask, run } = aCluster([{ credentials }]);
+  const { ask, run } = newCluster([{ credentials }]);
   const container = { image: 'web', imageMounts: [{ image: IMAGE, target: '/a' }] };
   run((tx) => tx.patch('task', 't1', { spec: { container } }));
   expect(await ask()).toMatchObject({ login: { credentials } });

@@ -14,9 +14,9 @@ import type { Logger } from 'pino';
 import type { CredentialUse } from '../credential-audit.ts';
 
 /** A helper's result is cached for this long, so that concurrent pulls share it. */
-const HELPER_ANSWER_MS = 30_000;
+const HELPER_CACHE_MS = 30_000;
 
-export interface LoginPorts {
+export interface CredentialPorts {
   readonly clock: Clock;
   readonly log: Logger;
   view<T>(fn: (tx: ReadTx) => T): T;
@@ -25,17 +25,17 @@ export interface LoginPorts {
   audit(use: CredentialUse): void;
 }
 
-interface HelperAnswer {
+interface CachedCredentials {
   readonly credentials: Promise<RegistryCredentials>;
   readonly untilMs: number;
 }
 
 /** Gives a node the registry credentials that one of its tasks needs, and no others. */
-export class LoginService {
-  readonly #ports: LoginPorts;
-  readonly #helperAnswers = new Map<string, HelperAnswer>();
+export class CredentialService {
+  readonly #ports: CredentialPorts;
+  readonly #helperCache = new Map<string, CachedCredentials>();
 
-  constructor(ports: LoginPorts) {
+  constructor(ports: CredentialPorts) {
     this.#ports = ports;
   }
 
@@ -94,14 +94,14 @@ export class LoginService {
   #fromHelper({ helper = '', registry }: Login): Promise<RegistryCredentials> {
     const key = `${helper} ${registry}`;
     const nowMs = this.#ports.clock.monotonicMs();
-    const known = this.#helperAnswers.get(key);
-    if (known !== undefined && known.untilMs > nowMs) {
-      return known.credentials;
+    const cached = this.#helperCache.get(key);
+    if (cached !== undefined && cached.untilMs > nowMs) {
+      return cached.credentials;
     }
     const credentials = this.#ports.askHelper(helper, registry);
-    this.#helperAnswers.set(key, { credentials, untilMs: nowMs + HELPER_ANSWER_MS });
+    this.#helperCache.set(key, { credentials, untilMs: nowMs + HELPER_CACHE_MS });
     credentials.catch(() => {
-      this.#helperAnswers.delete(key);
+      this.#helperCache.delete(key);
     });
     return credentials;
   }

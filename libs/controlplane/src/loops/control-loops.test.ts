@@ -369,14 +369,14 @@ describe('global services', () => {
     const cluster = setUp();
     const id = deploy(cluster, { ...aSpec('agent', 0), mode: { type: 'global' } });
     cluster.until(() => cluster.running(id).length === 3);
-    let least = 3;
+    let fewest = 3;
     cluster.check = () => {
-      least = Math.min(least, cluster.running(id).length);
+      fewest = Math.min(fewest, cluster.running(id).length);
     };
     update(cluster, id, 'good:2');
     cluster.until(() => service(cluster, id)?.updateStatus?.state === 'completed');
     expect(image(cluster, id)).toEqual(['good:2', 'good:2', 'good:2']);
-    expect(least).toBe(2);
+    expect(fewest).toBe(2);
   });
 });
 

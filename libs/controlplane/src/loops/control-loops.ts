@@ -3,14 +3,14 @@ import { AddressAllocator, ORPHAN_AFTER_MS, removeExpiredSessions } from '@skep/
 import type { AppliedEntry, WriteTx } from '@skep/store';
 
 import type { ReadsState } from '../state-access.ts';
-import { runTurn, type TurnResult } from './turn.ts';
+import { runPass, type PassResult } from './turn.ts';
 import { WakeTimes } from './wake-times.ts';
-import { WorkList } from './work-list.ts';
+import { WorkQueue } from './work-list.ts';
 
 export interface LoopLog {
-  debug(facts: object, message: string): void;
-  info(facts: object, message: string): void;
-  warn(facts: object, message: string): void;
+  debug(fields: object, message: string): void;
+  info(fields: object, message: string): void;
+  warn(fields: object, message: string): void;
 }
 
 /** The dependencies of the control loops. */
@@ -34,15 +34,15 @@ export interface ControlLoopPorts extends ReadsState {
 }
 
 /** The maximum number of new tasks per pass: as many as fit into one log entry. */
-const TURN_CREATE_MAX = 200;
+const PASS_CREATE_MAX = 200;
 
 /** The bounds of the retry interval for unschedulable tasks. It grows with the number of tasks and nodes. */
 const RETRY_MIN_MS = 10;
 const RETRY_MAX_MS = 100;
 
 /** The bounds of the backoff after a failed pass. */
-const BACKOFF_FIRST_MS = 20;
-const BACKOFF_LAST_MS = 2000;
+const BACKOFF_BASE_MS = 20;
+const BACKOFF_MAX_MS = 2000;
 
 /** The interval of the sweep for orphaned tasks and expired sessions. */
 const SWEEP_INTERVAL_MS = 60_000;
@@ -54,13 +54,13 @@ const SWEEP_INTERVAL_MS = 60_000;
  */
 export class ControlLoops {
   readonly #ports: ControlLoopPorts;
-  readonly #work = new WorkList();
+  readonly #work = new WorkQueue();
   readonly #wakeTimes = new WakeTimes();
   #allocator = new AddressAllocator();
   #stops: (() => void)[] = [];
-  #cancelTurn: (() => void) | undefined;
-  #turnAtMs = Number.POSITIVE_INFINITY;
-  #isTurning = false;
+  #cancelPass: (() => void) | undefined;
+  #passAtMs = Number.POSITIVE_INFINITY;
+  #isPassRunning = false;
   #isRunning = false;
   /** Fences callbacks from an earlier leadership term. */
   #term = 0;
@@ -78,11 +78,11 @@ export class ControlLoops {
     }
     this.#isRunning = true;
     this.#term += 1;
-    this.#isTurning = false;
+    this.#isPassRunning = false;
     this.#failures = 0;
     this.#allocator = new AddressAllocator();
     this.#stops = [
-      this.#ports.onApplied((applied) => this.#noteApplied(applied)),
+      this.#ports.onApplied((applied) => this.#onApplied(applied)),
       this.#ports.onRestored(() => this.#rebuild()),
     ];
     this.#scheduleSweep();
@@ -95,39 +95,39 @@ export class ControlLoops {
     this.#term += 1;
     this.#stops.forEach((stop) => stop());
     this.#stops = [];
-    this.#cancelTurn?.();
-    this.#cancelTurn = undefined;
-    this.#turnAtMs = Number.POSITIVE_INFINITY;
+    this.#cancelPass?.();
+    this.#cancelPass = undefined;
+    this.#passAtMs = Number.POSITIVE_INFINITY;
     this.#wakeTimes.clear();
   }
 
-  #noteApplied({ events }: AppliedEntry): void {
+  #onApplied({ events }: AppliedEntry): void {
     if (events.length > 0) {
       this.#ports.view((tx) => this.#work.note(tx, events));
-      this.#scheduleTurn();
+      this.#schedulePass();
     }
   }
 
   #rebuild(): void {
     this.#ports.view((tx) => this.#work.rebuild(tx));
-    this.#scheduleTurn();
+    this.#schedulePass();
   }
 
   /** Schedules the next pass: immediately if there is work, otherwise when a service or a retry is due. */
-  #scheduleTurn(): void {
-    if (!this.#isRunning || this.#isTurning) {
+  #schedulePass(): void {
+    if (!this.#isRunning || this.#isPassRunning) {
       return;
     }
     const nowMs = this.#ports.clock.nowMs();
     const atMs = Math.max(nowMs + this.#backoffMs(), this.#nextWorkMs(nowMs));
-    if (atMs >= this.#turnAtMs) {
+    if (atMs >= this.#passAtMs) {
       return;
     }
-    this.#cancelTurn?.();
-    this.#cancelTurn = undefined;
-    this.#turnAtMs = atMs;
+    this.#cancelPass?.();
+    this.#cancelPass = undefined;
+    this.#passAtMs = atMs;
     if (Number.isFinite(atMs)) {
-      this.#cancelTurn = this.#ports.timers.after(Math.max(0, atMs - nowMs), () => this.#turn());
+      this.#cancelPass = this.#ports.timers.after(Math.max(0, atMs - nowMs), () => this.#startPass());
     }
   }
 
@@ -147,19 +147,19 @@ export class ControlLoops {
   #backoffMs(): number {
     return this.#failures === 0
       ? 0
-      : backoffMs(this.#failures - 1, { baseMs: BACKOFF_FIRST_MS, maxMs: BACKOFF_LAST_MS });
+      : backoffMs(this.#failures - 1, { baseMs: BACKOFF_BASE_MS, maxMs: BACKOFF_MAX_MS });
   }
 
-  #turn(): void {
-    this.#cancelTurn = undefined;
-    this.#turnAtMs = Number.POSITIVE_INFINITY;
+  #startPass(): void {
+    this.#cancelPass = undefined;
+    this.#passAtMs = Number.POSITIVE_INFINITY;
     const nowMs = this.#ports.clock.nowMs();
     const work = this.#work;
     this.#wakeTimes.takeDue(nowMs).forEach((key) => {
       work.noteDue(key);
     });
     if (work.isEmpty) {
-      this.#scheduleTurn();
+      this.#schedulePass();
       return;
     }
     // Rate-limits retries of unschedulable tasks, even if something else triggered this pass.
@@ -167,10 +167,10 @@ export class ControlLoops {
     work.isRetryDue &&= nowMs >= this.#retryAtMs;
     const isRetrying = work.isRetryDue;
     const term = this.#term;
-    this.#isTurning = true;
+    this.#isPassRunning = true;
     this.#ports.change(
       (tx) => {
-        const result = this.#think(tx);
+        const result = this.#reconcile(tx);
         work.looked(result);
         work.hasNewNetworks = false;
         work.isRetryDue = isRetryDue && !isRetrying;
@@ -180,17 +180,17 @@ export class ControlLoops {
       },
       (isOk) => {
         if (term === this.#term) {
-          this.#isTurning = false;
-          this.#turnDone(isOk);
+          this.#isPassRunning = false;
+          this.#onPassDone(isOk);
         }
       },
     );
   }
 
-  #think(tx: WriteTx): TurnResult {
-    return runTurn(tx, {
+  #reconcile(tx: WriteTx): PassResult {
+    return runPass(tx, {
       work: this.#work,
-      createMax: this.#ports.createMax ?? TURN_CREATE_MAX,
+      createMax: this.#ports.createMax ?? PASS_CREATE_MAX,
       wakeTimes: this.#wakeTimes,
       allocator: this.#allocator,
       newId: this.#ports.newId,
@@ -200,10 +200,10 @@ export class ControlLoops {
     });
   }
 
-  #turnDone(isOk: boolean): void {
+  #onPassDone(isOk: boolean): void {
     if (isOk) {
       this.#failures = 0;
-      this.#scheduleTurn();
+      this.#schedulePass();
       return;
     }
     this.#failures += 1;
@@ -237,7 +237,7 @@ export class ControlLoops {
         }
       }
     });
-    this.#scheduleTurn();
+    this.#schedulePass();
     this.#ports.change(
       (tx) => {
         removeExpiredSessions(tx);

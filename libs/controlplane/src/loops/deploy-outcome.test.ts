@@ -235,9 +235,9 @@ describe('a drain', () => {
   });
 
   test('keeps the task through one failed replacement, and finishes when they keep failing', () => {
-    const { cluster, id, nodes } = drain(START_FIRST, (made) => {
-      made.addNode('n2');
-      made.images.set('good:1', { endsAs: 'rejected', runsMs: 1_000_000 });
+    const { cluster, id, nodes } = drain(START_FIRST, (target) => {
+      target.addNode('n2');
+      target.images.set('good:1', { endsAs: 'rejected', runsMs: 1_000_000 });
     });
     cluster.until(() => history(cluster, id).length === 3);
     expect(nodes()).toEqual(['n1']);

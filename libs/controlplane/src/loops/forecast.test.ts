@@ -6,18 +6,18 @@ import type { WriteTx } from '@skep/store';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 
-interface Present {
+interface Current {
   readonly replicas: number;
   readonly gib: number;
 }
 
-interface Wanted extends Present {
+interface Desired extends Current {
   readonly order?: 'stop-first' | 'start-first';
   readonly parallelism?: number;
   readonly constraints?: string[];
 }
 
-function specOf({ replicas, gib, constraints = [], ...update }: Wanted, image: string): ServiceSpec {
+function specOf({ replicas, gib, constraints = [], ...update }: Desired, image: string): ServiceSpec {
   return aSpec('web', replicas, {
     task: {
       container: { image },
@@ -29,7 +29,7 @@ function specOf({ replicas, gib, constraints = [], ...update }: Wanted, image: s
 }
 
 /** The only node has 8 GiB. The forecast must match what the loops then do. */
-test.each<[name: string, present: Present, wanted: Wanted, waiting: number]>([
+test.each<[name: string, present: Current, wanted: Desired, waiting: number]>([
   ['smaller tasks leave room for one more', { replicas: 2, gib: 4 }, { replicas: 3, gib: 2 }, 0],
   ['equal tasks leave none', { replicas: 2, gib: 4 }, { replicas: 3, gib: 4 }, 1],
   ['many more do not hold up the others', { replicas: 2, gib: 4 }, { replicas: 5, gib: 2 }, 1],
@@ -55,14 +55,14 @@ test.each<[name: string, present: Present, wanted: Wanted, waiting: number]>([
     { replicas: 3, gib: 1, constraints: ['node.labels.gpu==1'] },
     3,
   ],
-])('forecasts the number of pending tasks: %s', (_name, present, wanted, waiting) => {
+])('forecasts the number of pending tasks: %s', (_name, current, desired, waiting) => {
   const cluster = new MiniCluster();
   cluster.addNode('n1');
-  const { id } = cluster.run((tx) => createService(tx, specOf(present, 'web:1'), cluster));
-  cluster.until(() => cluster.running(id).length === present.replicas);
+  const { id } = cluster.run((tx) => createService(tx, specOf(current, 'web:1'), cluster));
+  cluster.until(() => cluster.running(id).length === current.replicas);
   const update = (tx: WriteTx) => {
     const before = tx.get('service', id);
-    const after = updateService(tx, { service: id, spec: specOf(wanted, 'web:2') });
+    const after = updateService(tx, { service: id, spec: specOf(desired, 'web:2') });
     return forecastTasks(tx, before, after, { nodes: NodeSet.fromStore(tx) });
   };
   const forecast = cluster.run(update);

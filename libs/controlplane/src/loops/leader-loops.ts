@@ -10,7 +10,7 @@ const ACTOR: Actor = { name: 'system', from: 'leader', via: 'system' };
 
 /** Adapts the control loops to the ports of the control plane. This is the default of its `loops` option. */
 export function leaderLoops(ports: LoopPorts, timers: Timers = processTimers): LeaderDuty {
-  let turns = 0;
+  let passes = 0;
   return new ControlLoops({
     clock: ports.clock,
     timers,
@@ -20,16 +20,16 @@ export function leaderLoops(ports: LoopPorts, timers: Timers = processTimers): L
     onApplied: (callback) => ports.onApplied(callback),
     onRestored: (callback) => ports.onRestored(callback),
     change: (fn, onDone) => {
-      turns += 1;
-      const requestId = `loops-${String(turns)}`;
-      let isRefused = false;
+      passes += 1;
+      const requestId = `loops-${String(passes)}`;
+      let hasConflict = false;
       const stop = ports.onApplied((applied) => {
-        isRefused ||= applied.requestId === requestId && applied.error !== undefined;
+        hasConflict ||= applied.requestId === requestId && applied.error !== undefined;
       });
       ports
         .updateInBatches({ actor: ACTOR, requestId }, fn)
         .then(
-          () => !isRefused,
+          () => !hasConflict,
           (error: unknown) => {
             if (isSwarmError(error)) {
               ports.log.debug({ code: error.code, err: error.message }, 'the control loops failed to write');

@@ -25,7 +25,7 @@ import {
 } from '@skep/orchestrator';
 
 import { MiniCluster } from './testing/mini-cluster.ts';
-import { WorkList } from './work-list.ts';
+import { WorkQueue } from './work-list.ts';
 
 const SEEDS = Number(process.env['SEEDS'] ?? testSize({ gate: 4, soak: 60 }));
 const FIRST = Number(process.env['FIRST'] ?? 1);
@@ -34,10 +34,10 @@ const NAMES = ['a', 'b', 'c', 'd'];
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
 /** Runs random operations on a cluster: service changes, node failures and recoveries, and failovers. */
-class RandomLife {
+class RandomWorkload {
   readonly cluster: MiniCluster;
   readonly #prng: Prng;
-  readonly #work = new WorkList();
+  readonly #work = new WorkQueue();
   readonly #dead = new Set<string>();
   readonly #slots = new SlotExclusivityChecker();
   readonly #updates = new UpdateParallelismChecker();
@@ -286,11 +286,11 @@ describe('random operations', () => {
   test.each(Array.from({ length: SEEDS }, (_value, index) => index + FIRST))(
     'seed %i',
     (seed) => {
-      const life = new RandomLife(seed);
-      life.run(STEPS);
-      life.heal();
-      life.losesNode();
-      life.assertNothingLeaked();
+      const workload = new RandomWorkload(seed);
+      workload.run(STEPS);
+      workload.heal();
+      workload.losesNode();
+      workload.assertNothingLeaked();
     },
     120_000,
   );

@@ -64,21 +64,21 @@ describe('rolling updates', () => {
       const cluster = setUp();
       const id = deploy(cluster, aSpec('web', 6));
       cluster.until(() => cluster.running(id).length === 6);
-      let least = 6;
+      let fewest = 6;
       let most = 6;
       cluster.check = () => {
         const count = cluster.store
           .view()
           .tasksByService(id)
           .filter((task) => task.status.state === 'running').length;
-        least = Math.min(least, count);
+        fewest = Math.min(fewest, count);
         most = Math.max(most, count);
       };
       update(cluster, id, 'good:2', config);
       expect(service(cluster, id)?.updateStatus?.state).toBe('updating');
       cluster.until(() => service(cluster, id)?.updateStatus?.state === 'completed');
       expect(image(cluster, id)).toEqual(Array.from({ length: 6 }, () => 'good:2'));
-      expect(least).toBe(floor);
+      expect(fewest).toBe(floor);
       expect(most).toBe(ceiling);
     },
   );
@@ -95,14 +95,14 @@ describe('rolling updates', () => {
     // Starting is slower than stopping, so the first new task ends before the second one runs.
     cluster.stepMs = 500;
     update(cluster, id, 'good:2');
-    const made = () => cluster.tasks(id).filter(({ spec }) => spec.container.image === 'good:2');
+    const created = () => cluster.tasks(id).filter(({ spec }) => spec.container.image === 'good:2');
     cluster.until(() =>
-      made().some((task) => task.status.state === state && task.desiredState === desiredState),
+      created().some((task) => task.status.state === state && task.desiredState === desiredState),
     );
-    const [first] = made();
+    const [first] = created();
     cluster.patchNode(first?.nodeId ?? '', { availability: 'drain' });
     cluster.pass(800);
-    expect(made().map(({ slot, nodeId }) => [slot, nodeId === first?.nodeId])).toEqual([
+    expect(created().map(({ slot, nodeId }) => [slot, nodeId === first?.nodeId])).toEqual([
       [first?.slot, false],
     ]);
     cluster.until(() => service(cluster, id)?.updateStatus?.state === 'completed');
@@ -145,9 +145,9 @@ describe('rolling updates', () => {
     const id = deploy(cluster, aSpec('web', 4));
     cluster.until(() => cluster.running(id).length === 4);
     update(cluster, id, 'bad', { failureAction: 'rollback', parallelism: 2 });
-    const left = service(cluster, id)?.specVersion;
+    const failedVersion = service(cluster, id)?.specVersion;
     cluster.until(() => service(cluster, id)?.updateStatus?.state === 'rollback_completed');
-    expect(service(cluster, id)?.previousSpecVersion).toBe(left);
+    expect(service(cluster, id)?.previousSpecVersion).toBe(failedVersion);
     expect(image(cluster, id)).toEqual(['good:1', 'good:1', 'good:1', 'good:1']);
     expect(service(cluster, id)?.spec.task.container.image).toBe('good:1');
     expect(service(cluster, id)?.previousSpec).toBeUndefined();
@@ -238,12 +238,12 @@ describe('rolling updates', () => {
     cluster.loops.start();
     cluster.pass(30_000);
     expect(moved()).toBe(stoppedAt);
-    const made = cluster.running(id).filter(({ spec }) => spec.container.image === 'good:2');
+    const created = cluster.running(id).filter(({ spec }) => spec.container.image === 'good:2');
     cluster.run((tx) => resumeRollout(tx, { service: id, by: 'ada' }));
     cluster.until(() => service(cluster, id)?.updateStatus?.state === 'completed');
     expect(moved()).toBe(6);
     const ids = cluster.running(id).map((task) => task.id);
-    expect(ids).toEqual(expect.arrayContaining(made.map((task) => task.id)));
+    expect(ids).toEqual(expect.arrayContaining(created.map((task) => task.id)));
   });
 
   test('an update that failures paused retries the failed slots when it is resumed', () => {
@@ -295,11 +295,11 @@ describe('rolling updates', () => {
         const id = deploy(cluster, aSpec('web', 3, { task }));
         cluster.until(() => cluster.running(id).length === 3);
         update(cluster, id, 'bad', { ...startFirst, failureAction: 'continue' });
-        const made = new Set<string>();
+        const created = new Set<string>();
         cluster.check = () => {
           for (const { id: taskId, spec } of cluster.store.view().tasksByService(id)) {
             if (spec.container.image === 'bad') {
-              made.add(taskId);
+              created.add(taskId);
             }
           }
         };
@@ -310,7 +310,7 @@ describe('rolling updates', () => {
         cluster.pass(60_000);
         expect(image(cluster, id)).toEqual(['good:1', 'good:1', 'good:1']);
         // Restarts wait for 5 s each.
-        expect(made.size).toBeLessThanOrEqual(condition === 'none' ? 3 : 45);
+        expect(created.size).toBeLessThanOrEqual(condition === 'none' ? 3 : 45);
       },
     );
 

@@ -2,9 +2,9 @@ import { AddressAllocator, createService, removeService } from '@skep/orchestrat
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
-import { runTurn } from './turn.ts';
+import { runPass } from './turn.ts';
 import { WakeTimes } from './wake-times.ts';
-import { WorkList } from './work-list.ts';
+import { WorkQueue } from './work-list.ts';
 
 const REPLICAS = 20;
 
@@ -12,10 +12,10 @@ describe('a converged service', () => {
   let cluster: MiniCluster;
   let serviceId: string;
   let stop: () => void;
-  const work = new WorkList();
+  const work = new WorkQueue();
 
   /** Runs a separate reconcile pass without committing it. Returns the number of tasks that it read. */
-  function lookedAt(): number {
+  function countTaskReads(): number {
     let count = 0;
     cluster.store.plan(
       (tx) => {
@@ -27,7 +27,7 @@ describe('a converged service', () => {
             return tasks;
           });
         }
-        const result = runTurn(tx, {
+        const result = runPass(tx, {
           work,
           createMax: 100,
           wakeTimes: new WakeTimes(),
@@ -51,7 +51,7 @@ describe('a converged service', () => {
     stop = cluster.store.onApplied(({ events }) => {
       work.note(cluster.store.view(), events);
     });
-    expect(lookedAt()).toBeGreaterThanOrEqual(REPLICAS);
+    expect(countTaskReads()).toBeGreaterThanOrEqual(REPLICAS);
     cluster.loops.stop();
   });
 
@@ -67,13 +67,13 @@ describe('a converged service', () => {
   test('reconciles only one slot when a task ends', () => {
     end(7);
     expect(work.services.size).toBe(0);
-    expect(lookedAt()).toBeLessThan(5);
+    expect(countTaskReads()).toBeLessThan(5);
     expect(work.hasServices).toBe(false);
   });
 
   test('is reconciled in full when the service changes', () => {
     end(7);
     cluster.run((tx) => removeService(tx, 'web'));
-    expect(lookedAt()).toBeGreaterThanOrEqual(REPLICAS);
+    expect(countTaskReads()).toBeGreaterThanOrEqual(REPLICAS);
   });
 });

@@ -17,13 +17,13 @@ import {
 } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import type { TurnContext } from './turn.ts';
-import { ROLLOUT_PLACE, placeKey } from './work-list.ts';
+import type { PassContext } from './turn.ts';
+import { ROLLOUT_SLOT, slotKey } from './work-list.ts';
 
-export type ServiceContext = TurnContext & { readonly created: Task[]; readonly volumes: VolumeIndex };
+export type ServiceContext = PassContext & { readonly created: Task[]; readonly volumes: VolumeIndex };
 
 /** Reconciles a service in full. Returns true if it needs another pass immediately. */
-export function turnService(tx: WriteTx, serviceId: string, context: ServiceContext): boolean {
+export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceContext): boolean {
   const { work, wakeTimes } = context;
   const stored = tx.get('service', serviceId);
   if (stored === undefined) {
@@ -58,7 +58,7 @@ export function turnService(tx: WriteTx, serviceId: string, context: ServiceCont
   work.noteLook(serviceId, hasSettled ? plan : undefined);
   if (work.rollouts.has(serviceId)) {
     wakeTimes.set(serviceId, earliest(plan.wakeAtMs, reapAtMs));
-    wakeTimes.set(placeKey(serviceId, ROLLOUT_PLACE), plan.rolloutWakeAtMs);
+    wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), plan.rolloutWakeAtMs);
   } else {
     wakeTimes.set(serviceId, earliest(plan.wakeAtMs, plan.rolloutWakeAtMs, reapAtMs));
   }
@@ -66,7 +66,7 @@ export function turnService(tx: WriteTx, serviceId: string, context: ServiceCont
 }
 
 /** Creates the next slots of settled services that are scaling up, within the limit of this pass. */
-export function growServices(tx: WriteTx, context: ServiceContext): void {
+export function continueScaleUps(tx: WriteTx, context: ServiceContext): void {
   const { work, created } = context;
   for (const [serviceId, growth] of work.growth) {
     const service = tx.get('service', serviceId);
@@ -96,7 +96,7 @@ export function growServices(tx: WriteTx, context: ServiceContext): void {
 /**
  * Reconciles individual slots of a settled service. Returns false, without changes, if the service needs a full pass.
  */
-export function turnPlaces(
+export function runSlotPass(
   tx: WriteTx,
   serviceId: string,
   slots: Iterable<number>,
@@ -106,8 +106,8 @@ export function turnPlaces(
   if (service === undefined) {
     return false;
   }
-  const book = context.work.rollouts.get(serviceId);
-  const looked = reconcileSlots(
+  const progress = context.work.rollouts.get(serviceId);
+  const result = reconcileSlots(
     {
       service,
       tasksOf: (slot) => tx.tasksBySlot(serviceId, slot),
@@ -118,26 +118,26 @@ export function turnPlaces(
       createMax: context.createMax,
     },
     slots,
-    book,
+    progress,
   );
-  if (looked === undefined) {
+  if (result === undefined) {
     return false;
   }
-  context.created.push(...applyTaskPlan(tx, service, looked.plan, context.newId));
-  for (const [slot, wakeAtMs] of looked.wakes) {
+  context.created.push(...applyTaskPlan(tx, service, result.plan, context.newId));
+  for (const [slot, wakeAtMs] of result.wakes) {
     const reapAtMs = reapTasks(tx, tx.tasksBySlot(serviceId, slot), service);
-    context.wakeTimes.set(placeKey(serviceId, slot), earliest(wakeAtMs, reapAtMs));
+    context.wakeTimes.set(slotKey(serviceId, slot), earliest(wakeAtMs, reapAtMs));
   }
-  if (book !== undefined) {
-    context.wakeTimes.set(placeKey(serviceId, ROLLOUT_PLACE), looked.plan.rolloutWakeAtMs);
+  if (progress !== undefined) {
+    context.wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), result.plan.rolloutWakeAtMs);
   }
   removeServiceIfEmpty(tx, service);
   return true;
 }
 
 function earliest(...timesMs: readonly (number | undefined)[]): number | undefined {
-  const known = timesMs.filter((timeMs) => timeMs !== undefined);
-  return known.length === 0 ? undefined : Math.min(...known);
+  const times = timesMs.filter((timeMs) => timeMs !== undefined);
+  return times.length === 0 ? undefined : Math.min(...times);
 }
 
 /** Removes the tasks of a deleted service. Returns when to check again. */

@@ -10,17 +10,17 @@ import {
 } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { growServices, turnPlaces, turnService, type ServiceContext } from './turn-service.ts';
+import { continueScaleUps, runSlotPass, runServicePass, type ServiceContext } from './turn-service.ts';
 import type { WakeTimes } from './wake-times.ts';
-import type { WorkList } from './work-list.ts';
+import type { WorkQueue } from './work-list.ts';
 
 /** The maximum number of tasks scheduled per pass. */
-const TURN_PLACE_MAX = 4000;
+const PASS_SCHEDULE_MAX = 4000;
 
-export interface TurnContext {
+export interface PassContext {
   /** The maximum number of new tasks per pass, so that a huge service does not starve the others. */
   readonly createMax: number;
-  readonly work: WorkList;
+  readonly work: WorkQueue;
   readonly wakeTimes: WakeTimes;
   readonly allocator: AddressAllocator;
   readonly newId: () => string;
@@ -32,7 +32,7 @@ export interface TurnContext {
   }) => void;
 }
 
-export interface TurnResult {
+export interface PassResult {
   /** Services that need another pass immediately. */
   readonly unfinished: readonly string[];
   /** Slots that were deferred to the next pass, by service. */
@@ -46,7 +46,7 @@ export interface TurnResult {
  * restart and update policies, constraint enforcer, reaper), then allocates and schedules tasks. A new task is
  * committed with its addresses and node in the same entry. It does no I/O: all decisions are in the transaction.
  */
-export function runTurn(tx: WriteTx, context: TurnContext): TurnResult {
+export function runPass(tx: WriteTx, context: PassContext): PassResult {
   const { work } = context;
   if (work.isAdoptionDue) {
     work.isAdoptionDue = false;
@@ -57,14 +57,14 @@ export function runTurn(tx: WriteTx, context: TurnContext): TurnResult {
   const volumes = new VolumeIndex(tx);
   const shared = { ...context, created, volumes };
   const unfinished: string[] = [];
-  const look = (serviceId: string): void => {
-    if (created.length >= context.createMax || turnService(tx, serviceId, shared)) {
+  const reconcile = (serviceId: string): void => {
+    if (created.length >= context.createMax || runServicePass(tx, serviceId, shared)) {
       unfinished.push(serviceId);
     }
   };
-  const leftPlaces = lookAtPlaces(tx, shared, look);
-  work.services.forEach(look);
-  growServices(tx, shared);
+  const leftPlaces = reconcileDirtySlots(tx, shared, reconcile);
+  work.services.forEach(reconcile);
+  continueScaleUps(tx, shared);
   const unplacedCount = placeTasks(tx, tasksToPlace(tx, created, work), shared);
   releaseNetworks(tx);
   return { unfinished, leftPlaces, unplacedCount };
@@ -73,34 +73,34 @@ export function runTurn(tx: WriteTx, context: TurnContext): TurnResult {
 /**
  * Reconciles the dirty slots, and calls `reconcileAll` for services that need a full pass. Returns the deferred slots.
  */
-function lookAtPlaces(
+function reconcileDirtySlots(
   tx: WriteTx,
   context: ServiceContext,
-  lookAtAll: (serviceId: string) => void,
+  reconcileAll: (serviceId: string) => void,
 ): Map<string, Set<number>> {
   const left = new Map<string, Set<number>>();
   const { work } = context;
   // Each slot may create one task.
-  let room = context.createMax;
+  let budget = context.createMax;
   for (const [serviceId, slots] of work.places) {
     if (work.services.has(serviceId)) {
       continue;
     }
     // An update must see all changed slots before it continues, or it would replace a task twice.
-    const some = work.rollouts.has(serviceId) ? [...slots] : [...slots].slice(0, room);
-    room = Math.max(0, room - some.length);
-    if (slots.size > some.length) {
-      left.set(serviceId, new Set([...slots].slice(some.length)));
+    const batch = work.rollouts.has(serviceId) ? [...slots] : [...slots].slice(0, budget);
+    budget = Math.max(0, budget - batch.length);
+    if (slots.size > batch.length) {
+      left.set(serviceId, new Set([...slots].slice(batch.length)));
     }
-    if (some.length > 0 && !turnPlaces(tx, serviceId, some, context)) {
+    if (batch.length > 0 && !runSlotPass(tx, serviceId, batch, context)) {
       left.delete(serviceId);
-      lookAtAll(serviceId);
+      reconcileAll(serviceId);
     }
   }
   return left;
 }
 
-function allocateNetworks(tx: WriteTx, { work, onProblem }: TurnContext): void {
+function allocateNetworks(tx: WriteTx, { work, onProblem }: PassContext): void {
   if (!work.hasNewNetworks) {
     return;
   }
@@ -123,18 +123,18 @@ function releaseNetworks(tx: WriteTx): void {
 }
 
 /** Returns the new tasks and, if a retry is due, the pending ones, oldest first. */
-function tasksToPlace(tx: ReadTx, created: readonly Task[], work: WorkList): Task[] {
-  const waited: Task[] = [];
+function tasksToPlace(tx: ReadTx, created: readonly Task[], work: WorkQueue): Task[] {
+  const pending: Task[] = [];
   if (work.isRetryDue) {
     for (const id of work.waiting) {
       const task = tx.get('task', id);
       if (task !== undefined) {
-        waited.push(task);
+        pending.push(task);
       }
     }
-    waited.sort((a, b) => a.createdAtMs - b.createdAtMs || a.slot - b.slot || (a.id < b.id ? -1 : 1));
+    pending.sort((a, b) => a.createdAtMs - b.createdAtMs || a.slot - b.slot || (a.id < b.id ? -1 : 1));
   }
-  return [...waited, ...created];
+  return [...pending, ...created];
 }
 
 /** Returns the number of tasks that got no address or node. */
@@ -144,8 +144,8 @@ function placeTasks(
   { work, allocator, volumes }: ServiceContext,
 ): number {
   const ready: Task[] = [];
-  let left = Math.max(0, tasks.length - TURN_PLACE_MAX);
-  for (const { id } of tasks.slice(0, TURN_PLACE_MAX)) {
+  let unplaced = Math.max(0, tasks.length - PASS_SCHEDULE_MAX);
+  for (const { id } of tasks.slice(0, PASS_SCHEDULE_MAX)) {
     const task = tx.get('task', id);
     const service = task === undefined ? undefined : tx.get('service', task.serviceId);
     if (task === undefined || service === undefined || !isPlaceable(task)) {
@@ -154,16 +154,16 @@ function placeTasks(
     if (task.status.state === 'pending' || allocateTask(tx, service, task, allocator)) {
       ready.push(tx.get('task', id) ?? task);
     } else {
-      left += 1;
+      unplaced += 1;
     }
   }
   for (const group of groupTasks(tx, ready)) {
-    left += scheduleTasks(tx, work.nodes, group, volumes);
+    unplaced += scheduleTasks(tx, work.nodes, group, volumes);
   }
-  return left;
+  return unplaced;
 }
 
 function isPlaceable(task: Task): boolean {
-  const isWanted = task.desiredState === 'running' || task.desiredState === 'ready';
-  return isWanted && (task.status.state === 'new' || task.status.state === 'pending');
+  const isActive = task.desiredState === 'running' || task.desiredState === 'ready';
+  return isActive && (task.status.state === 'new' || task.status.state === 'pending');
 }

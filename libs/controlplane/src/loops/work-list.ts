@@ -26,7 +26,7 @@ function isWaiting(task: Task | undefined): boolean {
 }
 
 /** Whether a task change can affect its service's plan. Intermediate start states cannot. */
-function mattersToService(before: Task | undefined, after: Task | undefined): boolean {
+function affectsService(before: Task | undefined, after: Task | undefined): boolean {
   if (before === undefined || after === undefined) {
     return true;
   }
@@ -39,7 +39,7 @@ function mattersToService(before: Task | undefined, after: Task | undefined): bo
 }
 
 /** Whether a node change can affect task placement. Heartbeats, versions and certificates cannot. */
-function mattersToTasks(before: Node | undefined, after: Node | undefined): boolean {
+function affectsPlacement(before: Node | undefined, after: Node | undefined): boolean {
   if (before === undefined || after === undefined) {
     return true;
   }
@@ -54,7 +54,7 @@ function mattersToTasks(before: Node | undefined, after: Node | undefined): bool
 /**
  * Whether a task with a per-node replica limit has started, so that its replacement may now be placed on the same node.
  */
-function makesWayBeside(before: Task | undefined, after: Task | undefined): boolean {
+function unblocksReplacement(before: Task | undefined, after: Task | undefined): boolean {
   return (
     after?.status.state === 'running' &&
     before?.status.state !== 'running' &&
@@ -63,10 +63,10 @@ function makesWayBeside(before: Task | undefined, after: Task | undefined): bool
 }
 
 /** The pseudo slot number for the update of a service. Real slots start at 1. */
-export const ROLLOUT_PLACE = 0;
+export const ROLLOUT_SLOT = 0;
 
 /** Returns the {@link WakeTimes} key of a slot. The key of a service is its ID. */
-export function placeKey(serviceId: string, slot: number): string {
+export function slotKey(serviceId: string, slot: number): string {
   return `${serviceId}/${String(slot)}`;
 }
 
@@ -74,7 +74,7 @@ export function placeKey(serviceId: string, slot: number): string {
  * The work queue of the control loops, derived from applied changes, and the scheduler's node set. All of it can be
  * rebuilt from the store.
  */
-export class WorkList {
+export class WorkQueue {
   nodes = new NodeSet();
   /** Services that need a full pass. */
   readonly services = new Set<string>();
@@ -87,7 +87,7 @@ export class WorkList {
   /** The pending scale-ups of settled services. */
   readonly growth = new Map<string, PendingScaleUp>();
   /** Global services and global jobs. */
-  readonly #onAllNodes = new Set<string>();
+  readonly #globalServices = new Set<string>();
   /** Tasks without addresses or node. */
   readonly waiting = new Set<string>();
   /** A change may have made pending tasks schedulable. */
@@ -112,9 +112,9 @@ export class WorkList {
     this.settled.clear();
     this.growth.clear();
     this.rollouts.clear();
-    this.#onAllNodes.clear();
+    this.#globalServices.clear();
     for (const service of tx.list('service')) {
-      this.#noteService(service.id, service);
+      this.#onService(service.id, service);
     }
     for (const task of tx.list('task')) {
       this.services.add(task.serviceId);
@@ -132,27 +132,27 @@ export class WorkList {
     for (const event of events) {
       switch (event.kind) {
         case 'task':
-          this.#noteTask(event.id, event.old, event.new);
+          this.#onTask(event.id, event.old, event.new);
           break;
         case 'service':
-          this.#noteService(event.id, event.new);
+          this.#onService(event.id, event.new);
           this.isRetryDue = true;
           break;
         case 'node':
-          this.#noteNode(tx, event.id, { before: event.old, after: event.new });
+          this.#onNode(tx, event.id, { before: event.old, after: event.new });
           break;
         case 'network':
-          this.#noteNetwork(tx, event.id);
+          this.#onNetwork(tx, event.id);
           break;
         case 'cluster':
           tx.list('service').forEach(({ id }) => this.services.add(id));
           this.isRetryDue = true;
           break;
         case 'volume':
-          this.#noteVolume(tx, event.old, event.new);
+          this.#onVolume(tx, event.old, event.new);
           break;
         case 'volumeTransfer':
-          this.#noteTransfer(tx, event.new);
+          this.#onTransfer(tx, event.new);
           break;
         default:
           break;
@@ -201,14 +201,14 @@ export class WorkList {
   }
 
   /** Replaces the queue with the work that a pass left unfinished. */
-  looked(left: {
+  looked(result: {
     readonly unfinished: readonly string[];
     readonly leftPlaces: ReadonlyMap<string, Set<number>>;
   }): void {
     this.services.clear();
     this.places.clear();
-    left.unfinished.forEach((id) => this.services.add(id));
-    left.leftPlaces.forEach((slots, id) => this.places.set(id, slots));
+    result.unfinished.forEach((id) => this.services.add(id));
+    result.leftPlaces.forEach((slots, id) => this.places.set(id, slots));
   }
 
   /** Queues a service or slot whose wake time is due. See {@link slotKey}. */
@@ -221,62 +221,62 @@ export class WorkList {
     }
   }
 
-  #noteService(id: string, service: Service | undefined): void {
+  #onService(id: string, service: Service | undefined): void {
     this.services.add(id);
     if (service?.spec.mode.type === 'global' || service?.spec.mode.type === 'global-job') {
-      this.#onAllNodes.add(id);
+      this.#globalServices.add(id);
     } else {
-      this.#onAllNodes.delete(id);
+      this.#globalServices.delete(id);
     }
   }
 
-  #noteTask(id: string, before: Task | undefined, after: Task | undefined): void {
-    const hasFreedRoom = this.nodes.syncTask(id, after);
+  #onTask(id: string, before: Task | undefined, after: Task | undefined): void {
+    const hasFreedResources = this.nodes.syncTask(id, after);
     if (isWaiting(after)) {
       this.waiting.add(id);
     } else {
       this.waiting.delete(id);
     }
     const task = after ?? before;
-    if (task !== undefined && mattersToService(before, after)) {
+    if (task !== undefined && affectsService(before, after)) {
       this.notePlace(task.serviceId, task.slot);
     }
     const hasFreedAddress =
       before !== undefined &&
       before.networks.length > 0 &&
       (after === undefined || isTerminalState(after.status.state));
-    this.isRetryDue ||= hasFreedRoom || hasFreedAddress || makesWayBeside(before, after);
+    this.isRetryDue ||= hasFreedResources || hasFreedAddress || unblocksReplacement(before, after);
   }
 
-  #noteNode(
+  #onNode(
     tx: ReadTx,
     id: string,
     change: { readonly before: Node | undefined; readonly after: Node | undefined },
   ): void {
     this.nodes.syncNode(id, change.after);
-    if (!mattersToTasks(change.before, change.after)) {
+    if (!affectsPlacement(change.before, change.after)) {
       return;
     }
     this.isRetryDue = true;
     this.noteNodeTasks(tx, id);
-    this.#onAllNodes.forEach((serviceId) => this.services.add(serviceId));
+    this.#globalServices.forEach((serviceId) => this.services.add(serviceId));
   }
 
-  #noteVolume(tx: ReadTx, before: Volume | undefined, after: Volume | undefined): void {
+  #onVolume(tx: ReadTx, before: Volume | undefined, after: Volume | undefined): void {
     this.isRetryDue = true;
     if (after?.stale !== undefined && before?.stale === undefined) {
       this.noteNodeTasks(tx, after.nodeId);
     }
   }
 
-  #noteTransfer(tx: ReadTx, transfer: VolumeTransfer | undefined): void {
+  #onTransfer(tx: ReadTx, transfer: VolumeTransfer | undefined): void {
     this.isRetryDue = true;
     if (transfer?.phase === 'stopping') {
       this.noteNodeTasks(tx, heldNodeOf(transfer));
     }
   }
 
-  #noteNetwork(tx: ReadTx, id: string): void {
+  #onNetwork(tx: ReadTx, id: string): void {
     this.hasNewNetworks = true;
     this.isRetryDue = true;
     const isIngress = tx.get('network', id)?.spec.ingress === true;

@@ -1,6 +1,6 @@
 import {
   GroupAdmin,
-  RequestBook,
+  PendingRequests,
   toRaftStatus,
   type MembershipRequest,
   type RaftStatus,
@@ -23,7 +23,7 @@ export interface GroupOutside {
 /** The group of managers as one manager's control plane sees it, with the real care for its members. */
 export class SimGroup {
   readonly #outside: GroupOutside;
-  readonly #requests = new RequestBook();
+  readonly #requests = new PendingRequests();
   #node: RaftNode | undefined;
   #admin: GroupAdmin | undefined;
   #admitted: readonly string[] | undefined;

@@ -8,13 +8,13 @@ import type { RaftStartOptions, RaftStatus } from '../raft-handle.ts';
 import { TestAuthority } from '../testing/test-group.ts';
 
 /** Sends a command to a child process and waits for its response. Calls must not overlap. */
-export async function ask<T>(child: ChildProcess, order: object): Promise<T> {
-  child.send(order);
-  const [answer] = (await once(child, 'message')) as [{ value?: T; error?: string }];
-  if (answer.error !== undefined) {
-    throw new Error(answer.error);
+export async function callChild<T>(child: ChildProcess, command: object): Promise<T> {
+  child.send(command);
+  const [response] = (await once(child, 'message')) as [{ value?: T; error?: string }];
+  if (response.error !== undefined) {
+    throw new Error(response.error);
   }
-  return answer.value as T;
+  return response.value as T;
 }
 
 /** Polls until `check` returns true. */
@@ -34,7 +34,7 @@ export interface BenchMember {
   readonly clientPort: number;
 }
 
-async function ended(child: ChildProcess): Promise<void> {
+async function waitForExit(child: ChildProcess): Promise<void> {
   if (child.exitCode === null && child.signalCode === null) {
     await once(child, 'exit');
   }
@@ -44,7 +44,7 @@ async function ended(child: ChildProcess): Promise<void> {
 export async function killMembers(members: readonly BenchMember[]): Promise<void> {
   for (const member of members) {
     member.process.kill('SIGKILL');
-    await ended(member.process);
+    await waitForExit(member.process);
   }
 }
 
@@ -80,7 +80,7 @@ export async function startSkep(
       origin: i === 1 ? { kind: 'bootstrap' } : { kind: 'join', peers: [firstAddr] },
     };
     firstAddr ||= addr;
-    await ask(child, { op: 'start', options, port: clientPort });
+    await callChild(child, { op: 'start', options, port: clientPort });
   }
   await waitUntil('three voters', async () => {
     const status = await statusOf(members[0] as BenchMember);
@@ -90,7 +90,7 @@ export async function startSkep(
 }
 
 export async function statusOf(member: BenchMember): Promise<RaftStatus> {
-  return ask<RaftStatus>(member.process, { op: 'status' });
+  return callChild<RaftStatus>(member.process, { op: 'status' });
 }
 
 /** Starts three etcd members with default settings, apart from their addresses. etcd always uses fsync. */

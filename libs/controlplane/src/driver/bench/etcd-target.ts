@@ -5,7 +5,7 @@ import {
   type IncomingHttpHeaders,
 } from 'node:http2';
 
-import type { Ask, LoadTarget } from './wire-load.ts';
+import type { Send, LoadTarget } from './wire-load.ts';
 
 /**
  * etcd's gRPC calls over cleartext HTTP/2. The messages are encoded by hand: field 1 is the key and field 2 the value,
@@ -42,7 +42,7 @@ export function etcdTarget(port: number, valueBytes: number): LoadTarget {
     open: async (count) => {
       const sessions = await Promise.all(Array.from({ length: count }, () => connected(port)));
       return {
-        askers: sessions.map((session) => etcdAsker(session, value)),
+        askers: sessions.map((session) => etcdSender(session, value)),
         close: () => {
           sessions.forEach((session) => {
             session.destroy();
@@ -61,7 +61,7 @@ async function connected(port: number): Promise<ClientHttp2Session> {
   return session;
 }
 
-function etcdAsker(session: ClientHttp2Session, value: Buffer): Ask {
+function etcdSender(session: ClientHttp2Session, value: Buffer): Send {
   return (kind, key) =>
     new Promise<void>((resolve, reject) => {
       const stream = session.request({

@@ -2,15 +2,15 @@ import { etcdTarget } from './etcd-target.ts';
 import { memberTarget, runLoad, type LoadRun } from './wire-load.ts';
 
 /** A command for the load generator process. The same program drives both systems. */
-export interface LoadOrder extends LoadRun {
+export interface LoadCommand extends LoadRun {
   readonly system: 'skep' | 'etcd';
   readonly port: number;
 }
 
-process.on('message', (order: LoadOrder) => {
-  const { system, port, valueBytes } = order;
+process.on('message', (command: LoadCommand) => {
+  const { system, port, valueBytes } = command;
   const target = system === 'etcd' ? etcdTarget(port, valueBytes) : memberTarget(port, valueBytes);
-  runLoad(target, order).then(
+  runLoad(target, command).then(
     (value) => process.send?.({ value }),
     (error: unknown) => process.send?.({ error: String(error) }),
   );

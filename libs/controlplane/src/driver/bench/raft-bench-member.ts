@@ -5,7 +5,7 @@ import { pino } from 'pino';
 
 import { createRaftHandle } from '../raft-client.ts';
 import type { RaftStartOptions } from '../raft-handle.ts';
-import { ANSWER_BYTES, REQUEST_HEAD_BYTES } from './wire-load.ts';
+import { RESPONSE_BYTES, REQUEST_HEAD_BYTES } from './wire-load.ts';
 
 /** A benchmark member process: a replicated key-value table behind a plain TCP port. */
 const handle = createRaftHandle({ logger: pino({ level: 'warn' }, pino.destination(2)) });
@@ -47,8 +47,8 @@ async function linearizableRead(key: number): Promise<Uint8Array | undefined> {
 function serve(socket: Socket): void {
   let rest: Buffer = Buffer.alloc(0);
   let outgoing: Buffer[] = [];
-  const answer = (number: number, isDone: boolean): void => {
-    const frame = Buffer.allocUnsafe(ANSWER_BYTES);
+  const respond = (number: number, isDone: boolean): void => {
+    const frame = Buffer.allocUnsafe(RESPONSE_BYTES);
     frame.writeUInt32LE(number, 0);
     frame.writeUInt8(isDone ? 1 : 0, 4);
     if (outgoing.length === 0) {
@@ -59,13 +59,13 @@ function serve(socket: Socket): void {
     }
     outgoing.push(frame);
   };
-  const carryOut = (number: number, work: Promise<unknown>): void => {
+  const execute = (number: number, work: Promise<unknown>): void => {
     work.then(
       () => {
-        answer(number, true);
+        respond(number, true);
       },
       () => {
-        answer(number, false);
+        respond(number, false);
       },
     );
   };
@@ -81,9 +81,9 @@ function serve(socket: Socket): void {
       if (rest[at + 4] === 1) {
         // The key and the value.
         const data = rest.subarray(at + REQUEST_HEAD_BYTES - 4, end);
-        carryOut(number, handle.propose(data, { timeoutMs: 20_000 }));
+        execute(number, handle.propose(data, { timeoutMs: 20_000 }));
       } else {
-        carryOut(number, linearizableRead(rest.readUInt32LE(at + 9)));
+        execute(number, linearizableRead(rest.readUInt32LE(at + 9)));
       }
       at = end;
     }
@@ -94,16 +94,16 @@ function serve(socket: Socket): void {
   });
 }
 
-type Order =
+type Command =
   | { readonly op: 'start'; readonly options: RaftStartOptions; readonly port: number }
   | { readonly op: 'status' }
   | { readonly op: 'stop' };
 
-async function obey(order: Order): Promise<unknown> {
-  switch (order.op) {
+async function handleCommand(command: Command): Promise<unknown> {
+  switch (command.op) {
     case 'start':
-      server = createServer(serve).listen(order.port, '127.0.0.1');
-      return handle.start(order.options);
+      server = createServer(serve).listen(command.port, '127.0.0.1');
+      return handle.start(command.options);
     case 'status':
       return handle.status();
     case 'stop':
@@ -112,8 +112,8 @@ async function obey(order: Order): Promise<unknown> {
   }
 }
 
-process.on('message', (order: Order) => {
-  obey(order).then(
+process.on('message', (command: Command) => {
+  handleCommand(command).then(
     (value) => process.send?.({ value }),
     (error: unknown) => process.send?.({ error: String(error) }),
   );

@@ -6,7 +6,7 @@ import { present } from '@skep/kernel';
 import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 
 import {
-  ask,
+  callChild,
   etcdLeader,
   killMembers,
   startEtcd,
@@ -15,7 +15,7 @@ import {
   waitUntil,
   type BenchMember,
 } from './bench-group.ts';
-import type { LoadOrder } from './load-process.ts';
+import type { LoadCommand } from './load-process.ts';
 import type { LoadResult, LoadRun } from './wire-load.ts';
 
 /**
@@ -33,7 +33,7 @@ const VALUE_BYTES = 256;
 /** Both systems are long-running in production, and the JIT compiler needs time to warm up. */
 const WARM_UP = { kind: 'write', clients: 64, seconds: 3 } as const;
 
-type System = LoadOrder['system'];
+type System = LoadCommand['system'];
 type Figures = Record<string, LoadResult>;
 
 const flags = benchOptions() as {
@@ -48,7 +48,7 @@ const flags = benchOptions() as {
 };
 const { scale, rounds } = flags;
 
-function say(line: string): void {
+function print(line: string): void {
   (flags.json ? process.stderr : process.stdout).write(`${line}\n`);
 }
 
@@ -75,8 +75,8 @@ async function load(
   { system, leader, client }: Contender,
   run: Omit<LoadRun, 'valueBytes'>,
 ): Promise<LoadResult> {
-  const order: LoadOrder = { ...run, system, port: leader.clientPort, valueBytes: VALUE_BYTES * scale };
-  return ask<LoadResult>(client, order);
+  const command: LoadCommand = { ...run, system, port: leader.clientPort, valueBytes: VALUE_BYTES * scale };
+  return callChild<LoadResult>(client, command);
 }
 
 /** Alternates between the systems, so that background load affects both equally. */
@@ -88,28 +88,31 @@ async function compare(contenders: readonly Contender[]): Promise<void> {
     const clients = count === 1 ? 1 : count * scale;
     const results = new Map(contenders.map((item): [Contender, LoadResult[]] => [item, []]));
     for (let round = 0; round < rounds; round += 1) {
-      for (const [item, own] of results) {
-        own.push(await load(item, { kind, clients, seconds: flags.seconds }));
+      for (const [item, samples] of results) {
+        samples.push(await load(item, { kind, clients, seconds: flags.seconds }));
       }
     }
-    for (const [item, own] of results) {
-      const result = middleOf(own);
+    for (const [item, samples] of results) {
+      const result = medianOf(samples);
       item.figures[`${kind} ${String(clients)}`] = result;
-      sayResult(`${item.system.padEnd(5)} ${kind.padEnd(5)} ${String(clients).padStart(5)} clients`, result);
+      printResult(
+        `${item.system.padEnd(5)} ${kind.padEnd(5)} ${String(clients).padStart(5)} clients`,
+        result,
+      );
     }
   }
   contenders.forEach(({ client }) => client.kill());
 }
 
 /** Returns the median round, with the errors of all rounds. A single round can be an outlier. */
-function middleOf(results: readonly LoadResult[]): LoadResult {
+function medianOf(results: readonly LoadResult[]): LoadResult {
   const sorted = results.toSorted((a, b) => a.perSecond - b.perSecond);
   const errors = results.reduce((sum, result) => sum + result.errors, 0);
   return { ...present(sorted[(sorted.length - 1) >> 1], 'a round'), errors };
 }
 
-function sayResult(name: string, { perSecond, p50Ms, p99Ms, errors }: LoadResult): void {
-  say(
+function printResult(name: string, { perSecond, p50Ms, p99Ms, errors }: LoadResult): void {
+  print(
     `${name} ${perSecond.toFixed(0).padStart(7)}/s  p50 ${p50Ms.toFixed(2)} ms  p99 ${p99Ms.toFixed(2)} ms` +
       (errors > 0 ? `  ${String(errors)} errors` : ''),
   );
@@ -127,7 +130,7 @@ async function openSkep(folder: string): Promise<Contender> {
 async function closeSkep({ members, leader }: Contender): Promise<readonly number[]> {
   const rest = members.slice(1);
   if (flags.profile !== undefined) {
-    await ask(leader.process, { op: 'stop' });
+    await callChild(leader.process, { op: 'stop' });
     leader.process.disconnect();
     await new Promise((resolve) => leader.process.once('exit', resolve));
     await killMembers(rest);
@@ -135,7 +138,7 @@ async function closeSkep({ members, leader }: Contender): Promise<readonly numbe
   }
   const startedMs = performance.now();
   await killMembers([leader]);
-  await waitUntil('another leader', () => isLed(rest), 5);
+  await waitUntil('another leader', () => hasLeader(rest), 5);
   const electionsMs = [performance.now() - startedMs];
   await killMembers(rest);
   return electionsMs;
@@ -147,22 +150,22 @@ async function soak(folder: string, seconds: number): Promise<void> {
   const leader = members[0] as BenchMember;
   const before = (await statusOf(leader)).term;
   const client = fork(new URL('./load-process.ts', import.meta.url));
-  const order: LoadOrder = {
+  const command: LoadCommand = {
     system: 'skep',
     kind: 'write',
     ...{ port: leader.clientPort, clients: 1000, valueBytes: VALUE_BYTES, seconds },
   };
-  const { perSecond, errors } = await ask<LoadResult>(client, order);
+  const { perSecond, errors } = await callChild<LoadResult>(client, command);
   client.kill();
   const elections = (await statusOf(leader)).term - before;
-  say(
+  print(
     `${String(seconds)} s of writes by 1,000 clients: ${perSecond.toFixed(0)}/s, ${String(elections)} elections, ` +
       `${String(errors)} errors`,
   );
   await killMembers(members);
 }
 
-async function isLed(members: readonly BenchMember[]): Promise<boolean> {
+async function hasLeader(members: readonly BenchMember[]): Promise<boolean> {
   for (const member of members) {
     const { role } = await statusOf(member);
     if (role === 'leader') {
@@ -174,7 +177,7 @@ async function isLed(members: readonly BenchMember[]): Promise<boolean> {
 
 async function openEtcd(folder: string): Promise<Contender | undefined> {
   if (spawnSync('etcd', ['--version']).status !== 0) {
-    say('etcd is not installed (apt-get install etcd-server), so there is no comparison');
+    print('etcd is not installed (apt-get install etcd-server), so there is no comparison');
     return undefined;
   }
   const members = await startEtcd(folder);
@@ -229,10 +232,10 @@ async function main(): Promise<void> {
     const electionsMs = skep && (await closeSkep(skep));
     const ratio = skep === undefined || etcd === undefined ? undefined : ratios(skep.figures, etcd.figures);
     if (electionsMs !== undefined) {
-      say(`election after the leader was killed: ${electionsMs.map((ms) => ms.toFixed(0)).join(', ')} ms`);
+      print(`election after the leader was killed: ${electionsMs.map((ms) => ms.toFixed(0)).join(', ')} ms`);
     }
     if (ratio !== undefined) {
-      say(`writes and reads per second, skep / etcd: ${JSON.stringify(ratio)}`);
+      print(`writes and reads per second, skep / etcd: ${JSON.stringify(ratio)}`);
     }
     if (flags.json) {
       const table = skep && tableOf(skep.figures, etcd?.figures);

@@ -8,12 +8,12 @@ export interface LoadResult {
 }
 
 /** Sends one request and resolves on its response. Many may be in flight. */
-export type Ask = (kind: 'write' | 'read', key: number) => Promise<void>;
+export type Send = (kind: 'write' | 'read', key: number) => Promise<void>;
 
 /** A server under load, with a client for its protocol. */
 export interface LoadTarget {
   /** Opens `count` connections and returns a sender for each. */
-  readonly open: (count: number) => Promise<{ readonly askers: readonly Ask[]; readonly close: () => void }>;
+  readonly open: (count: number) => Promise<{ readonly askers: readonly Send[]; readonly close: () => void }>;
 }
 
 /** Clients share this many connections, as a program with one client library would. */
@@ -38,11 +38,11 @@ export async function runLoad(target: LoadTarget, run: LoadRun): Promise<LoadRes
   const startMs = performance.now() + 500;
   const endMs = startMs + run.seconds * 1000;
   const client = async (number: number): Promise<void> => {
-    const ask = askers[number % askers.length] as Ask;
+    const send = askers[number % askers.length] as Send;
     for (let key = number; performance.now() < endMs; key += run.clients) {
       const sentMs = performance.now();
       try {
-        await ask(run.kind, key % KEYS);
+        await send(run.kind, key % KEYS);
       } catch {
         errors += 1;
         continue;
@@ -65,7 +65,7 @@ export async function runLoad(target: LoadTarget, run: LoadRun): Promise<LoadRes
  * follows.
  */
 export const REQUEST_HEAD_BYTES = 13;
-export const ANSWER_BYTES = 5;
+export const RESPONSE_BYTES = 5;
 
 /** A load target for a benchmark member. Like the etcd target, it uses plain TCP. */
 export function memberTarget(port: number, valueBytes: number): LoadTarget {
@@ -73,7 +73,7 @@ export function memberTarget(port: number, valueBytes: number): LoadTarget {
     open: async (count) => {
       const sockets = await Promise.all(Array.from({ length: count }, () => connected(port)));
       return {
-        askers: sockets.map((socket) => memberAsker(socket, valueBytes)),
+        askers: sockets.map((socket) => memberSender(socket, valueBytes)),
         close: () => {
           sockets.forEach((socket) => socket.destroy());
         },
@@ -90,14 +90,14 @@ async function connected(port: number): Promise<Socket> {
   return socket;
 }
 
-function memberAsker(socket: Socket, valueBytes: number): Ask {
+function memberSender(socket: Socket, valueBytes: number): Send {
   const waiting = new Map<number, { resolve: () => void; reject: (error: Error) => void }>();
   let last = 0;
   let rest: Buffer = Buffer.alloc(0);
   socket.on('data', (chunk) => {
     rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
     let at = 0;
-    for (; at + ANSWER_BYTES <= rest.length; at += ANSWER_BYTES) {
+    for (; at + RESPONSE_BYTES <= rest.length; at += RESPONSE_BYTES) {
       const number = rest.readUInt32LE(at);
       const request = waiting.get(number);
       waiting.delete(number);

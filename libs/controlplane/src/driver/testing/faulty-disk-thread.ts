@@ -10,7 +10,7 @@ import type { ThreadData } from '../thread-protocol.ts';
  */
 const { dataDir } = (workerData as ThreadData).options;
 
-function orderOf(): string {
+function readFault(): string {
   try {
     return readFileSync(faultFileOf(dataDir), 'utf8');
   } catch {
@@ -25,14 +25,14 @@ function faultFileOf(folder: string): string {
 const realWrite = fs.write;
 type WriteArguments = [fd: number, buffer: Uint8Array, ...rest: unknown[]];
 fs.write = ((...args: WriteArguments) => {
-  const order = orderOf();
-  if (order === 'full') {
+  const fault = readFault();
+  if (fault === 'full') {
     const callback = args.at(-1) as (error: Error) => void;
-    writeFileSync(`${faultFileOf(dataDir)}.seen`, order);
+    writeFileSync(`${faultFileOf(dataDir)}.seen`, fault);
     setImmediate(callback, Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' }));
     return;
   }
-  setTimeout(() => Reflect.apply(realWrite, fs, args) as unknown, Number(order));
+  setTimeout(() => Reflect.apply(realWrite, fs, args) as unknown, Number(fault));
 }) as typeof fs.write;
 syncBuiltinESMExports();
 
