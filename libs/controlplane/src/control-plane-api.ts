@@ -4,7 +4,7 @@ import type { Subscription, WatchOptions } from '@skep/store';
 import type { ClusterBackups } from './backups/cluster-backups.ts';
 import type { DiskState } from './driver/disk-health.ts';
 import type { UsageView } from './dispatcher/usage-cache.ts';
-import type { ImageResolver } from './images/image-names.ts';
+import type { ImageResolver } from './images/image-resolver.ts';
 import type { DutyRole, LeaderDuty } from './leadership.ts';
 import type { NodeVolumes } from './recovery/node-volumes.ts';
 import type { ChangesState } from './state-access.ts';

@@ -25,7 +25,7 @@ import type { ControlPlaneOptions } from './control-plane-options.ts';
 import { assertNotDiverged } from './divergence/diagnostics.ts';
 import type { UsageView } from './dispatcher/usage-cache.ts';
 import type { RaftStatus } from './driver/raft-handle.ts';
-import type { ImageResolver } from './images/image-names.ts';
+import type { ImageResolver } from './images/image-resolver.ts';
 import type { DutyRole, LeaderDuty } from './leadership.ts';
 import { Listeners } from './listeners.ts';
 import { remoteLeader, notLeaderError } from './manager-list.ts';

@@ -42,11 +42,11 @@ import {
   toControlPlaneStatus,
   toManagerAddress,
 } from './manager-list.ts';
-import { ImageResolver } from './images/image-names.ts';
+import { ImageResolver } from './images/image-resolver.ts';
 import { ImageService } from './images/image-service.ts';
 import { getHelperCredentials } from './logins/credential-helper.ts';
 import { systemCredentialAudit } from './credential-audit.ts';
-import { CredentialService } from './logins/login-service.ts';
+import { CredentialService } from './logins/credential-service.ts';
 import { KeyLock } from './recovery/key-lock.ts';
 import { makeBackup } from './recovery/make-backup.ts';
 import { nodeVolumes } from './recovery/node-volumes.ts';

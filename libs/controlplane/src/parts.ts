@@ -5,7 +5,7 @@ export { GroupAdmin } from './driver/group-admin.ts';
 export { PendingProposals } from './driver/pending-proposals.ts';
 export type { CommittedBatch, MembershipRequest, RaftStatus } from './driver/raft-handle.ts';
 export { toRaftStatus } from './driver/raft-status.ts';
-export { PendingRequests } from './driver/request-book.ts';
+export { PendingRequests } from './driver/pending-requests.ts';
 export { staleTermError } from './election-since.ts';
 export { Leadership, type LeaderDuty } from './leadership.ts';
 export { leaderLoops } from './loops/leader-loops.ts';

@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import { formatBackupDestination, type BackupDestinationSpec } from '@skep/model';
 import { backupNamePrefix, copyHealthOf } from '@skep/orchestrator';
 
-import type { ImageIndex } from '../images/image-book.ts';
+import type { ImageIndex } from '../images/image-index.ts';
 import type { LeaderDuty } from '../leadership.ts';
 import type { ArchivedVolume, VolumeArchive } from './archive/volume-archive.ts';
 import { requireBackupPlan } from './backup-jobs.ts';

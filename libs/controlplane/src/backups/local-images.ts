@@ -1,7 +1,7 @@
 import { imagesOf } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { isReady, type ImageIndex } from '../images/image-book.ts';
+import { isReady, type ImageIndex } from '../images/image-index.ts';
 import { parseImageName } from '../images/image-name.ts';
 import { isManifestInRegistry } from '../images/needed-images.ts';
 import type { ImageToSave } from './backup-destination.ts';

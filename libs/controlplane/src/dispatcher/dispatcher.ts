@@ -14,7 +14,7 @@ import {
 } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import { ImageIndex } from '../images/image-book.ts';
+import { ImageIndex } from '../images/image-index.ts';
 import { Listeners } from '../listeners.ts';
 import type { ChangesStateInBatches } from '../state-access.ts';
 import type { Channel } from '../transport/channel.ts';

@@ -6,17 +6,17 @@ import type { Entry, Membership, Message, RaftNode, Ready } from '@skep/raft';
 import type { RaftTransport } from '../transport/raft-transport.ts';
 import type { SnapshotFolder } from '../wal/snapshot-file.ts';
 import type { Wal } from '../wal/wal.ts';
-import { ApplyWindow } from './deliveries.ts';
+import { ApplyWindow } from './apply-window.ts';
 import { DiskHealth, type DiskState } from './disk-health.ts';
 import { staleTermError } from '../election-since.ts';
-import { DiskMonitor } from './disk-watch.ts';
-import { CommitBatcher } from './gathering.ts';
+import { DiskMonitor } from './disk-monitor.ts';
+import { CommitBatcher } from './commit-batcher.ts';
 import { LogWriter } from './log-writer.ts';
 import { PendingProposals } from './pending-proposals.ts';
 import { ReadRequests } from './read-requests.ts';
 import { COMMIT_BROADCAST_MS } from './raft-timing.ts';
-import { PendingRequests } from './request-book.ts';
-import { Snapshotter } from './snapshot-keeper.ts';
+import { PendingRequests } from './pending-requests.ts';
+import { Snapshotter } from './snapshotter.ts';
 import { packEntries, unpackItems, type ThreadCommand, type ThreadEvent } from './thread-protocol.ts';
 
 export interface RaftLoopOptions {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { findImage, type PullDecision, type Search } from './find-image.ts';
 import { parseImageName } from './image-name.ts';
-import type { PullLease } from './registry-turns.ts';
+import type { PullLease } from './pull-leases.ts';
 import { PULLED, aCopy } from './testing/copies.ts';
 
 const IDLE = new Map([

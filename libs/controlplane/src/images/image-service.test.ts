@@ -5,7 +5,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { MiniCluster } from '../loops/testing/mini-cluster.ts';
 import type { RpcContext } from '../transport/rpc-server.ts';
 import { RpcLoopback } from '../transport/testing/rpc-loopback.ts';
-import { ImageIndex } from './image-book.ts';
+import { ImageIndex } from './image-index.ts';
 import { ImageService } from './image-service.ts';
 import { PULLED, anImage } from './testing/copies.ts';
 

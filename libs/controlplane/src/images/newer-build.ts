@@ -1,5 +1,5 @@
-import type { Copy } from './image-book.ts';
-import { resolveTag, platformOfImage } from './image-meaning.ts';
+import type { Copy } from './image-index.ts';
+import { resolveTag, platformOfImage } from './tag-resolution.ts';
 import type { ImageName } from './image-name.ts';
 
 /**

@@ -3,9 +3,9 @@ import { AddressAllocator, ORPHAN_AFTER_MS, removeExpiredSessions } from '@skep/
 import type { AppliedEntry, WriteTx } from '@skep/store';
 
 import type { ReadsState } from '../state-access.ts';
-import { runPass, type PassResult } from './turn.ts';
+import { runPass, type PassResult } from './reconcile-pass.ts';
 import { WakeTimes } from './wake-times.ts';
-import { WorkQueue } from './work-list.ts';
+import { WorkQueue } from './work-queue.ts';
 
 export interface LoopLog {
   debug(fields: object, message: string): void;

@@ -1,6 +1,6 @@
 import type { NodeImage } from '@skep/wire';
 
-import type { Copy } from '../image-book.ts';
+import type { Copy } from '../image-index.ts';
 
 /** Returns an image with this ID and a matching manifest. It is tagged `app:latest` by default. */
 export function anImage(id: string, changes: Partial<NodeImage> = {}): NodeImage {

@@ -1,7 +1,7 @@
 import type { Entry } from '@skep/raft';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { CommitBatcher } from './gathering.ts';
+import { CommitBatcher } from './commit-batcher.ts';
 
 const entry = (logIndex: number, sizeBytes = 10): Entry => ({
   ...{ logIndex, term: 1 },

@@ -25,7 +25,7 @@ import {
 } from '@skep/orchestrator';
 
 import { MiniCluster } from './testing/mini-cluster.ts';
-import { WorkQueue } from './work-list.ts';
+import { WorkQueue } from './work-queue.ts';
 
 const SEEDS = Number(process.env['SEEDS'] ?? testSize({ gate: 4, soak: 60 }));
 const FIRST = Number(process.env['FIRST'] ?? 1);

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 
-import { PullLeases } from './registry-turns.ts';
+import { PullLeases } from './pull-leases.ts';
 
 const CONNECTION = 1;
 let leases: PullLeases;

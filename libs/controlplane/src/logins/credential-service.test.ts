@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 
 import type { RpcServerPorts } from '../transport/rpc-server.ts';
 import { RpcLoopback, following } from '../transport/testing/rpc-loopback.ts';
-import { CredentialService, type CredentialPorts } from './login-service.ts';
+import { CredentialService, type CredentialPorts } from './credential-service.ts';
 
 const IMAGE = 'registry.example.com/team/web:1';
 

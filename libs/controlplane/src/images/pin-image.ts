@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 
-import type { Copy } from './image-book.ts';
-import { resolveTag, platformOfImage, type ImageCandidate } from './image-meaning.ts';
+import type { Copy } from './image-index.ts';
+import { resolveTag, platformOfImage, type ImageCandidate } from './tag-resolution.ts';
 import type { ImageName } from './image-name.ts';
 
 /**

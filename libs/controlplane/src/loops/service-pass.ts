@@ -17,8 +17,8 @@ import {
 } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import type { PassContext } from './turn.ts';
-import { ROLLOUT_SLOT, slotKey } from './work-list.ts';
+import type { PassContext } from './reconcile-pass.ts';
+import { ROLLOUT_SLOT, slotKey } from './work-queue.ts';
 
 export type ServiceContext = PassContext & { readonly created: Task[]; readonly volumes: VolumeIndex };
 

@@ -10,9 +10,9 @@ import {
 } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { continueScaleUps, runSlotPass, runServicePass, type ServiceContext } from './turn-service.ts';
+import { continueScaleUps, runSlotPass, runServicePass, type ServiceContext } from './service-pass.ts';
 import type { WakeTimes } from './wake-times.ts';
-import type { WorkQueue } from './work-list.ts';
+import type { WorkQueue } from './work-queue.ts';
 
 /** The maximum number of tasks scheduled per pass. */
 const PASS_SCHEDULE_MAX = 4000;

@@ -2,9 +2,9 @@ import { AddressAllocator, createService, removeService } from '@skep/orchestrat
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
-import { runPass } from './turn.ts';
+import { runPass } from './reconcile-pass.ts';
 import { WakeTimes } from './wake-times.ts';
-import { WorkQueue } from './work-list.ts';
+import { WorkQueue } from './work-queue.ts';
 
 const REPLICAS = 20;
 

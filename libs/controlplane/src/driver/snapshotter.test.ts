@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { EMPTY_MEMBERSHIP } from '@skep/raft';
 
-import { Snapshotter } from './snapshot-keeper.ts';
+import { Snapshotter } from './snapshotter.ts';
 
 const MIB = 1024 * 1024;
 

@@ -5,10 +5,10 @@ import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import type { ReadsState } from '../state-access.ts';
-import { readyCopies, type ImageIndex } from './image-book.ts';
-import { resolveTag } from './image-meaning.ts';
+import { readyCopies, type ImageIndex } from './image-index.ts';
+import { resolveTag } from './tag-resolution.ts';
 import { fullTag, parseImageName, type ImageName } from './image-name.ts';
-import { manifestToPin, withDigest } from './name-image.ts';
+import { manifestToPin, withDigest } from './pin-image.ts';
 import { newerBuild } from './newer-build.ts';
 
 /** How long to wait for image reports after a failover. It is short, because a node may be down. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { fullTag, parseImageName } from './image-name.ts';
-import { manifestToPin, withDigest } from './name-image.ts';
+import { manifestToPin, withDigest } from './pin-image.ts';
 import { PULLED, aCopy } from './testing/copies.ts';
 
 test.each([

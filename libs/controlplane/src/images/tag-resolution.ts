@@ -1,4 +1,4 @@
-import type { Copy } from './image-book.ts';
+import type { Copy } from './image-index.ts';
 import type { ImageName } from './image-name.ts';
 
 /** One of several images with the same name. */
