@@ -41,7 +41,7 @@ export class ExitWaiters {
   }
 
   /** Resolves at the container's next event among `moments`. */
-  wait(containerId: string, moments: readonly ExitEvent[], signal?: AbortSignal): Promise<ExitStatus> {
+  wait(containerId: string, events: readonly ExitEvent[], signal?: AbortSignal): Promise<ExitStatus> {
     return new Promise((resolve, reject) => {
       const waiters = this.#waiters.get(containerId) ?? new Set<Waiter>();
       this.#waiters.set(containerId, waiters);
@@ -57,7 +57,7 @@ export class ExitWaiters {
         reject(new SwarmError('cancelled', 'the wait was cancelled'));
       };
       const waiter: Waiter = {
-        moments,
+        moments: events,
         resolve: (status) => {
           settle();
           resolve(status);
