@@ -1,14 +1,13 @@
 import { posix } from 'node:path';
 
 import { unwrap } from '@skep/kernel';
-import type { ImageConfig } from '@skep/oci';
+import type { ImageConfig, ImageHealthcheckConfig } from '@skep/oci';
 
 import { parseSignal } from '../state/signals.ts';
 import { invalid } from './errors.ts';
 import { expandWord, type Variables } from './expand-word.ts';
 import { splitAssignment } from './flags.ts';
 import { parseHealthcheck } from './healthcheck.ts';
-import { formatHealthcheck, quotedList } from './history-format.ts';
 import type { Instruction } from './instruction.ts';
 import { withHeredocs } from './syntax.ts';
 
@@ -148,4 +147,31 @@ function parsePorts(text: string): readonly string[] {
     throw invalid(`invalid proto: ${protocol}`);
   }
   return Array.from({ length: count }, (_, offset) => `${Number(first) + offset}/${protocol}`);
+}
+
+// Image scanners parse the history of an image, so values are formatted as Go's `%q` formats them in Docker.
+
+function quotedList(words: readonly string[]): string {
+  return `[${words.map((word) => JSON.stringify(word)).join(' ')}]`;
+}
+
+function formatHealthcheck(check: ImageHealthcheckConfig): string {
+  const times = [check.intervalMs, check.timeoutMs, check.startPeriodMs, check.startIntervalMs];
+  const durations = times.map((ms) => `"${goDuration(ms)}"`).join(' ');
+  return `&{${quotedList(check.test)} ${durations} '${goRune(check.retries)}'}`;
+}
+
+function goDuration(ms: number): string {
+  if (ms > 0 && ms < 1000) {
+    return `${ms}ms`;
+  }
+  const minutes = Math.floor(ms / 60_000);
+  const hours = minutes >= 60 ? `${Math.floor(minutes / 60)}h` : '';
+  return `${hours}${minutes > 0 ? `${minutes % 60}m` : ''}${(ms % 60_000) / 1000}s`;
+}
+
+function goRune(code: number): string {
+  return code >= 32
+    ? String.fromCharCode(code).toWellFormed()
+    : `\\${'abtnvfr'[code - 7] ?? `x${code.toString(16).padStart(2, '0')}`}`;
 }

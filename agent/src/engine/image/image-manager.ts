@@ -52,7 +52,7 @@ import type { ImageExchange } from './image-exchange.ts';
 import { addImageLayer } from './image-layer.ts';
 import { planRemoval } from './image-removal.ts';
 import { toImageDetails, toImageSummary } from './image-views.ts';
-import { withDownload } from './import-source.ts';
+import { withDownload } from './url-source.ts';
 import { platformsOf, registryVolumes } from './remote-config.ts';
 
 const SAVED_IMAGES_MAX = 10_000;

@@ -1,10 +1,13 @@
-import { createWriteStream } from 'node:fs';
+import { createWriteStream, createReadStream } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 
 import { sendRequest } from '@skep/io/http';
 import type { ProxySettings } from '@skep/io/proxy';
 import { SwarmError, VERSION, errorMessage, fail, formatBytes, ok, type Result } from '@skep/kernel';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 
 /** A download fails after this long without data. */
 const IDLE_TIMEOUT_MS = 60_000;
@@ -83,4 +86,28 @@ async function get(
     'failed_precondition',
     `${url.origin}${url.pathname}: invalid response status ${statusCode}`,
   );
+}
+
+/** Downloads a URL to a temporary file in `scratch`, and removes the file after `read` has finished. */
+export async function withDownload<T>(
+  url: URL,
+  options: {
+    readonly scratch: string;
+    readonly proxies: ProxySettings | undefined;
+    readonly signal?: AbortSignal;
+  },
+  read: (content: Readable) => Promise<T>,
+): Promise<T> {
+  const { scratch, proxies, signal = new AbortController().signal } = options;
+  const directory = await mkdtemp(join(scratch, 'import-'));
+  const path = join(directory, 'archive');
+  let content: Readable | undefined;
+  try {
+    await fetchSource(url, { path, signal, proxies });
+    content = createReadStream(path);
+    return await read(content);
+  } finally {
+    content?.destroy();
+    await rm(directory, { recursive: true, force: true });
+  }
 }

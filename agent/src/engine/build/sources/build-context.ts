@@ -12,8 +12,7 @@ import { ignoreLines } from '../../dockerfile/ignore-patterns.ts';
 import { decodeBuildFile } from '../../dockerfile/parse-dockerfile.ts';
 import type { Build } from '../session/build.ts';
 import { cacheKey } from '../cache/cache-key.ts';
-import { contextChanges } from '../cache/context-changes.ts';
-import type { ContextCopy } from '../cache/context-copies.ts';
+import { contextChanges, type ContextCopy } from '../cache/context-copies.ts';
 import { checkOut } from './remote-inputs.ts';
 import { fetchSource, parseSourceUrl } from '../../image/url-source.ts';
 
