@@ -2,12 +2,12 @@ import { z } from 'zod';
 
 import { Ref, page } from './query.ts';
 
-/** A node and the name people call it by. */
+/** A node's ID and display name. */
 export const onNode = { nodeId: z.string(), node: z.string() };
 
 /**
- * A node whose things a list does not have. `down`: it is not ready. `version`: its Skep is too old to tell. `timeout`: it
- * did not answer in time. `failed`: it answered with an error.
+ * A node that is missing from a list. `down`: not ready. `version`: too old for the request. `timeout`: did not respond
+ * in time. `failed`: returned an error.
  */
 export const MissingNode = z.object({
   ...onNode,
@@ -16,7 +16,7 @@ export const MissingNode = z.object({
 });
 export type MissingNode = z.infer<typeof MissingNode>;
 
-/** One page of what several nodes have, and which of them did not say. */
+/** One page of items from several nodes, with the nodes that are missing. */
 export function hostPage<T extends z.ZodType>(
   item: T,
 ): z.ZodObject<{
@@ -28,10 +28,10 @@ export function hostPage<T extends z.ZodType>(
   return page(item).extend({ missing: z.array(MissingNode) });
 }
 
-/** The node that something is on: its id or name; `self` is the node that answers. */
+/** Selects a node by ID or name. `self` is the node that serves the request. */
 export const OnNode = z.strictObject({ node: Ref });
 
-/** A container that has an image or a volume, with the service that it belongs to. */
+/** A container that uses an image or a volume, with its service. */
 export const HostUserView = z.object({
   containerId: z.string(),
   name: z.string(),
@@ -42,10 +42,10 @@ export const HostUserView = z.object({
 });
 export type HostUserView = z.infer<typeof HostUserView>;
 
-/** What became of a wish on one node. */
+/** The result of a request on one node. */
 export const NodeResult = z.object({
   ...onNode,
-  /** Absent: it is done. */
+  /** Absent on success. */
   error: z.object({ code: z.string(), message: z.string() }).optional(),
 });
 export type NodeResult = z.infer<typeof NodeResult>;

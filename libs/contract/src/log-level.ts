@@ -1,7 +1,7 @@
 /** Error, warning, information, debug. */
 export type LogLevel = 'E' | 'W' | 'I' | 'D';
 
-/** A level stands in the beginning of a line; what comes later is somebody's text. */
+/** Only the start of a line is searched, because later text belongs to the message. */
 const HEAD_CHARS = 600;
 const WORD_CHARS = 100;
 
@@ -29,13 +29,13 @@ const WORDS: Readonly<Record<string, LogLevel>> = {
 };
 const ANY_WORD = Object.keys(WORDS).join('|');
 
-// oxlint-disable-next-line no-control-regex -- colours are control characters
+// oxlint-disable-next-line no-control-regex -- color codes start with a control character
 const COLOURS = /\u001b\[[\d;]*m/g;
 const JSON_LEVEL = /"(?:log\.)?(?:level|severity|lvl|levelname|loglevel)"\s*:\s*(?:"([a-z]+)"|(\d{1,2}))/i;
 const PAIR_LEVEL = /(?:^|\s)(?:level|lvl|severity)=["']?([a-z]+)/i;
 const SYSLOG = /^<(\d{1,3})>/;
 const KLOG = /^([EWIF])\d{4} \d\d:\d\d:\d\d/;
-/** `[error]`, `ERROR`, `<warn>`; in small letters only where marks or the beginning of the line set it apart. */
+/** Match `[error]`, `<warn>` and `ERROR`. Lowercase counts only in brackets or at the start of the line. */
 const MARKED = new RegExp(`[[<(](${ANY_WORD})[\\]>)]`, 'i');
 const FIRST = new RegExp(`^(${ANY_WORD})(?=[:!\\s]*(?:[:!]|\\[))`, 'i');
 const CAPITALS = new RegExp(`(?:^|[\\s|:\\]])(${ANY_WORD.toUpperCase()})(?=[\\s|:\\][]|$)`);
@@ -46,12 +46,12 @@ function ofWord(word: string | undefined): LogLevel | null {
   return word === undefined ? null : (WORDS[word.toLowerCase()] ?? null);
 }
 
-/** Severities of syslog, 0 to 7. */
+/** Maps a syslog severity, 0 to 7. */
 function ofSeverity(severity: number): LogLevel {
   return severity <= 3 ? 'E' : severity === 4 ? 'W' : severity === 7 ? 'D' : 'I';
 }
 
-/** Numbers as pino and bunyan write them, from 10 for trace to 60 for fatal; below 10 they are syslog's. */
+/** Maps a pino or bunyan level, from 10 (trace) to 60 (fatal). Values below 10 are syslog severities. */
 function ofNumber(level: number): LogLevel {
   if (level < 10) {
     return ofSeverity(level);
@@ -59,7 +59,7 @@ function ofNumber(level: number): LogLevel {
   return level >= 50 ? 'E' : level >= 40 ? 'W' : level >= 30 ? 'I' : 'D';
 }
 
-/** The level a line of a program's output names, in the forms that are common; null where it names none. */
+/** Detects the level of a log line in the common formats. Returns null if it has none. */
 export function logLevelOf(line: string): LogLevel | null {
   const head = line.slice(0, HEAD_CHARS).replaceAll(COLOURS, '').trimStart();
   if (head.startsWith('{')) {
@@ -80,7 +80,7 @@ export function logLevelOf(line: string): LogLevel | null {
   return ofWord(word) ?? (CRASH.test(head) ? 'E' : null);
 }
 
-/** Whether a line goes on with what the line before it said, as the lines of a stack do. */
+/** Whether a line continues the previous one, as in a stack trace. */
 export function isContinuation(line: string): boolean {
   return /^(?:\s+\S|Caused by: )/.test(line);
 }

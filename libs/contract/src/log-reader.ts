@@ -2,7 +2,7 @@ import { ERROR_CODES, SwarmError, type ErrorCode } from '@skep/kernel';
 
 import type { LogsServerFrame, LogsTask } from './logs.ts';
 
-/** The task that a line is of. */
+/** The task that wrote a log line. */
 export interface LogTask {
   readonly taskId: string;
   readonly service: string;
@@ -11,22 +11,22 @@ export interface LogTask {
   readonly node: string;
 }
 
-/** A line of a log with everything that is known of it. */
+/** A log line with its task. */
 export interface LogLine extends LogTask {
   /** Nanoseconds since the epoch, decimal. */
   readonly tsNs: string;
   readonly stream: 'stdout' | 'stderr';
-  /** Without the newline at its end. */
+  /** Without the trailing newline. */
   readonly text: string;
 }
 
 const UNKNOWN: LogTask = { taskId: '', service: '', slot: 0, node: '' };
 
-/** Reads the frames of a log socket, which describe a task once and name it by a number from then on. */
+/** Decodes the frames of the log WebSocket, which describe each task once and then refer to it by index. */
 export class LogReader {
   readonly #tasks = new Map<number, LogTask>();
 
-  /** The lines that a frame brings. @throws SwarmError why there are none, in the manager's words. */
+  /** Returns the lines in a frame. @throws SwarmError for an error frame. */
   read(frame: LogsServerFrame): readonly LogLine[] {
     switch (frame.t) {
       case 'tasks':

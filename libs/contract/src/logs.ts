@@ -8,12 +8,12 @@ export const LOGS_PATH = '/logs/stream';
 const Refs = z.array(z.string().min(1).max(256)).max(100);
 
 export const LogsSelect = z.strictObject({
-  /** Ids or names. What is named by any of the four is shown. */
+  /** IDs or names. The result is the union of all four lists. */
   services: Refs.optional(),
   stacks: Refs.optional(),
   tasks: Refs.optional(),
   nodes: Refs.optional(),
-  /** Tasks that ended as well. */
+  /** Includes terminated tasks. */
   previous: z.boolean().optional(),
 });
 export type LogsSelect = z.infer<typeof LogsSelect>;
@@ -23,7 +23,7 @@ export const LogsClientFrame = z.discriminatedUnion('t', [
     t: z.literal('start'),
     select: LogsSelect,
     follow: z.boolean(),
-    /** Last lines per task to begin with; absent: all that is kept. */
+    /** The number of recent lines per task to start with. Defaults to all retained lines. */
     tail: z.int().min(0).max(100_000).optional(),
     sinceMs: z.int().nonnegative().optional(),
     untilMs: z.int().nonnegative().optional(),
@@ -33,15 +33,18 @@ export const LogsClientFrame = z.discriminatedUnion('t', [
       .max(2)
       .optional(),
   }),
-  /** Bytes of `l` frames the client has dealt with since its last ack. Clients that never ack are not slowed down, but cut when 8 MiB wait. */
+  /**
+   * Bytes of `l` frames processed since the last ack. A client that never acks gets no backpressure, and is
+   * disconnected at a backlog of 8 MiB.
+   */
   z.strictObject({ t: z.literal('ack'), bytes: z.int().positive() }),
 ]);
 export type LogsClientFrame = z.infer<typeof LogsClientFrame>;
 
-/** Flags of a line: 1 = late, it came after the 250 ms in which lines are put in order. */
+/** Line flag: the line arrived after the 250 ms reordering window. */
 export const LOG_FLAG_LATE = 1;
 
-/** `stream` is 1 for stdout, 2 for stderr; `level` is `E`, `W`, `I`, `D` or null where it is not known. */
+/** `stream` is 1 for stdout and 2 for stderr. `level` is `E`, `W`, `I`, `D`, or null if unknown. */
 export type LogsLine = readonly [
   tsNs: string,
   taskIndex: number,
@@ -51,7 +54,7 @@ export type LogsLine = readonly [
   flags: number,
 ];
 
-/** `slot` is 0 for tasks of global services; `version` is the specVersion the task was made from. */
+/** `slot` is 0 for tasks of global services. `version` is the task's specVersion. */
 export type LogsTask = readonly [
   index: number,
   taskId: string,
@@ -71,13 +74,13 @@ export type LogsServerFrame =
       readonly dropped?: number;
       readonly message?: string;
     }
-  /** Time of the last line sent: a client that reconnects continues with `sinceMs` of it. */
+  /** The time of the last line sent, which a reconnecting client uses for `sinceMs`. */
   | { readonly t: 'pos'; readonly tsNs: string }
-  /** Nothing more will come: not following, and every source has ended. */
+  /** Sent without `follow`, once every source has ended. */
   | { readonly t: 'end' }
   | { readonly t: 'error'; readonly code: string; readonly message: string };
 
-/** Answer of `GET /logs`. */
+/** The response of `GET /logs`. */
 export const LogsPage = z.object({
   tasks: z.array(
     z.object({
@@ -86,7 +89,7 @@ export const LogsPage = z.object({
       slot: z.int(),
       nodeId: z.string(),
       node: z.string(),
-      /** Why this task's lines are missing or not whole. */
+      /** Why this task's lines are missing or incomplete. */
       problem: z.string().optional(),
     }),
   ),

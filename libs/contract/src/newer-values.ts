@@ -1,8 +1,9 @@
 import type { z } from 'zod';
 
 /**
- * Reports whether a validation issue can come from a newer manager: an added key, enum value or union member, or a value
- * outside today's limits. A missing field or a field of another type cannot. The parse needs `reportInput`.
+ * Reports whether a validation issue can come from a newer manager: an added key, enum value or union member, or a
+ * value outside this version's limits. A missing field or a field of another type cannot. The parse needs
+ * `reportInput`.
  */
 export function isNewerValue(issue: z.core.$ZodIssue): boolean {
   switch (issue.code) {

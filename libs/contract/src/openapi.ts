@@ -27,7 +27,7 @@ import {
 
 type Json = Record<string, unknown>;
 
-/** Schemas that have a name of their own in the document; the others stand where they are used. */
+/** The schemas that become named components. All others are inlined. */
 const COMPONENTS: Readonly<Record<string, z.ZodType>> = {
   Audit: AuditView,
   Cluster: ClusterView,
@@ -57,7 +57,7 @@ const COMPONENTS: Readonly<Record<string, z.ZodType>> = {
   User: UserView,
 };
 
-/** The OpenAPI 3.1 document of the whole table. Equal tables give equal documents. */
+/** Generates the OpenAPI 3.1 document from `ENDPOINTS`. The output is deterministic. */
 export function toOpenApi(): Json {
   const names = z.registry<{ id: string }>();
   for (const [id, schema] of Object.entries(COMPONENTS)) {
@@ -195,7 +195,7 @@ function collectDefinitions(definitions: Json, found: unknown): void {
   }
 }
 
-/** JSON Schema keeps named parts in `$defs`, OpenAPI in `components.schemas`. */
+/** Rewrites references from JSON Schema's `$defs` to OpenAPI's `components.schemas`. */
 function redirect(value: unknown): unknown {
   if (Array.isArray(value)) {
     return value.map(redirect);

@@ -2,7 +2,7 @@ import type { z } from 'zod';
 
 import type { HostRequirement, HostPermission, Role } from '@skep/model';
 
-/** Every right that an endpoint or a socket can ask for, as `<kind>.<verb>`. */
+/** Every permission that an endpoint or WebSocket can require, as `<kind>.<verb>`. */
 export const PERMISSIONS = [
   'cluster.read',
   'cluster.write',
@@ -20,7 +20,7 @@ export const PERMISSIONS = [
   'task.read',
   'task.logs',
   'task.exec',
-  /** The six are about what is on the hosts beside tasks. Reading the lists is `node.read`. */
+  /** The next six cover containers, images and volumes on the hosts. Listing them requires `node.read`. */
   'container.logs',
   'container.exec',
   'container.write',
@@ -85,7 +85,7 @@ export const BASE_PERMISSIONS: readonly Permission[] = [
   'setup.write',
 ];
 
-/** What an endpoint asks for: a permission, only a sign-in, or nothing. */
+/** What an endpoint requires: a permission, authentication only, or nothing. */
 export type Access = Permission | 'signed-in' | 'public';
 
 const METRICS: readonly Permission[] = ['metrics.read'];
@@ -117,7 +117,9 @@ const DEPLOYER: readonly Permission[] = [
   'stack.write',
 ];
 
-/** The one table of roles: each holds what the one before it holds. Reading a secret means its name and labels. */
+/**
+ * The permissions of each role, which include those of the previous one. `secret.read` covers only names and labels.
+ */
 export const ROLE_PERMISSIONS: Readonly<Record<z.infer<typeof Role>, readonly Permission[]>> = {
   metrics: METRICS,
   viewer: VIEWER,
@@ -127,8 +129,8 @@ export const ROLE_PERMISSIONS: Readonly<Record<z.infer<typeof Role>, readonly Pe
 };
 
 /**
- * What deployers hold besides, where the cluster gives them a right on its hosts: no more than they can do with it anyway,
- * by a service that mounts the folder of a volume, or that is root on the host.
+ * The permissions that each host permission implies for deployers. They add no power, because a service that mounts a
+ * volume's directory or runs as root on the host can do the same.
  */
 const GIVEN_WITH: Readonly<Record<HostPermission, readonly Permission[]>> = {
   'host.paths': ['volume.read', 'volume.write'],
@@ -136,7 +138,7 @@ const GIVEN_WITH: Readonly<Record<HostPermission, readonly Permission[]>> = {
   'host.network': [],
 };
 
-/** Everything that `role` holds where the cluster gives deployers `deployerRights`. */
+/** Returns the permissions of a role, including those that the deployers' host permissions imply. */
 export function permissionsOf(
   role: z.infer<typeof Role>,
   deployerRights: readonly HostPermission[] = [],
@@ -145,13 +147,13 @@ export function permissionsOf(
   return [...ROLE_PERMISSIONS[role], ...given];
 }
 
-/** The right that would give deployers a permission which they do not hold by their role. */
+/** Returns the host permission that would grant `permission` to deployers. */
 export function rightThatGives(permission: Permission): HostPermission | undefined {
   const rights = Object.keys(GIVEN_WITH) as HostPermission[];
   return rights.find((right) => GIVEN_WITH[right].includes(permission));
 }
 
-/** Whether `role` holds `permission`. */
+/** Whether a role has a permission. */
 export function roleHolds(
   role: z.infer<typeof Role>,
   permission: Permission,
@@ -161,8 +163,8 @@ export function roleHolds(
 }
 
 /**
- * Whether `role` may give services what `need` names, where the cluster gives deployers `deployerRights`. A cluster from
- * before there were such rights has none: there everybody who may change services may do what they could until then.
+ * Whether a role may deploy a service that has a host requirement. A cluster from before host permissions has no list,
+ * and there every user who can change services keeps the access that they had.
  */
 export function holdsHostRight(
   role: z.infer<typeof Role>,

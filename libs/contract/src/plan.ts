@@ -15,38 +15,38 @@ export type FieldChange = z.infer<typeof FieldChange>;
 
 export const PlanAction = z.strictObject({
   kind: z.enum(['service', 'network', 'secret', 'config']),
-  /** `replace`: an object whose data cannot change is removed and made anew. */
+  /** `replace` removes and recreates an object whose data is immutable. */
   op: z.enum(['create', 'update', 'replace', 'remove', 'keep']),
   name: z.string(),
   id: z.string().optional(),
   changes: z.array(FieldChange),
   /**
-   * Where a service is other than the file says, by a change made since the last deploy, and stays so: `before` is what
-   * runs, `after` what the file says and `reset` brings back.
+   * Changes since the last deploy that differ from the Compose file and are kept. `before` is the running value, and
+   * `after` is the file's value, which `reset` restores.
    */
   drift: z.array(FieldChange).optional(),
   /** Tasks that this action starts, replaces or stops. */
   tasksStarted: z.int().nonnegative(),
   tasksRestarted: z.int().nonnegative(),
   tasksStopped: z.int().nonnegative(),
-  /** Tasks that would find no node now, and why. */
+  /** Tasks that could not be scheduled, and why. */
   waiting: z
     .strictObject({ tasks: z.int().positive(), reason: renamedFrom('because', z.string()) })
     .optional(),
 });
 export type PlanAction = z.infer<typeof PlanAction>;
 
-/** What a change would do. Applying with `planId` fails with `version_conflict` when the same request would do something else by then. */
+/** The preview of a change. Applying it with `planId` fails with `version_conflict` if the plan has changed since. */
 export const Plan = z.strictObject({
   planId: z.string(),
   baseRev: z.int(),
   actions: z.array(PlanAction),
   warnings: z.array(FieldProblem),
-  /** While there is one, applying is refused. */
+  /** Any blocker prevents the change. */
   blockers: z.array(FieldProblem),
   /**
-   * Files that a stack's text speaks of and that did not come along, by the path to send them under. One that ends with `/`
-   * stands for all that lies there.
+   * Files that the Compose file references but the request lacks, by the path to send them under. A trailing `/` means
+   * everything under that path.
    */
   missingFiles: z.array(z.string()).optional(),
   impact: z.strictObject({
@@ -57,26 +57,29 @@ export const Plan = z.strictObject({
 });
 export type Plan = z.infer<typeof Plan>;
 
-/** Largest compose text, in UTF-8 bytes: it travels through Raft beside its copy for the history. */
+/** The maximum size of a Compose file in UTF-8. Its Raft entry also carries a copy for the history. */
 export const STACK_SOURCE_BYTES_MAX = 512 * 1024;
 
-/** What a stack is to be: a text, or what an earlier revision of it was. */
+/** The desired state of a stack: a Compose file or an earlier revision. */
 export const stackInputShape = {
-  /** Compose YAML, word for word as the person wrote it. */
+  /** The Compose YAML, verbatim. */
   source: z.string().min(1, 'source must be provided').optional(),
-  /** Values for `${NAME}` in the text. */
+  /** Values for `${NAME}` interpolation. */
   variables: z.record(z.string().min(1).max(256), z.string().max(65_536)).optional(),
-  /** Files the text speaks of (`env_file`, `file:` of secrets and configs, mounted ones), base64, by the path as written. */
+  /**
+   * Referenced files (`env_file`, `file:` of secrets and configs, mounted files) in base64, by their path in the
+   * source.
+   */
   files: z.record(z.string().min(1).max(4096), z.base64().max(1_500_000)).optional(),
-  /** In the place of `source`: goes back to this revision. */
+  /** Rolls back to this revision. Excludes `source`. */
   revision: z.int().positive().optional(),
-  /** Whether services that the text no longer names are removed. Default true. */
+  /** Whether to remove services that are not in the source. Default true. */
   prune: z.boolean().optional(),
-  /** Brings back services to what the text says that were changed since the last deploy. Default false: they stay. */
+  /** Whether to revert drift since the last deploy. Default false. */
   reset: z.boolean().optional(),
 };
 
-/** A text alone: what the first released client names so. */
+/** The input without a revision, as the first released client exported it. */
 export const StackInput = z.strictObject({
   source: stackInputShape.source.unwrap(),
   variables: stackInputShape.variables,
@@ -86,7 +89,7 @@ export type StackInput = z.infer<typeof StackInput>;
 
 type StackTarget = Readonly<Partial<Record<keyof typeof stackInputShape, unknown>>>;
 
-/** Refuses what names neither a text nor a revision, or both. */
+/** Requires exactly one of a source and a revision. */
 export function isOneTarget({ value, issues }: z.core.ParsePayload<StackTarget>): void {
   const refuse = (path: keyof StackTarget, message: string): void => {
     issues.push({ code: 'custom', path: [path], message, input: value });

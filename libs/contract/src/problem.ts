@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { ERROR_CODES, ERROR_MAPPINGS, SwarmError, type ErrorCode } from '@skep/kernel';
 
-/** One refused field. Compose texts add the line and column (1-based) where it stands. */
+/** An invalid field. Errors in a Compose file add a line and column (1-based). */
 export const FieldProblem = z.strictObject({
   path: z.string(),
   code: z.string(),
@@ -12,20 +12,22 @@ export const FieldProblem = z.strictObject({
 });
 export type FieldProblem = z.infer<typeof FieldProblem>;
 
-/** Body of every refused request, `application/problem+json` (RFC 9457). `code` is stable; `detail` is for people. */
+/**
+ * The body of every error response, `application/problem+json` (RFC 9457). `code` is stable, and `detail` is for users.
+ */
 export const Problem = z.object({
   type: z.string(),
   title: z.string(),
   status: z.int(),
   detail: z.string(),
   code: z.enum(ERROR_CODES),
-  /** Path of the request that was refused. */
+  /** The request path. */
   instance: z.string().optional(),
   requestId: z.string(),
   errors: z.array(FieldProblem).optional(),
-  /** Machine-readable particulars. */
+  /** Machine-readable details. */
   details: z.record(z.string(), z.unknown()).optional(),
-  /** Applied log index of the manager that answered. */
+  /** The applied log index of the responding manager. */
   rev: z.int().optional(),
 });
 export type Problem = z.infer<typeof Problem>;
@@ -38,7 +40,9 @@ const ReceivedProblem = Problem.extend({
 
 export const PROBLEM_MEDIA_TYPE = 'application/problem+json';
 
-/** The problem body for a refused operation. `details.diagnostics` of a compose error become `errors` with positions. */
+/**
+ * Converts an error to a problem document. The `details.diagnostics` of a Compose error become `errors` with positions.
+ */
 export function toProblem(
   error: SwarmError,
   context: { readonly requestId: string; readonly instance?: string; readonly rev?: number },
@@ -62,8 +66,8 @@ export function toProblem(
 }
 
 /**
- * The error that an answer with a status over 299 stands for. Bodies that are no problem document (a proxy answered)
- * become the error whose status is nearest, and so do unknown error codes.
+ * Converts an error response to a SwarmError. The code is derived from the status if it is unknown, or if the body is
+ * not a problem document, as from a proxy.
  */
 export function fromProblem(status: number, body: unknown): SwarmError {
   const parsed = ReceivedProblem.safeParse(body);

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 
-/** A name, an id, or an unambiguous beginning of an id. */
+/** A name, an ID, or a unique ID prefix. */
 export const Ref = z.string().min(1).max(256);
 
-/** A query parameter that may be given more than once: `?name=a&name=b`. */
+/** A repeatable query parameter: `?name=a&name=b`. */
 export const QueryList = z
   .union([z.string(), z.array(z.string()).max(1000)])
   .transform((value) => (typeof value === 'string' ? [value] : value));
@@ -13,7 +13,7 @@ export const QueryFlag = z
   .union([z.boolean(), z.enum(['true', 'false', '1', '0', ''])])
   .transform((value) => value === true || value === 'true' || value === '1' || value === '');
 
-/** A whole number, in a query as text. */
+/** An integer query parameter. */
 export function queryInt(min: number, max: number): z.ZodType<number, number | string> {
   return z
     .union([z.number(), z.string().regex(/^-?\d+$/, 'must be an integer')])
@@ -21,24 +21,27 @@ export function queryInt(min: number, max: number): z.ZodType<number, number | s
     .pipe(z.int().min(min).max(max));
 }
 
-/** Log index the change was made against; `If-Match` says the same. Refused with `version_conflict` when it moved on. */
+/**
+ * The log index that a change is based on, like `If-Match`. The change fails with `version_conflict` if the object is
+ * newer.
+ */
 export const Version = queryInt(0, Number.MAX_SAFE_INTEGER);
 
-/** Parameters of every list. Filters of one kind are alternatives; different kinds must all hold. */
+/** The parameters of every list. Values of one filter are ORed, and different filters are ANDed. */
 export const listShape = {
-  /** Ids, or beginnings of ids. */
+  /** IDs or ID prefixes. */
   id: QueryList.optional(),
-  /** Names, or beginnings of names (as Docker's `name` filter); `=<name>` for exactly that name. */
+  /** Name prefixes, as in Docker's `name` filter. `=<name>` matches exactly. */
   name: QueryList.optional(),
   /** `key` or `key=value`. */
   label: QueryList.optional(),
-  /** Free text: part of the name or the beginning of the id. */
+  /** Matches a substring of the name or a prefix of the ID. */
   q: z.string().max(256).optional(),
   limit: queryInt(1, 10_000).optional(),
   cursor: z.string().max(256).optional(),
 };
 
-/** One page of a list, with the log index it shows and the cursor of the next page. */
+/** One page of a list, with its log index and the cursor of the next page. */
 export function page<T extends z.ZodType>(
   item: T,
 ): z.ZodObject<{
@@ -49,7 +52,7 @@ export function page<T extends z.ZodType>(
   return z.object({ items: z.array(item), rev: z.int(), next: z.string().optional() });
 }
 
-/** Answer of a change: the log index it got, and the object as it is after it. */
+/** The response to a change: its log index and the updated object. */
 export function changed<T extends z.ZodType>(
   item: T,
 ): z.ZodObject<{
@@ -60,6 +63,6 @@ export function changed<T extends z.ZodType>(
   return z.object({ rev: z.int(), item, warnings: z.array(z.string()).optional() });
 }
 
-/** Answer of a removal. */
+/** The response to a removal. */
 export const Removed = z.object({ rev: z.int() });
 export type Removed = z.infer<typeof Removed>;

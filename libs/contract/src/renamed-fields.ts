@@ -66,7 +66,7 @@ function isObject(value: unknown): value is Json {
 
 type Naming = 'standard' | 'released' | 'both';
 
-/** Accepts either name of each field. If a value has both, the standard one counts. */
+/** Accepts either name of each field. If a value has both, the standard one wins. */
 function rename(fields: readonly Field[], value: unknown, naming: Naming): unknown {
   if (fields.length === 0) {
     return value;
@@ -118,7 +118,7 @@ export function withBothNames(schema: z.ZodType, value: unknown): unknown {
  * Returns a request body with the names of the schema.
  *
  * A client that reads an object, edits it and sends it back includes both names of a field, but has edited only one.
- * The edited one counts: it is the one that differs from the stored object.
+ * The edited one wins: it is the one that differs from the stored object.
  * @param readStored returns the object that the request replaces, with standard names
  * @throws SwarmError `invalid_argument` if the two names have different values and neither is the stored value.
  */

@@ -1,11 +1,11 @@
 /**
- * Why a manager closes a socket on somebody. Before it does, exec and log sockets get the sentence as an `err` or
- * `error` frame; a browser is also let in for a moment to be told, because it sees no refused upgrade.
+ * The WebSocket close codes of a manager. Exec and log sockets first get the message in an `err` or `error` frame. A
+ * browser cannot see why an upgrade was rejected, so its connection is accepted and then closed.
  */
 export const SOCKET_CLOSE = {
-  /** The session or token has ended, or the account is disabled: sign in again. */
+  /** The session or token is no longer valid, or the user is disabled. The client must sign in again. */
   signedOut: 4401,
-  /** The role does not hold what the socket needs, or has changed: connect again for what it holds now. */
+  /** The role lacks the permission or has changed. The client can reconnect with its current permissions. */
   forbidden: 4403,
   /** Too many sockets are open. */
   full: 4429,

@@ -6,7 +6,7 @@ import { renamedFrom } from './renamed-fields.ts';
 
 const shape = StackGit.shape;
 
-/** What a list of stacks tells of the repository that one follows. */
+/** The Git sync fields that a list of stacks includes. */
 export const StackGitSummary = z.strictObject({
   address: shape.address,
   ref: shape.ref,
@@ -15,27 +15,27 @@ export const StackGitSummary = z.strictObject({
 });
 export type StackGitSummary = z.infer<typeof StackGitSummary>;
 
-/** How a stack follows a git repository: no credentials, no webhook's secret, and of variables the names alone. */
+/** The Git sync of a stack, without credentials, the webhook secret or the values of variables. */
 export const StackGitView = z.strictObject({
   ...StackGitSummary.shape,
   paths: shape.paths,
   secret: shape.secret,
   pollIntervalMs: renamedFrom('everyMs', shape.everyMs),
-  /** Where a webhook calls; host and port are those that reach a manager. */
+  /** The webhook's path on any manager. */
   webhook: z.strictObject({ path: z.string() }).optional(),
   variables: z.array(z.string()),
   prune: z.boolean(),
-  /** Who set it up: deploys have their rights. */
+  /** The user who set up the sync. Deploys run with that user's permissions. */
   setBy: z.string(),
   setAtMs: shape.setAtMs,
   deployedAtMs: shape.deployedAtMs,
-  /** Somebody deployed another text since; the next commit, or a look that is asked for, takes its place. */
+  /** The stack has since been deployed from another source. The next commit or manual sync replaces that deploy. */
   isReplaced: z.boolean(),
   /** Absent until the current leader has polled the repository. */
   lastPollAtMs: renamedFrom('lookedAtMs', z.int().optional()),
   /** Absent if the stack syncs only by webhook or on request. */
   nextPollAtMs: renamedFrom('nextLookAtMs', z.int().optional()),
-  /** Keys of the SSH server that are trusted, as `ssh-keygen -l` shows them. */
+  /** The trusted SSH host keys, in the format of `ssh-keygen -l`. */
   hostKeys: z.array(z.string()).optional(),
 });
 export type StackGitView = z.infer<typeof StackGitView>;

@@ -7,10 +7,10 @@ import type { StackGitSummary } from './stack-git-view.ts';
 import type { ClusterView, ConfigView, DependencyState, ManagerView, SecretView } from './views.ts';
 
 /**
- * The state socket, `GET /api/v1/stream`: JSON text frames. The client says hello; the manager welcomes it, sends
- * either the missed deltas or a snapshot per topic, then one delta per log entry. `rev` is the applied Raft index, the
- * same on every manager, so that a client may resume elsewhere. A client applies a delta only when `prev` is its own
- * rev, and says hello again otherwise.
+ * The state WebSocket, `GET /api/v1/stream`, with JSON text frames. The client sends `hello`. The manager sends
+ * `welcome`, then the missed deltas or a snapshot per topic, then one delta per log entry. `rev` is the applied Raft
+ * index, which is the same on every manager, so a client can resume on another one. A client applies a delta only if
+ * `prev` equals its own rev, and otherwise sends `hello` again.
  */
 export const STREAM_PATH = '/stream';
 export const STREAM_SUBPROTOCOL = 'console.v1';
@@ -27,7 +27,7 @@ export const STREAM_TOPICS = [
 ] as const;
 export type StreamTopic = (typeof STREAM_TOPICS)[number];
 
-/** What a principal must hold to be sent a topic; topics without it are left out. */
+/** The permission that each topic requires. Topics that the principal cannot read are omitted. */
 export const TOPIC_PERMISSIONS: Readonly<Record<StreamTopic, Permission>> = {
   cluster: 'cluster.read',
   nodes: 'node.read',
@@ -39,17 +39,17 @@ export const TOPIC_PERMISSIONS: Readonly<Record<StreamTopic, Permission>> = {
   configs: 'config.read',
 };
 
-/** A task on the stream: without its spec, but with the image it runs. */
+/** A task on the stream, with its image instead of its spec. */
 export interface TaskRow extends Omit<Task, 'spec' | 'assignedGenericResources' | 'requestId'> {
   readonly image: string;
 }
 
-/** A stack on the stream: `updatedAtMs` is when it was last deployed. */
+/** A stack on the stream. `updatedAtMs` is the time of the last deploy. */
 export interface StackRow extends Omit<Stack, 'source' | 'variables' | 'copies' | 'git' | 'deployedAtMs'> {
   readonly git?: StackGitSummary;
 }
 
-/** Columns of each topic. A column that an object does not have is `null` in a snapshot and in a change that removes it. */
+/** The columns of each topic. An absent column is `null`, both in a snapshot and in a delta that removes it. */
 export interface StreamRows {
   readonly cluster: ClusterView;
   readonly nodes: Node;
@@ -115,7 +115,9 @@ export type StatsRow = readonly [
 export type StreamServerFrame =
   | {
       readonly t: 'welcome';
-      /** Changes when the cluster is made anew or restored: what was held before is void. */
+      /**
+       * The cluster epoch. It changes when the cluster is recreated or restored, which invalidates all cached state.
+       */
       readonly epoch: string;
       readonly rev: number;
       readonly now: number;

@@ -26,7 +26,7 @@ import { renamedFrom } from './renamed-fields.ts';
 import { StackGitSummary } from './stack-git-view.ts';
 import { whyShape } from './why.ts';
 
-/** Objects as they leave the API: the stored object without what must not or need not leave the managers. */
+/** API views: the stored objects without their secret and internal fields. */
 
 const clusterShape = Cluster.shape;
 
@@ -36,7 +36,7 @@ export const ClusterView = z.strictObject({
   createdAtMs: clusterShape.createdAtMs,
   updatedAtMs: clusterShape.updatedAtMs,
   spec: ClusterSpec,
-  /** The root certificate, which every node checks the others by. */
+  /** The root CA certificate, against which nodes verify each other. */
   ca: z.strictObject({
     certificatePem: z.string(),
     fingerprint: z.string(),
@@ -57,7 +57,7 @@ export type ClusterView = z.infer<typeof ClusterView>;
 export const JoinTokensView = z.strictObject({ worker: z.string(), manager: z.string() });
 export type JoinTokensView = z.infer<typeof JoinTokensView>;
 
-/** The key that opens locked managers; null while they are not locked. */
+/** The unlock key, or null if autolock is disabled. */
 export const UnlockKeyView = z.strictObject({ unlockKey: z.string().nullable() });
 export type UnlockKeyView = z.infer<typeof UnlockKeyView>;
 
@@ -69,18 +69,18 @@ export const SavedHistoryView = z.strictObject({
 });
 export type SavedHistoryView = z.infer<typeof SavedHistoryView>;
 
-/** A sealed copy of the cluster's state: a file for `swarm restore`. */
+/** An encrypted backup of the cluster state, for `swarm restore`. */
 export const BackupView = z.strictObject({
   clusterId: z.string(),
-  /** Raft index of the state in it. */
+  /** The Raft index of the backed-up state. */
   rev: z.int().positive(),
   createdAtMs: z.int(),
   sizeBytes: z.int().positive(),
-  /** Of the file, in hexadecimal. */
+  /** The file's checksum, in hex. */
   sha256: z.string(),
   /** The file, in base64. */
   data: z.string(),
-  /** What it has of the history; absent: the manager keeps none. */
+  /** Absent if the manager has no history database. */
   history: SavedHistoryView.optional(),
 });
 export type BackupView = z.infer<typeof BackupView>;
@@ -93,9 +93,9 @@ export const RaftMemberView = z.strictObject({
   role: z.enum(['voter', 'learner']),
   isLeader: z.boolean(),
   reachability: z.enum(['unknown', 'reachable', 'unreachable']),
-  /** Address of the member's console and API, where it is known. */
+  /** The URL of the member's console and API, if known. */
   apiUrl: z.string().optional(),
-  /** Last index of the log that it has; only the leader knows it. */
+  /** The member's last replicated log index. Only the leader reports it. */
   matchIndex: z.int().nonnegative().optional(),
 });
 export type RaftMemberView = z.infer<typeof RaftMemberView>;
@@ -108,14 +108,16 @@ export const RaftView = z.strictObject({
   term: z.int().nonnegative(),
   commitIndex: z.int().nonnegative(),
   appliedIndex: z.int().nonnegative(),
-  /** How the disk of this manager's log does: on one that is slow or full it does not lead if another can. */
+  /**
+   * The health of this manager's log disk. With a slow or full disk, it yields leadership if another manager can lead.
+   */
   disk: z.enum(['ok', 'slow', 'full']),
-  /** The log on this manager's own disk; absent from managers of earlier versions. */
+  /** Statistics of the local Raft log. Absent from older managers. */
   log: z
     .strictObject({
       /** Entries since the last snapshot. */
       entries: z.int().nonnegative(),
-      /** How long the slowest of the last hundred writes took; absent before the first. */
+      /** The highest latency of the last 100 writes. Absent before the first write. */
       slowestWriteMs: z.number().nonnegative().optional(),
     })
     .optional(),
@@ -124,7 +126,7 @@ export const RaftView = z.strictObject({
   members: z.array(RaftMemberView),
   /** "3 voters, 3 reachable: fault tolerance 1" */
   summary: renamedFrom('sentence', z.string()),
-  /** What should be done about the managers; empty when all is well. */
+  /** Recommended actions. Empty when the managers are healthy. */
   advice: z.array(z.string()),
 });
 export type RaftView = z.infer<typeof RaftView>;
@@ -140,7 +142,7 @@ export const TaskCounts = z.strictObject({
 });
 export type TaskCounts = z.infer<typeof TaskCounts>;
 
-/** A service whole, with the count of its tasks. */
+/** A service with its task counts. */
 export const ServiceView = z.strictObject({ ...Service.shape, tasks: TaskCounts, ...whyShape });
 export type ServiceView = z.infer<typeof ServiceView>;
 
@@ -150,7 +152,7 @@ export type TaskView = z.infer<typeof TaskView>;
 export const NetworkView = Network;
 export type NetworkView = z.infer<typeof NetworkView>;
 
-/** A container that has joined a cluster network by itself: `docker run --network`, a Compose project. */
+/** A standalone container on a cluster network, from `docker run --network` or a Compose project. */
 export const NetworkContainerView = z.object({
   id: z.string(),
   name: z.string(),
@@ -158,7 +160,7 @@ export const NetworkContainerView = z.object({
   /** Name of the node. */
   node: z.string(),
   addresses: z.array(z.string()),
-  /** A stopped one keeps its addresses, and is found by no name. */
+  /** A stopped container keeps its addresses but does not resolve in DNS. */
   isRunning: z.boolean(),
 });
 export type NetworkContainerView = z.infer<typeof NetworkContainerView>;
@@ -181,7 +183,7 @@ export type ConfigDataView = z.infer<typeof ConfigDataView>;
 
 export const StackView = z.strictObject({
   ...Stack.omit({ source: true, variables: true, copies: true, git: true, deployedAtMs: true }).shape,
-  /** Present while it follows a git repository. */
+  /** Present if the stack has Git sync. */
   git: StackGitSummary.optional(),
   hasSource: z.boolean(),
   services: z.int().nonnegative(),
@@ -203,11 +205,11 @@ export type StackSourceView = z.infer<typeof StackSourceView>;
 export const StackRevisionView = StackSourceView.omit({ source: true, variables: true });
 export type StackRevisionView = z.infer<typeof StackRevisionView>;
 
-/** One version of a service's spec: `revision` is its specVersion, `logIndex` the entry of its last change. */
+/** One revision of a service's spec. `revision` is its specVersion, and `logIndex` the entry of its last change. */
 export const ServiceRevisionView = z.strictObject({
-  /** Names the version in requests; grows, with gaps. */
+  /** The revision ID that requests use. It increases, with gaps. */
   revision: z.int().nonnegative(),
-  /** What people call it: 1 for the first, 2 for the next. */
+  /** The sequential number for display, starting at 1. */
   number: z.int().positive().optional(),
   logIndex: z.int().nonnegative(),
   atMs: z.int(),
@@ -219,24 +221,24 @@ export type ServiceRevisionView = z.infer<typeof ServiceRevisionView>;
 
 export const UserView = z.strictObject({
   ...User.omit({ passwordHash: true, link: true }).shape,
-  /** Browser sessions that are open. */
+  /** The number of open browser sessions. */
   sessions: z.int().nonnegative().optional(),
-  /** Tokens of `swarm login` that have not expired. */
+  /** The number of unexpired `swarm login` tokens. */
   logins: z.int().nonnegative().optional(),
-  /** Until then a one-time link lets them choose a password. */
+  /** The expiry of the user's one-time password link. */
   linkExpiresAtMs: z.int().optional(),
 });
 export type UserView = z.infer<typeof UserView>;
 
-/** What a role may do. */
+/** A role and its permissions. */
 export const RoleView = z.strictObject({ role: Role, permissions: z.array(z.enum(PERMISSIONS)) });
 export type RoleView = z.infer<typeof RoleView>;
 
-/** A link by which somebody chooses a password, once; shown this one time. */
+/** A one-time link for setting a password. It is returned only once. */
 export const PasswordLinkView = z.strictObject({
   rev: z.int(),
   token: z.string(),
-  /** Address of the console with the token behind `#`. */
+  /** The console URL, with the token in the fragment. */
   url: z.string(),
   expiresAtMs: z.int(),
 });
@@ -255,7 +257,7 @@ export const TokenView = z.strictObject({
 });
 export type TokenView = z.infer<typeof TokenView>;
 
-/** Who the caller is and what they may do. */
+/** The identity and permissions of the caller. */
 export const MeView = z.strictObject({
   /** `user:<name>`, `token:<name>` or `local:root@<host>`. */
   principal: z.string(),
@@ -298,7 +300,7 @@ export const ManagerView = z.strictObject({
 });
 export type ManagerView = z.infer<typeof ManagerView>;
 
-/** State of the manager that answers. */
+/** The health of the responding manager. */
 export const HealthView = z.strictObject({
   build: z.string(),
   node: z.strictObject({ id: z.string(), name: z.string(), role: NodeRole }),
@@ -310,9 +312,9 @@ export const HealthView = z.strictObject({
   deps: z.strictObject({
     db: DependencyState,
     metrics: DependencyState,
-    /** Why the database does not answer, in one sentence. */
+    /** Why the database is unavailable. */
     dbReason: z.string().optional(),
-    /** Last log index that is in the database. */
+    /** The last log index written to the database. */
     projectedIndex: z.int().nonnegative().optional(),
   }),
 });

@@ -4,37 +4,37 @@ import { TaskState } from '@skep/model';
 
 import { renamedFrom } from './renamed-fields.ts';
 
-/** What is wrong, since when, and what to do, in the language of the request (`Accept-Language`: en or fr). */
+/** A problem with its start time and remedy, in the language of the request (`Accept-Language`: en or fr). */
 export const WhyView = z.strictObject({
-  /** Stable, for programs. */
+  /** A stable, machine-readable code. */
   code: z.string(),
   headline: z.string(),
   sinceMs: z.int().optional(),
-  /** The next step; `command` does it, with words in capitals to fill in. */
+  /** The remedy. `command` performs it, and may have uppercase placeholders. */
   next: z.string(),
   command: z.string().optional(),
 });
 export type WhyView = z.infer<typeof WhyView>;
 
-/** Absent while all is well. */
+/** `why` is absent while the object is healthy. */
 export const whyShape = { why: WhyView.optional() };
 
 export const ExplainView = z.strictObject({
-  /** What was asked about. */
+  /** The name of the diagnosed object. */
   name: z.string(),
   ...whyShape,
-  /** The task that shows why. */
+  /** The task that shows the cause. */
   taskId: z.string().optional(),
   exit: z.strictObject({ code: z.int(), meaning: z.string().optional() }).optional(),
-  /** In the engine's own words. */
+  /** The engine's raw error. */
   error: z.string().optional(),
-  /** The attempts in the task's place, the oldest first. */
+  /** The attempts in the task's slot, oldest first. */
   chain: z.array(
     z.strictObject({ taskId: z.string(), atMs: z.int(), state: TaskState, headline: z.string().optional() }),
   ),
-  /** The last lines of the task, for those who may read logs. */
+  /** The task's last log lines, if the caller may read logs. */
   lines: z.array(z.string()),
-  /** Of a task that waits for a node: what each one lacks. */
+  /** For a pending task, the reasons why each node cannot run it. */
   placement: z
     .strictObject({
       nodes: z.array(
@@ -44,7 +44,7 @@ export const ExplainView = z.strictObject({
           reasons: renamedFrom('lacks', z.array(z.string())),
         }),
       ),
-      /** The smallest single change after which a node would take it. */
+      /** The smallest single change that would make the task schedulable. */
       change: z.string().optional(),
     })
     .optional(),

@@ -10,7 +10,7 @@ import { Password } from './session.ts';
 export const TokenCreated = z.object({
   rev: z.int(),
   item: TokenView,
-  /** The token itself: shown once, stored only as a digest. */
+  /** Returned only once. The cluster stores only its digest. */
   token: z.string(),
 });
 export type TokenCreated = z.infer<typeof TokenCreated>;
@@ -95,7 +95,7 @@ export const accessEndpoints = {
     params: z.strictObject({ user: Ref }),
     response: z.object({
       ...changed(UserView).shape,
-      /** The tokens of the user that still work. Absent from managers before 0.3.0, which end no CLI logins. */
+      /** The user's tokens that are still valid. Absent from managers before 0.3.0, which do not revoke CLI logins. */
       remainingTokens: z.array(TokenView).optional(),
     }),
   }),
@@ -128,7 +128,7 @@ export const accessEndpoints = {
     body: z.strictObject({
       name: z.string().min(1).max(128),
       role: Role,
-      /** Days until it ends, 1 to 366. */
+      /** Days until the token expires. */
       days: z.int().min(1).max(366),
     }),
     response: TokenCreated,

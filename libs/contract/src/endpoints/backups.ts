@@ -55,7 +55,7 @@ export const BackupScheduleView = z.strictObject({
 });
 export type BackupScheduleView = z.infer<typeof BackupScheduleView>;
 
-/** Work on backups. The leader runs one job at a time and keeps the last ones in memory. */
+/** A backup job. The leader runs one job at a time and keeps the recent ones in memory. */
 export const BackupJobView = z.object({
   id: z.string(),
   type: z.enum(['backup', 'check', 'restore-images']),
@@ -64,13 +64,13 @@ export const BackupJobView = z.object({
   current: z.string().optional(),
   /** Bytes processed so far. */
   bytes: z.number(),
-  /** The backup that a completed job made or read. It can still lack volumes, each with its `error`. */
+  /** The backup that a completed job created or read. It can still lack volumes, each with its `error`. */
   backup: BackupRecordView.optional(),
   error: z.object({ code: z.string(), message: z.string() }).optional(),
 });
 export type BackupJobView = z.infer<typeof BackupJobView>;
 
-/** Absent: the newest backup, and the passphrase of the schedule. */
+/** Default to the newest backup and the passphrase of the schedule. */
 const backupChoice = {
   name: z.string().min(1).max(256).optional(),
   passphrase: z.string().min(1).max(1024).optional(),
@@ -95,9 +95,9 @@ export const backupEndpoints = {
     body: z.strictObject({
       destination: renamedFrom('place', BackupDestinationSpec),
       ...timingShape,
-      /** Seals the backups; absent: that of the schedule there is. */
+      /** Encrypts the backups. Defaults to the passphrase of the existing schedule. */
       passphrase: BackupPassphrase.optional(),
-      /** Absent: backups hold the state of the cluster alone. */
+      /** If absent, backups contain no volumes. */
       volumes: BackupVolumes.optional(),
       /** Include the images that services need and no registry holds. */
       images: z.boolean().optional(),
@@ -155,7 +155,7 @@ export const backupEndpoints = {
     body: z.discriminatedUnion('type', [
       z.strictObject({ type: z.literal('backup') }),
       z.strictObject({ type: z.literal('check'), ...backupChoice }),
-      /** Without `node`, the leader's node loads them. Other nodes get them from there. */
+      /** `node` loads the images, and other nodes pull them from it. Defaults to the leader. */
       z.strictObject({ type: z.literal('restore-images'), ...backupChoice, node: Ref.optional() }),
     ]),
     response: z.object({ item: BackupJobView }),
@@ -192,19 +192,19 @@ export const backupEndpoints = {
     access: 'cluster.backup',
     body: z.strictObject({
       volume: z.string().min(1).max(255),
-      /** Whose volume it was; needed when several nodes had one of this name. */
+      /** The volume's original node. Required if several nodes had a volume with this name. */
       node: z.string().min(1).max(255).optional(),
-      /** Absent: the newest that has it. */
+      /** Defaults to the newest backup that contains the volume. */
       backup: z.string().min(1).max(256).optional(),
-      /** Absent: the node that it was on. */
+      /** Defaults to the original node. */
       toNode: z.string().min(1).max(255).optional(),
-      /** Absent: its name. */
+      /** Defaults to the original name. */
       toVolume: z
         .string()
         .max(255)
         .regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/, 'must be a valid volume name')
         .optional(),
-      /** Absent: that of the schedule. */
+      /** Defaults to the passphrase of the schedule. */
       passphrase: z.string().min(1).max(1024).optional(),
     }),
     response: z.strictObject({

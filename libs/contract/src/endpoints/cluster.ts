@@ -7,7 +7,10 @@ import { Version, changed } from '../query.ts';
 import { renamedFrom } from '../renamed-fields.ts';
 import { BackupView, ClusterView, JoinTokensView, RaftView, UnlockKeyView } from '../views.ts';
 
-/** A merge patch (RFC 7396): absent keys stay, `null` removes. The result is validated against the object's schema. */
+/**
+ * A JSON merge patch (RFC 7396): absent keys are unchanged and `null` removes a key. The result is validated against
+ * the object's schema.
+ */
 export const MergePatch = z.record(z.string(), z.unknown());
 export type MergePatch = z.infer<typeof MergePatch>;
 

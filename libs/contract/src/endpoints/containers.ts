@@ -6,7 +6,7 @@ import { QueryFlag, QueryList, Ref, listShape, queryInt } from '../query.ts';
 
 const ContainerState = z.enum(['created', 'running', 'paused', 'restarting', 'removing', 'exited', 'dead']);
 
-/** A container of a host: of a task, of a Compose project, or plain. */
+/** A task, Compose or standalone container on a host. */
 export const ContainerView = z.object({
   id: z.string(),
   name: z.string(),
@@ -38,11 +38,14 @@ export const ContainerView = z.object({
       isReadOnly: z.boolean(),
     }),
   ),
-  /** Absent: it is of no service, and can be started, stopped and removed here. */
+  /**
+   * Absent for a container outside any service. Only such containers can be started, stopped and removed through this
+   * API.
+   */
   task: z.object({ id: z.string(), serviceId: z.string(), serviceName: z.string() }).optional(),
-  /** Of containers that `docker compose` made. */
+  /** Set for containers created by `docker compose`. */
   compose: z.object({ project: z.string(), service: z.string() }).optional(),
-  /** While it runs: now, and since it started. */
+  /** The current memory usage and total CPU time of a running container. */
   memoryBytes: z.number().optional(),
   cpuSecondsTotal: z.number().optional(),
 });
@@ -50,7 +53,7 @@ export type ContainerView = z.infer<typeof ContainerView>;
 
 const params = z.strictObject({ container: Ref });
 const Done = z.object({ ...onNode, container: z.string() });
-/** Absent: that of the container, mostly 10. */
+/** Defaults to the container's stop timeout, usually 10. */
 const timeoutSeconds = z.int().min(0).max(20).optional();
 
 export const containerEndpoints = {
@@ -62,13 +65,13 @@ export const containerEndpoints = {
     access: 'node.read',
     query: z.strictObject({
       ...listShape,
-      /** Ids or names; absent: all nodes. */
+      /** Node IDs or names. Defaults to all nodes. */
       node: QueryList.optional(),
       state: z
         .union([ContainerState, z.array(ContainerState)])
         .transform((value) => (typeof value === 'string' ? [value] : value))
         .optional(),
-      /** `task`: of services; `compose`: of Compose projects; `plain`: of neither. */
+      /** `task`: belongs to a service. `compose`: belongs to a Compose project. `plain`: neither. */
       kind: z.enum(['task', 'compose', 'plain']).optional(),
     }),
     response: hostPage(ContainerView),
@@ -115,7 +118,7 @@ export const containerEndpoints = {
     query: z.strictObject({
       node: Ref,
       force: QueryFlag.optional(),
-      /** Its volumes without a name go with it. */
+      /** Also removes its anonymous volumes. */
       volumes: QueryFlag.optional(),
     }),
     response: Done,
@@ -129,7 +132,7 @@ export const containerEndpoints = {
     params,
     query: z.strictObject({
       node: Ref,
-      /** 100 when absent. */
+      /** Default 100. */
       tail: queryInt(0, 10_000).optional(),
       sinceMs: queryInt(0, Number.MAX_SAFE_INTEGER).optional(),
       untilMs: queryInt(0, Number.MAX_SAFE_INTEGER).optional(),

@@ -4,27 +4,27 @@ import { endpoint } from '../endpoint.ts';
 import { HostUserView, NodeResult, hostPage, onNode } from '../host-lists.ts';
 import { QueryFlag, QueryList, Ref, listShape } from '../query.ts';
 
-/** An image, once for all nodes that have it. */
+/** An image, merged across the nodes that have it. */
 export const ImageView = z.object({
-  /** `sha256:...` of its configuration. */
+  /** The digest of the image configuration, `sha256:...`. */
   id: z.string(),
-  /** Names of any of the nodes, such as `nginx:1.27`. */
+  /** The tags from all nodes, such as `nginx:1.27`. */
   tags: z.array(z.string()),
   digests: z.array(z.string()),
   createdAtMs: z.number(),
-  /** Unpacked. Images of a node that have layers in common keep them once. */
+  /** The unpacked size. A node stores shared layers only once. */
   sizeBytes: z.number(),
   architecture: z.string(),
   os: z.string(),
   labels: z.record(z.string(), z.string()),
   nodes: z.array(z.object({ ...onNode, tags: z.array(z.string()), usedBy: z.array(HostUserView) })),
-  /** Services whose tasks run it, or that ask for it by name. */
+  /** The services that run it or reference it by name. */
   services: z.array(z.object({ id: z.string(), name: z.string() })),
-  /** No container has it, and no service asks for it. */
+  /** No container uses it and no service references it. */
   isUnused: z.boolean(),
-  /** Whether a registry is known to have it. Older managers do not say this, nor the next. */
+  /** Whether a registry is known to have it. Older managers omit this and `ambiguousTags`. */
   isInRegistry: z.boolean().optional(),
-  /** Those of its tags that mean another image on another node. */
+  /** Tags that refer to a different image on another node. */
   ambiguousTags: z.array(z.string()).optional(),
 });
 export type ImageView = z.infer<typeof ImageView>;
@@ -44,7 +44,7 @@ export const imageEndpoints = {
     access: 'node.read',
     query: z.strictObject({
       ...listShape,
-      /** Ids or names; absent: all nodes. */
+      /** Node IDs or names. Defaults to all nodes. */
       node: QueryList.optional(),
       unused: QueryFlag.optional(),
     }),
@@ -59,18 +59,18 @@ export const imageEndpoints = {
     access: 'image.write',
     body: z.strictObject({
       image: ImageName,
-      /** Ids or names; absent: every node that is ready. */
+      /** Node IDs or names. Defaults to every ready node. */
       nodes: z.array(Ref).min(1).max(1000).optional(),
       /**
-       * The node whose image is meant, which need not be in a registry; `*`: the one image that all nodes mean by the name. The
-       * others get exactly that one, under the same name. Absent: what a pull on each node finds.
+       * The source node, whose image need not be in a registry. The other nodes get exactly that image under the same
+       * name. `*` selects the image on which all nodes agree for the name. If absent, each node does a normal pull.
        */
       from: Ref.optional(),
     }),
     response: z.object({
       nodes: z.array(
         NodeResult.extend({
-          /** Also true when it failed. */
+          /** Also true after a failure. */
           isDone: z.boolean(),
           status: z.string(),
           currentBytes: z.number().optional(),
@@ -88,9 +88,9 @@ export const imageEndpoints = {
     access: 'image.write',
     params: z.strictObject({ image: z.string().min(1).max(1024) }),
     query: z.strictObject({
-      /** Ids or names; absent: every node that has it. */
+      /** Node IDs or names. Defaults to every node that has the image. */
       node: QueryList.optional(),
-      /** Also with several names, or when stopped containers have it. */
+      /** Removes the image even if it has several tags or stopped containers use it. */
       force: QueryFlag.optional(),
     }),
     response: z.object({ nodes: z.array(NodeResult) }),

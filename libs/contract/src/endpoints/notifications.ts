@@ -26,11 +26,11 @@ export const NotificationChannelView = z.strictObject({
   destination: renamedFrom('place', z.discriminatedUnion('type', [Webhook, MailDestination])),
   ...filterShape,
   setAtMs: NotificationChannel.shape.setAtMs,
-  /** Messages that wait to be sent. */
+  /** The number of queued messages. */
   waiting: z.int(),
-  /** When one arrived last, since this manager leads. */
+  /** The last successful delivery since this manager became the leader. */
   sentAtMs: z.int().optional(),
-  /** Why the last one did not, and when. */
+  /** The error of the last failed delivery. */
   error: z.string().optional(),
   failedAtMs: z.int().optional(),
 });
@@ -62,14 +62,14 @@ export const notificationEndpoints = {
         z.discriminatedUnion('type', [
           z.strictObject({
             ...Webhook.omit({ host: true }).shape,
-            /** Absent: that of the channel there is. */
+            /** Defaults to the URL of the existing channel. */
             url: z
               .string()
               .max(4096)
               .regex(/^https?:\/\/[^\s@]+$/, 'must be an http:// or https:// URL without credentials')
               .refine((url) => URL.canParse(url), 'must be a URL such as https://hooks.example.com/team')
               .optional(),
-            /** Key of the header `x-skep-signature-256`; null: no signature. */
+            /** The key for the `x-skep-signature-256` header. Null disables signing. */
             signingKey: renamedFrom('signWith', z.string().min(8).max(1024).nullable().optional()),
           }),
           z.strictObject({ ...MailDestination.shape, password: z.string().min(1).max(4096).optional() }),

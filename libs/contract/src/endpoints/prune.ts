@@ -6,13 +6,13 @@ import { QueryFlag, QueryList } from '../query.ts';
 
 const Kind = z.enum(['container', 'image', 'volume']);
 
-/** Something that nobody uses. */
+/** An unused container, image or volume. */
 export const PruneItem = z.object({
   kind: Kind,
   ...onNode,
   id: z.string(),
   name: z.string(),
-  /** What its removal frees when everything before it in the list is removed as well; absent where it is not known. */
+  /** The space reclaimed, assuming that the preceding items are removed too. Absent if unknown. */
   freesBytes: z.number().optional(),
 });
 export type PruneItem = z.infer<typeof PruneItem>;
@@ -26,14 +26,14 @@ export const pruneEndpoints = {
       'List stopped containers, unused images and unused volumes, with the space that pruning would reclaim',
     access: 'node.read',
     query: z.strictObject({
-      /** Ids or names; absent: all nodes. */
+      /** Node IDs or names. Defaults to all nodes. */
       node: QueryList.optional(),
-      /** Absent: all three. */
+      /** Defaults to all kinds. */
       kind: z
         .union([Kind, z.array(Kind)])
         .transform((value) => (typeof value === 'string' ? [value] : value))
         .optional(),
-      /** Volumes with a name too. */
+      /** Includes named volumes. */
       named: QueryFlag.optional(),
     }),
     response: z.object({
@@ -47,7 +47,7 @@ export const pruneEndpoints = {
     path: '/prune',
     tag: 'nodes',
     summary: 'Remove the listed items of a prune plan, except those that are now in use',
-    // With the right to remove what is named: `container.write`, `image.write`, `volume.write`.
+    // Each item also requires the permission for its kind: `container.write`, `image.write` or `volume.write`.
     access: 'node.read',
     body: z.strictObject({
       items: z

@@ -12,15 +12,15 @@ import {
 import { endpoint } from '../endpoint.ts';
 import { Ref, Removed, changed, listShape, page } from '../query.ts';
 
-/** Who the cluster is to a registry. Nobody reads the password or token. */
+/** Stored registry credentials. The password or token cannot be read back. */
 export const RegistryLoginView = z.strictObject({
   ...Login.omit({ credentials: true }).shape,
-  /** Absent where a token is all there is, and with a helper. */
+  /** Absent for a token or a credential helper. */
   username: z.string().optional(),
 });
 export type RegistryLoginView = z.infer<typeof RegistryLoginView>;
 
-/** A service with the login that its image needs: kept for this service alone, and in none of its versions. */
+/** A service spec with credentials for its image. They apply only to this service and are not part of its revisions. */
 export const ServiceRequest = z.strictObject({
   ...ServiceSpec.shape,
   registryLogin: RegistryCredentials.optional(),
@@ -45,10 +45,10 @@ export const registryEndpoints = {
     status: 201,
     body: z.strictObject({
       registry: RegistryHost,
-      /** Only for these repositories and what is below them. */
+      /** Limits the credentials to this repository prefix. */
       repositories: RepositoryPrefix.optional(),
       credentials: RegistryCredentials.optional(),
-      /** NAME of a program docker-credential-NAME on the managers, in place of credentials. */
+      /** Runs docker-credential-NAME on the managers instead of storing credentials. */
       helper: CredentialHelper.optional(),
     }),
     response: changed(RegistryLoginView),

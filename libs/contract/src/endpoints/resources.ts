@@ -34,13 +34,13 @@ function decodedBytes(base64: string): number {
   return (base64.length / 4) * 3 - padding;
 }
 
-/** What `rotateSecret` and `rotateConfig` take. */
+/** The request body of `rotateSecret` and `rotateConfig`. */
 function rotation(what: string, bytesMax: number) {
   return z
     .strictObject({
-      /** Absent: no new version; the services get the newest there is. */
+      /** If absent, no version is created and the services get the newest one. */
       data: base64Data(what, bytesMax).optional(),
-      /** Services that get it now, by id or name; others keep the version that they have. */
+      /** The services to update, by ID or name. The others keep their current version. */
       services: z.array(Ref).max(1000).optional(),
     })
     .refine(
@@ -52,9 +52,9 @@ function rotation(what: string, bytesMax: number) {
 function rotated<T extends z.ZodType>(view: T) {
   return z.object({
     ...changed(view).shape,
-    /** Those that were updated. */
+    /** The services that were updated. */
     services: z.array(ServiceView),
-    /** Those that still have a former version. */
+    /** The services that still use a previous version. */
     outdatedServices: renamedFrom('behind', z.array(z.object({ id: z.string(), name: z.string() }))),
   });
 }
@@ -175,7 +175,7 @@ export const secretEndpoints = {
     body: z
       .strictObject({
         data: base64Data('secret', SECRET_BYTES_MAX).optional(),
-        /** Another secret, or a version of this one, by id or name. */
+        /** Another secret, or a version of this one, by ID or name. */
         secret: Ref.optional(),
       })
       .refine(

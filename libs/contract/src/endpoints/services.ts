@@ -15,9 +15,9 @@ const VersionQuery = z.strictObject({ version: Version.optional() });
 
 const ServicePlan = z.strictObject({
   ...Plan.shape,
-  /** Of the service that the plan is for: `putService` takes `spec` for it. */
+  /** The service version that the plan is based on. Pass it to `putService` with `spec`. */
   version: z.int().nonnegative(),
-  /** Absent while the text cannot be read. */
+  /** Absent if the source cannot be parsed. */
   spec: ServiceSpec.optional(),
 });
 
@@ -89,9 +89,12 @@ export const serviceEndpoints = {
     access: 'service.write',
     params: ServiceParams,
     body: z.strictObject({
-      /** The changed text. It holds this service alone. */
+      /** The edited Compose file, which contains only this service. */
       source: z.string().min(1, 'source must be provided'),
-      /** The text before the change: what both say alike stays as the service has it. Default: the text of now. */
+      /**
+       * The file before the edit. Fields that are equal in both keep their current values. Defaults to the current
+       * export.
+       */
       from: z.string().min(1).optional(),
     }),
     response: ServicePlan,
@@ -175,9 +178,9 @@ export const serviceEndpoints = {
     query: VersionQuery,
     response: z.object({
       ...changed(ServiceView).shape,
-      /** False: nothing newer, and nothing was changed. */
+      /** False if the digest is unchanged, in which case the service is not updated. */
       isNewer: z.boolean(),
-      /** What the registry has, with its digest. */
+      /** The image in the registry, with its digest. */
       image: z.string(),
     }),
   }),

@@ -5,7 +5,6 @@ import { UserName } from '@skep/model';
 import { NoContent, endpoint } from '../endpoint.ts';
 import { MeView } from '../views.ts';
 
-/** Passwords are at least this long. */
 export const PASSWORD_LENGTH_MIN = 12;
 
 export const Password = z
@@ -14,7 +13,7 @@ export const Password = z
   .max(1024);
 
 export const BootstrapView = z.strictObject({
-  /** `setup`: no administrator exists yet; the one-time link makes the first. */
+  /** `setup`: no administrator exists yet. The one-time link creates the first. */
   state: z.enum(['setup', 'ready']),
   build: z.string(),
   clusterName: z.string(),
@@ -24,7 +23,7 @@ export type BootstrapView = z.infer<typeof BootstrapView>;
 
 export const SetupTokenView = z.strictObject({
   token: z.string(),
-  /** Address of the console with the token behind `#`. */
+  /** The console URL, with the token in the fragment. */
   url: z.string(),
   expiresAtMs: z.int(),
 });

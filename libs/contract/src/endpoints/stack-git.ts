@@ -18,34 +18,40 @@ const Variables = z.record(z.string().min(1).max(256), z.string().max(65_536));
 const settingsShape = {
   /** `https://git.example/team/shop.git`, `ssh://git@git.example/team/shop.git` or `git@git.example:team/shop.git`; no credentials. */
   address: z.string().min(1, 'the repository URL is required').max(2048),
-  /** A branch, a tag or a commit. Absent: the branch that the server names. */
+  /** A branch, tag or commit. Defaults to the repository's default branch. */
   ref: z.string().min(1).max(256).optional(),
-  /** Compose files in the repository; several are laid one over the other. Absent: `compose.yaml` or what else compose looks for. */
+  /**
+   * Compose files in the repository, where later ones override earlier ones. Defaults to `compose.yaml` or Compose's
+   * other default names.
+   */
   paths: z.array(z.string().min(1).max(4096)).min(1).max(16).optional(),
   /** Name of a cluster secret with `user:token`, a token, or an SSH key. */
   secret: PayloadName.optional(),
-  /** Absent: the repository is not polled. */
+  /** If absent, the repository is not polled. */
   pollIntervalMs: renamedFrom('everyMs', z.int().min(MINUTE_MS).max(WEEK_MS).optional()),
-  /** Values for `${NAME}` in the files; they are kept, and nobody reads them. */
+  /** Values for `${NAME}` interpolation. They are stored and cannot be read back. */
   variables: Variables.optional(),
-  /** Whether services that the files no longer name are removed. Default true. */
+  /** Whether to remove services that are not in the files. Default true. */
   prune: z.boolean().optional(),
 };
 
-/** Told once, when it is made: what to enter at GitHub, GitLab or Gitea, or to send as `Authorization: Bearer`. */
+/**
+ * A new webhook, returned only once. Enter it in GitHub, GitLab or Gitea, or send the secret as `Authorization:
+ * Bearer`.
+ */
 export const WebhookCreated = z.strictObject({
   path: z.string(),
-  /** The path on the manager that answers, as other hosts reach it; behind a proxy it is at the proxy's name. */
+  /** The URL on the responding manager, as other hosts reach it. Behind a proxy, use the proxy's host instead. */
   url: z.string(),
   secret: z.string(),
 });
 
-/** Whether services become what the files say though something else changed them since the last deploy. Default false. */
+/** Whether to revert drift since the last deploy. Default false. */
 const reset = z.boolean().optional();
 
 const StackGitDeployed = z.object({
   ...changed(StackGitView).shape,
-  /** What the deploy changed; absent where there was nothing to deploy. */
+  /** The changes of the deploy. Absent if there was nothing to deploy. */
   plan: Plan.optional(),
   webhook: WebhookCreated.optional(),
 });
@@ -85,7 +91,7 @@ export const stackGitEndpoints = {
     params: StackParams,
     body: z.strictObject({
       ...settingsShape,
-      /** `true` makes a webhook where there is none, `false` ends it; absent: as it is. */
+      /** `true` creates a webhook if there is none, and `false` removes it. Unchanged if absent. */
       webhook: z.boolean().optional(),
       reset,
     }),
@@ -124,9 +130,9 @@ export const stackGitEndpoints = {
       pollIntervalMs: settingsShape.pollIntervalMs.nullable(),
       variables: settingsShape.variables.nullable(),
       prune: settingsShape.prune,
-      /** `true` makes a new secret, `false` ends the webhook. */
+      /** `true` generates a new secret, and `false` removes the webhook. */
       webhook: z.boolean().optional(),
-      /** Takes the key that the SSH server has now, after it changed. */
+      /** Trusts the SSH server's current host key after a key change. */
       forgetHostKey: z.boolean().optional(),
     }),
     response: StackGitDeployed,

@@ -9,7 +9,6 @@ import { StackRevisionView, StackSourceView, StackView } from '../views.ts';
 
 const StackParams = z.strictObject({ stack: ObjectName });
 
-/** See `exportStack`. */
 const StackExport = z.strictObject({ name: z.string(), source: z.string() });
 
 const exampleSource = 'services:\n  web:\n    image: nginx:1.27\n    ports: ["8080:80"]\n';

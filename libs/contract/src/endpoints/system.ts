@@ -8,19 +8,19 @@ const Severity = z.enum(['info', 'warning', 'error']);
 
 const historyShape = {
   limit: queryInt(1, 1000).optional(),
-  /** `next` of the page before. */
+  /** The `next` value of the previous page. */
   cursor: z.string().max(64).optional(),
-  /** Only records at or after, and before, these times. */
+  /** The time range. `sinceMs` is inclusive and `untilMs` is exclusive. */
   sinceMs: queryInt(0, Number.MAX_SAFE_INTEGER).optional(),
   untilMs: queryInt(0, Number.MAX_SAFE_INTEGER).optional(),
-  /** `service.update`, or a beginning such as `service.`. */
+  /** An action such as `service.update`, or a prefix such as `service.`. */
   action: QueryList.optional(),
   kind: QueryList.optional(),
-  /** Name or id of the object. */
+  /** The name or ID of the object. */
   target: z.string().max(256).optional(),
 };
 
-/** A page of history, newest first. `source` tells where it was read: the events in the store reach back less far. */
+/** A page of history, newest first. `source` is where it was read: the store retains fewer events than the database. */
 function historyPage<T extends z.ZodType>(
   item: T,
 ): z.ZodObject<{
@@ -44,14 +44,14 @@ export const systemEndpoints = {
     access: 'event.read',
     query: z.strictObject({
       ...historyShape,
-      /** Several are alternatives. */
+      /** Matches any of the values. */
       severity: z
         .union([Severity, z.array(Severity).max(3)])
         .transform((value) => (typeof value === 'string' ? [value] : value))
         .optional(),
-      /** Id of a node: only what happened to it, and how tasks on it ended. */
+      /** A node ID. Selects the events of that node and the exits of its tasks. */
       node: z.string().min(1).max(256).optional(),
-      /** Only about services that the caller has changed, in the time that the list reaches back. */
+      /** Selects events of the services that the caller changed within the time range of the list. */
       mine: QueryFlag.optional(),
     }),
     response: historyPage(EventView),

@@ -12,7 +12,7 @@ import { ExplainView } from '../why.ts';
 const Probe = z.object({
   startedAtMs: z.number(),
   finishedAtMs: z.number(),
-  /** 0: healthy. */
+  /** 0 means healthy. */
   exitCode: z.int(),
   output: z.string(),
 });
@@ -26,9 +26,9 @@ export const taskEndpoints = {
     access: 'task.read',
     query: z.strictObject({
       ...listShape,
-      /** Ids or names of services. */
+      /** Service IDs or names. */
       service: QueryList.optional(),
-      /** Ids or names of nodes; `self` is the node that answers. */
+      /** Node IDs or names. `self` is the node that serves the request. */
       node: QueryList.optional(),
       stack: z.string().max(63).optional(),
       slot: queryInt(0, 1_000_000).optional(),
@@ -40,7 +40,7 @@ export const taskEndpoints = {
         .union([TaskState, z.array(TaskState)])
         .transform((value) => (typeof value === 'string' ? [value] : value))
         .optional(),
-      /** Only tasks made from the service's present spec. */
+      /** Selects tasks that were created from the service's current spec. */
       upToDate: QueryFlag.optional(),
     }),
     response: page(TaskView),
@@ -71,7 +71,7 @@ export const taskEndpoints = {
     access: 'task.logs',
     params: z.strictObject({ task: Ref }),
     response: z.object({
-      /** The oldest first; none without a health check, or before the first. */
+      /** Oldest first. Empty without a health check or before its first run. */
       probes: z.array(Probe),
     }),
   }),
@@ -87,7 +87,7 @@ export const taskEndpoints = {
       stack: QueryList.optional(),
       task: QueryList.optional(),
       node: QueryList.optional(),
-      /** Tasks that ended as well. */
+      /** Includes terminated tasks. */
       previous: QueryFlag.optional(),
       tail: queryInt(0, 10_000).optional(),
       sinceMs: queryInt(0, Number.MAX_SAFE_INTEGER).optional(),

@@ -5,33 +5,33 @@ import { PackageDigest, Upgrade, UpgradeNode, UpgradePackage } from '@skep/model
 import { endpoint } from '../endpoint.ts';
 import { renamedFrom } from '../renamed-fields.ts';
 
-/** Bytes of a package in one request, before they are written as text. */
+/** The package bytes per request, before base64 encoding. */
 export const UPLOAD_PART_BYTES = 2 * 1024 * 1024;
 
-/** A file in the leader's hands, perhaps with parts missing. */
+/** The state of an upload to the leader. */
 const PackageUpload = z.object({
-  /** Where the next part begins. */
+  /** The offset of the next part. */
   receivedBytes: renamedFrom('heldBytes', z.int().nonnegative()),
-  /** There once the file is whole: what it says of itself. */
+  /** The package's metadata, once the upload is complete. */
   package: UpgradePackage.optional(),
 });
 
 const Packages = z.array(PackageDigest).min(1).max(8);
 
 export const UpgradePlanView = z.object({
-  /** In the order in which they are upgraded. */
+  /** In upgrade order. */
   nodes: z.array(
     z.object({
       nodeId: z.string(),
       name: z.string(),
       version: z.string(),
-      /** Absent where the node has that version already. */
+      /** Absent if the node already runs that version. */
       package: UpgradePackage.optional(),
     }),
   ),
   /** Nodes that cannot be upgraded. */
   missing: z.array(z.object({ nodeId: z.string(), name: z.string(), reason: z.string() })),
-  /** Why it cannot be begun; empty when it can. */
+  /** The reasons why the upgrade cannot start. */
   blockers: renamedFrom('refusals', z.array(z.string())),
 });
 export type UpgradePlanView = z.infer<typeof UpgradePlanView>;
@@ -42,7 +42,7 @@ export const UpgradeView = z.object({
     z.object({
       ...UpgradeNode.omit({ taskIds: true }).shape,
       name: z.string(),
-      /** What it runs now. */
+      /** The version that the node currently runs. */
       version: z.string(),
       targetVersion: renamedFrom('wanted', z.string()),
     }),
@@ -65,7 +65,7 @@ export const upgradeEndpoints = {
     access: 'cluster.read',
     response: z.object({
       rev: z.int(),
-      /** Absent when there was none. */
+      /** Absent if there has been no upgrade. */
       item: UpgradeView.optional(),
     }),
   }),
@@ -109,13 +109,13 @@ export const upgradeEndpoints = {
     status: 201,
     body: z.strictObject({
       packages: Packages,
-      /** Workers at one time. Managers are upgraded one by one. */
+      /** The number of workers to upgrade concurrently. Managers are upgraded one at a time. */
       parallel: z.int().min(1).max(100).default(1),
-      /** How long a node has to run well before the next one begins. */
+      /** How long a node must stay healthy before the next one starts. */
       monitorMs: z.int().min(0).max(3_600_000).default(10_000),
-      /** How long a node may take for a step before the upgrade stops. */
+      /** The timeout of one step on a node, after which the upgrade pauses. */
       timeoutMs: z.int().min(10_000).max(86_400_000).default(300_000),
-      /** Leave nodes as they are that cannot be upgraded. */
+      /** Skips the nodes that cannot be upgraded. */
       skipMissing: z.boolean().default(false),
     }),
     response: UpgradeAnswer,

@@ -6,10 +6,10 @@ import { renamedFrom } from '../renamed-fields.ts';
 
 const HOUR_MS = 3_600_000;
 const UNITS_MS = { m: 60_000, h: HOUR_MS, d: 24 * HOUR_MS } as const;
-/** The longest that anything is kept. */
+/** The retention of usage history. */
 export const USAGE_HISTORY_MAX_MS: number = 31 * UNITS_MS.d;
 
-/** What charts are made of. Nodes have no reads and writes, services and tasks no disk in use. */
+/** The recorded metrics. Nodes have no disk reads and writes, and services and tasks have no disk usage. */
 const USAGE_HISTORY_FIGURES = [
   'cpusUsed',
   'memoryUsedBytes',
@@ -18,42 +18,45 @@ const USAGE_HISTORY_FIGURES = [
   'sentBytesPerSecond',
   'readBytesPerSecond',
   'writtenBytesPerSecond',
-  /** Running tasks of a service that were measured, and what the largest of them used. */
+  /** The number of measured running tasks of a service, and the usage of the largest one. */
   'tasks',
   'cpusUsedByLargest',
   'memoryUsedBytesByLargest',
-  /** Processors that a service's tasks wanted besides those they used, and that their limits kept from them. */
+  /** The additional CPUs that a service's tasks would have used without their limits. */
   'cpusThrottled',
 ] as const;
 export type UsageHistoryFigure = (typeof USAGE_HISTORY_FIGURES)[number];
 
-/** One value a step; null where nothing is known. */
+/** One value per step, or null where there is no data. */
 const Values = z.array(z.number().nonnegative().nullable());
 
 const Amounts = z.object({ cpus: z.number().optional(), memoryBytes: z.number().optional() });
 
-/** Something that explains a bend in a line. */
+/** An event that annotates a chart. */
 export const UsageMark = z.object({
   atMs: z.int(),
-  /** The event's: `rollout.completed`, `rollout.rolled-back`, `node.down`; or `task.oom` and `task.failed`, of a task that ended so. */
+  /**
+   * An event action (`rollout.completed`, `rollout.rolled-back`, `node.down`), or `task.oom` or `task.failed` for a
+   * task exit.
+   */
   action: z.string(),
   severity: z.enum(['info', 'warning', 'error']),
   message: z.string(),
-  /** What it happened to: a service, a node or a task. */
+  /** The affected service, node or task. */
   target: z.object({ kind: z.string(), id: z.string().optional(), name: z.string().optional() }).optional(),
-  /** As events have them: what it takes to say the same in another language. */
+  /** The event's attributes, from which the message can be translated. */
   attributes: z.record(z.string(), z.string()).optional(),
 });
 export type UsageMark = z.infer<typeof UsageMark>;
 
-/** What it is now, left out where it is nothing, and what it should be. */
+/** The current value, absent if unset, and the recommended value. */
 const Change = z.object({
   current: renamedFrom('now', z.number().optional()),
   recommended: renamedFrom('proposed', z.number()),
 });
 
 export const ResourceProposal = z.object({
-  /** Of the largest task: what it stayed below for 95 % of the time, and its highest peak. */
+  /** The 95th percentile and the peak of the largest task. */
   p95: renamedFrom('usual', z.number()),
   peak: z.number(),
   reservation: Change.optional(),
@@ -61,7 +64,7 @@ export const ResourceProposal = z.object({
 });
 export type ResourceProposal = z.infer<typeof ResourceProposal>;
 
-/** Of each task of a service, with the time whose use speaks for it. */
+/** The recommended resources per task of a service, and the period that they are based on. */
 export const UsageProposal = z.object({
   fromMs: z.int(),
   untilMs: z.int(),
@@ -76,25 +79,25 @@ export const UsageHistoryView = z.object({
     id: z.string(),
     name: z.string(),
   }),
-  /** Beginning of the first step. The last one may be under way. */
+  /** The start of the first step. The last step may be incomplete. */
   fromMs: z.int(),
   stepMs: z.int(),
-  /** Beginning of the first step that anything is known of; left out when nothing is. */
+  /** The start of the first step with data. Absent if there is none. */
   knownSinceMs: z.int().optional(),
-  /** Average and peak of each step; figures that were never known in this time are left out. */
+  /** The average and peak of each step. Metrics without data in the range are omitted. */
   series: z.partialRecord(z.enum(USAGE_HISTORY_FIGURES), z.object({ avg: Values, max: Values })),
-  /** What the running tasks have reserved now, all together. */
+  /** The sum of the current reservations of the running tasks. */
   reserved: Amounts,
-  /** What they may use: their limits together, where all have one; of nodes what the hosts have. */
+  /** The sum of the tasks' limits, if all have one. For nodes, the capacity of the hosts. */
   limit: Amounts,
-  /** The oldest first; of many the newest. */
+  /** Oldest first. If there are too many, only the newest are included. */
   annotations: renamedFrom('marks', z.array(UsageMark)),
-  /** Of services whose use in the last day lies far from what they reserve, or at their limit. */
+  /** Set for a service whose usage in the last day is far from its reservation or at its limit. */
   recommendation: renamedFrom('proposal', UsageProposal.optional()),
 });
 export type UsageHistoryView = z.infer<typeof UsageHistoryView>;
 
-/** `90m`, `24h`, `30d` in milliseconds. */
+/** Parses `90m`, `24h` or `30d` to milliseconds. */
 const Range = z
   .string()
   .regex(/^\d{1,5}[mhd]$/, 'must be a duration such as 90m, 24h or 30d')
@@ -113,15 +116,15 @@ export const usageHistoryEndpoints = {
     access: 'cluster.read',
     query: z
       .strictObject({
-        /** One of these by name or id; without any it is the cluster. */
+        /** At most one target, by name or ID. Defaults to the cluster. */
         node: Ref.optional(),
         service: Ref.optional(),
         task: Ref.optional(),
-        /** The time until now, 1h when absent; or two times. */
+        /** A period that ends now (default 1h). Alternatively, use `sinceMs` and `untilMs`. */
         range: Range.optional(),
         sinceMs: time,
         untilMs: time,
-        /** Values of each line, at most. */
+        /** The maximum number of values per series. */
         points: queryInt(1, 500).optional(),
       })
       .refine(

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { endpoint } from '../endpoint.ts';
 import { Ref } from '../query.ts';
 
-/** Averages of one time after another, the newest last; null where nothing is known. */
+/** The average of each step, oldest first, or null where there is no data. */
 const Line = z.array(z.number().nonnegative().nullable());
 
 export const UsageTrend = z.object({
@@ -15,10 +15,10 @@ export const UsageTrend = z.object({
 export type UsageTrend = z.infer<typeof UsageTrend>;
 
 export const UsageTrendsView = z.object({
-  /** Beginning of the first of the times, and the length of each. The last one is under way. */
+  /** The start of the first step, and the step length. The last step is incomplete. */
   fromMs: z.int(),
   stepMs: z.int(),
-  /** What is not known at all is left out. */
+  /** Objects without any data are omitted. */
   items: z.array(UsageTrend),
 });
 export type UsageTrendsView = z.infer<typeof UsageTrendsView>;
@@ -33,9 +33,11 @@ export const usageTrendEndpoints = {
     access: 'cluster.read',
     query: z
       .strictObject({
-        /** 1,000 nodes or services at most; of tasks the 12 that differ most from the others of their service. */
+        /**
+         * Returns at most 1,000 nodes or services, or the 12 tasks that deviate most from the rest of their service.
+         */
         of: z.enum(['cluster', 'nodes', 'services', 'tasks']),
-        /** Whose tasks, by name or id. */
+        /** The service of the tasks, by name or ID. */
         service: Ref.optional(),
       })
       .refine((query) => (query.of === 'tasks') === (query.service !== undefined), {

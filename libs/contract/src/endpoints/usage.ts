@@ -6,25 +6,25 @@ import { endpoint } from '../endpoint.ts';
 import { QueryList, listShape, page } from '../query.ts';
 import { renamedFrom } from '../renamed-fields.ts';
 
-/** What is left out is not known: not counted by the host, not measured yet, or not told for some time. */
+/** Absent if unknown: the host does not track it, has not measured it yet, or has not reported it recently. */
 const figure = z.number().nonnegative().optional();
 
 const measured = {
-  /** Time of the measurement, and the time until the next: who asks at this pace can draw a line. */
+  /** The time of the sample and the reporting interval. Polling at this interval gives a continuous series. */
   atMs: z.int(),
   intervalMs: renamedFrom('everyMs', z.int()),
 };
 
-/** Averages since the measurement before. */
+/** Averages since the previous sample. */
 const traffic = {
   receivedBytesPerSecond: figure,
   sentBytesPerSecond: figure,
 };
 
 const containers = {
-  /** Processors that were busy with it, on average since the measurement before: 1.5 is one and a half. */
+  /** The average number of busy CPUs since the previous sample, such as 1.5. */
   cpusUsed: figure,
-  /** Without the page cache that could go at once, as `docker stats` shows it. */
+  /** Excludes reclaimable page cache, as in `docker stats`. */
   memoryUsedBytes: figure,
   ...traffic,
   readBytesPerSecond: figure,
@@ -34,13 +34,13 @@ const containers = {
 
 export const TaskUsage = z.object({
   id: z.string(),
-  /** `web.1`; tasks of global services carry the node. */
+  /** Such as `web.1`. Tasks of global services have the node instead of a slot. */
   name: z.string(),
   serviceId: z.string(),
   serviceName: z.string(),
   nodeId: z.string(),
   nodeName: z.string(),
-  /** What it may use: its own limits, or all that its node has. */
+  /** The task's limits, or else the capacity of its node. */
   cpuLimit: figure,
   memoryLimitBytes: figure,
   usage: renamedFrom(
@@ -65,7 +65,7 @@ export type TaskUsage = z.infer<typeof TaskUsage>;
 export const ServiceUsage = z.object({
   id: z.string(),
   name: z.string(),
-  /** Running tasks, and those of them that `usage` is the sum of. */
+  /** The number of running tasks, and how many of them `usage` sums. */
   tasks: z.int(),
   tasksMeasured: z.int(),
   usage: renamedFrom('use', z.object({ ...measured, ...containers }).optional()),
@@ -78,10 +78,10 @@ export const NodeUsage = z.object({
   state: NodeState,
   /** Running tasks. */
   tasks: z.int(),
-  /** What these have reserved, of what the node has. */
+  /** The memory that the running tasks reserve, and the node's total. */
   memoryReservedBytes: z.int(),
   memoryTotalBytes: z.int(),
-  /** Of the whole host, with all that is no task. */
+  /** The usage of the entire host, including processes outside tasks. */
   usage: renamedFrom(
     'use',
     z
@@ -94,7 +94,7 @@ export const NodeUsage = z.object({
         load15: figure,
         memoryBytes: figure,
         memoryUsedBytes: figure,
-        /** Of the file system that holds images, containers and volumes. */
+        /** Describes the filesystem that holds images, containers and volumes. */
         diskBytes: figure,
         diskUsedBytes: figure,
         files: figure,
@@ -106,7 +106,7 @@ export const NodeUsage = z.object({
 });
 export type NodeUsage = z.infer<typeof NodeUsage>;
 
-/** The largest first, those that are not known last. Such a list has one page. */
+/** Sorts in descending order, with unknown values last. A sorted list has only one page. */
 const sortBy = <const Name extends string>(
   names: readonly Name[],
 ): z.ZodOptional<z.ZodEnum<{ [Key in Name]: Key }>> => z.enum(names).optional();
@@ -160,9 +160,9 @@ export const usageEndpoints = {
     isAtLeader: true,
     query: z.strictObject({
       ...listShape,
-      /** Ids or names of services. */
+      /** Service IDs or names. */
       service: QueryList.optional(),
-      /** Ids or names of nodes. */
+      /** Node IDs or names. */
       node: QueryList.optional(),
       sort: sortBy(CONTAINER_USE_NAMES),
     }),

@@ -28,7 +28,7 @@ export const VolumePlacementView = z.object({
   users: z.array(z.object({ service: z.string(), slot: z.int(), serviceId: z.string().optional() })),
   /** The active move or restore that involves it. */
   transferId: z.string().optional(),
-  /** The newest backup that has it. */
+  /** The newest backup that contains it. */
   lastBackup: z.object({ name: z.string(), atMs: z.int() }).optional(),
 });
 export type VolumePlacementView = z.infer<typeof VolumePlacementView>;
@@ -41,7 +41,7 @@ export const volumePlacementEndpoints = {
     summary:
       'List the nodes that hold each named volume and data directory, and the services that are bound to them',
     access: 'node.read',
-    /** Exact names of volumes; ids or names of nodes and services. */
+    /** Exact volume names, and IDs or names of nodes and services. */
     query: z.strictObject({
       volume: QueryList.optional(),
       node: QueryList.optional(),
@@ -65,7 +65,7 @@ export const volumePlacementEndpoints = {
     body: z.strictObject({
       volume: VolumeName,
       node: Ref,
-      /** Absent: every service that mounts it. */
+      /** Defaults to every service that mounts it. */
       service: Ref.optional(),
       /** Required when the slots of the service are bound to different copies. */
       slot: z.int().positive().optional(),

@@ -44,7 +44,7 @@ const Started = z.object({
 
 const params = z.strictObject({ transfer: Ref });
 const volume = z.string().min(1).max(4096);
-/** Absent: the passphrase of the schedule. */
+/** Defaults to the passphrase of the schedule. */
 const passphrase = z.string().min(1).max(1024).optional();
 
 export const volumeTransferEndpoints = {
@@ -79,7 +79,7 @@ export const volumeTransferEndpoints = {
       volume,
       /** Required when several nodes have a current copy. */
       from: Ref.optional(),
-      /** Absent: the scheduler chooses. */
+      /** If absent, the scheduler chooses. */
       to: Ref.optional(),
       /** Overwrite a copy on the target that no service is bound to. */
       replace: z.boolean().optional(),
@@ -113,11 +113,13 @@ export const volumeTransferEndpoints = {
     status: 201,
     body: z.strictObject({
       volume,
-      /** The node that it was on. Required when several nodes had a volume of this name. */
+      /** The volume's original node. Required if several nodes had a volume with this name. */
       node: Ref.optional(),
-      /** Absent: the newest backup that has it. */
+      /** Defaults to the newest backup that contains the volume. */
       backup: Ref.optional(),
-      /** Absent: its node if that is ready, then a ready node of the same name, then the scheduler's choice. */
+      /**
+       * Defaults to the original node if it is ready, then a ready node of the same name, then the scheduler's choice.
+       */
       toNode: Ref.optional(),
       /** Restore under another name. No service is affected. */
       toVolume: z
@@ -150,7 +152,7 @@ export const volumeTransferEndpoints = {
     body: z.strictObject({
       /** Only the volumes of this lost node. */
       node: Ref.optional(),
-      /** Absent: a ready node with the name of the lost one, or else the scheduler's choice. */
+      /** Defaults to a ready node with the name of the lost one, then the scheduler's choice. */
       to: Ref.optional(),
       /** Return what would be started, and change nothing. */
       dryRun: z.boolean().optional(),

@@ -5,22 +5,22 @@ import { HostUserView, OnNode, hostPage, onNode } from '../host-lists.ts';
 import { QueryFlag, QueryList, Ref, listShape } from '../query.ts';
 import { renamedFrom } from '../renamed-fields.ts';
 
-/** A volume of one node: volumes of one name on several nodes have nothing in common but that. */
+/** A volume on one node. Volumes with the same name on different nodes are independent. */
 export const VolumeView = z.object({
   name: z.string(),
   ...onNode,
   driver: z.string(),
   createdAtMs: z.number(),
   labels: z.record(z.string(), z.string()),
-  /** Made for one container, without a name of its own. */
+  /** Created for one container, with a generated name. */
   isAnonymous: z.boolean(),
-  /** Where its files are when they are not on the node itself, such as `nfs :/share`. */
+  /** The remote source of its files, such as `nfs :/share`. */
   mountedFrom: z.string().optional(),
-  /** As it was last counted; absent when it never was. */
+  /** The last measured size. Absent if it was never measured. */
   sizeBytes: z.number().optional(),
   measuredAtMs: z.number().optional(),
   usedBy: z.array(HostUserView),
-  /** No container has it, running or not. */
+  /** No running or stopped container uses it. */
   isUnused: z.boolean(),
 });
 export type VolumeView = z.infer<typeof VolumeView>;
@@ -39,7 +39,7 @@ export const VolumeFileView = z.object({
 export type VolumeFileView = z.infer<typeof VolumeFileView>;
 
 const params = z.strictObject({ volume: Ref });
-/** Begins at the root of the volume; nothing outside of it is reached, whatever links there are. */
+/** Relative to the volume's root. Symlinks cannot escape the volume. */
 const path = z.string().max(4096);
 
 export const volumeEndpoints = {
@@ -51,10 +51,10 @@ export const volumeEndpoints = {
     access: 'node.read',
     query: z.strictObject({
       ...listShape,
-      /** Ids or names; absent: all nodes. */
+      /** Node IDs or names. Defaults to all nodes. */
       node: QueryList.optional(),
       unused: QueryFlag.optional(),
-      /** Count the sizes anew, which reads every folder. */
+      /** Measures the sizes again, which reads every directory. */
       measure: QueryFlag.optional(),
     }),
     response: hostPage(VolumeView),
@@ -80,7 +80,7 @@ export const volumeEndpoints = {
     response: z.object({
       path: z.string(),
       items: z.array(VolumeFileView),
-      /** The folder has more than the 10,000 entries that are told. */
+      /** The directory has more than the 10,000 entries that are returned. */
       isTruncated: renamedFrom('isCut', z.boolean()),
     }),
   }),
@@ -101,7 +101,7 @@ export const volumeEndpoints = {
     summary:
       'Upload the request body as a file to a volume. An existing file is replaced atomically and keeps its owner and mode',
     access: 'volume.write',
-    // Any manager takes the content and passes it on as it comes.
+    // Any manager streams the upload to the node, so the leader is not needed.
     isWrite: false,
     params,
     query: z.strictObject({ node: Ref, path: path.min(1) }),
