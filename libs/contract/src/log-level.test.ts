@@ -32,12 +32,12 @@ test.each([
   expect(logLevelOf(line)).toBe(level);
 });
 
-test('what stands far into a line is text, not its level', () => {
+test('ignores a level keyword far into a line', () => {
   expect(logLevelOf(`${'x '.repeat(60)}ERROR: y`)).toBeNull();
   expect(logLevelOf(`{"msg":"${'x'.repeat(700)}","level":"error"}`)).toBeNull();
 });
 
-test('the lines of a stack go on with the line before', () => {
+test('stack trace lines continue the previous line', () => {
   expect(['    at main (app.js:1)', 'Caused by: x', '\tat a.b'].every(isContinuation)).toBe(true);
   expect(['ready', '', ' '].some(isContinuation)).toBe(false);
 });

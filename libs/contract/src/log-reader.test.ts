@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { LogReader } from './log-reader.ts';
 
-test('lines carry their task, which the socket describes once', () => {
+test('resolves the task of each line from the task frames', () => {
   const reader = new LogReader();
   expect(reader.read({ t: 'tasks', add: [[0, 't1', 'web', 2, 'host-1', 1]] })).toEqual([]);
   expect(
@@ -20,7 +20,7 @@ test('lines carry their task, which the socket describes once', () => {
   expect(reader.task(0)).toEqual({ taskId: 't1', service: 'web', slot: 2, node: 'host-1' });
 });
 
-test('a refusal is an error with its code; one of a newer manager is internal', () => {
+test('throws an error frame with its code, or as internal if the code is unknown', () => {
   const refuse = (code: string) => () => new LogReader().read({ t: 'error', code, message: 'service x' });
   expect(refuse('not_found')).toThrow(expect.objectContaining({ code: 'not_found', message: 'service x' }));
   expect(refuse('something_new')).toThrow(expect.objectContaining({ code: 'internal' }));
