@@ -3,14 +3,14 @@ import { z } from 'zod';
 import { Ref, page } from './query.ts';
 
 /** A node's ID and display name. */
-export const onNode = { nodeId: z.string(), node: z.string() };
+export const nodeShape = { nodeId: z.string(), node: z.string() };
 
 /**
  * A node that is missing from a list. `down`: not ready. `version`: too old for the request. `timeout`: did not respond
  * in time. `failed`: returned an error.
  */
 export const MissingNode = z.object({
-  ...onNode,
+  ...nodeShape,
   code: z.enum(['down', 'version', 'timeout', 'failed']),
   reason: z.string(),
 });
@@ -29,7 +29,7 @@ export function hostPage<T extends z.ZodType>(
 }
 
 /** Selects a node by ID or name. `self` is the node that serves the request. */
-export const OnNode = z.strictObject({ node: Ref });
+export const NodeQuery = z.strictObject({ node: Ref });
 
 /** A container that uses an image or a volume, with its service. */
 export const HostUserView = z.object({
@@ -44,7 +44,7 @@ export type HostUserView = z.infer<typeof HostUserView>;
 
 /** The result of a request on one node. */
 export const NodeResult = z.object({
-  ...onNode,
+  ...nodeShape,
   /** Absent on success. */
   error: z.object({ code: z.string(), message: z.string() }).optional(),
 });

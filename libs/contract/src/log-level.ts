@@ -5,7 +5,7 @@ export type LogLevel = 'E' | 'W' | 'I' | 'D';
 const HEAD_CHARS = 600;
 const WORD_CHARS = 100;
 
-const WORDS: Readonly<Record<string, LogLevel>> = {
+const LEVELS: Readonly<Record<string, LogLevel>> = {
   emerg: 'E',
   emergency: 'E',
   alert: 'E',
@@ -27,48 +27,48 @@ const WORDS: Readonly<Record<string, LogLevel>> = {
   trace: 'D',
   verbose: 'D',
 };
-const ANY_WORD = Object.keys(WORDS).join('|');
+const ANY_LEVEL = Object.keys(LEVELS).join('|');
 
 // oxlint-disable-next-line no-control-regex -- color codes start with a control character
-const COLOURS = /\u001b\[[\d;]*m/g;
+const COLOR_CODES = /\u001b\[[\d;]*m/g;
 const JSON_LEVEL = /"(?:log\.)?(?:level|severity|lvl|levelname|loglevel)"\s*:\s*(?:"([a-z]+)"|(\d{1,2}))/i;
 const PAIR_LEVEL = /(?:^|\s)(?:level|lvl|severity)=["']?([a-z]+)/i;
 const SYSLOG = /^<(\d{1,3})>/;
 const KLOG = /^([EWIF])\d{4} \d\d:\d\d:\d\d/;
 /** Match `[error]`, `<warn>` and `ERROR`. Lowercase counts only in brackets or at the start of the line. */
-const MARKED = new RegExp(`[[<(](${ANY_WORD})[\\]>)]`, 'i');
-const FIRST = new RegExp(`^(${ANY_WORD})(?=[:!\\s]*(?:[:!]|\\[))`, 'i');
-const CAPITALS = new RegExp(`(?:^|[\\s|:\\]])(${ANY_WORD.toUpperCase()})(?=[\\s|:\\][]|$)`);
+const BRACKETED = new RegExp(`[[<(](${ANY_LEVEL})[\\]>)]`, 'i');
+const LEADING = new RegExp(`^(${ANY_LEVEL})(?=[:!\\s]*(?:[:!]|\\[))`, 'i');
+const UPPERCASE = new RegExp(`(?:^|[\\s|:\\]])(${ANY_LEVEL.toUpperCase()})(?=[\\s|:\\][]|$)`);
 const CRASH =
   /^(?:Traceback \(most recent call last\)|(?:Uncaught )?\w*(?:Error|Exception)\b: |Exception in thread )/;
 
-function ofWord(word: string | undefined): LogLevel | null {
-  return word === undefined ? null : (WORDS[word.toLowerCase()] ?? null);
+function fromKeyword(word: string | undefined): LogLevel | null {
+  return word === undefined ? null : (LEVELS[word.toLowerCase()] ?? null);
 }
 
 /** Maps a syslog severity, 0 to 7. */
-function ofSeverity(severity: number): LogLevel {
+function fromSeverity(severity: number): LogLevel {
   return severity <= 3 ? 'E' : severity === 4 ? 'W' : severity === 7 ? 'D' : 'I';
 }
 
 /** Maps a pino or bunyan level, from 10 (trace) to 60 (fatal). Values below 10 are syslog severities. */
-function ofNumber(level: number): LogLevel {
+function fromNumber(level: number): LogLevel {
   if (level < 10) {
-    return ofSeverity(level);
+    return fromSeverity(level);
   }
   return level >= 50 ? 'E' : level >= 40 ? 'W' : level >= 30 ? 'I' : 'D';
 }
 
 /** Detects the level of a log line in the common formats. Returns null if it has none. */
 export function logLevelOf(line: string): LogLevel | null {
-  const head = line.slice(0, HEAD_CHARS).replaceAll(COLOURS, '').trimStart();
+  const head = line.slice(0, HEAD_CHARS).replaceAll(COLOR_CODES, '').trimStart();
   if (head.startsWith('{')) {
     const [, word, number] = JSON_LEVEL.exec(head) ?? [];
-    return number === undefined ? ofWord(word) : ofNumber(Number(number));
+    return number === undefined ? fromKeyword(word) : fromNumber(Number(number));
   }
   const priority = SYSLOG.exec(head)?.[1];
   if (priority !== undefined) {
-    return ofSeverity(Number(priority) % 8);
+    return fromSeverity(Number(priority) % 8);
   }
   const letter = KLOG.exec(head)?.[1];
   if (letter !== undefined) {
@@ -76,8 +76,9 @@ export function logLevelOf(line: string): LogLevel | null {
   }
   const start = head.slice(0, WORD_CHARS);
   const word =
-    PAIR_LEVEL.exec(head)?.[1] ?? (MARKED.exec(start) ?? FIRST.exec(start) ?? CAPITALS.exec(start))?.[1];
-  return ofWord(word) ?? (CRASH.test(head) ? 'E' : null);
+    PAIR_LEVEL.exec(head)?.[1] ??
+    (BRACKETED.exec(start) ?? LEADING.exec(start) ?? UPPERCASE.exec(start))?.[1];
+  return fromKeyword(word) ?? (CRASH.test(head) ? 'E' : null);
 }
 
 /** Whether a line continues the previous one, as in a stack trace. */

@@ -21,7 +21,9 @@ test('resolves the task of each line from the task frames', () => {
 });
 
 test('throws an error frame with its code, or as internal if the code is unknown', () => {
-  const refuse = (code: string) => () => new LogReader().read({ t: 'error', code, message: 'service x' });
-  expect(refuse('not_found')).toThrow(expect.objectContaining({ code: 'not_found', message: 'service x' }));
-  expect(refuse('something_new')).toThrow(expect.objectContaining({ code: 'internal' }));
+  const readError = (code: string) => () => new LogReader().read({ t: 'error', code, message: 'service x' });
+  expect(readError('not_found')).toThrow(
+    expect.objectContaining({ code: 'not_found', message: 'service x' }),
+  );
+  expect(readError('something_new')).toThrow(expect.objectContaining({ code: 'internal' }));
 });

@@ -82,7 +82,7 @@ export function toOpenApi(): Json {
       },
     }) as Json;
     collectDefinitions(definitions, $defs);
-    return redirect(rest) as Json;
+    return rewriteRefs(rest) as Json;
   };
   const paths: Record<string, Json> = {};
   const documented = Object.entries<Endpoint>(ENDPOINTS).filter(([, { aliasOf }]) => aliasOf === undefined);
@@ -177,13 +177,13 @@ function mediaTypeOf(schema: z.ZodType): string {
   return schema === Bytes ? 'application/octet-stream' : 'application/json';
 }
 
-function toParameters(schema: Json, place: 'path' | 'query'): Json[] {
+function toParameters(schema: Json, location: 'path' | 'query'): Json[] {
   const properties = (schema['properties'] ?? {}) as Record<string, Json>;
   const required = (schema['required'] ?? []) as readonly string[];
   return Object.entries(properties).map(([name, property]) => ({
     name,
-    in: place,
-    required: place === 'path' || required.includes(name),
+    in: location,
+    required: location === 'path' || required.includes(name),
     schema: property,
   }));
 }
@@ -191,14 +191,14 @@ function toParameters(schema: Json, place: 'path' | 'query'): Json[] {
 function collectDefinitions(definitions: Json, found: unknown): void {
   for (const [name, schema] of Object.entries((found ?? {}) as Json)) {
     const { $schema: _schema, id: _id, ...rest } = schema as Json;
-    definitions[name] = redirect(rest);
+    definitions[name] = rewriteRefs(rest);
   }
 }
 
 /** Rewrites references from JSON Schema's `$defs` to OpenAPI's `components.schemas`. */
-function redirect(value: unknown): unknown {
+function rewriteRefs(value: unknown): unknown {
   if (Array.isArray(value)) {
-    return value.map(redirect);
+    return value.map(rewriteRefs);
   }
   if (typeof value !== 'object' || value === null) {
     return value;
@@ -208,7 +208,7 @@ function redirect(value: unknown): unknown {
       key,
       key === '$ref' && typeof item === 'string'
         ? item.replace(/^#\/\$defs\//, '#/components/schemas/')
-        : redirect(item),
+        : rewriteRefs(item),
     ]),
   );
 }

@@ -132,7 +132,7 @@ export const ROLE_PERMISSIONS: Readonly<Record<z.infer<typeof Role>, readonly Pe
  * The permissions that each host permission implies for deployers. They add no power, because a service that mounts a
  * volume's directory or runs as root on the host can do the same.
  */
-const GIVEN_WITH: Readonly<Record<HostPermission, readonly Permission[]>> = {
+const IMPLIED_PERMISSIONS: Readonly<Record<HostPermission, readonly Permission[]>> = {
   'host.paths': ['volume.read', 'volume.write'],
   'host.privileges': ['container.logs', 'container.exec', 'container.write', 'image.write'],
   'host.network': [],
@@ -141,25 +141,28 @@ const GIVEN_WITH: Readonly<Record<HostPermission, readonly Permission[]>> = {
 /** Returns the permissions of a role, including those that the deployers' host permissions imply. */
 export function permissionsOf(
   role: z.infer<typeof Role>,
-  deployerRights: readonly HostPermission[] = [],
+  deployerPermissions: readonly HostPermission[] = [],
 ): readonly Permission[] {
-  const given = role === 'deployer' ? deployerRights.flatMap((right) => GIVEN_WITH[right]) : [];
-  return [...ROLE_PERMISSIONS[role], ...given];
+  const implied =
+    role === 'deployer'
+      ? deployerPermissions.flatMap((hostPermission) => IMPLIED_PERMISSIONS[hostPermission])
+      : [];
+  return [...ROLE_PERMISSIONS[role], ...implied];
 }
 
 /** Returns the host permission that would grant `permission` to deployers. */
 export function rightThatGives(permission: Permission): HostPermission | undefined {
-  const rights = Object.keys(GIVEN_WITH) as HostPermission[];
-  return rights.find((right) => GIVEN_WITH[right].includes(permission));
+  const hostPermissions = Object.keys(IMPLIED_PERMISSIONS) as HostPermission[];
+  return hostPermissions.find((hostPermission) => IMPLIED_PERMISSIONS[hostPermission].includes(permission));
 }
 
 /** Whether a role has a permission. */
 export function roleHolds(
   role: z.infer<typeof Role>,
   permission: Permission,
-  deployerRights?: readonly HostPermission[],
+  deployerPermissions?: readonly HostPermission[],
 ): boolean {
-  return permissionsOf(role, deployerRights).includes(permission);
+  return permissionsOf(role, deployerPermissions).includes(permission);
 }
 
 /**
@@ -168,15 +171,15 @@ export function roleHolds(
  */
 export function holdsHostRight(
   role: z.infer<typeof Role>,
-  need: HostRequirement,
-  deployerRights: readonly HostPermission[] | undefined,
+  requirement: HostRequirement,
+  deployerPermissions: readonly HostPermission[] | undefined,
 ): boolean {
   if (role === 'admin') {
     return true;
   }
-  return deployerRights === undefined
-    ? need.isNew !== true
-    : role === 'deployer' && deployerRights.includes(need.right);
+  return deployerPermissions === undefined
+    ? requirement.isNew !== true
+    : role === 'deployer' && deployerPermissions.includes(requirement.right);
 }
 
 /** Replaces a sensitive value in responses to viewers and operators; see `maskSensitiveValues` of the cluster. */

@@ -90,19 +90,19 @@ export type StackInput = z.infer<typeof StackInput>;
 type StackTarget = Readonly<Partial<Record<keyof typeof stackInputShape, unknown>>>;
 
 /** Requires exactly one of a source and a revision. */
-export function isOneTarget({ value, issues }: z.core.ParsePayload<StackTarget>): void {
-  const refuse = (path: keyof StackTarget, message: string): void => {
+export function requireSourceOrRevision({ value, issues }: z.core.ParsePayload<StackTarget>): void {
+  const addIssue = (path: keyof StackTarget, message: string): void => {
     issues.push({ code: 'custom', path: [path], message, input: value });
   };
   if (value.revision === undefined) {
     if (value.source === undefined) {
-      refuse('source', 'specify either source or the revision to roll back to');
+      addIssue('source', 'specify either source or the revision to roll back to');
     }
     return;
   }
   for (const key of ['source', 'variables', 'files'] as const) {
     if (value[key] !== undefined) {
-      refuse(key, `${key} cannot be combined with revision`);
+      addIssue(key, `${key} cannot be combined with revision`);
     }
   }
 }
@@ -115,6 +115,8 @@ export const PlanRequest = z.discriminatedUnion('kind', [
     service: z.string(),
     replicas: z.int().min(0).max(100_000),
   }),
-  z.strictObject({ kind: z.literal('stack'), name: z.string(), ...stackInputShape }).check(isOneTarget),
+  z
+    .strictObject({ kind: z.literal('stack'), name: z.string(), ...stackInputShape })
+    .check(requireSourceOrRevision),
 ]);
 export type PlanRequest = z.infer<typeof PlanRequest>;

@@ -47,14 +47,14 @@ export function toProblem(
   error: SwarmError,
   context: { readonly requestId: string; readonly instance?: string; readonly rev?: number },
 ): Problem {
-  const face = ERROR_MAPPINGS[error.code];
+  const mapping = ERROR_MAPPINGS[error.code];
   const { diagnostics, ...details } = error.details;
   const positions = z.array(FieldProblem).safeParse(diagnostics);
   const errors: readonly FieldProblem[] = positions.success ? positions.data : error.fields;
   return {
     type: `urn:skep:problem:${error.code}`,
-    title: face.title,
-    status: face.httpStatus,
+    title: mapping.title,
+    status: mapping.httpStatus,
     detail: error.message,
     code: error.code,
     requestId: context.requestId,

@@ -145,13 +145,13 @@ function resolve(fields: readonly Field[], value: unknown, { readStored, prefix 
       },
       prefix: `${prefix}${name}.`,
     };
-    const given = [...new Set([name, releasedName])]
+    const values = [...new Set([name, releasedName])]
       .filter((key) => key in value)
       .map((key) => resolve(children, value[key], scope));
     const edited =
-      given.length < 2 || isDeepEqual(given[0], given[1])
-        ? given.slice(0, 1)
-        : given.filter((one) => !isDeepEqual(one, scope.readStored()));
+      values.length < 2 || isDeepEqual(values[0], values[1])
+        ? values.slice(0, 1)
+        : values.filter((candidate) => !isDeepEqual(candidate, scope.readStored()));
     if (edited.length > 1) {
       const message = `conflicts with its alias "${releasedName}"; remove one of the two fields`;
       throw new SwarmError('invalid_argument', `${prefix}${name}: ${message}`, {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 import { endpoint } from '../endpoint.ts';
-import { OnNode, hostPage, onNode } from '../host-lists.ts';
+import { NodeQuery, hostPage, nodeShape } from '../host-lists.ts';
 import { QueryFlag, QueryList, Ref, listShape, queryInt } from '../query.ts';
 
 const ContainerState = z.enum(['created', 'running', 'paused', 'restarting', 'removing', 'exited', 'dead']);
@@ -10,7 +10,7 @@ const ContainerState = z.enum(['created', 'running', 'paused', 'restarting', 're
 export const ContainerView = z.object({
   id: z.string(),
   name: z.string(),
-  ...onNode,
+  ...nodeShape,
   image: z.string(),
   imageId: z.string(),
   command: z.array(z.string()),
@@ -52,7 +52,7 @@ export const ContainerView = z.object({
 export type ContainerView = z.infer<typeof ContainerView>;
 
 const params = z.strictObject({ container: Ref });
-const Done = z.object({ ...onNode, container: z.string() });
+const ContainerResult = z.object({ ...nodeShape, container: z.string() });
 /** Defaults to the container's stop timeout, usually 10. */
 const timeoutSeconds = z.int().min(0).max(20).optional();
 
@@ -83,8 +83,8 @@ export const containerEndpoints = {
     summary: 'Start a container that does not belong to a service',
     access: 'container.write',
     params,
-    query: OnNode,
-    response: Done,
+    query: NodeQuery,
+    response: ContainerResult,
   }),
   stopContainer: endpoint({
     method: 'POST',
@@ -93,9 +93,9 @@ export const containerEndpoints = {
     summary: 'Stop a container that does not belong to a service',
     access: 'container.write',
     params,
-    query: OnNode,
+    query: NodeQuery,
     body: z.strictObject({ timeoutSeconds }).optional(),
-    response: Done,
+    response: ContainerResult,
   }),
   restartContainer: endpoint({
     method: 'POST',
@@ -104,9 +104,9 @@ export const containerEndpoints = {
     summary: 'Restart a container that does not belong to a service',
     access: 'container.write',
     params,
-    query: OnNode,
+    query: NodeQuery,
     body: z.strictObject({ timeoutSeconds }).optional(),
-    response: Done,
+    response: ContainerResult,
   }),
   removeContainer: endpoint({
     method: 'DELETE',
@@ -121,7 +121,7 @@ export const containerEndpoints = {
       /** Also removes its anonymous volumes. */
       volumes: QueryFlag.optional(),
     }),
-    response: Done,
+    response: ContainerResult,
   }),
   getContainerLogs: endpoint({
     method: 'GET',

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 import { endpoint } from '../endpoint.ts';
-import { HostUserView, NodeResult, hostPage, onNode } from '../host-lists.ts';
+import { HostUserView, NodeResult, hostPage, nodeShape } from '../host-lists.ts';
 import { QueryFlag, QueryList, Ref, listShape } from '../query.ts';
 
 /** An image, merged across the nodes that have it. */
@@ -17,7 +17,7 @@ export const ImageView = z.object({
   architecture: z.string(),
   os: z.string(),
   labels: z.record(z.string(), z.string()),
-  nodes: z.array(z.object({ ...onNode, tags: z.array(z.string()), usedBy: z.array(HostUserView) })),
+  nodes: z.array(z.object({ ...nodeShape, tags: z.array(z.string()), usedBy: z.array(HostUserView) })),
   /** The services that run it or reference it by name. */
   services: z.array(z.object({ id: z.string(), name: z.string() })),
   /** No container uses it and no service references it. */

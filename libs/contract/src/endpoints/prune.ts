@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 import { endpoint } from '../endpoint.ts';
-import { MissingNode, NodeResult, onNode } from '../host-lists.ts';
+import { MissingNode, NodeResult, nodeShape } from '../host-lists.ts';
 import { QueryFlag, QueryList } from '../query.ts';
 
 const Kind = z.enum(['container', 'image', 'volume']);
@@ -9,7 +9,7 @@ const Kind = z.enum(['container', 'image', 'volume']);
 /** An unused container, image or volume. */
 export const PruneItem = z.object({
   kind: Kind,
-  ...onNode,
+  ...nodeShape,
   id: z.string(),
   name: z.string(),
   /** The space reclaimed, assuming that the preceding items are removed too. Absent if unknown. */

@@ -18,14 +18,14 @@ const stackFilter = { stack: z.string().max(63).optional() };
 const VersionQuery = z.strictObject({ version: Version.optional() });
 
 /** Bytes in base64 (RFC 4648 section 4). The size limit is that of the decoded bytes, exclusive as in Swarm. */
-function base64Data(what: string, bytesMax: number): z.ZodString {
+function base64Data(kind: string, bytesMax: number): z.ZodString {
   return z
     .string()
     .regex(/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/, 'data must be base64')
-    .refine((text) => decodedBytes(text) > 0, `${what} data must not be empty`)
+    .refine((text) => decodedBytes(text) > 0, `${kind} data must not be empty`)
     .refine(
       (text) => decodedBytes(text) < bytesMax,
-      `${what} data must be smaller than ${String(bytesMax)} bytes`,
+      `${kind} data must be smaller than ${String(bytesMax)} bytes`,
     );
 }
 
@@ -35,11 +35,11 @@ function decodedBytes(base64: string): number {
 }
 
 /** The request body of `rotateSecret` and `rotateConfig`. */
-function rotation(what: string, bytesMax: number) {
+function rotateRequest(kind: string, bytesMax: number) {
   return z
     .strictObject({
       /** If absent, no version is created and the services get the newest one. */
-      data: base64Data(what, bytesMax).optional(),
+      data: base64Data(kind, bytesMax).optional(),
       /** The services to update, by ID or name. The others keep their current version. */
       services: z.array(Ref).max(1000).optional(),
     })
@@ -49,7 +49,7 @@ function rotation(what: string, bytesMax: number) {
     );
 }
 
-function rotated<T extends z.ZodType>(view: T) {
+function rotateResponse<T extends z.ZodType>(view: T) {
   return z.object({
     ...changed(view).shape,
     /** The services that were updated. */
@@ -159,8 +159,8 @@ export const secretEndpoints = {
       'Rotate a secret and update services to the new value. The other services keep the previous value',
     access: 'secret.write',
     params: z.strictObject({ secret: Ref }),
-    body: rotation('secret', SECRET_BYTES_MAX),
-    response: rotated(SecretView),
+    body: rotateRequest('secret', SECRET_BYTES_MAX),
+    response: rotateResponse(SecretView),
     example: { data: 'aHVudGVyMw==', services: ['web'] },
   }),
   compareSecret: endpoint({
@@ -246,8 +246,8 @@ export const configEndpoints = {
       'Rotate a config and update services to the new value. The other services keep the previous value',
     access: 'config.write',
     params: z.strictObject({ config: Ref }),
-    body: rotation('config', CONFIG_BYTES_MAX),
-    response: rotated(ConfigView),
+    body: rotateRequest('config', CONFIG_BYTES_MAX),
+    response: rotateResponse(ConfigView),
     example: { data: 'aHVudGVyMw==', services: ['web'] },
   }),
   removeConfig: endpoint({

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { ObjectName } from '@skep/model';
 
 import { endpoint } from '../endpoint.ts';
-import { Plan, PlanRequest, isOneTarget, stackInputShape } from '../plan.ts';
+import { Plan, PlanRequest, requireSourceOrRevision, stackInputShape } from '../plan.ts';
 import { Removed, changed, listShape, page, queryInt } from '../query.ts';
 import { StackRevisionView, StackSourceView, StackView } from '../views.ts';
 
@@ -48,7 +48,7 @@ export const stackEndpoints = {
         message: z.string().max(1000).optional(),
         planId: z.string().max(128).optional(),
       })
-      .check(isOneTarget),
+      .check(requireSourceOrRevision),
     response: StackDeployed,
     example: { source: exampleSource, message: 'first deploy' },
   }),
@@ -60,7 +60,7 @@ export const stackEndpoints = {
       'Plan the deploy of a Compose file or revision. Errors are returned with line and column in `blockers`',
     access: 'stack.write',
     params: StackParams,
-    body: z.strictObject(stackInputShape).check(isOneTarget),
+    body: z.strictObject(stackInputShape).check(requireSourceOrRevision),
     response: Plan,
     example: { source: exampleSource },
   }),

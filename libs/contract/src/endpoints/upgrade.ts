@@ -54,7 +54,7 @@ export const UpgradeView = z.object({
 });
 export type UpgradeView = z.infer<typeof UpgradeView>;
 
-const UpgradeAnswer = z.object({ rev: z.int(), item: UpgradeView });
+const UpgradeResponse = z.object({ rev: z.int(), item: UpgradeView });
 
 export const upgradeEndpoints = {
   getUpgrade: endpoint({
@@ -118,7 +118,7 @@ export const upgradeEndpoints = {
       /** Skips the nodes that cannot be upgraded. */
       skipMissing: z.boolean().default(false),
     }),
-    response: UpgradeAnswer,
+    response: UpgradeResponse,
     example: { packages: ['a'.repeat(64)], parallel: 2 },
   }),
   resumeUpgrade: endpoint({
@@ -128,7 +128,7 @@ export const upgradeEndpoints = {
     summary: 'Resume a paused upgrade and retry the failed steps',
     access: 'cluster.write',
     isAtLeader: true,
-    response: UpgradeAnswer,
+    response: UpgradeResponse,
   }),
   cancelUpgrade: endpoint({
     method: 'POST',
@@ -137,6 +137,6 @@ export const upgradeEndpoints = {
     summary: 'Cancel the upgrade. Each node keeps the version that it runs',
     access: 'cluster.write',
     isAtLeader: true,
-    response: UpgradeAnswer,
+    response: UpgradeResponse,
   }),
 };

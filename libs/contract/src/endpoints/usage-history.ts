@@ -10,7 +10,7 @@ const UNITS_MS = { m: 60_000, h: HOUR_MS, d: 24 * HOUR_MS } as const;
 export const USAGE_HISTORY_MAX_MS: number = 31 * UNITS_MS.d;
 
 /** The recorded metrics. Nodes have no disk reads and writes, and services and tasks have no disk usage. */
-const USAGE_HISTORY_FIGURES = [
+const USAGE_HISTORY_METRICS = [
   'cpusUsed',
   'memoryUsedBytes',
   'diskUsedBytes',
@@ -25,7 +25,7 @@ const USAGE_HISTORY_FIGURES = [
   /** The additional CPUs that a service's tasks would have used without their limits. */
   'cpusThrottled',
 ] as const;
-export type UsageHistoryFigure = (typeof USAGE_HISTORY_FIGURES)[number];
+export type UsageHistoryFigure = (typeof USAGE_HISTORY_METRICS)[number];
 
 /** One value per step, or null where there is no data. */
 const Values = z.array(z.number().nonnegative().nullable());
@@ -85,7 +85,7 @@ export const UsageHistoryView = z.object({
   /** The start of the first step with data. Absent if there is none. */
   knownSinceMs: z.int().optional(),
   /** The average and peak of each step. Metrics without data in the range are omitted. */
-  series: z.partialRecord(z.enum(USAGE_HISTORY_FIGURES), z.object({ avg: Values, max: Values })),
+  series: z.partialRecord(z.enum(USAGE_HISTORY_METRICS), z.object({ avg: Values, max: Values })),
   /** The sum of the current reservations of the running tasks. */
   reserved: Amounts,
   /** The sum of the tasks' limits, if all have one. For nodes, the capacity of the hosts. */

@@ -4,13 +4,13 @@ import { endpoint } from '../endpoint.ts';
 import { Ref } from '../query.ts';
 
 /** The average of each step, oldest first, or null where there is no data. */
-const Line = z.array(z.number().nonnegative().nullable());
+const Series = z.array(z.number().nonnegative().nullable());
 
 export const UsageTrend = z.object({
   id: z.string(),
   name: z.string(),
-  cpusUsed: Line,
-  memoryUsedBytes: Line,
+  cpusUsed: Series,
+  memoryUsedBytes: Series,
 });
 export type UsageTrend = z.infer<typeof UsageTrend>;
 

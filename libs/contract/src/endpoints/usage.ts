@@ -7,7 +7,7 @@ import { QueryList, listShape, page } from '../query.ts';
 import { renamedFrom } from '../renamed-fields.ts';
 
 /** Absent if unknown: the host does not track it, has not measured it yet, or has not reported it recently. */
-const figure = z.number().nonnegative().optional();
+const metric = z.number().nonnegative().optional();
 
 const measured = {
   /** The time of the sample and the reporting interval. Polling at this interval gives a continuous series. */
@@ -17,19 +17,19 @@ const measured = {
 
 /** Averages since the previous sample. */
 const traffic = {
-  receivedBytesPerSecond: figure,
-  sentBytesPerSecond: figure,
+  receivedBytesPerSecond: metric,
+  sentBytesPerSecond: metric,
 };
 
 const containers = {
   /** The average number of busy CPUs since the previous sample, such as 1.5. */
-  cpusUsed: figure,
+  cpusUsed: metric,
   /** Excludes reclaimable page cache, as in `docker stats`. */
-  memoryUsedBytes: figure,
+  memoryUsedBytes: metric,
   ...traffic,
-  readBytesPerSecond: figure,
-  writtenBytesPerSecond: figure,
-  pids: figure,
+  readBytesPerSecond: metric,
+  writtenBytesPerSecond: metric,
+  pids: metric,
 };
 
 export const TaskUsage = z.object({
@@ -41,8 +41,8 @@ export const TaskUsage = z.object({
   nodeId: z.string(),
   nodeName: z.string(),
   /** The task's limits, or else the capacity of its node. */
-  cpuLimit: figure,
-  memoryLimitBytes: figure,
+  cpuLimit: metric,
+  memoryLimitBytes: metric,
   usage: renamedFrom(
     'use',
     z
@@ -50,12 +50,12 @@ export const TaskUsage = z.object({
         ...measured,
         ...containers,
         /** Since the container started. */
-        cpuSecondsTotal: figure,
-        receivedBytesTotal: figure,
-        sentBytesTotal: figure,
-        readBytesTotal: figure,
-        writtenBytesTotal: figure,
-        oomKillsTotal: figure,
+        cpuSecondsTotal: metric,
+        receivedBytesTotal: metric,
+        sentBytesTotal: metric,
+        readBytesTotal: metric,
+        writtenBytesTotal: metric,
+        oomKillsTotal: metric,
       })
       .optional(),
   ),
@@ -87,18 +87,18 @@ export const NodeUsage = z.object({
     z
       .object({
         ...measured,
-        cpus: figure,
-        cpusUsed: figure,
-        load1: figure,
-        load5: figure,
-        load15: figure,
-        memoryBytes: figure,
-        memoryUsedBytes: figure,
+        cpus: metric,
+        cpusUsed: metric,
+        load1: metric,
+        load5: metric,
+        load15: metric,
+        memoryBytes: metric,
+        memoryUsedBytes: metric,
         /** Describes the filesystem that holds images, containers and volumes. */
-        diskBytes: figure,
-        diskUsedBytes: figure,
-        files: figure,
-        filesUsed: figure,
+        diskBytes: metric,
+        diskUsedBytes: metric,
+        files: metric,
+        filesUsed: metric,
         ...traffic,
       })
       .optional(),
@@ -121,7 +121,7 @@ export const CONTAINER_USE_NAMES = [
   'pids',
 ] as const;
 
-const NODE_USE_NAMES = [
+const NODE_USAGE_NAMES = [
   'cpusUsed',
   'load1',
   'memoryUsedBytes',
@@ -138,7 +138,7 @@ export const usageEndpoints = {
     summary: 'List the current CPU, memory, disk and network usage of nodes',
     access: 'node.read',
     isAtLeader: true,
-    query: z.strictObject({ ...listShape, sort: sortBy(NODE_USE_NAMES) }),
+    query: z.strictObject({ ...listShape, sort: sortBy(NODE_USAGE_NAMES) }),
     response: page(NodeUsage),
   }),
   listServiceUsage: endpoint({

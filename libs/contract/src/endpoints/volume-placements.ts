@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { StaleVolume, VolumeStorage } from '@skep/model';
 
 import { endpoint } from '../endpoint.ts';
-import { onNode } from '../host-lists.ts';
+import { nodeShape } from '../host-lists.ts';
 import { QueryList, Ref, Removed, changed } from '../query.ts';
 
 /** The name of a volume, or the absolute path of a data directory. */
@@ -13,7 +13,7 @@ const VolumeName = z.string().min(1).max(4096);
 export const VolumePlacementView = z.object({
   name: z.string(),
   type: z.enum(['volume', 'directory']),
-  ...onNode,
+  ...nodeShape,
   nodeState: z.enum(['ready', 'paused', 'drained', 'down', 'removed']),
   storage: VolumeStorage,
   /**

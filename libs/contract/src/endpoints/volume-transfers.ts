@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { TransferPhase } from '@skep/model';
 
 import { endpoint } from '../endpoint.ts';
-import { onNode } from '../host-lists.ts';
+import { nodeShape } from '../host-lists.ts';
 import { Ref, Removed, changed, page } from '../query.ts';
 
 /** A move of volumes to another node, or their restore from a backup. It continues after a change of leader. */
@@ -13,8 +13,8 @@ export const VolumeTransferView = z.object({
   /** The requested volume, and those that must stay on one node with it. */
   volumes: z.array(z.string()),
   /** The source of a move, or the lost node that a restore replaces. */
-  from: z.object(onNode).optional(),
-  to: z.object(onNode),
+  from: z.object(nodeShape).optional(),
+  to: z.object(nodeShape),
   backup: z.string().optional(),
   /** The services that stop briefly and start on the target. */
   services: z.array(z.string()),
@@ -32,7 +32,7 @@ export const VolumeTransferView = z.object({
 export type VolumeTransferView = z.infer<typeof VolumeTransferView>;
 
 /** A volume that a request for many volumes could not include. */
-export const SkippedVolume = z.object({ volume: z.string(), ...onNode, reason: z.string() });
+export const SkippedVolume = z.object({ volume: z.string(), ...nodeShape, reason: z.string() });
 export type SkippedVolume = z.infer<typeof SkippedVolume>;
 
 const Started = z.object({

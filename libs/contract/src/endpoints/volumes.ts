@@ -1,14 +1,14 @@
 import { z } from 'zod';
 
 import { Bytes, endpoint } from '../endpoint.ts';
-import { HostUserView, OnNode, hostPage, onNode } from '../host-lists.ts';
+import { HostUserView, NodeQuery, hostPage, nodeShape } from '../host-lists.ts';
 import { QueryFlag, QueryList, Ref, listShape } from '../query.ts';
 import { renamedFrom } from '../renamed-fields.ts';
 
 /** A volume on one node. Volumes with the same name on different nodes are independent. */
 export const VolumeView = z.object({
   name: z.string(),
-  ...onNode,
+  ...nodeShape,
   driver: z.string(),
   createdAtMs: z.number(),
   labels: z.record(z.string(), z.string()),
@@ -66,8 +66,8 @@ export const volumeEndpoints = {
     summary: 'Remove a volume and its data. Fails if a container other than an exited task uses it',
     access: 'volume.write',
     params,
-    query: OnNode,
-    response: z.object({ ...onNode, volume: z.string() }),
+    query: NodeQuery,
+    response: z.object({ ...nodeShape, volume: z.string() }),
   }),
   listVolumeFiles: endpoint({
     method: 'GET',
@@ -106,7 +106,7 @@ export const volumeEndpoints = {
     params,
     query: z.strictObject({ node: Ref, path: path.min(1) }),
     body: Bytes,
-    response: z.object({ ...onNode, volume: z.string(), path: z.string(), sizeBytes: z.int() }),
+    response: z.object({ ...nodeShape, volume: z.string(), path: z.string(), sizeBytes: z.int() }),
   }),
   downloadVolume: endpoint({
     method: 'GET',
