@@ -91,7 +91,7 @@ export {
   withReleasedNames,
   withStandardNames,
 } from './renamed-fields.ts';
-export { SOCKET_CLOSE } from './socket-close.ts';
+export { SOCKET_CLOSE } from './sockets.ts';
 export { StackGitSummary, StackGitView } from './stack-git-view.ts';
 export {
   STREAM_PATH,
