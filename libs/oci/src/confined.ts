@@ -1,4 +1,4 @@
-// The confined thread pool alone, so that a worker thread does not load the registry client.
+// A separate entry point for the confined thread pool, so that a worker thread does not load the registry client.
 export { ConfinedPool, type JobHooks } from './io/confined-pool.ts';
 export { ConfinedWorker } from './io/confined-worker.ts';
 export { confineTo, decodeDevice, encodeDevice, getXattr, makeNode, setXattr } from './io/native.ts';

@@ -9,7 +9,7 @@ export interface AuthChallenge {
 const TOKEN = /[!#$%&'*+\-.^_`|~0-9A-Za-z]+/y;
 const CHALLENGES_MAX = 8;
 
-/** Parses a `WWW-Authenticate` header; what it cannot understand it leaves out. */
+/** Parses a `WWW-Authenticate` header and skips malformed parts. */
 export function parseAuthChallenges(header: string): readonly AuthChallenge[] {
   const challenges: { scheme: string; parameters: Record<string, string> }[] = [];
   let position = 0;

@@ -1,4 +1,4 @@
-/** An error of Node's sockets and TLS, which may hold one for each address that was tried. */
+/** A Node.js socket or TLS error. It may aggregate one error for each address that was tried. */
 interface SocketError {
   readonly message: string;
   readonly code?: unknown;
@@ -22,8 +22,8 @@ const UNKNOWN_AUTHORITY = new Set([
 const TIME = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
 
 /**
- * Why there is no connection to a registry, and what helps, in words for people. `host` is where it was looked for;
- * `authorities` the folder with its certificate authorities, when there is one.
+ * Returns an error message with a hint for a failed registry connection. `authorities` is the directory with registry
+ * CA certificates, if configured.
  */
 export function describeConnectionFailure(
   error: unknown,
@@ -48,7 +48,7 @@ export function describeConnectionFailure(
   return message;
 }
 
-/** What explains it most: undici wraps, and a host with several addresses has an error for each, under an empty one. */
+/** Unwraps undici's wrapper errors, and the AggregateError of a host with several addresses. */
 function innermost(error: unknown): SocketError {
   const one = error instanceof Error ? (error as SocketError) : { message: String(error) };
   const [first] = one.errors ?? [];

@@ -1,6 +1,7 @@
 /*
- * The value of the attribute `security.capability` (linux/capability.h): a version in the top byte of the first word,
- * little-endian. Version 2 counts for the host's root; version 3 ends with the root user of the namespace it counts for.
+ * Format of the `security.capability` xattr (linux/capability.h): the top byte of the first little-endian word is the
+ * version. Version 2 applies to the host's user namespace. Version 3 ends with the root UID of the namespace that it
+ * applies to.
  */
 const VERSION_MASK = 0xff000000;
 const VERSION_2 = 0x02000000;
@@ -8,7 +9,7 @@ const VERSION_3 = 0x03000000;
 const BYTES_2 = 20;
 const BYTES_3 = 24;
 
-/** File capabilities of an image as they must be written to count in a container whose root is `rootUid` on the host. */
+/** Converts the file capabilities of an image for a container whose root is `rootUid` on the host. */
 export function capabilityToHost(value: Uint8Array, rootUid: number): Uint8Array {
   const word = versionOf(value);
   if (word === undefined || masked(word) !== VERSION_2 || value.length !== BYTES_2) {
@@ -21,7 +22,7 @@ export function capabilityToHost(value: Uint8Array, rootUid: number): Uint8Array
   return out;
 }
 
-/** The reverse of {@link capabilityToHost}; what counts for another root stays as it is. */
+/** The inverse of {@link capabilityToHost}. Capabilities for another root UID are unchanged. */
 export function capabilityToContainer(value: Uint8Array, rootUid: number): Uint8Array {
   const word = versionOf(value);
   if (word === undefined || masked(word) !== VERSION_3 || value.length !== BYTES_3) {

@@ -14,9 +14,8 @@ import { TarReader } from './tar-reader.ts';
 import { encodeTarHeader, tarEnd, tarPadding } from './tar-writer.ts';
 
 /*
- * Goal: nothing that a registry, an archive or a user can send stops the program or means something outside. Method:
- * inputs that are nearly right, broken in one place. A failure prints its seed (SKEP_SEED repeats it);
- * SKEP_FUZZ_SECONDS=3600 goes on for an hour.
+ * Fuzzes the parsers with nearly valid input. No input may crash them or yield a path outside the root. A failure
+ * prints its seed, which SKEP_SEED replays. SKEP_FUZZ_SECONDS sets the duration.
  */
 
 const seconds = Number(process.env['SKEP_FUZZ_SECONDS'] ?? testSize({ gate: 0, soak: 120 }));
@@ -62,7 +61,7 @@ test('a reference is refused, or one that reads the same once written', { timeou
       const written = formatReference(parsed.value);
       expect(parseReference(written)).toEqual({ ok: true, value: parsed.value });
       expect(written).not.toMatch(/[\s\0]|\/\//);
-      // A tag may have dots in a row behind its first letter (`1.0..2`); no part of a path may.
+      // A tag may contain consecutive dots (`1.0..2`), but a repository path may not.
       expect(repositoryName(parsed.value)).not.toContain('..');
     }
   });
@@ -266,7 +265,7 @@ test('headers and platforms of any form are read or refused', { timeout: timeout
   );
 });
 
-/** Makes a block's checksum right, so that what was broken is read at all. */
+/** Recomputes a header's checksum, so that the reader reaches the corrupted field. */
 function signHeader(block: Uint8Array): void {
   if (block.subarray(257, 262).join() !== '117,115,116,97,114') {
     return;

@@ -1,34 +1,34 @@
 import { fail, ok, type Result } from '@skep/kernel';
 
-/** A range of user or group ids, and where it lies on the host (user_namespaces(7)). */
+/** A range of user or group IDs and its start on the host (user_namespaces(7)). */
 export interface IdRange {
   readonly containerId: number;
   readonly hostId: number;
   readonly size: number;
 }
 
-/** How the ids of a container and those of the host belong together. */
+/** The UID and GID mappings of a user namespace. */
 export interface IdMap {
   readonly uids: readonly IdRange[];
   readonly gids: readonly IdRange[];
 }
 
-/** What an id without a counterpart looks like on the other side, as the kernel shows it (`nobody`). */
+/** The ID that the kernel shows for an unmapped ID (`nobody`). */
 export const OVERFLOW_ID = 65_534;
 
-/** The host's id behind a container's; undefined when it is outside of all ranges. */
+/** Maps a container ID to the host. Returns undefined if it is unmapped. */
 export function toHostId(ranges: readonly IdRange[], id: number): number | undefined {
   const range = ranges.find(({ containerId, size }) => id >= containerId && id < containerId + size);
   return range && range.hostId + (id - range.containerId);
 }
 
-/** The container's id for a host's; {@link OVERFLOW_ID} when it is outside of all ranges. */
+/** Maps a host ID to the container. Returns {@link OVERFLOW_ID} if it is unmapped. */
 export function toContainerId(ranges: readonly IdRange[], id: number): number {
   const range = ranges.find(({ hostId, size }) => id >= hostId && id < hostId + size);
   return range === undefined ? OVERFLOW_ID : range.containerId + (id - range.hostId);
 }
 
-/** Owner on the host of what belongs to a container's user. Errors name the id, in Docker's words. */
+/** Maps a container's file owner to the host. Fails with Docker's message for an unmapped ID. */
 export function toHostOwner(
   map: IdMap,
   owner: { readonly uid: number; readonly gid: number },
@@ -42,7 +42,7 @@ export function toHostOwner(
   return ok({ uid, gid });
 }
 
-/** Owner inside a container of what is on the host. */
+/** Maps a host file owner to the container. */
 export function toContainerOwner(
   map: IdMap,
   owner: { readonly uid: number; readonly gid: number },

@@ -55,7 +55,7 @@ const imageConfigSchema = z.object({
   history: z.array(historySchema).nullish(),
 });
 
-/** How an image says its container's health is to be probed. Times in milliseconds; 0 means the default. */
+/** The health check of an image. 0 selects the default. */
 export interface ImageHealthcheckConfig {
   readonly test: readonly string[];
   readonly intervalMs: number;
@@ -73,7 +73,7 @@ export interface ImageHistory {
   readonly isEmptyLayer: boolean;
 }
 
-/** An image's configuration with everything absent filled in (OCI image spec, config; Docker's additions). */
+/** An image configuration with defaults applied (OCI image spec, config, with Docker's extensions). */
 export interface ImageConfig {
   readonly created: string;
   readonly author: string;
@@ -95,7 +95,7 @@ export interface ImageConfig {
   readonly onBuild: readonly string[];
   /** Builders set it together with the command. It has an effect only on Windows. */
   readonly argsEscaped?: true;
-  /** Digests of the unpacked layers, lowest first. */
+  /** Digests of the uncompressed layers, base layer first. */
   readonly diffIds: readonly Digest[];
   readonly history: readonly ImageHistory[];
 }
@@ -124,7 +124,7 @@ export const EMPTY_IMAGE_CONFIG: ImageConfig = {
   history: [],
 };
 
-/** Parses an image configuration blob. Unknown members are ignored, null means absent, as with Docker. */
+/** Parses an image configuration blob. Like Docker, it ignores unknown fields and treats null as absent. */
 export function parseImageConfig(bytes: Uint8Array): Result<ImageConfig> {
   let document: unknown;
   try {
@@ -202,7 +202,7 @@ function toHealthcheck(
   };
 }
 
-/** An image configuration as JSON, ready to be stored as a blob. The reverse of {@link parseImageConfig}. */
+/** Serializes an image configuration as JSON. The inverse of {@link parseImageConfig}. */
 export function renderImageConfig(config: ImageConfig, extensions: object = {}): string {
   const empty = (keys: readonly string[]): Record<string, object> | undefined =>
     keys.length === 0 ? undefined : Object.fromEntries(keys.map((key) => [key, {}]));

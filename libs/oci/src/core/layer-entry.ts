@@ -8,8 +8,8 @@ const PATH_BYTES_MAX = 4095;
 const NAME_BYTES_MAX = 255;
 
 /**
- * Cleans the name of a tar entry into a path relative to the layer's root, without `.`, `..` or empty parts; the
- * root itself is the empty string. Refused: `..` that would leave the root, NUL bytes, names the kernel cannot hold.
+ * Normalizes a tar entry name to a path relative to the layer root, which is the empty string. Rejects path traversal,
+ * NUL bytes, and names over the kernel's length limits.
  */
 export function cleanEntryPath(name: string): Result<string> {
   if (name.includes('\0')) {
@@ -46,17 +46,17 @@ function byteLength(text: string): number {
   return new TextEncoder().encode(text).length;
 }
 
-/** What a layer entry's name means (OCI image spec, layer: whiteouts). */
+/** The kind of a layer entry (OCI image spec, layer: whiteouts). */
 export type EntryMeaning =
   | { readonly kind: 'plain'; readonly path: string }
-  /** `path` of the lower layers is gone. */
+  /** Deletes `path` from the lower layers. */
   | { readonly kind: 'whiteout'; readonly path: string }
-  /** All that the lower layers have in the directory `path` is gone. */
+  /** Hides the lower layers' contents of the directory `path`. */
   | { readonly kind: 'opaque'; readonly path: string }
-  /** Metadata of aufs that means nothing to others. */
+  /** AUFS metadata, or an invalid whiteout. */
   | { readonly kind: 'ignored'; readonly path: string };
 
-/** Tells whiteouts from plain entries; `path` is a cleaned path. */
+/** Distinguishes whiteouts from plain entries. `path` must be clean. */
 export function entryMeaning(path: string): EntryMeaning {
   const slash = path.lastIndexOf('/');
   const directory = slash === -1 ? '' : path.slice(0, slash);
@@ -77,13 +77,13 @@ export function entryMeaning(path: string): EntryMeaning {
   return { kind: 'whiteout', path: directory === '' ? hidden : `${directory}/${hidden}` };
 }
 
-/** The name of the whiteout entry that hides `path`. */
+/** Returns the name of the whiteout entry for `path`. */
 export function whiteoutName(path: string): string {
   const slash = path.lastIndexOf('/');
   return `${path.slice(0, slash + 1)}${WHITEOUT_PREFIX}${path.slice(slash + 1)}`;
 }
 
-/** The name of the entry that makes the directory `path` opaque. */
+/** Returns the name of the opaque marker for the directory `path`. */
 export function opaqueName(path: string): string {
   return path === '' ? OPAQUE_MARKER : `${path}/${OPAQUE_MARKER}`;
 }

@@ -4,10 +4,10 @@ import { isDigest, type Digest } from './digest.ts';
 import { MEDIA_TYPES, isIndexType, isManifestType } from './media-types.ts';
 import { formatPlatform, platformDistance, type Platform } from './platform.ts';
 
-/** Layers and manifests beyond these counts are refused (overlayfs and good sense set the limit). */
+/** Limits for untrusted manifests. The layer limit comes from overlayfs. */
 const LAYERS_MAX = 127;
 const INDEX_ENTRIES_MAX = 1000;
-/** So many indexes may lie between a name and the image it means. */
+/** Maximum nesting depth of indexes. */
 export const INDEX_DEPTH_MAX = 3;
 
 const digestSchema = z.string().refine((text) => isDigest(text), 'not a digest');
@@ -47,7 +47,7 @@ const indexSchema = z.object({
   annotations: z.record(z.string(), z.string()).optional(),
 });
 
-/** Points at a blob (OCI image spec, descriptor). `size` is in bytes. */
+/** A reference to a blob (OCI image spec, descriptor). `size` is in bytes. */
 export interface Descriptor {
   readonly mediaType: string;
   readonly digest: Digest;
@@ -58,7 +58,7 @@ export interface Descriptor {
     | undefined;
 }
 
-/** The manifest of one image: its configuration and its layers, lowest first. */
+/** The manifest of one image: its configuration and its layers, base layer first. */
 export interface ImageManifest {
   readonly kind: 'manifest';
   readonly mediaType: string;
@@ -74,9 +74,8 @@ export interface ImageIndex {
 }
 
 /**
- * Parses a manifest or an index, Docker's or OCI's.
- * `contentType` is what the registry said; the document's own `mediaType` wins over it when both are known.
- * Docker's schema 1 is refused by name: it has no content-addressed configuration.
+ * Parses a Docker or OCI manifest or index. The document's `mediaType` takes precedence over the registry's
+ * `contentType`. Docker schema 1 gets a specific error: it has no content-addressed configuration.
  */
 export function parseManifest(bytes: Uint8Array, contentType?: string): Result<ImageManifest | ImageIndex> {
   const document = parseJson(bytes);
@@ -129,8 +128,8 @@ function isSchema1(document: unknown, contentType: string | undefined): boolean 
 }
 
 /**
- * The entry of an index that serves a platform best; entries for no real platform (attestations) never do.
- * Refused with the list of platforms that are there.
+ * Returns the index entry that best matches a platform. Attestations never match. The error lists the available
+ * platforms.
  */
 export function choosePlatform(index: ImageIndex, wanted: Platform): Result<Descriptor> {
   let best: { distance: number; descriptor: Descriptor } | undefined;
@@ -156,7 +155,7 @@ function distanceOf(descriptor: Descriptor, wanted: Platform): number | undefine
   if (!isManifestType(descriptor.mediaType) && !isIndexType(descriptor.mediaType)) {
     return undefined;
   }
-  // An entry without a platform fits anything, but any entry that names the platform is better.
+  // An entry without a platform matches anything, with the lowest priority.
   return descriptor.platform === undefined ? 100 : platformDistance(wanted, toPlatform(descriptor));
 }
 

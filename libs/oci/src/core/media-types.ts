@@ -17,7 +17,7 @@ export const MEDIA_TYPES = {
   dockerSchema1Signed: 'application/vnd.docker.distribution.manifest.v1+prettyjws',
 } as const;
 
-/** What a registry client accepts, best first. */
+/** The `Accept` list of the registry client, in order of preference. */
 export const ACCEPTED_MANIFESTS: readonly string[] = [
   MEDIA_TYPES.ociIndex,
   MEDIA_TYPES.ociManifest,
@@ -35,10 +35,10 @@ export function isManifestType(mediaType: string): boolean {
   return mediaType === MEDIA_TYPES.ociManifest || mediaType === MEDIA_TYPES.dockerManifest;
 }
 
-/** How the bytes of a layer are packed. */
+/** The compression of a layer. */
 export type Compression = 'none' | 'gzip' | 'zstd';
 
-/** Recognises packing by its first bytes (gzip: RFC 1952, zstd: RFC 8878), whatever the media type says. */
+/** Detects the compression from the magic bytes (gzip: RFC 1952, zstd: RFC 8878), regardless of the media type. */
 export function detectCompression(head: Uint8Array): Compression {
   if (head[0] === 0x1f && head[1] === 0x8b) {
     return 'gzip';

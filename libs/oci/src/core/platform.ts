@@ -1,13 +1,13 @@
 import { defined, fail, ok, type Result } from '@skep/kernel';
 
-/** A platform in Go's names, as images use them. */
+/** An image platform, in Go's GOOS and GOARCH names. */
 export interface Platform {
   readonly os: string;
   readonly architecture: string;
   readonly variant?: string;
 }
 
-/** Node's names of processors -> Go's. */
+/** Maps Node.js architecture names to Go's. */
 const GO_ARCHITECTURES: Readonly<Record<string, string>> = {
   x64: 'amd64',
   ia32: '386',
@@ -28,12 +28,12 @@ const ALIASES: Readonly<Record<string, string>> = {
   armel: 'arm',
 };
 
-/** The platform of a Linux host from Node's `process.arch`. */
+/** Returns the platform of a Linux host for a `process.arch` value. */
 export function platformFromNodeArch(arch: string): Platform {
   return normalizePlatform({ os: 'linux', architecture: GO_ARCHITECTURES[arch] ?? arch });
 }
 
-/** Fills in the variant that a bare name means: `arm64` is v8, `arm` is v7. */
+/** Resolves aliases and applies the default variant: v8 for `arm64`, v7 for `arm`. */
 export function normalizePlatform(platform: Platform): Platform {
   const architecture = ALIASES[platform.architecture] ?? platform.architecture;
   const implied = architecture === 'arm64' ? 'v8' : architecture === 'arm' ? 'v7' : undefined;
@@ -66,14 +66,14 @@ export function parsePlatform(text: string): Result<Platform> {
   );
 }
 
-/** `linux/arm64/v8`. */
+/** Formats a platform such as `linux/arm64/v8`. */
 export function formatPlatform(platform: Platform): string {
   return [platform.os, platform.architecture, platform.variant]
     .filter((part) => part !== undefined)
     .join('/');
 }
 
-/** What an arm processor of one variant can run, best first. */
+/** The variants that each ARM variant can run, best first. */
 const ARM_FALLBACKS: Readonly<Record<string, readonly string[]>> = {
   v8: ['v8', 'v7', 'v6', 'v5'],
   v7: ['v7', 'v6', 'v5'],
@@ -82,8 +82,8 @@ const ARM_FALLBACKS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * How well `candidate` serves `wanted`: 0 is exact, greater is worse, undefined is not at all.
- * amd64 variants (v2, v3) are taken only when they are asked for; arm variants fall back downwards.
+ * Ranks `candidate` for `requested`: 0 is an exact match, higher is worse, and undefined is incompatible. amd64
+ * variants (v2, v3) match only on request. ARM falls back to older variants.
  */
 export function platformDistance(wanted: Platform, candidate: Platform): number | undefined {
   const want = normalizePlatform(wanted);

@@ -1,14 +1,14 @@
 import { defined, fail, ok, type Result } from '@skep/kernel';
 import { isDigest, type Digest } from './digest.ts';
 
-/** The registry that a name without a host means. */
+/** The registry for names without a host. */
 export const DEFAULT_DOMAIN = 'docker.io';
 const LEGACY_DEFAULT_DOMAIN = 'index.docker.io';
 const OFFICIAL_PREFIX = 'library/';
 const DEFAULT_TAG = 'latest';
 const NAME_LENGTH_MAX = 255;
 
-/** A parsed image reference. At least one of `tag` and `digest` is there after {@link parseReference}. */
+/** A parsed image reference. {@link parseReference} always sets `tag` or `digest`. */
 export interface ImageReference {
   /** Registry host with optional port: `docker.io`, `localhost:5000`. */
   readonly domain: string;
@@ -25,9 +25,9 @@ export const TAG_PATTERN = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$/;
 const HEX_ID_PATTERN = /^[a-f0-9]{64}$/;
 
 /**
- * Parses a reference the way Docker does: `busybox` means `docker.io/library/busybox:latest`; the part before the
- * first slash is a host when it holds a dot or a colon, is `localhost`, or has upper-case letters.
- * A reference with a digest and no tag gets no tag. (Grammar: distribution/reference.)
+ * Parses a reference as Docker does (grammar: distribution/reference). `busybox` means
+ * `docker.io/library/busybox:latest`. The first component is a host if it contains a dot, a colon or an upper-case
+ * letter, or is `localhost`. A reference with a digest gets no default tag.
  */
 export function parseReference(text: string): Result<ImageReference> {
   const parsed = parseReferenceParts(text);
@@ -37,7 +37,7 @@ export function parseReference(text: string): Result<ImageReference> {
   return ok({ ...parsed.value, tag: DEFAULT_TAG });
 }
 
-/** Like {@link parseReference} but leaves the tag away when the text has none. */
+/** Like {@link parseReference}, but without the default tag. */
 export function parseReferenceParts(text: string): Result<ImageReference> {
   if (HEX_ID_PATTERN.test(text)) {
     return fail(
@@ -74,7 +74,7 @@ export function parseReferenceParts(text: string): Result<ImageReference> {
   );
 }
 
-/** `name[:tag][@digest]`; a colon before the last slash belongs to the host's port. */
+/** Splits `name[:tag][@digest]`. A colon before the last slash starts the host's port. */
 function splitReference(text: string): { name: string; tag?: string; digest?: string } {
   const at = text.indexOf('@');
   const nameAndTag = at === -1 ? text : text.slice(0, at);
@@ -104,19 +104,19 @@ function splitDomain(name: string): { domain: string; path: string } {
   return { domain: DEFAULT_DOMAIN, path: rest.includes('/') ? rest : OFFICIAL_PREFIX + rest };
 }
 
-/** `docker.io/library/busybox`: the name without tag and digest. */
+/** Returns the name without tag and digest: `docker.io/library/busybox`. */
 export function repositoryName(reference: ImageReference): string {
   return `${reference.domain}/${reference.path}`;
 }
 
-/** `docker.io/library/busybox:latest@sha256:...`: the one full form of a reference. */
+/** Returns the canonical form: `docker.io/library/busybox:latest@sha256:...`. */
 export function formatReference(reference: ImageReference): string {
   const tag = reference.tag === undefined ? '' : `:${reference.tag}`;
   const digest = reference.digest === undefined ? '' : `@${reference.digest}`;
   return repositoryName(reference) + tag + digest;
 }
 
-/** The repository name as people write it: `busybox`, `grafana/grafana`, `localhost:5000/app`. */
+/** Returns the short repository name: `busybox`, `grafana/grafana`, `localhost:5000/app`. */
 export function familiarName(reference: ImageReference): string {
   if (reference.domain !== DEFAULT_DOMAIN) {
     return repositoryName(reference);
@@ -125,7 +125,7 @@ export function familiarName(reference: ImageReference): string {
   return reference.path.startsWith(OFFICIAL_PREFIX) && !short.includes('/') ? short : reference.path;
 }
 
-/** A whole reference as people write it: `busybox:latest`. */
+/** Returns the short form of a reference: `busybox:latest`. */
 export function familiarReference(reference: ImageReference): string {
   const tag = reference.tag === undefined ? '' : `:${reference.tag}`;
   const digest = reference.digest === undefined ? '' : `@${reference.digest}`;

@@ -1,4 +1,4 @@
-/** What a tar entry is. Other types are reported as `unknown` with their type letter in the error. */
+/** The supported entry types. The reader rejects others. */
 export type TarEntryType =
   | 'file'
   | 'link'
@@ -8,9 +8,9 @@ export type TarEntryType =
   | 'block-device'
   | 'fifo';
 
-/** One entry of a tar archive: everything its headers say. */
+/** The metadata of a tar entry. */
 export interface TarEntry {
-  /** As written in the archive; not cleaned. */
+  /** The raw name from the archive, not sanitized. */
   readonly path: string;
   readonly type: TarEntryType;
   /** Permission bits with setuid, setgid and sticky; no file type. */

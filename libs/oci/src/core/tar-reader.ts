@@ -7,18 +7,18 @@ import {
   type TarEntryType,
 } from './tar-entry.ts';
 
-/** Extended headers larger than this are refused. */
+/** Size limit for pax headers and GNU long names. */
 const EXTENDED_HEADER_BYTES_MAX = 1024 * 1024;
 
 /** A byte order mark at the start of a file name is part of the name. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Who takes what a {@link TarReader} finds. Called in the order of the archive. */
+/** Receives the entries of a {@link TarReader}, in archive order. */
 export interface TarSink {
   entry(entry: TarEntry): void;
-  /** Content of the entry that was told of last. The array is only valid during the call. */
+  /** Content of the current entry. The array is valid only during the call. */
   data(chunk: Uint8Array): void;
-  /** The entry that was told of last is complete. */
+  /** Called when the current entry is complete. */
   entryEnd(): void;
 }
 
@@ -31,14 +31,14 @@ const TYPES_BY_LETTER: ReadonlyMap<string, TarEntryType> = new Map([
 ]);
 
 /**
- * A push parser of tar archives (ustar, GNU long names, pax), synchronous and without limit on the archive's size.
- * It keeps binary pax values as they are, which extended attributes such as `security.capability` need.
+ * A synchronous push parser for tar archives of any size (ustar, GNU long names, pax). It preserves binary pax values,
+ * which extended attributes such as `security.capability` need.
  */
 export class TarReader {
   readonly #sink: TarSink;
   readonly #block = new Uint8Array(TAR_BLOCK_BYTES);
   #blockFill = 0;
-  /** Bytes of the current entry's content still to come, and of its padding. */
+  /** Remaining content and padding bytes of the current entry. */
   #contentLeft = 0;
   #paddingLeft = 0;
   #state: 'header' | 'content' | 'extended' | 'padding' | 'ended' = 'header';
@@ -56,7 +56,7 @@ export class TarReader {
     this.#sink = sink;
   }
 
-  /** Takes the next bytes. Throws `invalid_argument` when they are no tar archive. */
+  /** Parses the next chunk. Throws `invalid_argument` for a malformed archive. */
   push(chunk: Uint8Array): void {
     let offset = 0;
     while (offset < chunk.length) {
@@ -86,8 +86,8 @@ export class TarReader {
   }
 
   /**
-   * Says that there are no more bytes. Throws when the archive ends in the middle of an entry. Its end and the padding of
-   * its last entry may be missing: the docker CLI leaves them out when it puts a Dockerfile into a context.
+   * Ends the input, and throws if the archive is truncated inside an entry. The end marker and the last padding are
+   * optional: the Docker CLI omits them when it adds a Dockerfile to a build context.
    */
   finish(): void {
     const isBetween =
@@ -258,7 +258,7 @@ function checkSize(sizeBytes: number): number {
   return sizeBytes;
 }
 
-/** The checksum is the sum of all header bytes with the checksum field itself taken as spaces. */
+/** The checksum is the sum of all header bytes, with the checksum field counted as spaces. */
 function checkChecksum(block: Uint8Array): void {
   let unsigned = 0;
   let signed = 0;
@@ -286,7 +286,7 @@ function readPath(block: Uint8Array): string {
   return prefix === '' ? name : `${prefix}/${name}`;
 }
 
-/** Octal digits, or base 256 when the first bit is set (GNU). */
+/** Reads an octal field, or a base-256 one if the first bit is set (GNU). */
 function readNumber(block: Uint8Array, start: number, length: number): number {
   const field = block.subarray(start, start + length);
   const first = field[0] ?? 0;

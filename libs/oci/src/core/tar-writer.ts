@@ -6,12 +6,12 @@ const encoder = new TextEncoder();
 const OCTAL_7_MAX = 0o7777777;
 const OCTAL_11_MAX = 0o77777777777;
 
-/** What {@link encodeTarHeader} needs to know; everything but path and type has a default. */
+/** A tar entry in which all fields except `path` and `type` are optional. */
 export type TarEntryInput = Pick<TarEntry, 'path' | 'type'> & Partial<TarEntry>;
 
 /**
- * The header blocks of one entry: a pax header first when something does not fit into ustar fields
- * (long names, great numbers, fractions of a second, extended attributes), then the ustar header.
+ * Encodes the ustar header of an entry. A pax header precedes it for long names, large numbers, fractional times and
+ * extended attributes.
  */
 export function encodeTarHeader(input: TarEntryInput): Uint8Array {
   const entry = withDefaults(input);
@@ -37,12 +37,12 @@ export function encodeTarHeader(input: TarEntryInput): Uint8Array {
   return concatenate([paxHeader, ...records, tarPadding(size), header]);
 }
 
-/** Zeros that fill the last block of an entry with `sizeBytes` of content. */
+/** Returns the zero padding that follows `sizeBytes` of content. */
 export function tarPadding(sizeBytes: number): Uint8Array {
   return new Uint8Array((TAR_BLOCK_BYTES - (sizeBytes % TAR_BLOCK_BYTES)) % TAR_BLOCK_BYTES);
 }
 
-/** The two empty blocks at the end of an archive. */
+/** Returns the end-of-archive marker: two zero blocks. */
 export function tarEnd(): Uint8Array {
   return new Uint8Array(2 * TAR_BLOCK_BYTES);
 }
@@ -93,7 +93,7 @@ function paxRecords(entry: TarEntry, path: Uint8Array, link: Uint8Array): Uint8A
   return records;
 }
 
-/** The length in front counts its own digits. */
+/** The length prefix includes its own digits. */
 function encodePaxRecord(key: string, value: Uint8Array): Uint8Array {
   const rest = encoder.encode(` ${key}=`);
   const bare = rest.length + value.length + 1;

@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 
 const FRAME_MAGIC = 0xfd2fb528;
-/** The last four bits of a skippable frame's magic number are free. */
+/** The low four bits of a skippable frame's magic number can have any value. */
 const SKIPPABLE_MAGIC = 0x184d2a50;
 const RLE_BLOCK = 1;
 
@@ -19,7 +19,7 @@ function littleEndian(bytes: ArrayLike<number>): number {
   return Array.from(bytes).reduceRight((value, byte) => value * 256 + byte, 0);
 }
 
-/** The next bytes that the walk needs: a header field to read, or a length to pass. */
+/** The next parser step: read a header field, or skip a number of bytes. */
 type Step = { readonly read: number } | { readonly pass: number; readonly endsFrame?: boolean };
 
 /** Walks the headers of RFC 8878 frames. It receives the value of each field that it reads. */
@@ -51,7 +51,7 @@ function headerBytes(descriptor: number): number {
   return (isSingleSegment ? 0 : 1) + ([0, 1, 2, 4][descriptor & 3] ?? 0) + contentSize;
 }
 
-/** Cuts a zstd stream so that no piece continues past the end of a frame. */
+/** Splits a zstd stream so that no chunk spans a frame boundary. */
 export class ZstdFrameSplitter {
   readonly #walk = walkFrames();
   #step: Step = this.#walk.next(0).value;

@@ -1,6 +1,6 @@
 import type { IdMap } from '../core/id-map.ts';
 
-/** Work that must not see anything outside `root`, done by a thread that is confined to it. */
+/** A job that runs in a thread chrooted to `root`. */
 export type ArchiveJob =
   | UnpackJob
   | PackJob
@@ -17,12 +17,12 @@ export interface UnpackJob {
   readonly root: string;
   /** Relative to `root`; must be an existing directory. */
   readonly directory: string;
-  /** Absolute path of the archive outside of `root`; absent: the bytes come as the job's input. */
+  /** Absolute path of the archive, outside `root`. If absent, the archive is the job's input. */
   readonly archivePath?: string;
   readonly asLayer: boolean;
   readonly noOverwriteDirNonDir?: boolean;
   readonly owner?: { readonly uid: number; readonly gid: number };
-  /** The archive's owners are those of a container with this map. */
+  /** Maps the archive's owners from container IDs to host IDs. */
   readonly idMap?: IdMap;
   readonly bytesMax?: number;
   readonly entriesMax?: number;
@@ -34,7 +34,7 @@ export interface UnpackResult {
   readonly sizeBytes: number;
   readonly entryCount: number;
   readonly impliedDirectories: readonly string[];
-  /** Names of extended attributes that the file system cannot keep. */
+  /** Extended attributes that the file system does not support. */
   readonly lostXattrs: readonly string[];
 }
 
@@ -45,15 +45,15 @@ export interface PackJob {
   readonly path: string;
   readonly name: string;
   readonly asLayer: boolean;
-  /** Absolute paths below the root that are left out when they are empty files or directories. */
+  /** Absolute paths below the root that are skipped if they are empty files or directories. */
   readonly skipEmpty?: readonly string[];
   /** Replaces all modification times. */
   readonly fixedTimeMs?: number | undefined;
-  /** Owners go into the archive as the container with this map sees them. */
+  /** Maps owners from host IDs to container IDs. */
   readonly idMap?: IdMap;
 }
 
-/** Looks at paths below `root` without following a symbolic link at the end. */
+/** Runs lstat(2) on paths below `root`. */
 export interface StatJob {
   readonly kind: 'stat';
   readonly root: string;
@@ -66,13 +66,13 @@ export interface ConfinedStat {
   readonly gid: number;
   readonly sizeBytes: number;
   readonly modifiedAtMs: number;
-  /** Text of a symbolic link, else empty. */
+  /** The target of a symbolic link, otherwise empty. */
   readonly linkTarget: string;
-  /** The path with all symbolic links followed, relative to the root, with a leading slash; empty when it dangles. */
+  /** The absolute path within the root after resolving all symbolic links. Empty for a dangling link. */
   readonly resolvedPath: string;
 }
 
-/** Tells what is in a folder below `root`. */
+/** Lists a directory below `root`. */
 export interface ListJob {
   readonly kind: 'list';
   readonly root: string;
@@ -81,9 +81,9 @@ export interface ListJob {
 }
 
 export interface FolderContent {
-  /** By name. */
+  /** Sorted by name. */
   readonly entries: readonly (Omit<ConfinedStat, 'resolvedPath'> & { readonly name: string })[];
-  /** There are more than were asked for. */
+  /** Whether the listing was truncated at `entriesMax`. */
   readonly isCut: boolean;
 }
 
@@ -95,8 +95,8 @@ export interface ContentJob {
 }
 
 /**
- * Writes the job's input to a file below `root`. It takes the place of one that is there when all has come, and has the
- * owner and mode of that one, else the owner of its folder.
+ * Atomically writes the job's input to a file below `root`. An existing file keeps its owner and mode. A new one gets
+ * the owner of its directory.
  */
 export interface ReplaceJob {
   readonly kind: 'replace';
@@ -104,7 +104,7 @@ export interface ReplaceJob {
   readonly path: string;
 }
 
-/** Reads files such as `/etc/passwd` below `root`; undefined where there is none. */
+/** Reads small files such as `/etc/passwd` below `root`. A missing file yields undefined. */
 export interface ResolveOwnerJob {
   readonly kind: 'read';
   readonly root: string;
@@ -112,7 +112,7 @@ export interface ResolveOwnerJob {
   readonly bytesMax: number;
 }
 
-/** Makes directories and sets owner, mode and time of existing ones below `root`. */
+/** Creates directories below `root` if needed, and sets their owner, mode and modification time. */
 export interface AdjustJob {
   readonly kind: 'adjust';
   readonly root: string;

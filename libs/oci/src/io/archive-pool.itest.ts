@@ -15,11 +15,11 @@ afterAll(() => {
   rmSync(root, { recursive: true, force: true });
 });
 
-/** More threads than the pool keeps idle, so that some are ended while the jobs still go on. */
+/** More threads than the pool keeps idle, so that some terminate while jobs are still running. */
 const JOBS = 3;
 const ROUNDS = 12;
 
-/** What a thread is in, or has open, keeps its file system from being unmounted. Needs root. */
+/** A thread's root directory or open file would block the unmount. Requires root. */
 test('a closed pool holds nothing of the disk that it worked on, though its jobs failed', async () => {
   const archive = buildTar([{ path: 'file', type: 'file', content: randomBytes(2_000_000) }]);
   for (let round = 0; round < ROUNDS; round += 1) {

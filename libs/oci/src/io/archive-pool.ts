@@ -44,22 +44,22 @@ export class ArchivePool {
     })) as UnpackResult;
   }
 
-  /** A tar archive as a stream; it ends with an error when packing fails. Destroying it stops the work. */
+  /** Streams a tar archive. The stream fails if packing fails, and destroying it cancels the job. */
   pack(job: PackJob): Readable {
     return this.#stream(job);
   }
 
-  /** A file as a stream, by the same rules. */
+  /** Streams a file, like {@link pack}. */
   content(job: ContentJob): Readable {
     return this.#stream(job);
   }
 
-  /** Writes a file. */
+  /** Replaces a file atomically. */
   async replace(job: ReplaceJob, input: Readable): Promise<void> {
     await this.#pool.run(job, { input });
   }
 
-  /** What is in a folder. */
+  /** Lists a directory. */
   async list(job: ListJob): Promise<FolderContent> {
     return (await this.#pool.run(job)) as FolderContent;
   }
@@ -77,22 +77,22 @@ export class ArchivePool {
     return output;
   }
 
-  /** Looks at paths below a root; undefined where there is nothing. */
+  /** Returns the metadata of paths below a root, or undefined for each missing one. */
   async stat(job: StatJob): Promise<readonly (ConfinedStat | undefined)[]> {
     return (await this.#pool.run(job)) as readonly (ConfinedStat | undefined)[];
   }
 
-  /** Reads small files below a root; undefined where there is none. */
+  /** Reads small files below a root, or returns undefined for each missing one. */
   async read(job: ResolveOwnerJob): Promise<readonly (Uint8Array | undefined)[]> {
     return (await this.#pool.run(job)) as readonly (Uint8Array | undefined)[];
   }
 
-  /** Makes directories and sets their owner and mode. */
+  /** Creates directories and sets their owner and mode. */
   async adjust(job: AdjustJob): Promise<void> {
     await this.#pool.run(job);
   }
 
-  /** Ends the threads and rejects waiting jobs. */
+  /** Terminates the threads and rejects queued jobs. */
   close(): Promise<void> {
     return this.#pool.close();
   }

@@ -37,10 +37,9 @@ import { countPassed } from './passed-buffers.ts';
 import { listFolder, readContent, replaceFile } from './volume-files.ts';
 
 /*
- * A worker thread that handles archives of untrusted content. Its root directory is its own (unshare CLONE_FS), and
- * for each job it is confined (chroot) to the job's root: the kernel itself makes sure that no name, symbolic link or
- * hard link of an archive reaches anything else. File system calls here are synchronous on purpose: asynchronous ones
- * would run on libuv's threads, which are not confined.
+ * Worker thread for untrusted archives. It has a private root directory (unshare CLONE_FS) and chroots to each job's
+ * root, so the kernel keeps paths, symbolic links and hard links from escaping. All file system calls must be
+ * synchronous: asynchronous ones run on libuv's threads, which are not confined.
  */
 
 const BYTES_MAX_DEFAULT = 64 * 1024 ** 3;
@@ -124,7 +123,7 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
   };
 }
 
-/** Closes the file of a stream: one that is still being closed when the thread ends would stay open. */
+/** Waits until the stream's file is closed. It would leak if the thread terminated first. */
 async function closed(stream: Readable): Promise<void> {
   stream.destroy();
   if (!stream.closed) {
@@ -157,7 +156,7 @@ function countBytes(archive: Readable): Transform {
   return archive.pipe(counter);
 }
 
-/** Looks at the first four bytes without taking them. */
+/** Peeks at the first four bytes. */
 async function firstBytes(stream: Readable): Promise<Buffer> {
   const taken: Buffer[] = [];
   let size = 0;

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-/** Writes a whole file so that after a crash either the old or the new content is there: temporary file, fsync, rename. */
+/** Replaces a file atomically and durably: temporary file, fsync, rename. */
 export async function writeFileAtomically(
   path: string,
   content: string | Uint8Array,
@@ -25,7 +25,7 @@ export async function writeFileAtomically(
   await syncDirectory(dirname(path));
 }
 
-/** Makes names that were created or renamed in a directory last. */
+/** Makes the creation or rename of a directory's entries durable. */
 export async function syncDirectory(path: string): Promise<void> {
   const directory = await open(path, 'r');
   try {

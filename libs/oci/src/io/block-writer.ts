@@ -3,12 +3,12 @@ import type { FileHandle } from 'node:fs/promises';
 
 import { countPassed } from './passed-buffers.ts';
 
-/** As much as Node writes in one go. */
+/** The chunk size of a Node.js file write. */
 const BLOCK_BYTES = 512 * 1024;
 
 /**
- * Adds what comes in small pieces to a file and its hash, in large blocks: each write is a way to another thread and back.
- * While one block is written the next one fills.
+ * Double-buffered writer that appends to a file and updates its hash. It coalesces small chunks, because each write is
+ * a round trip to the thread pool.
  */
 export class BlockWriter {
   readonly #file: FileHandle;
@@ -23,7 +23,7 @@ export class BlockWriter {
     this.#hash = hash;
   }
 
-  /** @throws what the file system said, also of an earlier piece. The chunk may be used again afterwards. */
+  /** The caller may reuse `chunk` afterwards. @throws the file system error of this or an earlier write. */
   async write(chunk: Uint8Array): Promise<void> {
     countPassed(chunk.length);
     let taken = 0;
@@ -38,7 +38,7 @@ export class BlockWriter {
     }
   }
 
-  /** Resolves when everything is in the file; also after a failure of whoever gave the pieces, to go on from there. */
+  /** Flushes the buffered data. Call it after a source error too, so that the transfer can resume. */
   async end(): Promise<void> {
     await this.#turn();
     await this.#writing;
@@ -51,7 +51,7 @@ export class BlockWriter {
     this.#filledBytes = 0;
     this.#hash.update(full);
     this.#writing = this.#file.appendFile(full);
-    // Whoever gives the next piece, or ends, is told.
+    // The next `write` or `end` reports the error.
     this.#writing.catch(() => undefined);
   }
 }

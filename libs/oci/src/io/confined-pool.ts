@@ -22,7 +22,7 @@ interface PoolOptions {
 /** The streams and callbacks of one job. */
 export interface JobHooks {
   readonly input?: Readable;
-  /** Each chunk of `input` has a buffer of its own, which is moved to the worker instead of copied. */
+  /** Each chunk of `input` owns its buffer, which is transferred to the worker instead of copied. */
   readonly transfersInput?: boolean;
   /** Receives the job's output, with backpressure. The pool does not end it. */
   readonly output?: Writable;
@@ -31,14 +31,14 @@ export interface JobHooks {
 }
 
 /**
- * Runs jobs in worker threads that confine themselves by chroot, at most `workersMax` at a time; others are queued.
- * Threads start on demand and end after some idle seconds.
+ * Runs jobs in chrooted worker threads, at most `workersMax` at a time, and queues the rest. Threads start on demand
+ * and terminate after an idle timeout.
  */
 export class ConfinedPool<Job> {
   readonly #options: PoolOptions;
   readonly #idle: { worker: Worker; timer: NodeJS.Timeout }[] = [];
   readonly #waiting: (() => void)[] = [];
-  /** Threads that were told to end and still may hold files. */
+  /** Terminating threads, which may still hold open files. */
   readonly #ending = new Set<Promise<unknown>>();
   #busy = 0;
   #isClosed = false;
@@ -47,7 +47,7 @@ export class ConfinedPool<Job> {
     this.#options = options;
   }
 
-  /** Ends the idle threads and rejects waiting jobs. A busy thread ends when its job does. */
+  /** Terminates the idle threads and rejects queued jobs. A busy thread terminates after its job. */
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const wake of this.#waiting.splice(0)) {
@@ -181,7 +181,7 @@ export class ConfinedPool<Job> {
   }
 }
 
-/** Sends a readable to the worker, a window of chunks ahead at most. */
+/** Streams a readable to the worker, with credit-based flow control. */
 class InputFeeder {
   readonly #worker: Worker;
   readonly #input: Readable | undefined;

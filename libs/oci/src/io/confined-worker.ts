@@ -11,7 +11,7 @@ function cancelled(): SwarmError {
 }
 
 /**
- * The job loop of a thread of a `ConfinedPool`. The thread has its own root directory, so a job can call `confineTo`.
+ * The job loop of a `ConfinedPool` thread. The thread has a private root directory, so a job can call `chrootThread`.
  * Jobs must use synchronous file system calls: asynchronous ones run on libuv's threads, which are not confined.
  */
 export class ConfinedWorker {
@@ -86,7 +86,7 @@ export class ConfinedWorker {
     this.#post({ kind: 'progress', value });
   }
 
-  /** Undoes `confineTo`. This also happens at the end of each job. */
+  /** Undoes `chrootThread`. This also happens at the end of each job. */
   leaveRoot(): void {
     returnToRoot(this.#rootFd);
   }

@@ -19,22 +19,21 @@ import { syncDirectory } from './atomic-file.ts';
 import { BlockWriter } from './block-writer.ts';
 import { describeDiskError, isDiskFull, moveAside } from './no-space.ts';
 
-/** Manifests and configurations larger than this are refused (the registries' own limit). */
+/** Size limit for manifests and configurations, the same as in registries. */
 export const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Tells how many bytes of a blob are there by now. */
+/** Receives the number of bytes stored so far. */
 export type BytesListener = (bytes: number) => void;
 
-/** Is told a digest in time to keep its blob from being collected. */
+/** Pins a blob before it becomes visible to garbage collection. */
 export type HoldBlob = (digest: Digest) => void;
 
-/** Where a broken transfer goes on: opens the blob at `offset`. May be called again after a failure. */
+/** Opens a blob at `offset`. It may be called again to resume after a failure. */
 export type BlobSource = (offset: number) => Promise<Readable>;
 
 /**
- * Blobs by digest in an OCI image layout (`oci-layout`, `blobs/<algorithm>/<hex>`).
- * A blob is written to `ingest/`, verified against its digest and renamed; what stands under `blobs/` with its size is
- * whole.
+ * Content-addressed blob store in an OCI image layout (`oci-layout`, `blobs/<algorithm>/<hex>`). A blob is written to
+ * `ingest/`, verified and renamed, so a file in `blobs/` with the expected size is complete.
  */
 export class ContentStore {
   readonly root: string;
@@ -44,7 +43,7 @@ export class ContentStore {
     this.root = root;
   }
 
-  /** Opens or makes the store in directory `root`. */
+  /** Opens or creates the store in the directory `root`. */
   static async open(root: string): Promise<ContentStore> {
     await mkdir(join(root, 'blobs/sha256'), { recursive: true, mode: 0o700 });
     await mkdir(join(root, 'blobs/sha512'), { recursive: true, mode: 0o700 });
@@ -56,13 +55,13 @@ export class ContentStore {
     return new ContentStore(root);
   }
 
-  /** Where a blob is or would be. */
+  /** Returns the path of a blob, whether or not it exists. */
   blobPath(digest: Digest): string {
     const { algorithm, hex } = partsOf(digest);
     return join(this.root, 'blobs', algorithm, hex);
   }
 
-  /** Size in bytes, or undefined when the blob is not there. */
+  /** Returns the size in bytes, or undefined if the blob does not exist. */
   async size(digest: Digest): Promise<number | undefined> {
     try {
       return (await stat(this.blobPath(digest))).size;
@@ -74,7 +73,7 @@ export class ContentStore {
     }
   }
 
-  /** A document (manifest, configuration) as a whole, verified against its digest. */
+  /** Reads a manifest or configuration and verifies its digest. */
   async readDocument(digest: Digest): Promise<Buffer> {
     const size = await this.size(digest);
     if (size === undefined) {
@@ -93,12 +92,11 @@ export class ContentStore {
     return bytes;
   }
 
-  /** Opens a blob for reading. */
   openBlob(digest: Digest, offset = 0): Readable {
     return createReadStream(this.blobPath(digest), { start: offset });
   }
 
-  /** Stores a document and answers its digest. `hold` is told it before the document can be seen, to keep it. */
+  /** Stores a document and returns its digest. Calls `hold` before the blob becomes visible. */
   async putDocument(content: string | Uint8Array, hold: HoldBlob = () => undefined): Promise<Digest> {
     const bytes = Buffer.from(content);
     const digest = `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
@@ -120,10 +118,10 @@ export class ContentStore {
   }
 
   /**
-   * Brings a blob of known digest and size into the store. An earlier, broken transfer is resumed: `source` is asked
-   * for the rest. Callers who want the same blob at the same time share one transfer.
-   * `data_loss` when what arrived is not what the digest says. The blob is not brought to the disk: who names it does
-   * that, for all at once. One that a failure of the host has cut has not its size, and is fetched anew.
+   * Fetches a blob of known digest and size, and resumes an interrupted transfer. Concurrent calls share one transfer.
+   * Throws `data_loss` on a digest mismatch.
+   * The blob is not synced: the caller syncs all blobs at once before it references them. A blob that a crash truncated
+   * has the wrong size and is fetched again.
    */
   async ingest(
     blob: { readonly digest: Digest; readonly size: number },
@@ -137,7 +135,7 @@ export class ContentStore {
     await this.#exclusive(blob.digest, () => this.#transfer(blob, source, onBytes));
   }
 
-  /** Takes a stream of unknown digest, computes it, and keeps the blob under it. `hold` as with {@link putDocument}. */
+  /** Stores a stream under its computed digest. Calls `hold` as {@link putDocument} does. */
   async ingestUnnamed(
     stream: Readable,
     hold: HoldBlob = () => undefined,
@@ -172,7 +170,7 @@ export class ContentStore {
     }
   }
 
-  /** Reads a whole blob and tells whether it is what its digest says; false when it is not there. */
+  /** Whether a blob exists and matches its digest. */
   async verify(digest: Digest): Promise<boolean> {
     if ((await this.size(digest)) === undefined) {
       return false;
@@ -184,7 +182,7 @@ export class ContentStore {
     return hash.digest('hex') === partsOf(digest).hex;
   }
 
-  /** Removes those of the blobs that are damaged, so that they can be fetched anew. Answers how many. */
+  /** Removes the corrupt blobs among `digests`, so that they can be fetched again. Returns their number. */
   async dropDamaged(digests: readonly Digest[]): Promise<number> {
     let dropped = 0;
     for (const digest of digests) {
@@ -196,7 +194,7 @@ export class ContentStore {
     return dropped;
   }
 
-  /** Digests of all blobs. */
+  /** Returns the digests of all blobs. */
   async list(): Promise<Digest[]> {
     const found: Digest[] = [];
     for (const algorithm of ['sha256', 'sha512']) {
@@ -210,7 +208,7 @@ export class ContentStore {
     return found;
   }
 
-  /** Removes a blob, at once for everybody else. Idempotent. */
+  /** Removes a blob atomically. Idempotent. */
   async remove(digest: Digest): Promise<void> {
     const aside = join(this.root, 'ingest', `removed-${String(process.pid)}-${String(nextUnnamed())}`);
     try {
@@ -223,15 +221,15 @@ export class ContentStore {
     await rm(aside, { force: true });
   }
 
-  /** Gives up what broken transfers of these blobs left to be resumed; one that is under way is left alone. */
+  /** Deletes the partial data of interrupted transfers. Transfers in progress are not affected. */
   dropPartial(digests: readonly Digest[]): void {
     for (const digest of digests.filter((wanted) => !this.#ingesting.has(wanted))) {
-      // In one step with the question, or a transfer could begin in between.
+      // Synchronous, so that no transfer can start between the check and the removal.
       rmSync(this.#ingestPath(digest), { force: true });
     }
   }
 
-  /** Removes leftovers of transfers that nobody goes on with. Answers the number of files removed. */
+  /** Deletes the files of inactive transfers and returns their number. */
   async removeLeftovers(): Promise<number> {
     let removed = 0;
     for (const name of await readdir(join(this.root, 'ingest'))) {
@@ -255,7 +253,7 @@ export class ContentStore {
     const promise = work()
       .catch(async (error: unknown) => {
         if (isDiskFull(error)) {
-          // What was brought so far would keep the space from whoever could use it.
+          // Free the space of the partial data.
           await rm(this.#ingestPath(digest), { force: true });
         }
         throw describeDiskError(error, digest);
@@ -286,7 +284,7 @@ export class ContentStore {
       }
     } catch (error: unknown) {
       await file.close();
-      // A damaged or oversized file must not be resumed; a cut one may.
+      // A corrupt or oversized file must not be resumed. A truncated one can be.
       if (isSwarmError(error, 'data_loss')) {
         await rm(temporary, { force: true });
       }
@@ -332,7 +330,7 @@ function hashOf(digest: Digest): Hash {
   return createHash(partsOf(digest).algorithm);
 }
 
-/** Hashes what an earlier transfer left, so that the rest can be added to it. */
+/** Hashes the partial data of an earlier transfer, and returns the offset to resume at. */
 async function resumePoint(
   file: FileHandle,
   blob: { readonly digest: Digest; readonly size: number },
@@ -380,7 +378,7 @@ async function append(transfer: {
       onBytes(offset);
     }
   } catch (error: unknown) {
-    // What came is kept: the next transfer goes on behind it.
+    // Keep the received data for a resume.
     await writer.end();
     throw error;
   } finally {
@@ -395,7 +393,7 @@ async function append(transfer: {
   }
 }
 
-/** Whether `error` is a system error of this kind. */
+/** Whether `error` is a system error with this code. */
 export function isErrno(error: unknown, code: string): boolean {
   return error instanceof Error && 'code' in error && error.code === code;
 }

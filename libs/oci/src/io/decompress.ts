@@ -19,7 +19,7 @@ export function decompress(source: Readable, compression: Compression): AsyncIte
   return pipeline(input, output, () => undefined);
 }
 
-/** Node's decompressor drops, without an error, whatever follows the end of a frame in the same write. */
+/** The Node.js decompressor silently drops any data that follows the end of a frame in the same write. */
 async function* splitFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Uint8Array> {
   const splitter = new ZstdFrameSplitter();
   for await (const chunk of source) {

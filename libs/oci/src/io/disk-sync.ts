@@ -1,20 +1,17 @@
 import { Mutex } from '@skep/io/concurrency';
 
-/**
- * Brings what has been written to the disk, for many at a time: all who ask while one turn is under way share the next,
- * which begins after they have asked.
- */
+/** Group commit for a file system. All requests that arrive during a sync share the next one. */
 export class DiskSync {
   readonly #bringToDisk: () => Promise<void>;
   readonly #running = new Mutex();
   #next: Promise<void> | undefined;
 
-  /** `bringToDisk` answers when everything that was written before it was called lasts. */
+  /** `flush` resolves when all writes before its call are durable. */
   constructor(bringToDisk: () => Promise<void>) {
     this.#bringToDisk = bringToDisk;
   }
 
-  /** Answers when everything lasts that was written before. */
+  /** Resolves when all earlier writes are durable. */
   sync(): Promise<void> {
     this.#next ??= this.#running.run(() => {
       this.#next = undefined;
@@ -23,7 +20,7 @@ export class DiskSync {
     return this.#next;
   }
 
-  /** Answers when no turn is under way. */
+  /** Resolves when no sync is in progress. */
   async idle(): Promise<void> {
     await this.#running.idle();
   }

@@ -11,13 +11,13 @@ import { buildTar, type ImageFile } from '../testing/image-builder.ts';
 import { getXattr, listXattrs } from './native.ts';
 
 /*
- * Goal: a layer is unpacked also where the host refuses some of its extended attributes, but no program loses its
- * capabilities unseen. Method: the disk of this host, and ramfs, which keeps none at all.
+ * A layer must unpack even if the host rejects some extended attributes, but file capabilities must never be lost
+ * silently. Uses the host's disk, and ramfs, which supports no attributes.
  */
 
 /** cap_net_raw, permitted and effective, as `ping` has it. */
 const CAPABILITY = Buffer.from('0100000200200000000000000000000000000000', 'hex');
-/** What the modes say already, as an access control list. */
+/** An ACL that is equivalent to the file mode. */
 const ACCESS_LIST = Buffer.from('0200000001000600ffffffff04000400ffffffff20000400ffffffff', 'hex');
 const VALUES: Readonly<Record<string, Buffer>> = {
   'security.capability': CAPABILITY,

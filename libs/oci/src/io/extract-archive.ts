@@ -27,32 +27,31 @@ import { rawPath } from './raw-path.ts';
 
 const OPAQUE_XATTR = 'trusted.overlay.opaque';
 const CAPABILITY_XATTR = 'security.capability';
-/** The kinds of attributes that Linux knows. */
+/** The xattr namespaces that Linux supports. */
 const LINUX_XATTR = /^(?:user|system|security)\./;
 const NOT_SUPPORTED = 'ENOTSUP';
-/** How a kernel or file system says that it will never take an attribute. */
+/** Errors with which the kernel or file system permanently rejects an attribute. */
 const REFUSALS = new Set([NOT_SUPPORTED, 'EPERM', 'EACCES', 'EINVAL', 'ERANGE', 'E2BIG']);
 const WHITEOUT_DEVICE = { major: 0, minor: 0 };
 
 export interface ExtractOptions {
-  /** Directory that entries are relative to; empty in a thread that is confined to it. */
+  /** The directory that entries are relative to. Empty in a chrooted thread. */
   readonly root: string;
   /** Turn `.wh.` entries into overlayfs whiteouts. */
   readonly asLayer: boolean;
-  /** Refuse to replace a directory by something else, and the other way round (`docker cp`). */
+  /** Fail instead of replacing a directory with a non-directory, or the reverse (`docker cp`). */
   readonly noOverwriteDirNonDir: boolean;
-  /** Give everything to this owner instead of the archive's. */
+  /** Overrides the owners in the archive. */
   readonly owner?: { readonly uid: number; readonly gid: number };
-  /** The archive's owners, or the one owner, are those of a container with this map. */
+  /** Maps owners, including `owner`, from container IDs to host IDs. */
   readonly idMap?: IdMap;
   readonly bytesMax: number;
   readonly entriesMax: number;
 }
 
 /**
- * Writes what a tar reader finds into a directory: owners, modes, times, extended attributes, devices, hard links.
- * Names are cleaned, and `..` out of the root is refused; symbolic links are followed by the kernel, so the calling
- * thread must be confined (chroot) to the root for input that is not trusted. Synchronous.
+ * Synchronously extracts tar entries with owners, modes, times, extended attributes, devices and hard links. It rejects
+ * `..` traversal, but the kernel follows symbolic links, so the calling thread must be chrooted for untrusted input.
  */
 export class ArchiveExtractor implements TarSink {
   readonly #options: ExtractOptions;
@@ -78,12 +77,12 @@ export class ArchiveExtractor implements TarSink {
     return this.#entries;
   }
 
-  /** Directories that the archive did not mention but its entries needed, parents first. */
+  /** Parent directories that were created without an entry in the archive, outermost first. */
   get impliedDirectories(): readonly string[] {
     return [...this.#implied];
   }
 
-  /** Extended attributes that the file system cannot keep. */
+  /** Extended attributes that the file system does not support. */
   get lostXattrs(): readonly string[] {
     return [...this.#lostXattrs].sort();
   }
@@ -149,14 +148,14 @@ export class ArchiveExtractor implements TarSink {
     }
   }
 
-  /** Sets the times of directories, which writing into them has changed. Call after the last entry. */
+  /** Restores the modification times of directories. Call it after the last entry. */
   finish(): void {
     for (const [path, modifiedAtMs] of [...this.#directoryTimes].reverse()) {
       lutimesSync(rawPath(this.#absolute(path)), modifiedAtMs / 1000, modifiedAtMs / 1000);
     }
   }
 
-  /** Closes what is open after a failure. */
+  /** Closes the current file after a failure. */
   abandon(): void {
     if (this.#current !== undefined) {
       closeSync(this.#current.fd);
@@ -197,7 +196,7 @@ export class ArchiveExtractor implements TarSink {
     }
   }
 
-  /** Hides what the lower layers have at `path`; what this layer itself has there stays. */
+  /** Hides `path` in the lower layers. An entry of this layer at the same path is kept. */
   #writeWhiteout(path: string): void {
     this.#ensureParent(path);
     if (this.#find(path) !== undefined) {
@@ -249,7 +248,7 @@ export class ArchiveExtractor implements TarSink {
     }
   }
 
-  /** Removes what stands in the way; true when an existing directory is to be kept. */
+  /** Removes a conflicting file. Returns true if an existing directory is reused. */
   #makeRoom(entry: TarEntry, path: string): boolean {
     const existing = this.#find(path);
     if (existing === undefined) {
@@ -317,14 +316,14 @@ export class ArchiveExtractor implements TarSink {
 
   #setXattrs(path: string, entry: TarEntry): void {
     for (const [name, value] of entry.xattrs) {
-      // A layer must not forge what overlayfs keeps for itself.
+      // A layer must not forge overlayfs metadata.
       if (!name.startsWith('trusted.')) {
         this.#setXattr(path, entry, { name, value: this.#xattrValue(name, value) });
       }
     }
   }
 
-  /** Archives bring attributes of other systems, or of better file systems; without most of them programs run as well. */
+  /** Ignores unsupported attributes, which programs rarely need, except for file capabilities. */
   #setXattr(path: string, entry: TarEntry, { name, value }: { name: string; value: Uint8Array }): void {
     try {
       setXattr(this.#absolute(path), name, value);
@@ -341,7 +340,7 @@ export class ArchiveExtractor implements TarSink {
           { cause: error },
         );
       }
-      // What no Linux host could keep is no loss.
+      // Attributes of other operating systems are not reported.
       if (errno === NOT_SUPPORTED && LINUX_XATTR.test(name)) {
         this.#lostXattrs.add(name);
       }
@@ -355,7 +354,7 @@ export class ArchiveExtractor implements TarSink {
       : capabilityToHost(value, toHostId(idMap.uids, 0) ?? 0);
   }
 
-  /** A directory that the archive only implies belongs to the container's root. */
+  /** An implied directory belongs to the container's root user. */
   #giveToRoot(path: string): void {
     const { idMap } = this.#options;
     if (idMap !== undefined) {
@@ -411,7 +410,7 @@ function describe(error: unknown, entry: TarEntry): SwarmError {
       });
 }
 
-/** The name of a failed system call's error, whether Node made the call or we. */
+/** Returns the errno name of a failed system call, from Node.js or from the libc bindings. */
 function errnoOf(error: unknown): unknown {
   if (error instanceof SwarmError) {
     return error.details['errno'];

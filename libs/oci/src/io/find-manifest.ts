@@ -4,27 +4,27 @@ import { formatReference, repositoryName, type ImageReference } from '../core/re
 import type { ImageStore } from './image-store.ts';
 import type { RegistryClient, RemoteManifest } from './registry-client.ts';
 
-/** What a pull reads from: a registry, or nodes that have the image. */
+/** The source of a pull: a registry, or peers that have the image. */
 export type ImageReader = Pick<RegistryClient, 'getManifest' | 'findDigest' | 'openBlob'> & {
-  /** Absent: the lowest layers first, and as many at once as registries like. */
+  /** Defaults to the base layer first, with the default concurrency. */
   readonly layerOrder?: LayerOrder;
 };
 
 export interface LayerOrder {
-  /** Counted from 0, and on from the lowest behind the last. */
+  /** Index of the first layer to download. The order wraps around. */
   readonly first: number;
   readonly atOnce: number;
 }
 
-/** Where manifests come from: the store for what it has, the registry for the rest. */
+/** Manifests are read from the store if present, otherwise from the registry. */
 export interface ManifestSource {
   readonly client: ImageReader;
   readonly store: ImageStore;
 }
 
 /**
- * What a reference means by now. Registries count the manifests that are fetched, so one that is here is not: a digest
- * that came from this repository is not asked for at all, and of a tag only the digest.
+ * Resolves a reference to its manifest. Registries rate-limit manifest downloads, so a stored manifest is reused:
+ * without a request for a digest from this repository, and after a HEAD request for a tag.
  */
 export async function findManifest(
   source: ManifestSource,
@@ -44,7 +44,7 @@ export async function findManifest(
   );
 }
 
-/** A manifest that an index names. */
+/** Returns a manifest that an index refers to. */
 export async function getManifest(
   { client, store }: ManifestSource,
   digest: Digest,
@@ -53,7 +53,7 @@ export async function getManifest(
   return (await readStored(store, digest)) ?? client.getManifest(digest, signal);
 }
 
-/** A damaged manifest is as good as none: the registry's takes its place. */
+/** Treats a corrupt manifest as missing, so that it is fetched again. */
 async function readStored(store: ImageStore, digest: Digest): Promise<RemoteManifest | undefined> {
   try {
     return { digest, bytes: await store.content.readDocument(digest), mediaType: '' };

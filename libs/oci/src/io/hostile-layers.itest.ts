@@ -14,8 +14,8 @@ import { buildTar, type ImageFile } from '../testing/image-builder.ts';
 import { getXattr } from './native.ts';
 
 /*
- * Goal: no layer, however made, touches anything outside its own directory or stops the engine. Method: hostile
- * archives unpacked next to a file that must stay as it is.
+ * No layer may write outside its directory or crash the engine. Malicious archives are unpacked next to a sentinel file
+ * that must not change.
  */
 
 let pool: ArchivePool;

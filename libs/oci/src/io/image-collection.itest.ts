@@ -28,7 +28,7 @@ afterEach(async () => {
   await rm(root, { recursive: true, force: true });
 });
 
-/** Two images share layers by the first letters of their names. */
+/** Images whose names have a common prefix share layers. */
 async function load(name: string): Promise<string> {
   const layers = Array.from({ length: name.length }, (_, index) => {
     const prefix = name.slice(0, index + 1);

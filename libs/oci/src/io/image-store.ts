@@ -54,28 +54,31 @@ export interface StoredImage {
 
 interface ReferenceTarget {
   readonly imageId: Digest;
-  /** Digest of what the registry holds under the name: a manifest or an index. */
+  /** The digest of the manifest or index that the registry has under this name. */
   readonly digest: Digest;
-  /** The name has a digest, and no registry is known to have it: the image came from another node. */
+  /** The image came from a peer, and no registry is known to have this digest. */
   readonly isLocal?: boolean | undefined;
   /** The output options of the build that created this name. */
   readonly pushFormat?: PushFormat | undefined;
 }
 
-/** A full reference that an image gets. */
+/** A full reference to assign to an image. */
 export type ImageName = Omit<ReferenceTarget, 'imageId'> & { readonly name: string };
 
-/** The images of one host: which there are, what they are called, and their unpacked layers. */
+/** The images of one host, with their references and unpacked layers. */
 export class ImageStore {
   readonly content: ContentStore;
   readonly layers: LayerStore;
   readonly pool: ArchivePool;
-  /** The blobs that pushes made of layers, by layer and compression. Saved with the references; the blobs are not kept. */
+  /**
+   * Digests of the layers that pushes compressed, by layer and compression. Saved with the references. The blobs are
+   * not kept.
+   */
   readonly convertedLayers = new Map<string, z.infer<typeof convertedLayerSchema>>();
   readonly #file: string;
   readonly #images = new Map<Digest, StoredImage>();
   readonly #references = new Map<string, ReferenceTarget>();
-  /** Images and layers in work that must not be collected, with a count of who needs them. */
+  /** Reference counts of the blobs and layers that are protected from garbage collection. */
   readonly #pins = new Map<Digest, number>();
   #cached: () => readonly Digest[] = () => [];
   readonly #saving = new Mutex();
@@ -88,7 +91,7 @@ export class ImageStore {
     this.#file = parts.file;
   }
 
-  /** Opens or makes the store under directory `root`. */
+  /** Opens or creates the store in the directory `root`. */
   static async open(root: string, pool: ArchivePool = new ArchivePool()): Promise<ImageStore> {
     await mkdir(root, { recursive: true, mode: 0o700 });
     const content = await ContentStore.open(join(root, 'content'));
@@ -98,7 +101,7 @@ export class ImageStore {
     return store;
   }
 
-  /** Ends the worker threads. */
+  /** Flushes pending writes and terminates the worker threads. */
   async close(): Promise<void> {
     if (this.#retry.isScheduled) {
       await this.#write().catch(() => undefined);
@@ -113,12 +116,12 @@ export class ImageStore {
     return [...this.#images.values()];
   }
 
-  /** Full references (`docker.io/library/busybox:latest`, `...@sha256:...`) of an image. */
+  /** Returns the full references of an image (`docker.io/library/busybox:latest`, `...@sha256:...`). */
   referencesOf(imageId: Digest): readonly string[] {
     return [...this.#references].filter(([, target]) => target.imageId === imageId).map(([name]) => name);
   }
 
-  /** Those with a digest under which a registry has an image: `docker.io/library/busybox@sha256:...`. */
+  /** Returns the digest references under which a registry has an image. */
   registryNamesOf(imageId: Digest): readonly string[] {
     return this.referencesOf(imageId).filter(
       (name) => name.includes('@') && this.#references.get(name)?.isLocal !== true,
@@ -143,12 +146,12 @@ export class ImageStore {
     return image !== undefined && this.registryNamesOf(imageId).length > 0 && !this.hasLocalManifest(image);
   }
 
-  /** What a full reference points at. */
+  /** Returns the target of a full reference. */
   reference(name: string): ReferenceTarget | undefined {
     return this.#references.get(name);
   }
 
-  /** Finds an image by reference, id or prefix of an id. `invalid_argument` when a prefix fits several. */
+  /** Finds an image by reference, ID or ID prefix. Throws `invalid_argument` for an ambiguous prefix. */
   find(ref: string): StoredImage | undefined {
     const byReference = this.#findByReference(ref);
     if (byReference !== undefined) {
@@ -168,7 +171,7 @@ export class ImageStore {
     return found[0];
   }
 
-  /** Like {@link find}; `not_found` in Docker's words when there is none. */
+  /** Like {@link find}, but throws `not_found` with Docker's message. */
   get(ref: string): StoredImage {
     const image = this.find(ref);
     if (image === undefined) {
@@ -181,7 +184,7 @@ export class ImageStore {
     return image;
   }
 
-  /** Registers an image whose manifest, configuration and layers are in the store, and names it. */
+  /** Registers and tags an image whose manifest, configuration and layers are in the store. */
   async add(image: {
     readonly manifestDigest: Digest;
     readonly references: readonly ImageName[];
@@ -213,7 +216,7 @@ export class ImageStore {
     await this.#save();
   }
 
-  /** Takes references away; the image itself stays. */
+  /** Removes references but keeps the image. */
   async untag(names: readonly string[]): Promise<void> {
     for (const name of names) {
       this.#references.delete(name);
@@ -221,7 +224,7 @@ export class ImageStore {
     await this.#retry.writeOrDefer(() => this.#write());
   }
 
-  /** Forgets an image with all its references and collects what nobody else needs. Answers removed layers' chain ids. */
+  /** Removes an image and its references, then runs garbage collection. Returns the chain IDs of the removed layers. */
   async remove(imageId: Digest): Promise<readonly Digest[]> {
     for (const name of this.referencesOf(imageId)) {
       this.#references.delete(name);
@@ -238,7 +241,7 @@ export class ImageStore {
     return this.collect();
   }
 
-  /** The unpacked layers of an image, lowest first. `data_loss` when one is missing. */
+  /** Returns the unpacked layers of an image, base layer first. Throws `data_loss` if one is missing. */
   layersOf(image: StoredImage): readonly UnpackedLayer[] {
     const layers = this.layers.chain(image.config.diffIds);
     if (layers === undefined) {
@@ -247,7 +250,9 @@ export class ImageStore {
     return layers;
   }
 
-  /** Keeps blobs and layers of digests (or chain ids) from being collected until the answer is called. */
+  /**
+   * Protects blobs and layers (by digest or chain ID) from garbage collection until the returned function is called.
+   */
   pin(digests: readonly Digest[]): () => void {
     for (const digest of digests) {
       this.#pins.set(digest, (this.#pins.get(digest) ?? 0) + 1);
@@ -285,15 +290,15 @@ export class ImageStore {
     this.#cached = cached;
   }
 
-  /** Whether something is being made of an image. */
+  /** Whether the image or its top layer is pinned. */
   isPinned(image: StoredImage): boolean {
     const top = chainIds(image.config.diffIds).at(-1);
     return this.#pins.has(image.id) || (top !== undefined && this.#pins.has(top));
   }
 
   /**
-   * Removes blobs and layers that no image, reference or pin needs. Answers the chain ids of removed layers.
-   * Need is looked at anew before each removal, which is one step: what is wanted meanwhile stays, or is fetched anew.
+   * Removes unreferenced blobs and layers, and returns the chain IDs of the removed layers. References are rechecked
+   * before each atomic removal, so a concurrent pull either keeps the content or fetches it again.
    */
   async collect(): Promise<readonly Digest[]> {
     const removed: Digest[] = [];
@@ -349,7 +354,7 @@ export class ImageStore {
     return byDigest === undefined ? this.findManifest(digest) : this.#images.get(byDigest.imageId);
   }
 
-  /** The image of a manifest, whatever it is called: one that was built here has no name with a digest. */
+  /** Finds an image by manifest digest. A locally built image has no digest reference. */
   findManifest(digest: Digest): StoredImage | undefined {
     return [...this.#images.values()].find((image) => image.manifestDigest === digest);
   }
@@ -394,7 +399,7 @@ export class ImageStore {
         if (!(error instanceof SwarmError)) {
           throw error;
         }
-        // A damaged or missing document makes its image unusable: it is forgotten, and pulled again when wanted.
+        // An image with a corrupt or missing document is dropped, and pulled again when needed.
       }
     }
     for (const [key, layer] of Object.entries(parsed.data.convertedLayers)) {
@@ -413,7 +418,7 @@ export class ImageStore {
     });
   }
 
-  /** One write at a time; a write that waits includes all changes made meanwhile. */
+  /** Serializes writes. A queued write includes all changes up to its start. */
   #write(): Promise<void> {
     return this.#saving.run(() => {
       const images = [...this.#images.values()].map(

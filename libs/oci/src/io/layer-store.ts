@@ -26,19 +26,19 @@ const recordSchema = z.object({
   sizeBytes: z.int().nonnegative(),
 });
 
-/** A layer unpacked into a directory of its own. */
+/** A layer that is unpacked in a separate directory. */
 export interface UnpackedLayer {
-  /** Name of the directory; short, because a mount's option string has room for 4 KiB only. */
+  /** The directory name. It is short because mount options are limited to 4 KiB. */
   readonly id: string;
-  /** Digest of the layer together with all below it (OCI image spec, ChainID). */
+  /** Identifies the layer together with all layers below it (OCI image spec, ChainID). */
   readonly chainId: Digest;
   readonly diffId: Digest;
-  /** Chain of the layer below; the lowest has none. */
+  /** The chain ID of the parent layer. Undefined for a base layer. */
   readonly parent: Digest | undefined;
   readonly sizeBytes: number;
 }
 
-/** The chain id of each layer, lowest first (OCI image spec, config: Layer ChainID). */
+/** Returns the chain ID of each layer, base layer first (OCI image spec, config: Layer ChainID). */
 export function chainIds(diffIds: readonly Digest[]): readonly Digest[] {
   const chains: Digest[] = [];
   for (const diffId of diffIds) {
@@ -52,29 +52,29 @@ export function chainIds(diffIds: readonly Digest[]): readonly Digest[] {
   return chains;
 }
 
-/** What `LayerStore.prepare` is told about one layer's archive. */
+/** The archive of a layer to unpack. */
 export interface LayerArchive {
   readonly archivePath: string;
   readonly diffId: Digest;
   readonly onProgress?: (archiveBytes: number) => void;
-  /** Is told the extended attributes that this file system cannot keep. */
+  /** Receives the extended attributes that the file system does not support. */
   readonly onLostXattrs?: (names: readonly string[]) => void;
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * Layers unpacked once each, keyed by chain id. A layer is unpacked aside, brought to the disk, renamed into place and
- * only then recorded; a directory without a record is a leftover.
+ * Stores unpacked layers by chain ID. A layer is unpacked in a temporary directory, synced, renamed, and only then
+ * recorded. A directory without a record is garbage.
  */
 export class LayerStore {
-  /** The disk that layers and contents are on. */
+  /** Syncs the file system that holds layers and blobs. */
   readonly disk: DiskSync;
-  /** Open all the time: so the kernel tells of each write that failed, whenever it did. */
+  /** Kept open, so that syncfs(2) reports every write error since the store was opened. */
   readonly #folder: FileHandle;
   readonly #root: string;
   readonly #pool: ArchivePool;
   readonly #layers: Map<Digest, UnpackedLayer>;
-  /** Only processors take part in it, and each thread costs the start of one. */
+  /** Unpacking is CPU-bound, and each additional thread has a startup cost. */
   readonly #limitUnpacking = limitConcurrency(availableParallelism());
   readonly #unpacking = new Map<string, Promise<void>>();
   /** Adopted layers that have no record yet. */
@@ -95,7 +95,7 @@ export class LayerStore {
     this.#layers = parts.layers;
   }
 
-  /** Opens the store in directory `root` and removes what broken unpackings left. */
+  /** Opens the store in the directory `root`, and cleans up after interrupted unpacks. */
   static async open(root: string, pool: ArchivePool): Promise<LayerStore> {
     for (const directory of ['l', 'records', 'incoming']) {
       await mkdir(join(root, directory), { recursive: true, mode: 0o700 });
@@ -117,7 +117,7 @@ export class LayerStore {
     await this.#folder.close();
   }
 
-  /** The directory of an unpacked layer. */
+  /** Returns the directory of an unpacked layer. */
   directory(layer: UnpackedLayer): string {
     return join(this.#root, 'l', layer.id);
   }
@@ -130,16 +130,15 @@ export class LayerStore {
     return [...this.#layers.values()];
   }
 
-  /** The layers of an image, lowest first, or undefined when one of them is not unpacked. */
+  /** Returns the layers of an image, base layer first, or undefined if one is not unpacked. */
   chain(diffIds: readonly Digest[]): readonly UnpackedLayer[] | undefined {
     const layers = chainIds(diffIds).map((chainId) => this.#layers.get(chainId));
     return layers.every((layer) => layer !== undefined) ? layers : undefined;
   }
 
   /**
-   * Unpacks the archives of an image's layers, lowest first, that are not there yet. They are unpacked side by side as
-   * their archives arrive (`archives[i]` may still be on its way) and put into place in order. After a failure it waits
-   * until the others have been given up too (`onFailure` is the moment to stop them), so that nothing is left half done.
+   * Unpacks the missing layers of an image in parallel as their archives arrive, and commits them in order. After a
+   * failure it calls `onFailure`, which should cancel the others, and waits for all of them to settle.
    */
   async unpackAll(
     diffIds: readonly Digest[],
@@ -163,7 +162,7 @@ export class LayerStore {
         onReady(index);
         return layer;
       });
-      // Each failure is reported by the whole; a later layer's must not be an unhandled one.
+      // `Promise.all` below reports the failure. Avoid an unhandled rejection for later layers.
       result.catch(() => undefined);
       previous = result;
       return result;
@@ -210,13 +209,13 @@ export class LayerStore {
     });
   }
 
-  /** Removes a layer. The caller has made sure that no image and no container needs it. */
+  /** Removes a layer. The caller must ensure that no image or container uses it. */
   async remove(chainId: Digest): Promise<void> {
     const layer = this.#layers.get(chainId);
     if (layer === undefined) {
       return;
     }
-    // In one step for everybody else: whoever wants the layer from now on unpacks it anew, under the same name.
+    // Synchronous up to the rename, so that a concurrent pull can unpack the layer again under the same name.
     this.#layers.delete(chainId);
     this.#temporaryCount += 1;
     const aside = join(
@@ -286,7 +285,7 @@ export class LayerStore {
       if (unpacked.lostXattrs.length > 0) {
         archive.onLostXattrs?.(unpacked.lostXattrs);
       }
-      // Trusted ever after: it must be on the disk before anybody says that it is there.
+      // A recorded layer is never verified again, so it must be durable first.
       const [parent] = await Promise.all([below, this.disk.sync()]);
       await this.#inheritDirectories(incoming, unpacked.impliedDirectories, parent);
       await this.#commit(incoming, {
@@ -302,8 +301,8 @@ export class LayerStore {
   }
 
   /**
-   * A directory that the archive did not mention must look as it does in the layers below, because in an overlay the
-   * uppermost directory's owner and mode are the ones that are seen.
+   * Copies the metadata of implied directories from the lower layers, because overlayfs shows the owner and mode of the
+   * topmost directory.
    */
   async #inheritDirectories(
     root: string,

@@ -8,11 +8,11 @@ import { buildArchive, buildImage, buildTar, type BuiltImage } from '../testing/
 import { ImageStore } from './image-store.ts';
 import { loadImages, type LoadRequest, type LoadedImage } from './load-images.ts';
 
-/* Goal: an archive that leads in circles, or deep down, is refused and not followed for ever. */
+/* Loading must terminate on archives with cyclic or nested indexes. */
 
 const platform = { os: 'linux', architecture: 'amd64' };
 const image = buildImage({ layers: [[{ path: 'file', type: 'file', content: 'x' }]] });
-/** The n-th of some blobs that are not what their names say. */
+/** Returns a digest that does not match its blob. */
 const madeUp = (n: number): string => `sha256:${String(n).repeat(64)}`;
 
 let root: string;
@@ -36,7 +36,7 @@ function indexOf(digest: string, mediaType: string = MEDIA_TYPES.ociIndex): stri
   });
 }
 
-/** Loads a layout whose index points at the first blob. */
+/** Loads an OCI layout whose index refers to the first blob. */
 function load(
   blobs: Readonly<Record<string, string | Buffer>>,
   options: Partial<LoadRequest> = {},

@@ -29,24 +29,24 @@ const dockerManifestSchema = z.array(
 export interface LoadRequest {
   readonly store: ImageStore;
   readonly archive: Readable;
-  /** A directory on the same file system as the store, for the archive's files while they are read. */
+  /** A directory on the store's file system, in which the archive is unpacked. */
   readonly scratchRoot: string;
-  /** Which variant of an image to take where an archive has several. */
+  /** The platform to select from a multi-platform image. */
   readonly platform: Platform;
-  /** Whether images are left out that are for another platform. */
+  /** Whether to skip images for other platforms. */
   readonly isPlatformAsked?: boolean;
   readonly onLayer?: (diffId: Digest, currentBytes: number) => void;
 }
 
 export interface LoadedImage {
   readonly image: StoredImage;
-  /** Full references that now point at it. */
+  /** The full references that were assigned to the image. */
   readonly references: readonly string[];
 }
 
 /**
- * Reads an archive made by `docker save` (old or current form) or an OCI layout in a tar, packed or plain.
- * Throws `not_found` when a platform was asked for and nothing is for it.
+ * Loads a `docker save` archive (legacy or current) or an OCI layout tarball, compressed or not. Throws `not_found` if
+ * no image matches a requested platform.
  */
 export async function loadImages(request: LoadRequest): Promise<readonly LoadedImage[]> {
   const scratch = await mkdtemp(join(request.scratchRoot, 'load-'));
@@ -66,7 +66,7 @@ export async function loadImages(request: LoadRequest): Promise<readonly LoadedI
     const dockerManifest = await source.readJson('manifest.json');
     const loaded =
       dockerManifest === undefined ? [] : await loadDockerArchive(request, source, dockerManifest);
-    // Docker's manifest names one variant of each image; the others are in the layout only.
+    // Docker's manifest lists one platform for each image. The others are only in the OCI layout.
     const hasOthers = request.isPlatformAsked === true && (await source.path('index.json')) !== undefined;
     if (loaded.length === 0 && (dockerManifest === undefined || hasOthers)) {
       loaded.push(...(await loadOciLayout(request, source)));
@@ -80,7 +80,7 @@ export async function loadImages(request: LoadRequest): Promise<readonly LoadedI
   }
 }
 
-/** The unpacked archive. It came from outside: only regular files really inside of it are opened. */
+/** An unpacked, untrusted archive. Only regular files that resolve inside it are opened. */
 class ArchiveDirectory {
   readonly #root: string;
 

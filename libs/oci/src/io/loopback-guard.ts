@@ -11,8 +11,9 @@ async function isOnLoopback(hostname: string): Promise<boolean> {
 }
 
 /**
- * Keeps a remote registry from sending this host to its own loopback, by a redirect or as its token service. `registry`
- * is `host[:port]`. The check comes before the connection, so the error does not reveal whether a port is open.
+ * SSRF guard: keeps a remote registry from directing this host to a loopback address, through a redirect or a token
+ * service URL. `registry` is `host[:port]`. The check precedes the connection, so the error does not reveal whether a
+ * port is open.
  */
 export function guardLoopback(registry: string): (hostname: string) => Promise<void> {
   const own = registry.replace(/:\d+$/, '');

@@ -5,8 +5,8 @@ import { SwarmError } from '@skep/kernel';
 import { rawPath, type RawPath } from './raw-path.ts';
 
 /*
- * The few system calls that Node does not offer. All of them are synchronous and act on the calling thread, which is
- * what confinement by chroot needs: see archive-worker.ts.
+ * File system calls that Node.js does not provide. Except for `syncFilesystem`, they run on the calling thread, so they
+ * respect a per-thread chroot.
  */
 
 const CLONE_FS = 0x200;
@@ -27,18 +27,18 @@ function check(result: number, call: string, path: string): void {
   }
 }
 
-/** mknod(2): makes a device node or fifo. `mode` includes the file type. */
+/** Creates a device node or FIFO (mknod(2)). `mode` includes the file type. */
 export function makeNode(path: string, mode: number, device: { major: number; minor: number }): void {
   check(mknod(cPath(path), mode, encodeDevice(device)), 'mknod', path);
 }
 
-/** The number Linux gives a device (glibc's makedev). */
+/** Encodes a device number (glibc's makedev). */
 export function encodeDevice({ major, minor }: { major: number; minor: number }): number {
   const low = (minor & 0xff) | ((major & 0xfff) << 8);
   return low + Math.floor(minor / 256) * 2 ** 20 + Math.floor(major / 4096) * 2 ** 44;
 }
 
-/** The reverse of {@link encodeDevice}. */
+/** The inverse of {@link encodeDevice}. */
 export function decodeDevice(device: number): { major: number; minor: number } {
   const wide = BigInt(device);
   return {
@@ -52,7 +52,7 @@ export function setXattr(path: string, name: string, value: Uint8Array): void {
   check(lsetxattr(cPath(path), name, value, value.length, 0), `setting ${name}`, path);
 }
 
-/** lgetxattr(2): the value, or undefined when there is none. */
+/** lgetxattr(2). Returns undefined if the attribute does not exist. */
 export function getXattr(path: string, name: string): Buffer | undefined {
   const value = Buffer.alloc(256);
   let length = lgetxattr(cPath(path), name, value, value.length);
@@ -67,7 +67,7 @@ export function getXattr(path: string, name: string): Buffer | undefined {
   return length < 0 ? undefined : Buffer.from(large.subarray(0, length));
 }
 
-/** llistxattr(2): names, or an empty list where the file system has none. */
+/** llistxattr(2). Returns an empty list if the file system has no xattr support. */
 export function listXattrs(path: string): string[] {
   // Most files have none, so the size is requested first.
   if (llistxattr(cPath(path), null, 0) <= 0) {
@@ -83,24 +83,24 @@ export function listXattrs(path: string): string[] {
         .split('\0');
 }
 
-/** Gives the calling thread a root and working directory of its own, apart from the process's other threads. */
+/** Gives the calling thread a private root and working directory. */
 export function detachFilesystemRoot(): void {
   check(unshare(CLONE_FS), 'unshare', 'the file system root');
 }
 
-/** Makes `directory` the root of the calling thread. {@link detachFilesystemRoot} must have come first. */
+/** Changes the root of the calling thread. Requires an earlier {@link unshareFilesystem}. */
 export function confineTo(directory: string): void {
   check(chdir(directory), 'chdir', directory);
   check(chroot('.'), 'chroot', directory);
 }
 
-/** Returns the calling thread to the root that `rootFd` was opened on. */
+/** Restores the root that `rootFd` refers to. */
 export function returnToRoot(rootFd: number): void {
   check(fchdir(rootFd), 'fchdir', '/');
   check(chroot('.'), 'chroot', '/');
 }
 
-/** Writes everything of the file system that `fd` is on to its disk, on another thread. */
+/** Runs syncfs(2) in the thread pool. */
 export async function syncFilesystem(fd: number): Promise<void> {
   const { result, errno } = await callInBackground(syncfs, fd);
   if (result < 0) {

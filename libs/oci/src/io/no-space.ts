@@ -2,7 +2,7 @@ import { renameSync, rmSync } from 'node:fs';
 
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
-/** The error of a disk without room for `what`. It names its own reason: a registry that limits pulls has the same code. */
+/** Returns the error for a full disk. It sets an explicit reason, because a registry rate limit has the same code. */
 export function noSpace(what: string, cause: unknown): SwarmError {
   const message = `no space left on the disk for ${what}: remove images or add disk space`;
   return new SwarmError('resource_exhausted', message, {
@@ -12,17 +12,17 @@ export function noSpace(what: string, cause: unknown): SwarmError {
   });
 }
 
-/** Whether an error is that of {@link noSpace}, also when it came from a worker thread. */
+/** Whether an error came from {@link noSpaceError}, also across a worker thread boundary. */
 export function isNoSpace(error: unknown): boolean {
   return isSwarmError(error, 'resource_exhausted') && error.details['noSpace'] === true;
 }
 
-/** Whether a system error says that a disk, or somebody's share of it, is full. */
+/** Whether a system error reports a full disk or an exceeded quota. */
 export function isDiskFull(error: unknown): boolean {
   return error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
 }
 
-/** The error of a write, or in words of ours that the disk is full. */
+/** Converts a disk-full error with {@link noSpaceError}, and returns other errors unchanged. */
 export function describeDiskError(error: unknown, what: string): unknown {
   return isDiskFull(error) ? noSpace(what, error) : error;
 }

@@ -11,17 +11,17 @@ const CAPABILITY_XATTR = 'security.capability';
 const READ_BYTES = 256 * 1024;
 
 export interface PackOptions {
-  /** Directory that paths are relative to; empty in a thread that is confined to it. */
+  /** The directory that paths are relative to. Empty in a chrooted thread. */
   readonly root: string;
-  /** Relative to the root; empty: the root itself. */
+  /** Relative to the root. Empty for the root itself. */
   readonly path: string;
-  /** Name of `path` inside the archive; empty: entries without a common first part. */
+  /** The name of `path` in the archive. If empty, entries have no common prefix. */
   readonly name: string;
   /** Turn overlayfs whiteouts into `.wh.` entries. */
   readonly asLayer: boolean;
-  /** Absolute paths below the root that are left out when they are empty files or directories. */
+  /** Absolute paths below the root that are skipped if they are empty files or directories. */
   readonly skipEmpty?: readonly string[];
-  /** Owners go into the archive as the container with this map sees them. */
+  /** Maps owners from host IDs to container IDs. */
   readonly idMap?: IdMap;
   /** Replaces all modification times. */
   readonly fixedTimeMs?: number | undefined;
@@ -34,8 +34,8 @@ export interface PackOptions {
 }
 
 /**
- * The bytes of a tar archive of one file or directory tree, in name order, with owners, modes, times, devices, hard
- * links and extended attributes. Sockets are left out: an archive cannot hold them. Synchronous and lazy.
+ * Synchronously generates a tar archive of a file or directory tree, sorted by name, with owners, modes, times,
+ * devices, hard links and extended attributes. Sockets are skipped, because tar cannot store them.
  */
 export function* packArchive(options: PackOptions): Generator<Uint8Array> {
   const links = new Map<string, string>();
@@ -123,7 +123,7 @@ function baseEntry(absolute: string, stats: Stats, type: TarEntryType, name: str
   };
 }
 
-/** The extended attributes of a file that belong in an image. */
+/** Returns the extended attributes of a file that belong in an image. */
 export function readXattrs(absolute: string, skipsUser = false): ReadonlyMap<string, Buffer> {
   const xattrs = new Map<string, Buffer>();
   for (const key of listXattrs(absolute).sort()) {
@@ -151,7 +151,7 @@ function asInside(entry: TarEntryInput, map: IdMap | undefined): TarEntryInput {
   return { ...entry, ...toContainerOwner(map, { uid, gid }), xattrs };
 }
 
-/** The name under which this inode was packed before, or undefined when this is the first time. */
+/** Returns the first name of an inode that was already packed. Otherwise records it and returns undefined. */
 function rememberLink(links: Map<string, string>, stats: Stats, name: string): string | undefined {
   const key = `${String(stats.dev)}:${String(stats.ino)}`;
   const first = links.get(key);
@@ -161,7 +161,7 @@ function rememberLink(links: Map<string, string>, stats: Stats, name: string): s
   return first;
 }
 
-/** A file may grow or shrink while it is read: the archive gets exactly the size its header says. */
+/** Writes exactly the size in the header, even if the file grows or shrinks while it is read. */
 function* packFile(absolute: string, sizeBytes: number, entry: TarEntryInput): Generator<Uint8Array> {
   const fd = openSync(rawPath(absolute), 'r');
   try {

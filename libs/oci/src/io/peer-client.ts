@@ -9,26 +9,26 @@ import type { ImageReader, LayerOrder } from './find-manifest.ts';
 import type { RemoteManifest } from './registry-client.ts';
 import { readBody } from './registry-response.ts';
 
-/** Beside the manifest: the names with digests under which registries have the image, separated by commas. */
+/** Header of a manifest response: the comma-separated digest references under which registries have the image. */
 export const REGISTRY_NAMES_HEADER = 'skep-registry-names';
 
-/** A node is on the same network, or not there. */
+/** Short, because peers are on the same network. */
 const CONNECT_TIMEOUT_MS = 3_000;
 const ANSWER_TIMEOUT_MS = 15_000;
 const SILENCE_MAX_MS = 30_000;
-/** Few, for a network is full with them: what comes soon as a whole can be given on soon. */
+/** A few downloads saturate the network, and a layer that completes sooner can be served to other peers sooner. */
 const LAYERS_AT_ONCE = 2;
-/** A layer may break off on one and go on on another. */
+/** An interrupted layer can resume on another connection. */
 const CONNECTIONS_MAX = 4;
 const NAMES_MAX = 100;
 
-/** A node that has the image, or is getting it and gives on what it has so far. */
+/** A node that has the image, or is pulling it and serves the layers that it has. */
 export interface ImagePeer {
   readonly id: string;
   /** host:port */
   readonly addr: string;
   readonly tls: ConnectionOptions;
-  /** Why the other end is not this node; asked before anything is sent. */
+  /** Verifies the peer's identity before any request. Returns an error on a mismatch. */
   readonly refuse: (socket: TLSSocket) => Error | undefined;
 }
 
@@ -36,31 +36,31 @@ interface Peer {
   readonly id: string;
   readonly origin: string;
   readonly pool: HttpPool;
-  /** What is under way from it. */
+  /** Number of requests in flight. */
   underWay: number;
   hasFailed: boolean;
-  /** Blobs that it began and did not bring whole, with how often. */
+  /** Number of failed transfers, by blob. */
   readonly broken: Map<Digest, number>;
 }
 
 type Answer = PoolResponse;
 
 /**
- * Reads one image from several nodes at once: each blob from the one with the least to do, and what broke off or arrived
- * damaged from another one.
+ * Pulls an image from several peers in parallel. Each blob comes from the least loaded peer, and fails over to another
+ * one if it is interrupted or corrupt.
  */
 export class PeerClient implements ImageReader {
   /**
-   * Nodes that get an image at the same time begin at different layers, to have something for each other: each is told of
-   * one more than the one before it.
+   * Nodes that pull at the same time start at different layers, so that they can serve each other. The offset is the
+   * number of peers, which grows by one for each node.
    */
   readonly layerOrder: LayerOrder;
   readonly #peers: readonly Peer[];
-  /** Who brought a blob last: asked for it again, somebody else is better. */
+  /** The last source of each blob. Another request for the blob means that this source failed. */
   readonly #lastSource = new Map<Digest, Peer>();
   #registryNames: readonly string[] = [];
 
-  /** The nearest first. */
+  /** `peers` is sorted by proximity. */
   constructor(peers: readonly ImagePeer[]) {
     this.#peers = peers.map((peer) => ({
       id: peer.id,
@@ -73,12 +73,12 @@ export class PeerClient implements ImageReader {
     this.layerOrder = { first: peers.length - 1, atOnce: LAYERS_AT_ONCE };
   }
 
-  /** Nodes that did not bring what they were asked for. */
+  /** IDs of the peers that failed a request. */
   get failed(): readonly string[] {
     return this.#peers.filter(({ hasFailed }) => hasFailed).map(({ id }) => id);
   }
 
-  /** Under which names registries have the image, as the node says that gave the manifest. */
+  /** The image's registry references, as reported with the manifest. */
   get registryNames(): readonly string[] {
     return this.#registryNames;
   }
@@ -87,7 +87,7 @@ export class PeerClient implements ImageReader {
     await Promise.all(this.#peers.map(({ pool }) => pool.destroy()));
   }
 
-  /** Nodes know no tags: what one means is the leader's to say. */
+  /** Peers do not resolve tags. The leader does. */
   findDigest(): Promise<undefined> {
     return Promise.resolve(undefined);
   }
@@ -99,7 +99,7 @@ export class PeerClient implements ImageReader {
     return { bytes, digest, mediaType: String(answer.headers['content-type'] ?? '') };
   }
 
-  /** A blob that is a document, verified. */
+  /** Fetches a small blob and verifies its digest. */
   async getDocument(digest: Digest, signal?: AbortSignal): Promise<Buffer> {
     return (await this.#document('blobs', digest, signal)).bytes;
   }
@@ -131,7 +131,7 @@ export class PeerClient implements ImageReader {
     throw new SwarmError('unavailable', `no node sent a complete copy of ${digest}`, { cause: failure });
   }
 
-  /** @throws SwarmError `unavailable` when no node gives it now. */
+  /** @throws SwarmError `unavailable` if no peer can serve the content. */
   async #ask(wish: {
     readonly kind: 'manifests' | 'blobs';
     readonly digest: Digest;
@@ -161,7 +161,7 @@ export class PeerClient implements ImageReader {
         }
         await answer.body.dump();
         if (answer.statusCode === 404) {
-          // It may have other layers, and this one later.
+          // Not a failure: the peer may still be pulling this layer.
           ended();
           reasons.push(`${peer.id}: not found`);
           continue;
@@ -188,7 +188,7 @@ export class PeerClient implements ImageReader {
   }
 }
 
-/** Who has broken this blob off least often, then who has not failed, then who has the least to do, then the nearest. */
+/** Ranks peers by failures for this blob, then any failure, then load, then proximity. */
 function best(peers: Iterable<Peer>, digest: Digest): Peer | undefined {
   const cost = (peer: Peer): readonly number[] => [
     peer.broken.get(digest) ?? 0,

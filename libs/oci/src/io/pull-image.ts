@@ -19,7 +19,7 @@ import { retryTransfer } from './retry-transfer.ts';
 
 const DOWNLOADS_MAX = 4;
 
-/** One line of progress, in the words of `docker pull`. `id` is a short layer digest or empty. */
+/** A progress event, with the status strings of `docker pull`. `id` is a short layer digest or empty. */
 export interface PullProgress {
   readonly id: string;
   readonly status: string;
@@ -32,13 +32,13 @@ export interface PullRequest {
   readonly platform: Platform;
   readonly client: ImageReader;
   readonly store: ImageStore;
-  /** What the image is called in the store; absent: as the registry of `reference` has it. Asked once the manifest is here. */
+  /** Returns the references to assign, once the manifest is available. Defaults to those of `reference`. */
   readonly names?: (() => readonly ImageName[]) | undefined;
   readonly onProgress?: (progress: PullProgress) => void;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Fetches an image with all its layers, in parallel, and unpacks and names it. */
+/** Downloads an image's layers in parallel, unpacks them, and tags the image. */
 export async function pullImage(
   request: PullRequest,
 ): Promise<{ readonly image: StoredImage; readonly digest: Digest; readonly isNew: boolean }> {
@@ -70,7 +70,7 @@ export async function pullImage(
       (await isComplete(store, local));
     if (!keepsLocal) {
       await fetchContent(quietIfPresent(request, manifestDigest), manifest);
-      // Layers that were here already have brought no contents along.
+      // Blobs of layers that were already unpacked have not been synced yet.
       await store.layers.disk.sync();
     }
     const image = await store.add({
@@ -81,7 +81,7 @@ export async function pullImage(
     return { image, digest: top.digest, isNew: before !== image.manifestDigest };
   } catch (error: unknown) {
     if (isNoSpace(error)) {
-      // Layers of an image that does not fit would fill the disk, and no name leads to them.
+      // Free the unreferenced layers of an image that does not fit.
       releasePins();
       store.content.dropPartial(manifest.layers.map((layer) => layer.digest));
       await store.collect();
@@ -92,7 +92,7 @@ export async function pullImage(
   }
 }
 
-/** Like Docker, a pull lists no layers for an image that is already here. */
+/** Like Docker, a pull lists no layers for an image that is already present. */
 function quietIfPresent(request: PullRequest, manifestDigest: Digest): PullRequest {
   const image = request.store.findManifest(manifestDigest);
   const isPresent = image !== undefined && request.store.layers.chain(image.config.diffIds) !== undefined;
@@ -113,7 +113,7 @@ async function isComplete({ content, layers }: ImageStore, image: StoredImage): 
   return checks.every(Boolean) && layers.chain(image.config.diffIds) !== undefined;
 }
 
-/** Content that was damaged on our disk since an earlier pull is found out here, and fetched once more. */
+/** Retries once if the failure was caused by local content that is corrupt on disk. */
 async function fetchContent(request: PullRequest, manifest: ImageManifest): Promise<void> {
   try {
     await fetchConfigAndLayers(request, manifest);
@@ -148,7 +148,7 @@ async function fetchConfigAndLayers(request: PullRequest, manifest: ImageManifes
   }
 }
 
-/** An image pulled by tag is known by tag and by digest; one pulled by digest by digest only. */
+/** A pull by tag assigns the tag and the digest reference. A pull by digest assigns only the latter. */
 function namesOf(reference: ImageReference, digest: Digest): ImageName[] {
   const byDigest = { name: `${repositoryName(reference)}@${digest}`, digest };
   if (reference.digest !== undefined || reference.tag === undefined) {
@@ -250,7 +250,7 @@ async function fetchLayers(
     await Promise.all(archives.map((archive) => archive()));
   } catch (error: unknown) {
     failure.abort(error);
-    // The sibling that failed first tells more than those that were stopped because of it.
+    // Report the first failure, not the cancellations that it caused.
     const first: unknown = failure.signal.reason;
     throw signal?.aborted !== true && isSwarmError(error, 'cancelled') && isSwarmError(first) ? first : error;
   }
@@ -274,7 +274,7 @@ async function downloadLayer(request: PullRequest, layer: Descriptor, isUnpacked
   }
 }
 
-/** A broken transfer goes on where it stopped. */
+/** Fetches a blob, with retries that resume at the last offset. */
 async function fetchBlob(
   { client, store, signal }: PullRequest,
   blob: Descriptor,

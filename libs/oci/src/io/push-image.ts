@@ -45,8 +45,8 @@ export interface PushRequest {
 }
 
 /**
- * Pushes the layers that the registry lacks, the configuration and the manifest, then gives the image the pushed digest
- * as a name. Uncompressed layers are compressed on the way, so that digest can differ from the local manifest's.
+ * Pushes the missing layers, the configuration and the manifest, then records the pushed digest as a reference.
+ * Uncompressed layers are compressed, so that digest can differ from the local manifest's.
  */
 export async function pushImage(
   request: PushRequest,
@@ -202,8 +202,8 @@ async function uploadLayer(request: LayerPush, layer: Descriptor): Promise<void>
 }
 
 /**
- * A broken upload begins anew. The registry is asked first each time: it may have taken the last one, though its answer
- * was lost, or came too late for a proxy in between.
+ * Retries a failed upload from the start. Each attempt checks for the blob first: the registry may have stored it
+ * although the response was lost or a proxy timed out.
  */
 async function pushBlob(client: RegistryClient, blob: BlobUpload): Promise<Outcome> {
   return retryTransfer(
@@ -212,7 +212,7 @@ async function pushBlob(client: RegistryClient, blob: BlobUpload): Promise<Outco
   );
 }
 
-/** Another repository of the same registry that has this image, or else any image with this layer. */
+/** Returns another repository of the same registry that has this image, or else any image with this layer. */
 function findMountSource({ image, reference, store }: PushRequest, layer: Descriptor): string | undefined {
   return [image, ...store.list()]
     .filter(({ manifest }) => manifest.layers.some(({ digest }) => digest === layer.digest))

@@ -4,12 +4,12 @@ import { decodeFileName, encodeFileName } from '@skep/kernel';
 
 export type RawPath = string | Buffer;
 
-/** The form of a path for system calls, which keeps names that are not UTF-8. */
+/** Converts a path for a system call, preserving names that are not valid UTF-8. */
 export function rawPath(path: string): RawPath {
   return path.isWellFormed() ? path : Buffer.from(encodeFileName(path));
 }
 
-/** The sorted names in a directory. */
+/** Returns the sorted names in a directory. */
 export function readNames(directory: string): string[] {
   return readdirSync(rawPath(directory), 'buffer').map(decodeFileName).sort();
 }

@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 import { parseAuthChallenges } from '../core/auth-challenge.ts';
 
-/** Who we are to a registry. */
+/** Registry credentials. */
 export interface Credentials {
   readonly username?: string;
   readonly password?: string;
@@ -11,7 +11,7 @@ export interface Credentials {
 }
 
 const TOKEN_LIFETIME_DEFAULT_SECONDS = 60;
-/** A token is renewed this long before it ends. */
+/** A token is renewed this long before its expiry. */
 const TOKEN_MARGIN_MS = 10_000;
 
 const tokenResponseSchema = z.object({
@@ -20,7 +20,7 @@ const tokenResponseSchema = z.object({
   expires_in: z.number().optional(),
 });
 
-/** Fetches a token; a seam so that this file holds no connection. */
+/** Sends a request to a token service. Injected, so that this module owns no connection. */
 export type TokenFetch = (request: {
   readonly url: string;
   readonly method: 'GET' | 'POST';
@@ -28,9 +28,7 @@ export type TokenFetch = (request: {
   readonly body?: string;
 }) => Promise<{ readonly status: number; readonly body: string }>;
 
-/**
- * Answers the challenges of one registry (Docker's token authentication, and Basic) and remembers the answers by scope.
- */
+/** Handles the Bearer and Basic challenges of one registry, and caches the resulting headers by scope. */
 export class RegistryAuthenticator {
   readonly #credentials: Credentials;
   readonly #fetch: TokenFetch;
@@ -41,7 +39,7 @@ export class RegistryAuthenticator {
     this.#fetch = fetch;
   }
 
-  /** The `Authorization` header that was good for this scope before, or undefined. */
+  /** Returns the cached `Authorization` header for a scope, if it has not expired. */
   known(scope: string): string | undefined {
     if (this.#credentials.registryToken !== undefined) {
       return `Bearer ${this.#credentials.registryToken}`;
@@ -50,7 +48,7 @@ export class RegistryAuthenticator {
     return token !== undefined && token.expiresAtMs - TOKEN_MARGIN_MS > Date.now() ? token.header : undefined;
   }
 
-  /** The `Authorization` header that answers a 401, or undefined when we have nothing to answer with. */
+  /** Returns the `Authorization` header for a 401 challenge, or undefined if the credentials cannot satisfy it. */
   async answer(challengeHeader: string, scope: string): Promise<string | undefined> {
     const challenges = parseAuthChallenges(challengeHeader);
     const bearer = challenges.find((challenge) => challenge.scheme === 'bearer');
@@ -78,7 +76,7 @@ export class RegistryAuthenticator {
         'the registry requires a token but did not specify a token service',
       );
     }
-    // The scope of the challenge is not asked for: for `/v2/` some registries name one that nobody has.
+    // Ignore the challenge's scope: for `/v2/`, some registries name one that no account has.
     const response = await this.#requestToken(realm, parameters['service'], scope);
     if (response.status === 401 || response.status === 403) {
       return undefined;

@@ -11,7 +11,7 @@ import type { RegistryConfig } from './registry-config.ts';
 import { RegistryConnection } from './registry-connection.ts';
 import { discard, headerOf, readBody, type RegistryResponse } from './registry-response.ts';
 
-/** A manifest or index as the registry holds it. */
+/** A raw manifest or index from a registry. */
 export interface RemoteManifest {
   readonly bytes: Buffer;
   readonly digest: Digest;
@@ -21,20 +21,20 @@ export interface RemoteManifest {
 export interface BlobUpload {
   readonly digest: Digest;
   readonly size: number;
-  /** The blob from its beginning, for each attempt anew. */
+  /** Opens the blob from the start. Called for each attempt. */
   readonly open: () => Readable;
-  /** Path of a repository in the same registry that may have it. */
+  /** A repository in the same registry to try a cross-repository mount from. */
   readonly mountFrom?: string | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** An upload that the registry expects, and the scope of its token. */
+/** The response that started an upload, and the scope of its token. */
 interface Begun {
   readonly response: RegistryResponse;
   readonly scope: string;
 }
 
-/** How a registry says that a repository is not for us, or not there. */
+/** Errors that mean that a repository is inaccessible or does not exist. */
 const REFUSALS: ReadonlySet<ErrorCode> = new Set([
   'unauthenticated',
   'permission_denied',
@@ -47,7 +47,7 @@ const TAG_PAGES_MAX = 1000;
 const NEXT_PAGE_PATTERN = /<[^<>?]*(\?[^<>]*)>\s*;\s*rel="?next\b/;
 const tagListSchema = z.object({ tags: z.array(z.string().regex(TAG_PATTERN)).nullish() });
 
-/** Speaks the OCI distribution API (spec 1.1) with the registry of one image reference, mirrors first for reading. */
+/** Client for the OCI distribution API (spec 1.1) of one repository. Reads try the mirrors first. */
 export class RegistryClient {
   readonly #reference: ImageReference;
   readonly #origin: RegistryConnection;
@@ -62,7 +62,7 @@ export class RegistryClient {
     this.#readers = [...mirrors, this.#origin];
   }
 
-  /** Lets go of all connections. */
+  /** Closes all connections. */
   async close(): Promise<void> {
     await Promise.all(this.#readers.map((connection) => connection.close()));
   }
@@ -87,7 +87,7 @@ export class RegistryClient {
     return { bytes, digest, mediaType };
   }
 
-  /** The digest that a tag has by now, without its manifest; undefined when the registry does not say. */
+  /** Resolves a tag with a HEAD request. Returns undefined if the registry does not report a digest. */
   async findDigest(tag: string, signal?: AbortSignal): Promise<Digest | undefined> {
     try {
       const response = await this.#read(
@@ -99,7 +99,8 @@ export class RegistryClient {
       const digest = headerOf(response, 'docker-content-digest');
       return digest !== undefined && isDigest(digest) ? digest : undefined;
     } catch (error: unknown) {
-      // Only GET brings the registry's reasons, and some know no HEAD; a limit, or silence, is final for both.
+      // Fall back to GET, which has an error body and which all registries support. Rate limits and network errors are
+      // final.
       if (isSwarmError(error) && error.details['status'] !== undefined) {
         return undefined;
       }
@@ -129,7 +130,7 @@ export class RegistryClient {
     throw new SwarmError('too_large', `repository ${name} has too many tags to list: pull them by name`);
   }
 
-  /** Opens a blob at `offset`. The stream may break; the caller resumes with a new offset. */
+  /** Opens a blob at `offset`. If the stream fails, the caller resumes at a new offset. */
   async openBlob(digest: Digest, offset: number, signal?: AbortSignal): Promise<Readable> {
     const headers: Record<string, string> = offset > 0 ? { range: `bytes=${String(offset)}-` } : {};
     const response = await this.#read(`/v2/${this.#reference.path}/blobs/${digest}`, headers, {
@@ -150,7 +151,7 @@ export class RegistryClient {
     return response.body;
   }
 
-  /** Fetches a blob that is a document, such as an image's configuration, and verifies it. */
+  /** Fetches a small blob, such as an image configuration, and verifies its digest. */
   async getDocument(digest: Digest, signal?: AbortSignal): Promise<Buffer> {
     const response = await this.#read(
       `/v2/${this.#reference.path}/blobs/${digest}`,
@@ -180,10 +181,7 @@ export class RegistryClient {
     return response.status === 200;
   }
 
-  /**
-   * Puts a blob into the repository; first tries to mount it from `mountFrom` (a path in the same registry).
-   * Answers whether it was mounted or uploaded.
-   */
+  /** Uploads a blob, unless it can be mounted from `mountFrom`. Returns which of the two happened. */
   async pushBlob(blob: BlobUpload): Promise<'mounted' | 'uploaded'> {
     const { digest, size, mountFrom, signal } = blob;
     const mounting = mountFrom === undefined ? undefined : await this.#mount(digest, mountFrom, signal);
@@ -214,7 +212,7 @@ export class RegistryClient {
         `uploading ${digest}`,
       )
       .catch((error: unknown) => {
-        // It knew the upload when it began: it was restarted, or another of its servers answered.
+        // The upload session is gone: the registry restarted, or another replica responded. Make the error retryable.
         throw isSwarmError(error, 'not_found')
           ? new SwarmError('unavailable', error.message, { cause: error })
           : error;
@@ -223,7 +221,9 @@ export class RegistryClient {
     return 'uploaded';
   }
 
-  /** Mounts a blob from another repository of the registry. Returns false if the registry wants an upload instead. */
+  /**
+   * Mounts a blob from another repository of the registry. Returns false if the registry requires an upload instead.
+   */
   async mountBlob(digest: Digest, from: string, signal?: AbortSignal): Promise<boolean> {
     const begun = await this.#mount(digest, from, signal);
     if (begun !== undefined) {
@@ -232,7 +232,7 @@ export class RegistryClient {
     return begun?.response.status === 201;
   }
 
-  /** Puts a manifest under a tag or its digest. */
+  /** Uploads a manifest under a tag or its digest. */
   async putManifest(
     tagOrDigest: string,
     bytes: Buffer,
@@ -255,7 +255,7 @@ export class RegistryClient {
     await discard(response);
   }
 
-  /** Undefined when the registry does not let us have the blob from there, and the upload must begin without it. */
+  /** Returns undefined if the registry denies the mount. The caller then starts a plain upload. */
   async #mount(digest: Digest, from: string, signal: AbortSignal | undefined): Promise<Begun | undefined> {
     try {
       return await this.#beginUpload({ digest, from, signal });
@@ -287,7 +287,7 @@ export class RegistryClient {
     return `repository:${this.#reference.path}:${actions}`;
   }
 
-  /** Reads from the mirrors, then from the registry itself; a mirror's failure is never final. */
+  /** Tries the mirrors in order, then the registry itself. */
   async #read(
     path: string,
     headers: Record<string, string>,
@@ -323,7 +323,7 @@ function parseTagList(bytes: Buffer, repository: string): readonly string[] {
   }
 }
 
-/** For registries that ignore Range: reads past what we have. */
+/** Skips the bytes that were already received, for registries that ignore `Range`. */
 async function skipBytes(stream: Readable, count: number): Promise<void> {
   let left = count;
   while (left > 0) {

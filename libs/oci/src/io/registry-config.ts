@@ -8,24 +8,24 @@ import { hostOf } from '@skep/kernel';
 import { DEFAULT_DOMAIN } from '../core/reference.ts';
 import type { Patience, RegistryPauses } from './registry-patience.ts';
 
-/** How registries are to be reached. */
+/** Connection settings for registries. */
 export interface RegistryConfig {
-  /** `host`, `host:port` or a network (`10.88.0.0/24`) that may be spoken to without verified TLS. Loopback always may. */
+  /** Hosts, `host:port` pairs or CIDRs that do not require verified TLS. Loopback never does. */
   readonly insecureRegistries?: readonly string[];
-  /** Registry domain -> base URLs that are asked first, in order. */
+  /** Mirror base URLs by registry domain, in the order in which they are tried. */
   readonly mirrors?: Readonly<Record<string, readonly string[]>>;
-  /** Domain of a registry, or host of a mirror -> further certificate authorities in PEM. */
+  /** Additional CA certificates in PEM, by registry domain or mirror host. */
   readonly certificateAuthorities?: Readonly<Record<string, string>>;
-  /** A directory with `<host:port>/*.crt`, as Docker has it: looked at anew for each conversation. */
+  /** A directory with `<host:port>/*.crt`, like Docker's certs.d. It is reread for each connection. */
   readonly certificateDirectory?: string;
-  /** On the way to registries, mirrors, and what they send us on to. */
+  /** Proxies for registries, mirrors and their redirect targets. */
   readonly proxies?: ProxySettings;
   readonly patience?: Partial<Patience>;
-  /** Shared by all that talk to registries, so that a limit that one was told of counts for the others. */
+  /** Shared by all clients, so that they all respect a rate limit that one of them hit. */
   readonly pauses?: RegistryPauses;
 }
 
-/** Whether a registry may be spoken to in plain HTTP or with an unverified certificate. */
+/** Whether a registry may use plain HTTP or an unverified certificate. */
 export function isInsecureRegistry(domain: string, insecure: readonly string[]): boolean {
   const host = hostOf(domain);
   if (host === 'localhost' || insecure.includes(domain) || insecure.includes(host)) {
@@ -49,8 +49,8 @@ export function isInsecureRegistry(domain: string, insecure: readonly string[]):
 }
 
 /**
- * Certificate authorities for a registry or mirror: its own beside the usual ones, because it may send us on to a
- * storage that has a public certificate. Undefined: the usual ones alone.
+ * Returns the CAs for a registry or mirror, or undefined for the defaults. The defaults are always included, because
+ * the registry may redirect to storage with a public certificate.
  */
 export function trustedAuthorities(host: string, config: RegistryConfig): readonly string[] | undefined {
   const { certificateAuthorities = {}, certificateDirectory } = config;
@@ -70,7 +70,7 @@ function readAuthorities(directory: string): string[] {
     .map((name) => readFileSync(join(directory, name), 'utf8'));
 }
 
-/** The host that serves a domain: Docker Hub's API lives under another name. */
+/** Returns the API host of a domain, which differs for Docker Hub. */
 export function registryHost(domain: string): string {
   return domain === DEFAULT_DOMAIN ? 'registry-1.docker.io' : domain;
 }

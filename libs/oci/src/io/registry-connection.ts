@@ -9,26 +9,26 @@ import { discard, headerOf, toError, type RegistryResponse } from './registry-re
 import { registryPool } from './registry-pool.ts';
 
 const REDIRECTS_MAX = 5;
-/** A transfer that brings no byte for this long is given up and resumed. */
+/** Idle timeout of a response body, after which the transfer is resumed. */
 const BODY_TIMEOUT_MS = 60_000;
 
 export type RegistryMethod = 'GET' | 'HEAD' | 'PUT' | 'POST' | 'PATCH' | 'DELETE';
 
 export interface RegistryRequest {
   readonly method: RegistryMethod;
-  /** Starts with `/v2/`, or a whole URL that the registry gave us. */
+  /** A path that starts with `/v2/`, or an absolute URL from the registry. */
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Makes the body anew for each attempt. */
+  /** Creates the body for each attempt. */
   readonly body?: () => Readable | Buffer | string;
   /** `repository:library/busybox:pull`. */
   readonly scope: string;
   readonly signal?: AbortSignal | undefined;
-  /** The registry has work to do before it answers. */
+  /** Use the longer timeout, because the registry processes the body before it responds. */
   readonly isSlow?: boolean;
 }
 
-/** The conversation with one registry: scheme, redirects, authentication. */
+/** HTTP transport for one registry: scheme detection, redirects, authentication and rate limits. */
 export class RegistryConnection {
   readonly domain: string;
   readonly #pool: HttpPool;
@@ -38,14 +38,14 @@ export class RegistryConnection {
   readonly #anonymous = new Map<string, RegistryAuthenticator>();
   readonly #patience: Patience;
   readonly #pauses: RegistryPauses;
-  /** Limits are counted by account. */
+  /** Rate limits apply per account. */
   readonly #account: string;
   #baseUrl: Promise<string> | undefined;
 
-  /** `base` is a mirror's URL; absent: the registry of `domain` itself. */
+  /** `base` is the URL of a mirror. Without it, connects to the registry of `domain`. */
   constructor(domain: string, config: RegistryConfig, credentials: Credentials, base?: string) {
     this.domain = domain;
-    // A mirror is believed by its own name, not by that of the registry it stands for.
+    // A mirror's TLS settings are selected by its own host, not by the registry's.
     const host = base === undefined ? domain : new URL(base).host;
     this.#isInsecure = isInsecureRegistry(host, config.insecureRegistries ?? []);
     this.#pool = registryPool(host, config, this.#isInsecure);
@@ -57,7 +57,7 @@ export class RegistryConnection {
     this.#baseUrl = base === undefined ? undefined : Promise.resolve(base.replace(/(\/v2)?\/*$/, ''));
   }
 
-  /** Sends a request, answering authentication challenges and following redirects. Any status may come back. */
+  /** Sends a request, handling authentication challenges and redirects. Does not check the status. */
   async send(ask: RegistryRequest): Promise<RegistryResponse> {
     const base = await this.#base(ask.signal);
     let url = new URL(ask.path.startsWith('/') ? `${base}${ask.path}` : ask.path, `${base}/`);
@@ -74,7 +74,7 @@ export class RegistryConnection {
     throw new SwarmError('unavailable', `too many redirects from the registry ${this.domain}`);
   }
 
-  /** Like {@link send}, and throws what the registry's error body says unless the status is one of `expected`. */
+  /** Like {@link send}, but throws the registry's error unless the status is in `expected`. */
   async expect(ask: RegistryRequest, expected: readonly number[], what: string): Promise<RegistryResponse> {
     const response = await this.send(ask);
     if (expected.includes(response.status)) {
@@ -83,7 +83,7 @@ export class RegistryConnection {
     throw await toError(response, what);
   }
 
-  /** Closes idle connections; the object must not be used after. */
+  /** Closes all connections. The object must not be used afterwards. */
   async close(): Promise<void> {
     await this.#pool.destroy();
   }
@@ -96,7 +96,7 @@ export class RegistryConnection {
     return this.#baseUrl;
   }
 
-  /** HTTPS first; plain HTTP only where it is allowed. */
+  /** Tries HTTPS first, and plain HTTP only for an insecure registry. */
   async #probe(signal: AbortSignal | undefined): Promise<string> {
     const host = registryHost(this.domain);
     const candidates = this.#isInsecure ? [`https://${host}`, `http://${host}`] : [`https://${host}`];
@@ -117,7 +117,7 @@ export class RegistryConnection {
     throw lastError;
   }
 
-  /** Credentials are for the registry only. A host behind a redirect gets at most an anonymous token of its own. */
+  /** Credentials are for the registry only. A redirect target gets at most a separate anonymous token. */
   #anonymousAt(origin: string): RegistryAuthenticator {
     const authenticator =
       this.#anonymous.get(origin) ?? new RegistryAuthenticator({}, (ask) => this.#fetchToken(ask));
@@ -149,7 +149,7 @@ export class RegistryConnection {
     return send(authorization);
   }
 
-  /** One answer, asked for again where the registry only wants a moment. */
+  /** Sends a request, and retries it after a short rate limit. */
   #once(url: string, ask: RegistryRequest, headers: Record<string, string>): Promise<RegistryResponse> {
     return askInTime({
       registry: this.domain,
@@ -190,7 +190,7 @@ export class RegistryConnection {
     }
   }
 
-  /** Why nothing came back from `url`, with the proxy on the way when there is one. */
+  /** Returns the error for a failed connection to `url`, naming the proxy if one was used. */
   #silence(url: string, cause: unknown): SwarmError {
     const proxy = this.#pool.proxyOf(url);
     const why = describeConnectionFailure(cause, {
@@ -227,7 +227,7 @@ export class RegistryConnection {
   }
 }
 
-/** Returns where a response redirects to, and then discards its body. */
+/** Returns the target of a redirect, and discards its body. */
 async function redirectOf(response: RegistryResponse, from: URL): Promise<URL | undefined> {
   const location = headerOf(response, 'location');
   if (![301, 302, 303, 307, 308].includes(response.status) || location === undefined) {

@@ -5,8 +5,8 @@ import { RegistryConnection } from './registry-connection.ts';
 import { discard } from './registry-response.ts';
 
 /**
- * Asks a registry whether it takes these credentials (`docker login`).
- * @throws SwarmError `unauthenticated` when it does not, `unavailable` when it cannot be reached.
+ * Verifies credentials with a registry (`docker login`).
+ * @throws SwarmError `unauthenticated` if it rejects them, `unavailable` if it is unreachable.
  */
 export async function checkRegistryLogin(
   domain: string,

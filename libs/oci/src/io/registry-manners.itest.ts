@@ -19,8 +19,8 @@ import { RegistryFront } from '../testing/registry-front.ts';
 import { withStore } from '../testing/with-store.ts';
 
 /*
- * Goal: registries are asked for no more than is needed, left alone when they want that, and given the time they take.
- * Method: a real registry behind a server that counts, limits and dawdles.
+ * The client must avoid unnecessary requests, respect rate limits and tolerate slow registries. Uses a real registry
+ * behind a proxy that counts, limits and delays requests.
  */
 
 const platform = { os: 'linux', architecture: 'amd64' };
@@ -50,7 +50,7 @@ function newImage(): BuiltImage {
   return buildImage({ layers: [[{ path: 'file', type: 'file', content: randomBytes(100_000) }]] });
 }
 
-/** Pushes an image under a path and tag; answers what was reported. */
+/** Pushes an image and returns the reported statuses. */
 function push(
   image: BuiltImage,
   name: string,
@@ -126,7 +126,7 @@ test('a registry that wants a moment gets it', async () => {
     const before = limited.get(url);
     limited.set(url, before ?? Date.now());
     if (before === undefined && url !== '/v2/') {
-      // One says when, the other only that it is too much.
+      // Manifest responses have a Retry-After header, and blob responses do not.
       const when = url.includes('/manifests/') ? { 'retry-after': '2' } : {};
       response.writeHead(429, when).end();
       return 'answered';
@@ -161,7 +161,7 @@ test('a limit that lasts is told with its end, kept by everybody, and throws not
       message: expect.stringMatching(/TOOMANYREQUESTS: You have reached.*; try again in 1h/),
       details: { retryAfterSeconds: 3600 },
     });
-    // The manifest is here still: only a full disk would make room.
+    // The manifest is kept. Only a full disk triggers a cleanup.
     expect(await store.content.list()).toContain(image.manifestDigest);
     front.reset();
     await expect(pull(store, 'limited:1', { pauses })).rejects.toMatchObject({
@@ -195,7 +195,7 @@ test('an upload that breaks begins anew, and one whose answer was lost is found 
       socket.destroy();
       return 'answered';
     }
-    // The registry has taken it, but what stands in between has lost its patience.
+    // The registry stores the blob, but the gateway times out.
     return puts === 2 ? { status: 504 } : 'pass';
   };
   expect(await push(image, 'broken:1', { domain: front.domain })).toContain('Layer already exists');

@@ -3,13 +3,12 @@ import { backoffMs } from '@skep/kernel';
 import { discard, headerOf, limited, type RegistryResponse } from './registry-response.ts';
 import { parseRetryAfter } from './retry-after.ts';
 
-/** How long a registry may take. */
 export interface Patience {
-  /** To begin an answer. */
+  /** Timeout for the response headers. */
   readonly answerMs: number;
-  /** To take what it has been sent whole: some copy it to their storage, or look through it, before they answer. */
+  /** Timeout for the response to an upload. Some registries copy or scan the content first. */
   readonly acceptMs: number;
-  /** A registry that wants to be left alone is waited for so long; else the error says when it may be asked again. */
+  /** Longest wait for a rate limit. A longer one fails the request with the retry time. */
   readonly pauseMs: number;
 }
 
@@ -17,14 +16,14 @@ export const PATIENCE: Patience = { answerMs: 60_000, acceptMs: 30 * 60_000, pau
 
 const ATTEMPTS_MAX = 4;
 const FIRST_PAUSE_MS = 1_000;
-/** A limit may be lifted early, by a better plan or a smaller load: so often we look. */
+/** Upper bound for remembering a rate limit, because it may be lifted early. */
 const PAUSE_KEPT_MAX_MS = 10 * 60_000;
 
-/** When registries that limit us may be asked again. One is shared by all transfers of a host. */
+/** Tracks the active rate limits of registries. All transfers of a host share one instance. */
 export class RegistryPauses {
   readonly #endsMs = new Map<string, number>();
 
-  /** How much is left of the pause that a host wants of an account (`account@host`). */
+  /** Returns the remaining time of the limit for a key (`account@host`). */
   leftMs(who: string, nowMs: number): number {
     const leftMs = Math.max((this.#endsMs.get(who) ?? 0) - nowMs, 0);
     if (leftMs === 0) {
@@ -38,7 +37,6 @@ export class RegistryPauses {
   }
 }
 
-/** A question to a registry. */
 interface Turn {
   readonly registry: string;
   readonly who: string;
@@ -49,9 +47,9 @@ interface Turn {
 }
 
 /**
- * Asks, and asks again after a 429, or a 503 with a time, when the pause that is wanted is short. Nothing is asked within
- * a pause, whoever was told to make it.
- * @throws SwarmError `resource_exhausted` while such a pause goes on for long.
+ * Sends a request, and retries after a 429, or a 503 with Retry-After, if the delay is short. Waits first for a rate
+ * limit that another request hit.
+ * @throws SwarmError `resource_exhausted` while a long rate limit is active.
  */
 export async function askInTime(turn: Turn): Promise<RegistryResponse> {
   const { registry, who, signal, pauses, pauseMaxMs } = turn;

@@ -18,9 +18,8 @@ import { makeCertificates, type TestCertificates } from '../testing/certificates
 import { startProxy, type ProxyProcess } from '../testing/proxy-process.ts';
 
 /*
- * Goal: images come and go through the host's HTTP proxy, and only what is excepted goes without it. Method: a real proxy
- * in front of real registries; its log tells what it carried. The registries are named 0.0.0.0, because nobody asks a
- * proxy for 127.0.0.1.
+ * Pushes and pulls must use the HTTP proxy unless the host is excluded. Uses a real proxy and checks its log. The
+ * registries are addressed as 0.0.0.0, because 127.0.0.1 always bypasses a proxy.
  */
 
 const platform = { os: 'linux', architecture: 'amd64' };

@@ -10,18 +10,18 @@ export interface RegistryResponse {
   readonly body: PoolResponse['body'];
 }
 
-/** One header's value; the first when there are several. */
+/** Returns the first value of a header. */
 export function headerOf(response: RegistryResponse, name: string): string | undefined {
   const value = response.headers[name];
   return Array.isArray(value) ? value[0] : value;
 }
 
-/** Reads and drops a body, so that the connection can be used again. */
+/** Drains a body, so that the connection can be reused. */
 export async function discard(response: RegistryResponse): Promise<void> {
   await response.body.dump();
 }
 
-/** A body as a whole, refused beyond `bytesMax`. */
+/** Reads a body into memory. Throws `too_large` beyond `bytesMax`. */
 export async function readBody(response: RegistryResponse, bytesMax: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;
@@ -36,7 +36,7 @@ export async function readBody(response: RegistryResponse, bytesMax: number): Pr
   return Buffer.concat(chunks);
 }
 
-/** What a refusal means, in the registry's own words. */
+/** Converts an error response to a SwarmError with the registry's message. */
 export async function toError(response: RegistryResponse, what: string): Promise<SwarmError> {
   const text = (await readBody(response, ERROR_BODY_BYTES_MAX).catch(() => Buffer.alloc(0))).toString();
   const reason = errorReason(text) ?? `status ${String(response.status)}`;
@@ -60,7 +60,7 @@ export async function toError(response: RegistryResponse, what: string): Promise
   }
 }
 
-/** The error of a limit: it says when to try again where that is known. */
+/** Returns a rate limit error, with the retry time if it is known. */
 export function limited(message: string, leftMs: number | undefined): SwarmError {
   if (leftMs === undefined) {
     return new SwarmError('resource_exhausted', message, { temporary: false });
@@ -76,7 +76,7 @@ export function limited(message: string, leftMs: number | undefined): SwarmError
   );
 }
 
-/** The first error of the distribution spec's error body, in its own words. */
+/** Returns the first error in an error body of the distribution spec. */
 function errorReason(text: string): string | undefined {
   try {
     const document = JSON.parse(text) as { errors?: { code?: unknown; message?: unknown }[] };
@@ -84,7 +84,7 @@ function errorReason(text: string): string | undefined {
     const parts = [first?.code, first?.message].filter((part): part is string => typeof part === 'string');
     return parts.length === 0 ? undefined : parts.join(': ').slice(0, 500);
   } catch (error: unknown) {
-    // Not every registry, and no proxy, answers in the spec's form.
+    // Proxies and some registries do not use the spec's format.
     return error instanceof SyntaxError ? undefined : String(error);
   }
 }

@@ -25,8 +25,8 @@ import { readCopy, skopeo } from '../testing/skopeo.ts';
 import { withStore } from '../testing/with-store.ts';
 
 /*
- * Goal: what we write is what others read, and the other way round. Method: the real registry between us and skopeo,
- * and archives from hand to hand; what passes the registry is counted by a proxy in front of it.
+ * Interoperability with skopeo in both directions, through a real registry and through archives. A proxy records the
+ * registry requests.
  */
 
 const AMD64: Platform = { os: 'linux', architecture: 'amd64' };
@@ -36,7 +36,7 @@ let root: string;
 let registry: RegistryProcess;
 let proxy: Server;
 let proxyDomain: string;
-/** `PUT /v2/...` of everything that passed the proxy. */
+/** The method and URL of each proxied request. */
 let passed: string[] = [];
 
 beforeAll(async () => {
@@ -71,7 +71,7 @@ afterAll(async () => {
   await rm(root, { recursive: true, force: true });
 });
 
-/** An image that no other test has: every layer must travel. */
+/** Builds an image with unique layers, so that all of them are transferred. */
 function makeImage(content: string, architecture = 'amd64'): BuiltImage {
   return buildImage({
     layers: [
@@ -104,7 +104,7 @@ async function pull(store: ImageStore, name: string, platform = AMD64): Promise<
   }
 }
 
-/** Pushes and answers the digest and the last word about each layer. */
+/** Pushes an image, and returns its digest and the last status of each layer. */
 async function push(
   store: ImageStore,
   name: string,
@@ -129,7 +129,7 @@ async function push(
   }
 }
 
-/** Loads a made image and pushes it. */
+/** Loads a built image and pushes it. */
 async function publish(image: BuiltImage, name: string): Promise<string> {
   return withStore(async (store) => {
     await load(store, Readable.from([buildArchive(image, [name])]));
@@ -221,7 +221,7 @@ test('of an image for several platforms, each host takes its own', async () => {
   const client = new RegistryClient(unwrap(parseReference(`${repository}:all`)));
   await client.putManifest('all', index, MEDIA_TYPES.ociIndex);
   await client.close();
-  // skopeo takes the index with all its images elsewhere; we read it there.
+  // skopeo copies the index with all its images, and the test pulls the copy.
   const copied = `${registry.domain}/multi/copied:all`;
   await skopeo('copy', ...PLAIN, '--all', `docker://${repository}:all`, `docker://${copied}`);
   for (const [position, architecture] of architectures.entries()) {
@@ -269,7 +269,7 @@ test('layers that a sibling repository has are mounted from there and not sent',
   const directory = join(root, 'mounted');
   await skopeo('copy', ...PLAIN, `docker://${to}`, `dir:${directory}`);
   expect((await readCopy(directory)).manifest.config.digest).toBe(image.imageId);
-  // A second push finds everything there.
+  // A second push uploads nothing.
   passed = [];
   await withStore(async (store) => {
     await pull(store, to);
@@ -312,7 +312,7 @@ test('an archive of ours is read by skopeo in both its forms, with several image
     await skopeo('copy', `docker-archive:${archive}:${names[index] ?? ''}`, `dir:${asDocker}`);
     expect((await readCopy(asDocker)).manifest.config.digest).toBe(image.imageId);
     const asOci = join(root, `as-oci-${String(index)}`);
-    // In the layout's own words a name is what follows the colon.
+    // An OCI layout names images by their tag.
     await skopeo('copy', `oci-archive:${archive}:${String(index + 1)}`, `dir:${asOci}`);
     const copy = await readCopy(asOci);
     expect(sha256(copy.manifestBytes)).toBe(image.manifestDigest);

@@ -20,8 +20,8 @@ import { RegistryFront } from '../testing/registry-front.ts';
 import { withStore } from '../testing/with-store.ts';
 
 /*
- * Goal: pulls survive what real networks and registries do. Method: a real registry behind a server that cuts
- * transfers, asks for tokens, or answers with wrong bytes.
+ * Pulls must survive network and registry faults. Uses a real registry behind a proxy that interrupts transfers,
+ * requires tokens or corrupts data.
  */
 
 const platform = { os: 'linux', architecture: 'amd64' };

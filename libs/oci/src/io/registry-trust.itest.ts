@@ -28,10 +28,7 @@ import { RegistryFront } from '../testing/registry-front.ts';
 import { readCopy, skopeo } from '../testing/skopeo.ts';
 import { startTokenService, type TokenService } from '../testing/token-service.ts';
 
-/*
- * Goal: whom we believe, and who believes us: certificates, accounts and tokens of real registries. Method: Debian's
- * registry with each of them; skopeo is asked the same, so that both agree on what is there.
- */
+/* TLS verification and authentication against Debian's registry. skopeo cross-checks the results. */
 
 const platform = { os: 'linux', architecture: 'amd64' };
 const account: Credentials = { username: 'bee', password: 'hush-hush' };
@@ -76,7 +73,7 @@ async function withClient<T>(
   }
 }
 
-/** Pushes the image and answers its digest. `siblings` are repositories that it is said to have come from. */
+/** Pushes the image and returns its digest. `siblings` are recorded as repositories that already have it. */
 function push(
   name: string,
   who: { config?: RegistryConfig; credentials?: Credentials },
@@ -98,7 +95,7 @@ function pull(name: string, who: { config?: RegistryConfig; credentials?: Creden
   });
 }
 
-/** The address of a registry as a host of which nothing is believed: 127.0.0.1 itself may do without TLS. */
+/** Returns a non-loopback address for the registry, because 127.0.0.1 is always allowed without TLS. */
 function strictly({ domain }: RegistryProcess): string {
   return domain.replace('127.0.0.1', '0.0.0.0');
 }
@@ -120,7 +117,7 @@ test('a certificate of an unknown authority is refused, of a known one believed,
   expect(await pull(name, believing(domain, certificates))).toBe(image.imageId);
   expect(await pull(name, { config: { insecureRegistries: [domain] } })).toBe(image.imageId);
   expect(await pull(name, { config: { insecureRegistries: ['0.0.0.0/32'] } })).toBe(image.imageId);
-  // skopeo takes the authority from a directory, and believes the same certificate.
+  // skopeo reads the CA from a directory, and trusts the same certificate.
   const authorities = join(root, 'authorities');
   await mkdir(authorities);
   await copyFile(certificates.authorityFile, join(authorities, 'ca.crt'));
@@ -175,7 +172,7 @@ test('a mirror is believed by its own name: its authority counts, not that of th
 
 const TOKEN_NAMES = { service: 'skep-registry', issuer: 'skep-issuer' };
 
-/** A token service that knows one account. */
+/** Starts a token service with one account. */
 function startTokens(isPermitted?: (scope: string) => boolean): Promise<TokenService> {
   return startTokenService({
     ...TOKEN_NAMES,
@@ -186,7 +183,7 @@ function startTokens(isPermitted?: (scope: string) => boolean): Promise<TokenSer
   });
 }
 
-/** For a registry that asks for tokens of this service. */
+/** Returns the registry settings for a token service. */
 function tokenAuthentication({ realm }: TokenService) {
   return { ...TOKEN_NAMES, realm, certificateFile: certificates.certificateFile };
 }
@@ -206,7 +203,7 @@ test('tokens of a real service: refused without an account, good for push, mount
     expect(await pull(second, { credentials: account })).toBe(image.imageId);
     await expect(pull(second, {})).rejects.toMatchObject({ code: 'permission_denied' });
     const scopes = tokens.asked.filter(({ account: who }) => who === 'bee').map((each) => each.scopes);
-    // The mount asked for both repositories in one token.
+    // The mount requested both repositories in one token.
     expect(scopes.map((each) => [...each].sort())).toContainEqual([
       'repository:team/first:pull',
       expect.stringMatching(/^repository:team\/second:(pull,push|push,pull)$/),
@@ -224,7 +221,7 @@ test('an account that may not read where an image came from pushes it all the sa
   const tokens = await startTokens((scope) => scope.startsWith('repository:team/'));
   const { domain } = await start({ token: tokenAuthentication(tokens) });
   const front = await RegistryFront.start(domain);
-  // Some registries name a scope that nobody has where they are asked for none.
+  // Some registries challenge `/v2/` with a scope that no account has.
   front.meddle = ({ url, headers }, response) => {
     if (url !== '/v2/' || headers.authorization !== undefined) {
       return 'pass';
@@ -269,6 +266,6 @@ test('a registry with addresses of both families is reached over the one that wo
   const program = fileURLToPath(new URL('../testing/slow-network.ts', import.meta.url));
   const namespaces = ['--net', '--mount', '--propagation', 'private'];
   const { stdout } = await promisify(execFile)('unshare', [...namespaces, process.execPath, program, root]);
-  // Only the registry itself can tell that.
+  // This error proves that the registry was reached.
   expect(stdout).toContain('MANIFEST_UNKNOWN');
 });

@@ -90,7 +90,7 @@ test('an image goes through load, push, pull and save with its digests unchanged
   expect(await readFile(`${lower ?? ''}/etc/motd`, 'utf8')).toBe('hello\n');
   expect(lstatSync(`${lower ?? ''}/etc/link`).ino).toBe(lstatSync(`${lower ?? ''}/etc/motd`).ino);
   expect(lstatSync(`${lower ?? ''}/dev/null`).rdev).toBe(0x103);
-  // The upper layer says nothing of /etc itself: it must look like the lower one's.
+  // The upper layer has no entry for /etc, so it must inherit the lower layer's metadata.
   const etc = lstatSync(`${upper ?? ''}/etc`);
   expect([etc.mode & 0o777, etc.uid, etc.gid]).toEqual([0o750, 7, 8]);
   const whiteout = lstatSync(`${upper ?? ''}/etc/gone`);

@@ -1,13 +1,16 @@
 const SECOND_MS = 1000;
 const SECONDS = /^\d{1,9}$/;
 
-/** How long a server wants to be left alone (RFC 9110, Retry-After: seconds or a date); undefined: it does not say. */
+/**
+ * Parses a Retry-After header (RFC 9110: seconds or a date) into a delay. Returns undefined if it is missing or
+ * invalid.
+ */
 export function parseRetryAfter(header: string | undefined, nowMs: number): number | undefined {
   const text = header?.trim() ?? '';
   if (SECONDS.test(text)) {
     return Number(text) * SECOND_MS;
   }
-  // A date begins with the name of its day; what else Date.parse takes is none.
+  // An HTTP date starts with the day name. Date.parse would also accept other strings.
   const atMs = /^[a-z]{3,9},? /i.test(text) ? Date.parse(text) : Number.NaN;
   return Number.isNaN(atMs) ? undefined : Math.max(atMs - nowMs, 0);
 }

@@ -5,8 +5,8 @@ const ATTEMPTS_MAX = 6;
 const RETRY_DELAY_MS = 500;
 
 /**
- * Runs a transfer again until it succeeds, or fails for good. `hasProgressed` tells whether the last attempt brought
- * something: such attempts do not count against the limit.
+ * Retries a transfer with linear backoff until it succeeds or fails permanently. An attempt that made progress resets
+ * the failure count.
  */
 export async function retryTransfer<T>(
   transfer: () => Promise<T>,

@@ -5,15 +5,15 @@ import { familiarReference, parseReferenceParts } from '../core/reference.ts';
 import { encodeTarHeader, tarEnd, tarPadding } from '../core/tar-writer.ts';
 import type { ImageStore, StoredImage } from './image-store.ts';
 
-/** One image of an archive with the full references it keeps in it. */
+/** An image to save, with the full references to record for it. */
 export interface SavedImage {
   readonly image: StoredImage;
   readonly references: readonly string[];
 }
 
 /**
- * A `docker save` archive: an OCI layout with Docker's `manifest.json` beside it, as current Docker writes it.
- * Blobs go out as they are, so a loaded image has the same digests.
+ * Streams a `docker save` archive: an OCI layout plus Docker's `manifest.json`. Blobs are written unchanged, so the
+ * digests are preserved.
  */
 export function saveImages(store: ImageStore, images: readonly SavedImage[]): Readable {
   return Readable.from(archive(store, images), { objectMode: false, highWaterMark: 1024 * 1024 });

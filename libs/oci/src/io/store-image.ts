@@ -12,10 +12,10 @@ import type { HoldBlob } from './content-store.ts';
 import type { ImageStore, StoredImage } from './image-store.ts';
 import { chainIds } from './layer-store.ts';
 
-/** An image in files. */
+/** An image as a configuration and layer files. */
 export interface ImageFiles {
   readonly configBytes: Buffer;
-  /** Lowest first. */
+  /** Base layer first. */
   readonly layerPaths: readonly string[];
   /** Full references to point at the image. */
   readonly references: readonly string[];
@@ -25,8 +25,8 @@ export interface ImageFiles {
 type LayerDescriptor = Pick<Descriptor, 'mediaType' | 'digest' | 'size'>;
 
 /**
- * Takes an image from files into the store. The manifest is always made anew from what was found, in one form, so
- * that an image saved and loaded keeps its digests.
+ * Imports an image from files. The manifest is always regenerated in a canonical form, so that an image keeps its
+ * digests across save and load.
  */
 export async function storeImage(store: ImageStore, found: ImageFiles): Promise<StoredImage> {
   const config = parseImageConfig(found.configBytes);
@@ -110,7 +110,7 @@ export async function compressionOf(path: string): Promise<Compression> {
   }
 }
 
-/** Computes the digest of a tar as it would be unpacked; used when a layer is made from a stream. */
+/** Returns the diff ID and the compression of a layer file. */
 export async function describeLayer(path: string): Promise<{ diffId: Digest; compression: Compression }> {
   const compression = await compressionOf(path);
   const hash = createHash('sha256');

@@ -18,7 +18,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { ArchivePool } from './archive-pool.ts';
 
-/** Needs root. Beside the volume is a file that must not be reached. */
+/** Requires root. The file next to the volume must stay unreachable. */
 const host = mkdtempSync(join(tmpdir(), 'skep-volume-files-'));
 const root = join(host, 'volume');
 const pool = new ArchivePool();

@@ -28,15 +28,15 @@ import { describeDiskError } from './no-space.ts';
 
 const READ_BYTES = 256 * 1024;
 const NEW_FILE_MODE = 0o644;
-/** Of Linux. */
+/** Linux's NAME_MAX. */
 const NAME_BYTES_MAX = 255;
 
 /*
- * For a thread that is confined to a folder: paths begin there, and neither `..` nor a symbolic link leads out of it. All
- * calls are synchronous, since others would run on threads that are not confined.
+ * These functions run in a chrooted thread, so neither `..` nor a symbolic link can escape. All calls must be
+ * synchronous, because libuv's threads are not confined.
  */
 
-/** What is in a folder. @throws SwarmError `not_found`, `invalid_argument` for what is none. */
+/** Lists a directory. @throws SwarmError `not_found`, or `invalid_argument` if it is not a directory. */
 export function listFolder(path: string, entriesMax: number): FolderContent {
   const folder = absolute(path);
   assertFolder(describe(folder, path), folder);
@@ -74,11 +74,11 @@ export function listFolder(path: string, entriesMax: number): FolderContent {
   return { entries, isCut };
 }
 
-/** The bytes of a file. @throws SwarmError `not_found`, `invalid_argument` for what has no content, such as a folder. */
+/** Reads a regular file in chunks. @throws SwarmError `not_found`, or `invalid_argument` for another file type. */
 export function* readContent(path: string): Generator<Uint8Array> {
   const place = absolute(path);
   assertFile(describe(place, path), place);
-  // Another program may have put a pipe there meanwhile, which would keep the thread waiting.
+  // O_NONBLOCK, because the file may have been replaced by a FIFO since the check.
   const fd = openSync(place, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     assertFile(fstatSync(fd), place);
@@ -96,8 +96,8 @@ export function* readContent(path: string): Generator<Uint8Array> {
 }
 
 /**
- * Writes a file aside and puts it in its place when all has come: who reads meanwhile gets the old one.
- * @throws SwarmError `not_found` without its folder, `invalid_argument` where something else is than a file.
+ * Replaces a file atomically.
+ * @throws SwarmError `not_found` if its directory is missing, `invalid_argument` if the path is not a regular file.
  */
 export async function replaceFile(path: string, source: Readable): Promise<void> {
   const named = absolute(path);
@@ -148,7 +148,7 @@ function absolute(path: string): string {
   return posix.normalize(`/${path}`).replace(/(.)\/$/, '$1');
 }
 
-/** Undefined where there is nothing, or no way: through a file, round in circles, or to a name that no file can have. */
+/** Returns undefined if the path does not exist or cannot be resolved. */
 function look(place: string): Stats | undefined {
   try {
     return statSync(place, { throwIfNoEntry: false });

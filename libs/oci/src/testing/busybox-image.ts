@@ -4,19 +4,19 @@ import { SwarmError } from '@skep/kernel';
 import { platformFromNodeArch } from '../core/platform.ts';
 import { buildImage, type BuiltImage, type ImageFile, type ImageRecipe } from './image-builder.ts';
 
-/** Where Debian's `busybox-static` puts its program. */
+/** The path of the program in Debian's `busybox-static`. */
 const BUSYBOX_PATH = '/bin/busybox';
 
 export interface BusyboxRecipe {
-  /** Laid over busybox as a second layer. */
+  /** Added as a second layer. */
   readonly files?: readonly ImageFile[];
   readonly config?: ImageRecipe['config'];
   readonly busyboxPath?: string;
 }
 
 /**
- * An image of the host's own static busybox with all its commands, users root, nobody and www-data, and whatever files
- * are asked for: tests and the lab need no internet. The same busybox gives the same digests.
+ * Builds an image from the host's static busybox, with the users root, nobody and www-data, so that tests and the lab
+ * need no internet access. The digests are reproducible.
  */
 export function buildBusyboxImage(recipe: BusyboxRecipe = {}): BuiltImage {
   const path = recipe.busyboxPath ?? BUSYBOX_PATH;

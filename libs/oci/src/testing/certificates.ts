@@ -1,14 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 
-/** A certificate authority of a test and one certificate for a server, all files in PEM. */
+/** The PEM files of a test CA and one server certificate. */
 export interface TestCertificates {
   readonly authorityFile: string;
   readonly certificateFile: string;
   readonly keyFile: string;
 }
 
-/** Makes them with openssl in a directory, under names that begin with `name`; for the addresses that are given. */
+/** Generates a CA and a server certificate for `addresses` with openssl. The file names start with `name`. */
 export function makeCertificates(
   directory: string,
   name: string,

@@ -5,15 +5,15 @@ import { EMPTY_IMAGE_CONFIG, renderImageConfig, type ImageConfig } from '../core
 import { MEDIA_TYPES } from '../core/media-types.ts';
 import { encodeTarHeader, tarEnd, tarPadding, type TarEntryInput } from '../core/tar-writer.ts';
 
-/** One file of an image to be built. */
+/** A file of a test image. */
 export type ImageFile = Omit<TarEntryInput, 'sizeBytes'> & { readonly content?: string | Uint8Array };
 
-/** What an image is to be; all that is absent is Docker's default. */
+/** The specification of a test image. Unset fields have Docker's defaults. */
 export interface ImageRecipe {
-  /** Lowest first; parents of files need not be listed. */
+  /** Base layer first. Parent directories are optional. */
   readonly layers: readonly (readonly ImageFile[])[];
   readonly config?: Partial<Omit<ImageConfig, 'diffIds' | 'history'>>;
-  /** RFC 3339; the epoch when absent, so that the same recipe gives the same image. */
+  /** RFC 3339. Defaults to the epoch, for reproducible digests. */
   readonly created?: string;
 }
 
@@ -27,7 +27,7 @@ export interface BuiltImage {
 
 const EPOCH = '1970-01-01T00:00:00Z';
 
-/** Builds an image from files alone: the same recipe always gives the same digests. */
+/** Builds a reproducible image in memory. */
 export function buildImage(recipe: ImageRecipe): BuiltImage {
   const blobs = new Map<Digest, Buffer>();
   const put = (bytes: Buffer): Digest => {
@@ -70,7 +70,7 @@ export function buildImage(recipe: ImageRecipe): BuiltImage {
   return { imageId, manifestDigest, manifestMediaType: MEDIA_TYPES.ociManifest, blobs };
 }
 
-/** A tar archive of files, parents before children as they are listed. */
+/** Builds a tar archive of the files, in the given order. */
 export function buildTar(files: readonly ImageFile[]): Buffer {
   const parts: Uint8Array[] = [];
   for (const { content, ...entry } of files) {

@@ -11,12 +11,12 @@ const START_DEADLINE_MS = 10_000;
 export interface ProxyProcess {
   /** `127.0.0.1:3128`. */
   readonly address: string;
-  /** The first lines of all requests so far, such as `CONNECT registry:443 HTTP/1.1`. */
+  /** Returns the request lines so far, such as `CONNECT registry:443 HTTP/1.1`. */
   requests(): readonly string[];
   stop(): void;
 }
 
-/** Starts Debian's tinyproxy in a directory of its own; `account` is `user password`, absent: nobody is asked. */
+/** Starts Debian's tinyproxy. `account` is `user password`. Without it, the proxy requires no authentication. */
 export async function startProxy(directory: string, account?: string): Promise<ProxyProcess> {
   await mkdir(directory, { recursive: true });
   const [logFile, configFile] = [join(directory, 'proxy.log'), join(directory, 'proxy.conf')];

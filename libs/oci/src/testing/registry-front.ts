@@ -8,7 +8,7 @@ import {
 } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-/** What happens to one request: the registry's answer is passed on, spoilt on the way, or replaced when it is there. */
+/** Selects the fault for a request. `answered` means that the callback has sent the response itself. */
 export type Meddle = (
   request: IncomingMessage,
   response: ServerResponse,
@@ -20,14 +20,14 @@ export type Meddle = (
   | { readonly delayMs: number }
   | { readonly status: number };
 
-/** A server in front of a real registry that behaves as badly as a test wants. */
+/** A fault-injecting reverse proxy for a real registry. */
 export class RegistryFront {
   readonly #server: Server;
   readonly #registry: URL;
   meddle: Meddle = () => 'pass';
-  /** `GET /v2/...` of all requests since it was emptied last. */
+  /** The method and URL of each request since the last reset. */
   asked: string[] = [];
-  /** Which part of a blob each GET wanted: `whole` or `bytes=...`. */
+  /** The range of each blob GET: `whole` or `bytes=...`. */
   blobRanges: string[] = [];
 
   private constructor(registry: string) {
@@ -76,7 +76,7 @@ export class RegistryFront {
         port,
         method: request.method,
         path: request.url,
-        // With the host that was asked, so that uploads come here as well.
+        // Keep the Host header, so that upload URLs point to this proxy too.
         headers: request.headers,
       },
       (answer) => {

@@ -9,23 +9,23 @@ const START_DEADLINE_MS = 10_000;
 const POLL_MS = 30;
 
 export interface RegistryProcessOptions {
-  /** Its files are kept here. */
+  /** The data directory. */
   readonly directory: string;
   readonly host?: string;
-  /** 0 or absent: a free one. */
+  /** Defaults to a free port, as does 0. */
   readonly port?: number;
   /** Path of an htpasswd file (bcrypt) for basic authentication. */
   readonly htpasswdFile?: string;
-  /** Certificate and key in PEM: HTTPS instead of HTTP. */
+  /** Enables HTTPS with this PEM certificate and key. */
   readonly tls?: { readonly certificateFile: string; readonly keyFile: string };
-  /** Tokens are asked for, from a service that signs them with the key of this certificate. */
+  /** Enables token authentication. The service signs tokens with the key of this certificate. */
   readonly token?: {
     readonly realm: string;
     readonly service: string;
     readonly issuer: string;
     readonly certificateFile: string;
   };
-  /** The program and its arguments in front of the configuration, such as `nsenter` for a network namespace. */
+  /** The command that starts the registry, for example through `nsenter`. */
   readonly command?: readonly string[];
 }
 
@@ -37,7 +37,7 @@ export interface RegistryProcess {
   stop(): Promise<void>;
 }
 
-/** Starts a registry and waits until it answers. */
+/** Starts a registry and waits until it responds. */
 export async function startRegistry(options: RegistryProcessOptions): Promise<RegistryProcess> {
   const host = options.host ?? '127.0.0.1';
   const port = options.port === undefined || options.port === 0 ? await freePort(host) : options.port;
@@ -101,7 +101,7 @@ function renderAuthentication({ htpasswdFile, token }: RegistryProcessOptions): 
       ];
 }
 
-/** Whether anybody answers, however: a server that wants TLS says so in plain words. */
+/** Any response counts, including the HTTP error of a TLS server. */
 async function answers(domain: string): Promise<boolean> {
   try {
     const response = await request(`http://${domain}/v2/`);
@@ -125,7 +125,7 @@ function stopChild(child: ChildProcess): Promise<void> {
   });
 }
 
-/** A port that nobody listens on at this moment. */
+/** Returns a port that is currently free. */
 export function freePort(host: string): Promise<number> {
   return new Promise((resolve, reject) => {
     const server = createServer();

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 const TIMEOUT_MS = 60_000;
 
-/** Runs Debian's skopeo, a client of registries that shares no line with ours. Answers what it printed. */
+/** Runs skopeo, an independent registry client, and returns its output. */
 export function skopeo(...args: readonly string[]): Promise<string> {
   return new Promise((resolve, reject) => {
     execFile(
       'skopeo',
-      // The host's own policy of signatures may be missing.
+      // The host may have no signature policy.
       ['--insecure-policy', ...args],
       { encoding: 'utf8', maxBuffer: OUTPUT_BYTES_MAX, timeout: TIMEOUT_MS },
       (error, stdout, stderr) => {
@@ -24,11 +24,11 @@ export function skopeo(...args: readonly string[]): Promise<string> {
   });
 }
 
-/** What `skopeo copy ... dir:DIRECTORY` left there. */
+/** Reads the output directory of `skopeo copy ... dir:DIRECTORY`. */
 export async function readCopy(directory: string): Promise<{
   readonly manifest: { config: { digest: string }; layers: { digest: string; mediaType: string }[] };
   readonly manifestBytes: Buffer;
-  /** A blob by its digest; skopeo checks it as it copies. */
+  /** Reads a blob. skopeo has verified its digest. */
   blob(digest: string): Promise<Buffer>;
 }> {
   const manifestBytes = await readFile(join(directory, 'manifest.json'));

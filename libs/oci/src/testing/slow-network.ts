@@ -7,9 +7,8 @@ import { RegistryClient } from '../io/registry-client.ts';
 import { startRegistry } from './registry-process.ts';
 
 /*
- * Runs in network and mount namespaces of its own. A registry has an IPv4 and an IPv6 address, of which this host reaches
- * only the first, and there the first packet of every connection is lost, so that each takes a second. Prints how the
- * registry answers.
+ * Run this in separate network and mount namespaces. It starts a dual-stack registry that is reachable only over IPv4,
+ * and drops the first SYN of each connection, which delays it by a second. Prints the registry's response.
  */
 
 const NAME = 'registry.skep.test';

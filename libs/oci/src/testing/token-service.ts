@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 
 const LIFETIME_SECONDS = 300;
 
-/** What the service was asked: whose token, for which scopes. */
+/** A recorded token request. */
 export interface TokenQuestion {
   readonly account: string | null;
   readonly scopes: readonly string[];
@@ -19,8 +19,8 @@ export interface TokenService {
 }
 
 /**
- * A token service as the distribution project describes it: Basic credentials in, a signed JSON web token out that
- * grants what was asked for. It knows one account.
+ * Starts a token service for one account, as specified by the distribution project. It exchanges Basic credentials for
+ * a signed JWT with the requested scopes.
  */
 export async function startTokenService(options: {
   readonly service: string;
@@ -29,7 +29,7 @@ export async function startTokenService(options: {
   readonly keyFile: string;
   readonly username: string;
   readonly password: string;
-  /** Whether a scope may be asked for at all; one that may not spoils the whole request. */
+  /** Whether a scope is allowed. One denied scope fails the entire request. */
   readonly isPermitted?: (scope: string) => boolean;
 }): Promise<TokenService> {
   const certificate = new X509Certificate(readFileSync(options.certificateFile));

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ImageStore } from '../io/image-store.ts';
 
-/** Gives a new and empty store to `work`, and removes it afterwards. */
+/** Runs `work` with an empty temporary store. */
 export async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T> {
   const directory = await mkdtemp(join(tmpdir(), 'skep-store-'));
   const store = await ImageStore.open(directory);
