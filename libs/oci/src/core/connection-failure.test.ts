@@ -27,11 +27,11 @@ test.each([
     'cannot resolve registry.lan (getaddrinfo ENOTFOUND registry.lan); check the name and the DNS settings of this host',
   ],
   ['connect ECONNREFUSED 10.0.0.9:5000', 'ECONNREFUSED', 'connect ECONNREFUSED 10.0.0.9:5000'],
-])('%s', (message, code, words) => {
+])('describes %s', (message, code, words) => {
   expect(describeConnectionFailure(failure(message, code), registry)).toBe(words);
 });
 
-test('of several addresses the first failure is told, not the empty one around them', () => {
+test('reports the first error of an AggregateError', () => {
   const each = [failure('connect ECONNREFUSED ::1:5000'), failure('connect ECONNREFUSED 127.0.0.1:5000')];
   expect(describeConnectionFailure(new AggregateError(each), registry)).toBe('connect ECONNREFUSED ::1:5000');
 });

@@ -54,7 +54,7 @@ const nearReference = fc
   .array(fc.tuple(words, glue), { minLength: 1, maxLength: 6 })
   .map((parts) => parts.flat().join(''));
 
-test('a reference is refused, or one that reads the same once written', { timeout: timeoutMs }, () => {
+test('rejects or round-trips any reference', { timeout: timeoutMs }, () => {
   check(fc.oneof(nearReference, fc.string()), (text) => {
     const parsed = parseReference(text);
     if (parsed.ok) {
@@ -149,7 +149,7 @@ const nearManifest = fc.record(
 
 const encode = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
 
-test('any manifest is refused, or has digests that are digests', { timeout: timeoutMs }, () => {
+test('accepts only manifests with valid digests and sizes', { timeout: timeoutMs }, () => {
   const bytes = fc.oneof(nearManifest.map(encode), json.map(encode), fc.uint8Array({ maxLength: 200 }));
   check(bytes, (document) => {
     const parsed = parseManifest(document);
@@ -161,7 +161,7 @@ test('any manifest is refused, or has digests that are digests', { timeout: time
   });
 });
 
-test('any configuration is refused, or survives being written', { timeout: timeoutMs }, () => {
+test('rejects or round-trips any image configuration', { timeout: timeoutMs }, () => {
   const nearConfig = fc.record(
     {
       os: json,
@@ -181,7 +181,7 @@ test('any configuration is refused, or survives being written', { timeout: timeo
   });
 });
 
-test('a path of an archive is refused, or stays inside', { timeout: timeoutMs }, () => {
+test('accepts only archive paths that stay inside the root', { timeout: timeoutMs }, () => {
   const part = fc.constantFrom(
     '..',
     '.',
@@ -212,7 +212,7 @@ test('a path of an archive is refused, or stays inside', { timeout: timeoutMs },
   );
 });
 
-test('a tar that is broken anywhere is refused with a reason', { timeout: timeoutMs }, () => {
+test('rejects a corrupt tar archive only with a descriptive error', { timeout: timeoutMs }, () => {
   const whole = Uint8Array.from([
     ...encodeTarHeader({ path: 'a'.repeat(150), type: 'file', sizeBytes: 700 }),
     ...new Uint8Array(700),
@@ -238,7 +238,7 @@ test('a tar that is broken anywhere is refused with a reason', { timeout: timeou
   });
 });
 
-test('headers and platforms of any form are read or refused', { timeout: timeoutMs }, () => {
+test('does not throw on any auth header or platform string', { timeout: timeoutMs }, () => {
   const piece = fc.constantFrom(
     'Bearer ',
     'Basic',

@@ -10,21 +10,21 @@ const map: IdMap = {
   gids: [{ containerId: 0, hostId: 200_000, size: 65_536 }],
 };
 
-describe('ids', () => {
+describe('ID mapping', () => {
   test.each([
     [0, 100_000],
     [999, 100_999],
     [1000, 500_000],
     [1009, 500_009],
     [1010, undefined],
-  ])('%i of a container is %s of the host', (inside, outside) => {
+  ])('maps container ID %i to host ID %s', (inside, outside) => {
     expect(toHostId(map.uids, inside)).toBe(outside);
     if (outside !== undefined) {
       expect(toContainerId(map.uids, outside)).toBe(inside);
     }
   });
 
-  test('what no range has is nobody inside, and refused on the way out', () => {
+  test('maps an unmapped host ID to the overflow ID, and rejects an unmapped container ID', () => {
     expect(toContainerOwner(map, { uid: 0, gid: 200_005 })).toEqual({ uid: 65_534, gid: 5 });
     expect(toHostOwner(map, { uid: 5, gid: 70_000 })).toMatchObject({
       ok: false,
@@ -39,12 +39,12 @@ describe('file capabilities', () => {
   const plain = Buffer.from('0100000200200000000000000000000000000000', 'hex');
   const mapped = Buffer.from('0100000300200000000000000000000000000000a0860100', 'hex');
 
-  test('name the root they count for, and lose it on the way back', () => {
+  test('converts between version 2 and namespaced version 3', () => {
     expect(Buffer.from(capabilityToHost(plain, 100_000))).toEqual(mapped);
     expect(Buffer.from(capabilityToContainer(mapped, 100_000))).toEqual(plain);
   });
 
-  test('of another root, and what is none, stay as they are', () => {
+  test('keeps capabilities of another root and invalid values unchanged', () => {
     expect(capabilityToContainer(mapped, 5)).toBe(mapped);
     expect(capabilityToHost(mapped, 5)).toBe(mapped);
     expect(capabilityToHost(Buffer.alloc(3), 5)).toEqual(Buffer.alloc(3));

@@ -20,7 +20,7 @@ const document = {
   history: [{ created_by: 'x', empty_layer: true }],
 };
 
-test('a configuration is read, filled in, and written back the same', () => {
+test('parses a configuration with defaults, and round-trips it', () => {
   const parsed = parseImageConfig(Buffer.from(JSON.stringify(document)));
   expect(parsed).toMatchObject({
     ok: true,
@@ -41,12 +41,12 @@ test.each([
   ['{', 'not valid JSON'],
   ['{}', 'rootfs'],
   ['{"rootfs":{"diff_ids":["x"]}}', 'rootfs.diff_ids.0'],
-])('refuses %s', (text, message) => {
+])('rejects %s', (text, message) => {
   const parsed = parseImageConfig(Buffer.from(text));
   expect(parsed.ok ? '' : parsed.error.message).toContain(message);
 });
 
-test('authentication challenges are taken apart', () => {
+test('parses authentication challenges', () => {
   expect(
     parseAuthChallenges(
       'Bearer realm="https://a/t?x=1,2",service="s \\"q\\"",scope="r:x:pull,push", Basic realm=plain',

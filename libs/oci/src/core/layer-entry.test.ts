@@ -9,18 +9,18 @@ describe('cleanEntryPath', () => {
     ['a/../b', 'b'],
     ['./', ''],
     ['', ''],
-  ])('%j', (name, path) => {
+  ])('cleans %j', (name, path) => {
     expect(cleanEntryPath(name)).toEqual({ ok: true, value: path });
   });
 
   test.each([['..'], ['a/../../b'], ['/..'], ['a\0b'], ['x'.repeat(256)], [`${'a/'.repeat(3000)}a`]])(
-    'refuses %j',
+    'rejects %j',
     (name) => {
       expect(cleanEntryPath(name).ok).toBe(false);
     },
   );
 
-  test('what comes out never leaves the root', () => {
+  test('never returns a path outside the root', () => {
     fc.assert(
       fc.property(fc.array(fc.constantFrom('..', '.', '', 'a', 'b', 'etc')), (parts) => {
         const cleaned = cleanEntryPath(parts.join('/'));
@@ -33,7 +33,7 @@ describe('cleanEntryPath', () => {
   });
 });
 
-describe('entryMeaning', () => {
+describe('classifyEntry', () => {
   test.each([
     ['a/b', 'plain', 'a/b'],
     ['a/.wh.b', 'whiteout', 'a/b'],
@@ -45,11 +45,11 @@ describe('entryMeaning', () => {
     ['a/.wh...', 'ignored', 'a/.wh...'],
     ['a/.wh..', 'ignored', 'a/.wh..'],
     ['a/.wh.x/y', 'plain', 'a/.wh.x/y'],
-  ])('%s', (path, kind, meant) => {
+  ])('classifies %s', (path, kind, meant) => {
     expect(entryMeaning(path)).toEqual({ kind, path: meant });
   });
 
-  test('names that are written read back as they were meant', () => {
+  test('round-trips whiteout and opaque names', () => {
     expect(entryMeaning(whiteoutName('a/b'))).toEqual({ kind: 'whiteout', path: 'a/b' });
     expect(entryMeaning(opaqueName('a'))).toEqual({ kind: 'opaque', path: 'a' });
     expect(entryMeaning(opaqueName(''))).toEqual({ kind: 'opaque', path: '' });

@@ -13,6 +13,6 @@ test.each([
   [{ [REF]: 'team/app' }, 'team/app'],
   [{ [REF]: 'localhost:5000/app:1' }, 'localhost:5000/app:1'],
   [{ [REF]: '1.0', [FULL]: 'docker.io/library/app:1.0' }, 'docker.io/library/app:1.0'],
-])('%j is named %s', (annotations, name) => {
+])('resolves the annotations %j to %s', (annotations, name) => {
   expect(nameInLayout(annotations)).toBe(name);
 });

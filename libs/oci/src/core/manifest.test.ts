@@ -8,7 +8,7 @@ const bytes = (document: unknown): Uint8Array => new TextEncoder().encode(JSON.s
 const descriptor = { mediaType: MEDIA_TYPES.ociConfig, digest: digest('1'), size: 3 };
 
 describe('parseManifest', () => {
-  test('reads OCI and Docker manifests', () => {
+  test('parses OCI and Docker manifests', () => {
     const document = {
       schemaVersion: 2,
       mediaType: MEDIA_TYPES.dockerManifest,
@@ -24,7 +24,7 @@ describe('parseManifest', () => {
     expect(untyped.ok && untyped.value.mediaType).toBe(MEDIA_TYPES.ociManifest);
   });
 
-  test('reads a list that Go wrote as null', () => {
+  test('treats null, which Go writes for an empty list, as empty', () => {
     const parsed = parseManifest(
       bytes({ schemaVersion: 2, config: descriptor, layers: null }),
       MEDIA_TYPES.ociManifest,
@@ -46,7 +46,7 @@ describe('parseManifest', () => {
       { schemaVersion: 2, config: descriptor, layers: Array(200).fill(descriptor) },
       'layers',
     ],
-  ])('refuses %s', (_name, document, message) => {
+  ])('rejects %s', (_name, document, message) => {
     const parsed = parseManifest(document === undefined ? new Uint8Array([1, 2]) : bytes(document));
     expect(parsed.ok ? '' : parsed.error.message).toContain(message);
   });
@@ -92,12 +92,12 @@ describe('choosePlatform', () => {
     ['linux/arm/v6', '2'],
     ['linux/arm/v8', '3'],
     ['windows/amd64', '5'],
-  ])('%s', (text, digit) => {
+  ])('selects the entry for %s', (text, digit) => {
     const chosen = choosePlatform(index, platform(text));
     expect(chosen.ok && chosen.value.digest).toBe(digest(digit));
   });
 
-  test('tells what there is when nothing fits', () => {
+  test('lists the available platforms if none matches', () => {
     const chosen = choosePlatform(index, platform('linux/s390x'));
     expect(chosen.ok ? '' : chosen.error.message).toBe(
       'no matching manifest for linux/s390x in the manifest list entries; available platforms: linux/amd64, linux/arm/v6, ' +
@@ -105,7 +105,7 @@ describe('choosePlatform', () => {
     );
   });
 
-  test('an amd64 variant is never chosen for a plain amd64', () => {
+  test('does not select a higher amd64 variant for plain amd64', () => {
     expect(platformDistance(platform('linux/amd64'), platform('linux/amd64/v3'))).toBeUndefined();
     expect(platformDistance(platform('linux/amd64/v3'), platform('linux/amd64/v2'))).toBe(1);
   });

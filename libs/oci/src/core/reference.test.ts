@@ -18,7 +18,7 @@ describe('parseReference', () => {
     [`busybox@${digest}`, `docker.io/library/busybox@${digest}`, `busybox@${digest}`],
     [`quay.io/a:t@${digest}`, `quay.io/a:t@${digest}`, `quay.io/a:t@${digest}`],
     ['HOST/app', 'HOST/app:latest', 'HOST/app:latest'],
-  ])('%s', (text, full, familiar) => {
+  ])('parses %s', (text, full, familiar) => {
     const parsed = parseReference(text);
     expect(parsed.ok && formatReference(parsed.value)).toBe(full);
     expect(parsed.ok && familiarReference(parsed.value)).toBe(familiar);
@@ -38,12 +38,12 @@ describe('parseReference', () => {
     [`a:${'t'.repeat(129)}`, 'invalid reference format'],
     ['f'.repeat(64), 'cannot specify 64-byte hexadecimal strings'],
     [`a/${'b'.repeat(260)}`, 'must not be more than 255 characters'],
-  ])('refuses %j', (text, message) => {
+  ])('rejects %j', (text, message) => {
     const parsed = parseReference(text);
     expect(parsed.ok ? '' : parsed.error.message).toContain(message);
   });
 
-  test('whatever is accepted reads back as itself', () => {
+  test('round-trips every accepted reference', () => {
     fc.assert(
       fc.property(fc.stringMatching(/^[a-z0-9./:@_-]{1,40}$/), (text) => {
         const parsed = parseReference(text);

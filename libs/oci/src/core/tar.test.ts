@@ -50,7 +50,7 @@ const entries = fc.record({
 });
 
 describe('tar', () => {
-  test('what is written is read back, whatever the size of the pieces', () => {
+  test('round-trips entries with any chunk size', () => {
     fc.assert(
       fc.property(
         fc.array(entries, { maxLength: 5 }),
@@ -77,7 +77,7 @@ describe('tar', () => {
     );
   });
 
-  test.each([0, 1, 502])('the last entry may lack its padding but for %i bytes', (paddingBytes) => {
+  test.each([0, 1, 502])('accepts a last entry with only %i bytes of padding', (paddingBytes) => {
     const header = encodeTarHeader({ path: 'a', type: 'file', sizeBytes: 10 });
     const archive = concatenate([
       header,
@@ -87,12 +87,12 @@ describe('tar', () => {
     expect(read(archive, 700).map(({ content }) => content)).toEqual(['0123456789']);
   });
 
-  test('an archive that ends in the middle of an entry is refused', () => {
+  test('rejects an archive that ends inside an entry', () => {
     const header = encodeTarHeader({ path: 'a', type: 'file', sizeBytes: 10 });
     expect(() => read(concatenate([header, new Uint8Array(5)]), 512)).toThrow('ends in the middle');
   });
 
-  test('a broken header is refused, random bytes never do worse', () => {
+  test('rejects a bad checksum, and fails on random bytes only with invalid_argument', () => {
     const header = encodeTarHeader({ path: 'a', type: 'file' });
     header[0] = 0x7a;
     expect(() => read(header, 512)).toThrow('invalid checksum');
@@ -107,7 +107,7 @@ describe('tar', () => {
     );
   });
 
-  test('a negative length of a long name is refused', () => {
+  test('rejects an extended header with a negative size', () => {
     const header = encodeTarHeader({ path: 'a', type: 'file' });
     header[156] = 'x'.charCodeAt(0);
     header.fill(0xc0, 124, 136);
@@ -117,7 +117,7 @@ describe('tar', () => {
     expect(() => read(header, 512)).toThrow('size');
   });
 
-  test('sparse files are refused by name', () => {
+  test('rejects sparse files with a specific error', () => {
     const header = encodeTarHeader({ path: 'a', type: 'file' });
     header[156] = 'S'.charCodeAt(0);
     header.set(new TextEncoder().encode('        '), 148);

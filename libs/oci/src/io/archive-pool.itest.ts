@@ -20,7 +20,7 @@ const JOBS = 3;
 const ROUNDS = 12;
 
 /** A thread's root directory or open file would block the unmount. Requires root. */
-test('a closed pool holds nothing of the disk that it worked on, though its jobs failed', async () => {
+test('releases the file system on close, also after failed jobs', async () => {
   const archive = buildTar([{ path: 'file', type: 'file', content: randomBytes(2_000_000) }]);
   for (let round = 0; round < ROUNDS; round += 1) {
     const disk = join(root, String(round));

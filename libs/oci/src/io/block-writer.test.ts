@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { BlockWriter } from './block-writer.ts';
 
-test('pieces of any size, in memory that is used again, come to the file and the hash as they were', async () => {
+test('writes and hashes chunks of any size from a reused buffer', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'skep-blocks-'));
   const path = join(folder, 'blob');
   const file = await open(path, 'a');

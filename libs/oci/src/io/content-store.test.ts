@@ -38,7 +38,7 @@ test('adopt replaces a blob that a power failure filled with zeros', async () =>
   expect(await store.verify(BLOB.digest)).toBe(true);
 });
 
-test('a transfer that was cut is resumed where it stopped', async () => {
+test('resumes an interrupted transfer at its offset', async () => {
   await expect(ingestCut()).rejects.toMatchObject({ code: 'unavailable' });
   const offsets: number[] = [];
   await store.ingest(BLOB, (offset) => {
@@ -48,14 +48,14 @@ test('a transfer that was cut is resumed where it stopped', async () => {
   expect([offsets, await store.verify(BLOB.digest), ingesting()]).toEqual([[5], true, []]);
 });
 
-test('what a cut transfer left can be given up', async () => {
+test('drops the partial data of an interrupted transfer', async () => {
   await expect(ingestCut()).rejects.toMatchObject({ code: 'unavailable' });
   expect(ingesting()).toHaveLength(1);
   store.dropPartial([BLOB.digest]);
   expect(ingesting()).toEqual([]);
 });
 
-test('a transfer that is under way is not given up', async () => {
+test('does not drop the data of a transfer in progress', async () => {
   const stream = new PassThrough();
   stream.write(CONTENT.subarray(0, 5));
   const transfer = store.ingest(BLOB, () => Promise.resolve(stream));
@@ -65,7 +65,7 @@ test('a transfer that is under way is not given up', async () => {
   expect([await store.verify(BLOB.digest), ingesting()]).toEqual([true, []]);
 });
 
-test('a blob that a failure of the host has cut is fetched anew', async () => {
+test('refetches a blob that a crash truncated', async () => {
   const fetch = (): Promise<void> => store.ingest(BLOB, () => Promise.resolve(Readable.from([CONTENT])));
   await fetch();
   truncateSync(store.blobPath(BLOB.digest), 5);

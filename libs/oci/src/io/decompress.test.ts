@@ -22,7 +22,7 @@ function read(bytes: Buffer, chunkBytes = bytes.length): Promise<Buffer> {
   return buffer(decompress(Readable.from(chunks), detectCompression(bytes)));
 }
 
-test('all frames of a zstd stream are read, also after a skippable first frame', async () => {
+test('reads all frames of a zstd stream, also after a leading skippable frame', async () => {
   const frames = [
     skippable(5, 15),
     zstdCompressSync('one'),
@@ -33,7 +33,7 @@ test('all frames of a zstd stream are read, also after a skippable first frame',
   expect(String(await read(Buffer.concat(frames)))).toBe('onetwo');
 });
 
-test('the result does not depend on the kind of frames or on where chunks end', async () => {
+test('decodes any frame options with any chunk boundaries', async () => {
   const content = fc.oneof(
     fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes)),
     fc.nat(400_000).map((size) => Buffer.alloc(size, 7)),
@@ -66,7 +66,7 @@ test('the result does not depend on the kind of frames or on where chunks end', 
   );
 });
 
-test('a truncated frame and trailing garbage are errors', async () => {
+test('rejects a truncated frame and trailing garbage', async () => {
   const frame = zstdCompressSync('content');
   await expect(read(Buffer.concat([frame, frame.subarray(0, -1)]))).rejects.toThrow(
     'ends inside a zstd frame',
@@ -74,6 +74,6 @@ test('a truncated frame and trailing garbage are errors', async () => {
   await expect(read(Buffer.concat([frame, Buffer.from('garbage')]))).rejects.toThrow('invalid zstd frame');
 });
 
-test('all members of a gzip stream are read', async () => {
+test('reads all members of a gzip stream', async () => {
   expect(String(await read(Buffer.concat([gzipSync('one'), gzipSync('two')])))).toBe('onetwo');
 });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { DiskSync } from './disk-sync.ts';
 
-test('those who ask during a turn share the next', async () => {
+test('coalesces requests during a sync into the next one', async () => {
   const turns: (() => void)[] = [];
   const disk = new DiskSync(
     () =>
@@ -26,7 +26,7 @@ test('those who ask during a turn share the next', async () => {
   expect(turns).toHaveLength(2);
 });
 
-test('a failure is told to those who asked, and the next turn is made all the same', async () => {
+test('reports a failure to all waiters, and runs the next sync', async () => {
   let count = 0;
   const disk = new DiskSync(() => {
     count += 1;

@@ -56,7 +56,7 @@ const ping: ImageFile = { path: 'ping', type: 'file', content: 'program' };
 const link: ImageFile = { path: 'link', type: 'symlink', linkPath: 'ping' };
 const directory: ImageFile = { path: 'directory', type: 'directory' };
 
-test('attributes of other systems, and on what cannot have them, are left out; the others are kept', async () => {
+test('skips foreign and inapplicable attributes, and keeps the others', async () => {
   const layer = join(root, 'layer');
   const result = await unpack(layer, [
     withXattrs(ping, 'com.apple.quarantine', 'user.kept', 'security.capability'),
@@ -71,7 +71,7 @@ test('attributes of other systems, and on what cannot have them, are left out; t
   expect(listXattrs(join(layer, 'link'))).toEqual([]);
 });
 
-test('a file system without attributes: what was lost is told', async () => {
+test('reports the attributes that the file system does not support', async () => {
   const result = await unpack(join(bare, 'layer'), [
     withXattrs(ping, 'com.apple.quarantine', 'user.a', 'system.posix_acl_access'),
     withXattrs(directory, 'user.a', 'user.b'),
@@ -80,7 +80,7 @@ test('a file system without attributes: what was lost is told', async () => {
   expect(readFileSync(join(bare, 'layer/ping'), 'utf8')).toBe('program');
 });
 
-test('a program that would lose its capabilities is not unpacked, and the error says where it could be', async () => {
+test('fails with a hint if file capabilities would be lost', async () => {
   await expect(unpack(join(bare, 'strict'), [withXattrs(ping, 'security.capability')])).rejects.toMatchObject(
     {
       code: 'failed_precondition',

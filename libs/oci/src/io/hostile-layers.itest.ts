@@ -54,18 +54,18 @@ const file = (path: string, content = 'evil'): ImageFile => ({ path, type: 'file
 const link = (path: string, linkPath: string): ImageFile => ({ path, type: 'symlink', linkPath });
 
 test.each([['../outside'], ['a/../../outside'], ['/../outside'], ['./../../../../../../outside']])(
-  'a name that leaves the root is refused: %s',
+  'rejects the path traversal %s',
   async (path) => {
     await expect(unpack(buildTar([file(path)]))).rejects.toMatchObject({ code: 'invalid_argument' });
   },
 );
 
-test('an absolute name is taken below the root', async () => {
+test('extracts an absolute name below the root', async () => {
   await unpack(buildTar([file('/outside')]));
   expect(readFileSync(join(layer, 'outside'), 'utf8')).toBe('evil');
 });
 
-test('symbolic links lead nowhere else', async () => {
+test('resolves symbolic links inside the root', async () => {
   await unpack(
     buildTar([
       link('up', '../../../../../../../..'),
@@ -79,12 +79,12 @@ test('symbolic links lead nowhere else', async () => {
   expect(readFileSync(join(layer, 'outside'), 'utf8')).toBe('evil');
 });
 
-test('a symbolic link in a file’s place is replaced, not followed', async () => {
+test('replaces a symbolic link instead of writing through it', async () => {
   await unpack(buildTar([link('passwd', '/etc/passwd'), file('passwd', 'own')]));
   expect(lstatSync(join(layer, 'passwd')).isFile()).toBe(true);
 });
 
-test('hard links reach only what is inside', async () => {
+test('rejects hard links to files outside the root', async () => {
   const hard = (linkPath: string): ImageFile => ({ path: 'hard', type: 'link', linkPath });
   await expect(unpack(buildTar([hard('../outside')]))).rejects.toMatchObject({ code: 'invalid_argument' });
   await expect(unpack(buildTar([hard(join(root, 'outside'))]))).rejects.toMatchObject({
@@ -93,7 +93,7 @@ test('hard links reach only what is inside', async () => {
   await expect(unpack(buildTar([link('up', '../../../..'), hard(`up/${root}/outside`)]))).rejects.toThrow();
 });
 
-test('whiteouts of strange things stay inside', async () => {
+test('keeps malformed whiteouts inside the root', async () => {
   await unpack(
     buildTar([
       link('dir', '../..'),
@@ -106,7 +106,7 @@ test('whiteouts of strange things stay inside', async () => {
   expect(existsSync(join(root, 'outside'))).toBe(true);
 });
 
-test('a whiteout, then a directory of that name: what is below is hidden', async () => {
+test('makes a directory opaque if it follows a whiteout of the same name', async () => {
   await unpack(
     buildTar([
       file('.wh.etc'),
@@ -121,7 +121,7 @@ test('a whiteout, then a directory of that name: what is below is hidden', async
   expect(getXattr(join(layer, 'var'), 'trusted.overlay.opaque')?.toString()).toBe('y');
 });
 
-test('a layer cannot forge the marks of overlayfs', async () => {
+test('drops forged overlayfs attributes', async () => {
   const xattrs = new Map([
     ['trusted.overlay.redirect', Buffer.from('/etc')],
     ['user.kept', Buffer.from([0, 255, 10])],
@@ -131,7 +131,7 @@ test('a layer cannot forge the marks of overlayfs', async () => {
   expect([...(getXattr(join(layer, 'dir'), 'user.kept') ?? [])]).toEqual([0, 255, 10]);
 });
 
-test('bombs: too many bytes, too many entries, a size that lies', async () => {
+test('rejects archive bombs: too many bytes, too many entries, a false size', async () => {
   const zeros = gzipSync(buildTar([file('big', '\0'.repeat(30_000_000))]));
   await expect(unpack(zeros, { bytesMax: 1_000_000 })).rejects.toMatchObject({ code: 'too_large' });
   const many = buildTar(Array.from({ length: 1000 }, (_, index) => file(`f${String(index)}`, '')));
@@ -140,7 +140,7 @@ test('bombs: too many bytes, too many entries, a size that lies', async () => {
   await expect(unpack(lie)).rejects.toThrow('ends in the middle');
 });
 
-test('a layer with very many entries is unpacked', async () => {
+test('unpacks a layer with many entries', async () => {
   const count = testSize({ gate: 20_000, soak: 100_000 });
   const files = Array.from({ length: count }, (_, index) =>
     file(`d${String(index % 100)}/f${String(index)}`, 'x'),
@@ -149,7 +149,7 @@ test('a layer with very many entries is unpacked', async () => {
   expect(result).toMatchObject({ entryCount: count, sizeBytes: count });
 }, 300_000);
 
-test('broken compression is an error of the archive, the worker goes on', async () => {
+test('rejects corrupt compressed data, and keeps the worker usable', async () => {
   const good = gzipSync(buildTar([file('a')]));
   await expect(unpack(good.subarray(0, good.length - 12))).rejects.toMatchObject({
     code: 'invalid_argument',
@@ -167,7 +167,7 @@ test('broken compression is an error of the archive, the worker goes on', async 
   expect((await unpack(Buffer.concat([good, gzipSync(Buffer.alloc(0))]))).entryCount).toBe(1);
 });
 
-test('random archives never do worse than fail', async () => {
+test('does not crash the worker on random archives', async () => {
   const seed = Number(process.env['SKEP_SEED'] ?? '11');
   const prng = new Prng(seed);
   const names = [

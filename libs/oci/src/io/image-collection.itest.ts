@@ -44,7 +44,7 @@ async function load(name: string): Promise<string> {
   return loaded?.image.id ?? '';
 }
 
-test('what is loaded while other images are removed is whole', async () => {
+test('keeps images intact that are loaded while others are removed', async () => {
   const seed = Number(process.env['SKEP_SEED'] ?? testSize({ gate: 1, soak: Date.now() % 1_000_000 }));
   const random = new Prng(seed);
   const names = ['aaa', 'aab', 'abb', 'baa', 'bab'];

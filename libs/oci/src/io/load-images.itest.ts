@@ -54,11 +54,11 @@ function load(
 test.each([
   ['itself', { [madeUp(1)]: indexOf(madeUp(1)) }],
   ['the one that names it', { [madeUp(1)]: indexOf(madeUp(2)), [madeUp(2)]: indexOf(madeUp(1)) }],
-])('an index that names %s is refused', async (_which, blobs) => {
+])('rejects an index that refers to %s', async (_which, blobs) => {
   await expect(load(blobs)).rejects.toMatchObject({ code: 'invalid_argument' });
 });
 
-describe('an archive with an image for two platforms', () => {
+describe('a multi-platform archive', () => {
   const layers = [[{ path: 'file', type: 'file' as const, content: 'x' }]];
   const [amd64, arm64] = ['amd64', 'arm64'].map((architecture) =>
     buildImage({ layers, config: { os: 'linux', architecture } }),
@@ -76,12 +76,12 @@ describe('an archive with an image for two platforms', () => {
   test.each([
     ['arm64', arm64],
     ['amd64', amd64],
-  ])('gives the one for %s', async (architecture, wanted) => {
+  ])('loads the image for %s', async (architecture, wanted) => {
     const loaded = await load(blobs, { platform: { os: 'linux', architecture }, isPlatformAsked: true });
     expect(loaded.map((each) => each.image.id)).toEqual([wanted.imageId]);
   });
 
-  test('and an archive of docker save with one platform is refused for another', async () => {
+  test('rejects a single-platform archive for another platform', async () => {
     const asked = { platform: { os: 'linux', architecture: 'arm64' }, isPlatformAsked: true };
     const request = { store, scratchRoot: root, ...asked };
     const archive = (image: BuiltImage): Readable => Readable.from([buildArchive(image, ['box:1'])]);
@@ -93,7 +93,7 @@ describe('an archive with an image for two platforms', () => {
   });
 });
 
-test('an index below an index is followed to the image', async () => {
+test('follows a nested index to the image', async () => {
   const blobs = {
     [madeUp(1)]: indexOf(madeUp(2)),
     [madeUp(2)]: indexOf(image.manifestDigest, MEDIA_TYPES.ociManifest),

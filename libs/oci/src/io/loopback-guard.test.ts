@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 
 import { registryPool } from './registry-pool.ts';
 
-test('only a registry on the loopback can refer a node to its loopback', async () => {
+test('blocks loopback URLs unless the registry itself is on loopback', async () => {
   let connections = 0;
   const server = createServer((_request, response) => response.end()).on('connection', () => connections++);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

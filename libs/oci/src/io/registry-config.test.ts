@@ -16,11 +16,11 @@ test.each([
   ['registry.lan:5001', ['registry.lan:5000'], false],
   ['registry.lan:5001', ['registry.lan'], true],
   ['docker.io', ['10.0.0.0/8'], false],
-])('%s with %j', (domain, insecure, expected) => {
+])('checks whether %s is insecure with %j', (domain, insecure, expected) => {
   expect(isInsecureRegistry(domain, insecure)).toBe(expected);
 });
 
-test('an authority of its own is believed beside the public ones, for its registry alone', () => {
+test('trusts a private CA in addition to the public ones, for its registry only', () => {
   const config = { certificateAuthorities: { 'registry.lan:5000': 'PEM' } };
   const trusted = trustedAuthorities('registry.lan:5000', config);
   expect(trusted).toContain('PEM');
@@ -29,7 +29,7 @@ test('an authority of its own is believed beside the public ones, for its regist
   expect(trustedAuthorities('constructor', config)).toBeUndefined();
 });
 
-test('authorities are read from a directory like that of Docker, each time anew', () => {
+test('rereads CA certificates from a certs.d directory on each call', () => {
   const directory = mkdtempSync(join(tmpdir(), 'skep-certs-'));
   try {
     const config = { certificateDirectory: directory };

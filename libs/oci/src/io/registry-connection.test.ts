@@ -68,7 +68,7 @@ async function get(base: string, credentials: Credentials, times = 1): Promise<s
   }
 }
 
-test('a registry behind a redirect gets its own token, and never our credentials', async () => {
+test('uses an anonymous token for a registry behind a redirect', async () => {
   const target = await registryWithTokens();
   const front = await redirectTo(target.url);
   expect(await get(front.url, LOGIN, 2)).toBe('manifest');
@@ -76,7 +76,7 @@ test('a registry behind a redirect gets its own token, and never our credentials
   expect(front.seen).toEqual([`${PATH} -`, `${PATH} -`]);
 });
 
-test('a token service may redirect, and credentials stay with its origin', async () => {
+test('follows a token service redirect, and sends credentials only to its origin', async () => {
   const own = await registryWithTokens('/moved');
   expect(await get(own.url, LOGIN)).toBe('manifest');
   expect(own.seen.slice(1, 3)).toEqual(['/moved Basic', '/token Basic']);
@@ -89,7 +89,7 @@ test('a token service may redirect, and credentials stay with its origin', async
   expect([moved.seen[0], tokens.seen]).toEqual(['/token Basic', ['/token -', '/token -']]);
 });
 
-test('a refresh token does not follow a redirect to another origin', async () => {
+test('does not send a refresh token to another origin', async () => {
   const methods: unknown[] = [];
   const tokens = await serve((request, response) => {
     methods.push([request.method, request.headers['content-length']]);
@@ -100,7 +100,7 @@ test('a refresh token does not follow a redirect to another origin', async () =>
   expect(methods).toEqual([['GET', undefined]]);
 });
 
-test.each(['/hub', '/hub/', '/hub/v2'])('the path %s of a mirror comes before /v2/', async (path) => {
+test.each(['/hub', '/hub/', '/hub/v2'])('puts the mirror path %s before /v2/', async (path) => {
   const mirror = await serve((_, response) => response.end('manifest'));
   await get(`${mirror.url}${path}`, {});
   expect(mirror.seen).toEqual([`/hub${PATH} -`]);

@@ -84,7 +84,7 @@ async function pull(store: ImageStore, name: string, config: RegistryConfig = {}
   }
 }
 
-test('an image that is here costs no manifest: its tag is looked up by HEAD, its digest not at all', async () => {
+test('does not download a stored manifest: HEAD for a tag, no request for a digest', async () => {
   const [first, second] = [newImage(), newImage()];
   await push(first, 'app:1');
   await withStore(async (store) => {
@@ -117,7 +117,7 @@ test('an image that is here costs no manifest: its tag is looked up by HEAD, its
   });
 });
 
-test('a registry that wants a moment gets it', async () => {
+test('retries after a short rate limit', async () => {
   const image = newImage();
   await push(image, 'busy:1');
   const limited = new Map<string, number>();
@@ -141,7 +141,7 @@ test('a registry that wants a moment gets it', async () => {
   expect(isEarly).toBe(false);
 });
 
-test('a limit that lasts is told with its end, kept by everybody, and throws nothing away', async () => {
+test('reports a long rate limit with its duration, shares it between clients, and keeps the downloaded content', async () => {
   const image = newImage();
   await push(image, 'limited:1');
   const pauses = new RegistryPauses();
@@ -175,7 +175,7 @@ test('a limit that lasts is told with its end, kept by everybody, and throws not
   });
 });
 
-test('a blob that the registry takes long to accept is waited for', async () => {
+test('waits for a registry that is slow to accept a blob', async () => {
   const image = newImage();
   const config = { patience: { answerMs: 400, acceptMs: 20_000 } };
   front.meddle = ({ method }) => (method === 'PUT' ? { delayMs: 1500 } : 'pass');
@@ -183,7 +183,7 @@ test('a blob that the registry takes long to accept is waited for', async () => 
   expect(front.asked.filter((line) => line.startsWith('PUT'))).toHaveLength(3);
 });
 
-test('an upload that breaks begins anew, and one whose answer was lost is found out', async () => {
+test('retries a broken upload, and detects one whose response was lost', async () => {
   const image = newImage();
   let puts = 0;
   front.meddle = ({ method, url = '', socket }) => {

@@ -82,7 +82,7 @@ async function pushAndPull(domain: string, proxies: ProxySettings, isEncrypted =
   }
 }
 
-test('a registry with TLS is reached by CONNECT, with the account in the address of the proxy', async () => {
+test('tunnels to a TLS registry with CONNECT, using the credentials in the proxy URL', async () => {
   const domain = await registry(certificates);
   const { address, requests } = await proxy('bee hush-hush');
   expect(await pushAndPull(domain, { https: `http://bee:hush-hush@${address}` })).toBe(image.imageId);
@@ -93,7 +93,7 @@ test('a registry with TLS is reached by CONNECT, with the account in the address
   });
 });
 
-test('a registry without TLS has its own proxy, which is asked for whole addresses', async () => {
+test('sends absolute URLs to the HTTP proxy for a plain registry', async () => {
   const domain = await registry();
   const { address, requests } = await proxy('bee hush-hush');
   const proxies = { http: `http://bee:hush-hush@${address}` };
@@ -102,7 +102,7 @@ test('a registry without TLS has its own proxy, which is asked for whole address
   await expect(pushAndPull(domain, { http: address }, false)).rejects.toThrow(/407.*; add USER:PASSWORD@/);
 });
 
-test('what is excepted goes straight, and a proxy that is away is named', async () => {
+test('bypasses the proxy for excluded hosts, and names an unreachable proxy', async () => {
   const domain = await registry(certificates);
   const away = 'http://bee:hush-hush@127.0.0.1:1';
   const proxies = { https: away };

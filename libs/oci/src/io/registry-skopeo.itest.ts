@@ -146,7 +146,7 @@ function sha256(bytes: Buffer): string {
   return `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 }
 
-test('what we push, skopeo reads: the same digests from manifest to layers', async () => {
+test('pushes an image that skopeo reads with the same digests', async () => {
   const image = makeImage('pushed');
   const name = `${registry.domain}/read/back:1`;
   const digest = await publish(image, name);
@@ -169,7 +169,7 @@ test('what we push, skopeo reads: the same digests from manifest to layers', asy
   }
 });
 
-test('a layer in the format zstd:chunked, with a frame for each file, is unpacked', async () => {
+test('unpacks a zstd:chunked layer, which has a frame for each file', async () => {
   const archive = join(root, 'chunked.tar');
   await writeFile(archive, buildArchive(makeImage('many frames'), ['chunked:1']));
   const name = `${registry.domain}/chunked/app:1`;
@@ -180,7 +180,7 @@ test('a layer in the format zstd:chunked, with a frame for each file, is unpacke
   });
 });
 
-test('what skopeo pushes with zstd, we unpack; pushed on, it keeps its digests', async () => {
+test('unpacks zstd layers from skopeo, and pushes them with unchanged digests', async () => {
   const archive = join(root, 'zstd.tar');
   await writeFile(archive, buildArchive(makeImage('packed by zstd'), ['zstd:1']));
   const name = `${registry.domain}/zstd/app:1`;
@@ -201,7 +201,7 @@ test('what skopeo pushes with zstd, we unpack; pushed on, it keeps its digests',
   });
 });
 
-test('of an image for several platforms, each host takes its own', async () => {
+test('pulls the matching platform of a multi-platform image', async () => {
   const architectures = ['amd64', 'arm64', 's390x'];
   const images = architectures.map((architecture) => makeImage('multi', architecture));
   const repository = `${registry.domain}/multi/app`;
@@ -248,7 +248,7 @@ test('of an image for several platforms, each host takes its own', async () => {
   });
 });
 
-test('layers that a sibling repository has are mounted from there and not sent', async () => {
+test('mounts layers from another repository instead of uploading them', async () => {
   const image = makeImage('mounted');
   const [from, to] = [`${proxyDomain}/mount/from:1`, `${proxyDomain}/mount/to:1`];
   await publish(image, from);
@@ -279,7 +279,7 @@ test('layers that a sibling repository has are mounted from there and not sent',
   expect(passed.filter((line) => line.includes('/blobs/uploads/'))).toEqual([]);
 });
 
-test('a sibling that has lost the layers costs a full upload and nothing else', async () => {
+test('falls back to an upload if the mount source lacks the layers', async () => {
   const image = makeImage('sent after all');
   const to = `${proxyDomain}/lost/to:1`;
   await withStore(async (store) => {
@@ -293,7 +293,7 @@ test('a sibling that has lost the layers costs a full upload and nothing else', 
   });
 });
 
-test('an archive of ours is read by skopeo in both its forms, with several images in it', async () => {
+test('saves several images in an archive that skopeo reads in both formats', async () => {
   const images = [makeImage('first'), makeImage('second')];
   const names = ['exchange/first:1', 'exchange/second:2'];
   const archive = join(root, 'ours.tar');
@@ -320,7 +320,7 @@ test('an archive of ours is read by skopeo in both its forms, with several image
   }
 });
 
-test.each(['docker-archive', 'oci-archive'])('a %s of skopeo is loaded with its name', async (form) => {
+test.each(['docker-archive', 'oci-archive'])('loads a %s from skopeo with its name', async (form) => {
   const image = makeImage(`from ${form}`);
   const name = `${registry.domain}/archived/${form}:1`;
   await publish(image, name);

@@ -74,7 +74,7 @@ async function pull(store: ImageStore, domain: string, credentials?: Credentials
   }
 }
 
-test('a transfer that is cut again and again goes on where it was', async () => {
+test('resumes a transfer that is interrupted repeatedly', async () => {
   let cuts = 0;
   front.meddle = (request) => {
     const isBlob = request.url?.includes('/blobs/') === true;
@@ -88,7 +88,7 @@ test('a transfer that is cut again and again goes on where it was', async () => 
   expect(front.blobRanges.filter((range) => range.startsWith('bytes=')).length).toBeGreaterThan(5);
 });
 
-test('wrong bytes are found out by the digest and never kept', async () => {
+test('rejects and discards content that does not match its digest', async () => {
   front.meddle = (request) => (request.url?.includes('/blobs/') === true ? 'corrupt' : 'pass');
   await withStore(async (store) => {
     await expect(pull(store, front.domain)).rejects.toMatchObject({ code: 'data_loss' });
@@ -98,7 +98,7 @@ test('wrong bytes are found out by the digest and never kept', async () => {
   });
 }, 60_000);
 
-test('a blob that is damaged on the disk is found out and fetched again', async () => {
+test('detects and refetches a blob that is corrupt on disk', async () => {
   await withStore(async (store) => {
     await pull(store, registry.domain);
     await writeFile(store.content.blobPath(image.imageId), '{"damaged":true}');
@@ -110,7 +110,7 @@ test('a blob that is damaged on the disk is found out and fetched again', async 
   });
 });
 
-test('pulls of one image at the same time share their transfers', async () => {
+test('shares transfers between concurrent pulls of an image', async () => {
   await withStore(async (store) => {
     const ids = await Promise.all([
       pull(store, front.domain),
@@ -122,7 +122,7 @@ test('pulls of one image at the same time share their transfers', async () => {
   expect(front.blobRanges).toHaveLength(4);
 });
 
-test('a cancelled pull stops, and the next one resumes it', async () => {
+test('stops a cancelled pull, and resumes it in the next one', async () => {
   await withStore(async (store) => {
     const abort = new AbortController();
     front.meddle = (request) => {
@@ -144,7 +144,7 @@ test('a cancelled pull stops, and the next one resumes it', async () => {
   });
 });
 
-test('a full disk is a clear error, and what is in the store stays good', async () => {
+test('reports a full disk, and leaves the store consistent', async () => {
   const small = join(root, 'small');
   mkdirSync(small);
   execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=9m', 'skep-test', small]);
@@ -164,7 +164,7 @@ test('a full disk is a clear error, and what is in the store stays good', async 
   }
 });
 
-test('token authentication: the challenge is answered with the account, and the token is used for all', async () => {
+test("authenticates with a bearer token for the repository's scope", async () => {
   const asked: { scope: string | null; authorization: string | undefined }[] = [];
   front.meddle = (request, response) => {
     const url = new URL(request.url ?? '/', `http://${front.domain}`);
@@ -198,7 +198,7 @@ test('token authentication: the challenge is answered with the account, and the 
   expect(new Set(asked.map((each) => each.scope))).toEqual(new Set(['repository:app:pull']));
 });
 
-test('basic authentication with the real registry', async () => {
+test('authenticates with Basic credentials at a real registry', async () => {
   const htpasswdFile = join(root, 'htpasswd');
   await writeFile(htpasswdFile, 'bee:$2b$05$abcdefghijklmnopqrstuu4uoW5CdSDmY8cLkib7pLDRBlvRVo8Pe\n');
   const guarded = await startRegistry({ directory: join(root, 'guarded'), htpasswdFile });
@@ -233,7 +233,7 @@ test('basic authentication with the real registry', async () => {
   }
 });
 
-test('a mirror is asked first and its failure is not final', async () => {
+test('tries a mirror first, and falls back to the registry', async () => {
   const target = unwrap(parseReference(`${registry.domain}/app:1`));
   const config = { mirrors: { [registry.domain]: [`http://${front.domain}`] } };
   await withStore(async (store) => {

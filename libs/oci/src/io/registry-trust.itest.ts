@@ -104,7 +104,7 @@ function believing(domain: string, { authorityFile }: TestCertificates): { confi
   return { config: { certificateAuthorities: { [domain]: readFileSync(authorityFile, 'utf8') } } };
 }
 
-test('a certificate of an unknown authority is refused, of a known one believed, and unread where that is asked for', async () => {
+test('verifies the certificate against the configured CA, unless the registry is insecure', async () => {
   const domain = strictly(await start({ tls: certificates }));
   const name = `${domain}/tls/app:1`;
   await expect(push(name, {})).rejects.toMatchObject({
@@ -125,7 +125,7 @@ test('a certificate of an unknown authority is refused, of a known one believed,
   expect(JSON.parse(told)).toMatchObject({ Digest: image.manifestDigest });
 });
 
-test('an authority that is installed on the host is believed by a program that says so', async () => {
+test('trusts a system CA only after trustSystemCas', async () => {
   const name = `${strictly(await start({ tls: certificates }))}/none:1`;
   const program = `
     import { RegistryClient, believeHostAuthorities, parseReference } from '${new URL('../index.ts', import.meta.url).href}';
@@ -145,7 +145,7 @@ test('an authority that is installed on the host is believed by a program that s
   expect(await answer()).toMatch(/unable to verify|self.signed/);
 });
 
-test('an insecure registry may have TLS with any certificate, or none at all', async () => {
+test('accepts any certificate or plain HTTP from an insecure registry', async () => {
   const [encrypted, plain] = [await start({ tls: certificates }), await start({})];
   for (const domain of [strictly(encrypted), strictly(plain)]) {
     const insecure = { config: { insecureRegistries: [domain] } };
@@ -154,7 +154,7 @@ test('an insecure registry may have TLS with any certificate, or none at all', a
   await expect(pull(`${strictly(plain)}/any/app:1`, {})).rejects.toMatchObject({ code: 'unavailable' });
 });
 
-test('a mirror is believed by its own name: its authority counts, not that of the registry it stands for', async () => {
+test("applies the TLS settings of a mirror's own host, not those of the registry", async () => {
   const mirror = strictly(await start({ tls: certificates }));
   await push(`${mirror}/mirrored/app:1`, believing(mirror, certificates));
   const absent = '0.0.0.0:1';
@@ -188,7 +188,7 @@ function tokenAuthentication({ realm }: TokenService) {
   return { ...TOKEN_NAMES, realm, certificateFile: certificates.certificateFile };
 }
 
-test('tokens of a real service: refused without an account, good for push, mount and pull with one', async () => {
+test('pushes, mounts and pulls with tokens, and fails without valid credentials', async () => {
   const tokens = await startTokens();
   try {
     const { domain } = await start({ token: tokenAuthentication(tokens) });
@@ -217,7 +217,7 @@ test('tokens of a real service: refused without an account, good for push, mount
   }
 });
 
-test('an account that may not read where an image came from pushes it all the same, and can sign in', async () => {
+test('pushes without access to the mount source, and logs in despite a bogus challenge scope', async () => {
   const tokens = await startTokens((scope) => scope.startsWith('repository:team/'));
   const { domain } = await start({ token: tokenAuthentication(tokens) });
   const front = await RegistryFront.start(domain);
@@ -249,7 +249,7 @@ test('an account that may not read where an image came from pushes it all the sa
   }
 });
 
-test('what is pushed with an account is read with it by skopeo, and by nobody without', async () => {
+test('pushes with credentials an image that skopeo can read only with them', async () => {
   const htpasswdFile = join(root, 'htpasswd');
   await writeFile(htpasswdFile, 'bee:$2b$05$abcdefghijklmnopqrstuu4uoW5CdSDmY8cLkib7pLDRBlvRVo8Pe\n');
   const { domain } = await start({ htpasswdFile, tls: certificates });
@@ -262,7 +262,7 @@ test('what is pushed with an account is read with it by skopeo, and by nobody wi
   await expect(skopeo(...ask, `docker://${name}`)).rejects.toThrow(/authentication required|unauthorized/);
 });
 
-test('a registry with addresses of both families is reached over the one that works, though every connect takes long', async () => {
+test('reaches a dual-stack registry over the working family when connections are slow', async () => {
   const program = fileURLToPath(new URL('../testing/slow-network.ts', import.meta.url));
   const namespaces = ['--net', '--mount', '--propagation', 'private'];
   const { stdout } = await promisify(execFile)('unshare', [...namespaces, process.execPath, program, root]);

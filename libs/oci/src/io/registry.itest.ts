@@ -50,7 +50,7 @@ const image = buildImage({
   config: { cmd: ['/bin/sh'], labels: { made: 'here' } },
 });
 
-test('an image goes through load, push, pull and save with its digests unchanged', async () => {
+test('preserves digests through load, push, pull and save', async () => {
   const first = await ImageStore.open(join(root, 'first'));
   const archive = buildArchive(image, [`${registry.domain}/team/app:1.0`]);
   const loaded = await loadImages({

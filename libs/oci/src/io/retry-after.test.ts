@@ -16,6 +16,6 @@ test.each([
   ['soon', undefined],
   ['', undefined],
   [undefined, undefined],
-])('%j means %s ms', (header, expected) => {
+])('parses %j as %s ms', (header, expected) => {
   expect(parseRetryAfter(header, NOW_MS)).toBe(expected);
 });

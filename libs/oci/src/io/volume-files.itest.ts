@@ -51,7 +51,7 @@ const write = (path: string, source: Readable | string) =>
     typeof source === 'string' ? Readable.from([Buffer.from(source)]) : source,
   );
 
-test('a folder is told with what its files are', async () => {
+test('lists a directory with file metadata', async () => {
   const { entries, isCut } = await list('/');
   expect(entries.map(({ name }) => name)).toEqual(['absolute', 'conf', 'folder', 'inside', 'round', 'up']);
   expect(isCut).toBe(false);
@@ -63,14 +63,14 @@ test('a folder is told with what its files are', async () => {
 });
 
 test.each(['/../secret', 'conf/../../secret', 'up', 'absolute', 'folder/secret', 'round', 'conf/app.ini/x'])(
-  'no path leads out of a volume: %s',
+  'does not escape the volume through %s',
   async (path) => {
     await expect(read(path)).rejects.toMatchObject({ code: 'not_found' });
     await expect(list(path)).rejects.toMatchObject({ code: 'not_found' });
   },
 );
 
-test('a link within the volume is followed, and what is no file is refused', async () => {
+test('follows a link inside the volume, and rejects the wrong file type', async () => {
   expect(await read('inside')).toBe('old');
   await expect(read('conf')).rejects.toMatchObject({
     code: 'invalid_argument',
@@ -81,7 +81,7 @@ test('a link within the volume is followed, and what is no file is refused', asy
   await expect(write('missing/x', 'x')).rejects.toMatchObject({ code: 'not_found' });
 });
 
-test('a replaced file keeps owner and mode, a new one belongs to whom its folder does', async () => {
+test("keeps the owner and mode of a replaced file, and gives a new one the directory's owner", async () => {
   await write('inside', 'new');
   const file = join(root, 'conf', 'app.ini');
   expect(readFileSync(file, 'utf8')).toBe('new');
@@ -90,13 +90,13 @@ test('a replaced file keeps owner and mode, a new one belongs to whom its folder
   expect(statSync(join(root, 'conf', 'more.ini'))).toMatchObject({ uid: 33, gid: 34, mode: 0o100644 });
 });
 
-test('what is written through a link that leads out stays in the volume', async () => {
+test('keeps a write through an escaping link inside the volume', async () => {
   await write('up', 'mine');
   expect(readFileSync(join(host, 'secret'), 'utf8')).toBe('of the host');
   expect(readFileSync(join(root, 'up'), 'utf8')).toBe('mine');
 });
 
-test('content that breaks off changes nothing and leaves nothing', async () => {
+test('leaves no changes or temporary files after an interrupted write', async () => {
   const source = new PassThrough();
   source.write('half');
   const written = write('conf/app.ini', source);
