@@ -15,7 +15,7 @@ import { pino, type Logger } from 'pino';
 
 import { DELAY_MAX_MS, processTimers } from '@skep/io/timers';
 import { INVARIANT_EXIT_CODE, SwarmError, errorMessage, isJournal, journalLine, logFile } from '@skep/kernel';
-import { believeHostAuthorities } from '@skep/oci';
+import { trustSystemCas } from '@skep/oci';
 
 import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
 import { CONFIG_FILE, readConfigFile } from './config/config-file.ts';
@@ -109,7 +109,7 @@ async function run(config: AgentConfig): Promise<void> {
     log.fatal({ err: error }, 'swarmd failed');
     process.exit(INVARIANT_EXIT_CODE);
   });
-  believeHostAuthorities();
+  trustSystemCas();
   releaseMemoryWhenIdle(processMemory(processTimers));
   const host = takeHostService(process.env, process.pid);
   // processTimers do not keep the process alive, and no socket is open early in startup or late in shutdown.

@@ -1,7 +1,7 @@
 import { PassThrough, Readable } from 'node:stream';
 
 import { SwarmError } from '@skep/kernel';
-import type { FolderContent } from '@skep/oci';
+import type { DirectoryListing } from '@skep/oci';
 
 import type { DiskUsage, EngineApi, EngineEvent, EngineInfo, EventApi } from '../../engine/api/engine-api.ts';
 import type { ExecApi, ExecConfig, ExecDetails, StartedExec } from '../../engine/api/exec-api.ts';
@@ -357,7 +357,7 @@ export class FakeVolumes implements VolumeApi {
     await this.create({ name });
   }
 
-  async files(): Promise<FolderContent> {
+  async files(): Promise<DirectoryListing> {
     return { entries: [], isCut: false };
   }
 

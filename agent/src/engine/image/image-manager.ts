@@ -5,7 +5,7 @@ import { SwarmError, defined, unwrap } from '@skep/kernel';
 import {
   EMPTY_IMAGE_CONFIG,
   RegistryClient,
-  RegistryPauses,
+  RegistryRateLimits,
   decompressArchive,
   familiarName,
   familiarReference,
@@ -74,7 +74,7 @@ export class ImageManager implements ImageApi {
 
   constructor(context: EngineContext, registries: RegistryConfig, hooks: ImageManagerHooks) {
     this.#context = context;
-    this.#registries = { ...registries, pauses: new RegistryPauses() };
+    this.#registries = { ...registries, pauses: new RegistryRateLimits() };
     this.#hooks = hooks;
   }
 

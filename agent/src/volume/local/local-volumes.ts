@@ -4,7 +4,7 @@ import { join, posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError, defined, newHexId } from '@skep/kernel';
-import type { ArchivePool, FolderContent } from '@skep/oci';
+import type { ArchivePool, DirectoryListing } from '@skep/oci';
 import type { ContainerConfig, VolumeMountConfig } from '../../engine/api/container-config.ts';
 import type { EventApi } from '../../engine/api/engine-api.ts';
 import type { StateDb } from '../../engine/state/state-db.ts';
@@ -241,7 +241,7 @@ export class LocalVolumes implements VolumeApi {
     );
   }
 
-  files(name: string, path: string, entriesMax: number): Promise<FolderContent> {
+  files(name: string, path: string, entriesMax: number): Promise<DirectoryListing> {
     return this.#whileHeld(name, (root) => this.#options.pool.list({ kind: 'list', root, path, entriesMax }));
   }
 

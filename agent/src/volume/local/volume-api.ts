@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 
-import type { FolderContent } from '@skep/oci';
+import type { DirectoryListing } from '@skep/oci';
 
 /** A named directory that outlives containers. */
 export interface VolumeDetails {
@@ -59,7 +59,7 @@ export interface VolumeApi {
    * Lists a directory in a volume. Here and below, `path` is relative to the volume's root, and symbolic links cannot
    * escape it. @throws SwarmError `not_found`, or `invalid_argument` if it is not a directory.
    */
-  files(name: string, path: string, entriesMax: number): Promise<FolderContent>;
+  files(name: string, path: string, entriesMax: number): Promise<DirectoryListing>;
   /** Streams a file, or a tar archive of the file or directory at the path. */
   readFile(name: string, at: { readonly path: string; readonly asTar: boolean }): Promise<Readable>;
   /** Creates or replaces a file once the input is complete. A replaced file keeps its owner and mode. */

@@ -1,6 +1,6 @@
 import { PassThrough, Transform, Writable, type Readable } from 'node:stream';
 
-import { countPassed } from '@skep/oci/confined';
+import { trackStreamedBytes } from '@skep/oci/confined';
 
 import { THREAD_CHUNK_BYTES } from './record-output.ts';
 
@@ -16,7 +16,7 @@ export function producedStream(
   const abort = new AbortController();
   const output = new PassThrough({
     transform(chunk: Buffer, _encoding, callback): void {
-      countPassed(chunk.length);
+      trackStreamedBytes(chunk.length);
       callback(null, chunk);
     },
     destroy(error, callback): void {
@@ -79,7 +79,7 @@ export function coalesceChunks(): Transform {
           flush();
         }
       }
-      countPassed(chunk.length);
+      trackStreamedBytes(chunk.length);
       timer ??= setTimeout(flush, COALESCE_DELAY_MS);
       callback();
     },

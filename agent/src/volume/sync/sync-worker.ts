@@ -3,7 +3,7 @@ import { closeSync, openSync, readFileSync, renameSync, rmSync, statSync } from 
 import { join } from 'node:path';
 
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import { ConfinedWorker, confineTo, countPassed, isDiskFull } from '@skep/oci/confined';
+import { ConfinedWorker, chrootThread, trackStreamedBytes, isDiskFull } from '@skep/oci/confined';
 import type { TreeRecord } from '@skep/wire';
 import { TreeRecordReader, decodeTreeEntry } from '@skep/wire/tree-codec';
 
@@ -148,7 +148,7 @@ async function update(job: PassOptions, defer: Defer, output: RecordOutput | und
     rmSync(newPath, { force: true });
   });
   const catalog = closing(defer, new CatalogWriter(newPath));
-  confineTo(job.root);
+  chrootThread(job.root);
   const usage = new UsageCounter();
   if (output !== undefined && base.item === undefined && usage.advance(USAGE_SLICE_MS.first)) {
     output.add({ type: 'progress', totalBytes: usage.bytes });
@@ -178,7 +178,7 @@ async function capture(job: PassOptions & CloneOptions, defer: Defer): Promise<v
   defer(() => {
     closeSync(directoryFd);
   });
-  confineTo(job.root);
+  chrootThread(job.root);
   const output = new RecordOutput();
   const trustsSignatures = base.origin === origin;
   await walk(
@@ -190,7 +190,7 @@ async function capture(job: PassOptions & CloneOptions, defer: Defer): Promise<v
 }
 
 async function readClones(job: CloneOptions, defer: Defer): Promise<void> {
-  confineTo(job.cloneDir);
+  chrootThread(job.cloneDir);
   const list = closing(defer, new CatalogReader(CLONE_LIST));
   if (list.origin === '') {
     throw new SwarmError('data_loss', 'the list of reflinked files is missing or corrupt');
@@ -221,7 +221,7 @@ function* diffClones(list: CatalogReader, blocks: BlockDiffer, output: RecordOut
 }
 
 async function apply(root: string, defer: Defer): Promise<string> {
-  confineTo(root);
+  chrootThread(root);
   const applier = closing(defer, new TreeApplier());
   const reader = new TreeRecordReader();
   let reportedAt = -Infinity;
@@ -240,7 +240,7 @@ async function apply(root: string, defer: Defer): Promise<string> {
           return record.digest;
         }
       }
-      countPassed(chunk.length);
+      trackStreamedBytes(chunk.length);
       if (performance.now() - reportedAt > PROGRESS_MS) {
         report();
       }

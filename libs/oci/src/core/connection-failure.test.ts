@@ -27,8 +27,8 @@ test.each([
     'cannot resolve registry.lan (getaddrinfo ENOTFOUND registry.lan); check the name and the DNS settings of this host',
   ],
   ['connect ECONNREFUSED 10.0.0.9:5000', 'ECONNREFUSED', 'connect ECONNREFUSED 10.0.0.9:5000'],
-])('describes %s', (message, code, words) => {
-  expect(describeConnectionFailure(failure(message, code), registry)).toBe(words);
+])('describes %s', (message, code, expected) => {
+  expect(describeConnectionFailure(failure(message, code), registry)).toBe(expected);
 });
 
 test('reports the first error of an AggregateError', () => {

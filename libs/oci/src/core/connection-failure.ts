@@ -19,7 +19,7 @@ const UNKNOWN_AUTHORITY = new Set([
   'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
-const TIME = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
+const VALIDITY_PERIOD = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
 
 /**
  * Returns an error message with a hint for a failed registry connection. `authorities` is the directory with registry
@@ -35,11 +35,11 @@ export function describeConnectionFailure(
     return `the registry uses plain HTTP; if that is intended, add insecure-registry: [${host}] to /etc/skep/swarmd.yaml on each node`;
   }
   if (UNKNOWN_AUTHORITY.has(name)) {
-    const remedy =
+    const hint =
       authorities === undefined ? '' : `; copy the CA certificate to ${authorities}/${host}/ca.crt`;
-    return `its certificate is signed by an unknown authority (${message})${remedy}`;
+    return `its certificate is signed by an unknown authority (${message})${hint}`;
   }
-  if (TIME.has(name)) {
+  if (VALIDITY_PERIOD.has(name)) {
     return `${message}; check the certificate and the clock of this host`;
   }
   if (name === 'ENOTFOUND' || name === 'EAI_AGAIN') {
@@ -50,10 +50,10 @@ export function describeConnectionFailure(
 
 /** Unwraps undici's wrapper errors, and the AggregateError of a host with several addresses. */
 function innermost(error: unknown): SocketError {
-  const one = error instanceof Error ? (error as SocketError) : { message: String(error) };
-  const [first] = one.errors ?? [];
+  const current = error instanceof Error ? (error as SocketError) : { message: String(error) };
+  const [first] = current.errors ?? [];
   if (first !== undefined) {
     return innermost(first);
   }
-  return one.message === '' && one.cause !== undefined ? innermost(one.cause) : one;
+  return current.message === '' && current.cause !== undefined ? innermost(current.cause) : current;
 }

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { parseAuthChallenges } from './auth-challenge.ts';
 import { isDigest } from './digest.ts';
 import { parseImageConfig, renderImageConfig } from './image-config.ts';
-import { cleanEntryPath, entryMeaning } from './layer-entry.ts';
+import { cleanEntryPath, classifyEntry } from './layer-entry.ts';
 import { parseManifest } from './manifest.ts';
 import { parsePlatform } from './platform.ts';
 import { formatReference, parseReference, repositoryName } from './reference.ts';
@@ -206,14 +206,14 @@ test('accepts only archive paths that stay inside the root', { timeout: timeoutM
       if (cleaned.ok) {
         expect(cleaned.value.split('/')).not.toContain('..');
         expect(cleaned.value).not.toMatch(/^\/|\0/);
-        entryMeaning(cleaned.value);
+        classifyEntry(cleaned.value);
       }
     },
   );
 });
 
 test('rejects a corrupt tar archive only with a descriptive error', { timeout: timeoutMs }, () => {
-  const whole = Uint8Array.from([
+  const intact = Uint8Array.from([
     ...encodeTarHeader({ path: 'a'.repeat(150), type: 'file', sizeBytes: 700 }),
     ...new Uint8Array(700),
     ...tarPadding(700),
@@ -221,20 +221,20 @@ test('rejects a corrupt tar archive only with a descriptive error', { timeout: t
     ...tarEnd(),
   ]);
   const breakage = fc.record({
-    edits: fc.array(fc.tuple(fc.nat(whole.length - 1), fc.nat(255)), { maxLength: 8 }),
-    length: fc.nat(whole.length),
+    edits: fc.array(fc.tuple(fc.nat(intact.length - 1), fc.nat(255)), { maxLength: 8 }),
+    length: fc.nat(intact.length),
     chunkBytes: fc.integer({ min: 1, max: 2000 }),
     fixChecksum: fc.boolean(),
   });
   check(breakage, ({ edits, length, chunkBytes, fixChecksum }) => {
-    const bytes = whole.slice(0, length);
+    const bytes = intact.slice(0, length);
     for (const [position, value] of edits) {
       bytes.fill(value, position, position + 1);
     }
     for (let block = 0; fixChecksum && block + 512 <= bytes.length; block += 512) {
-      signHeader(bytes.subarray(block, block + 512));
+      fixHeaderChecksum(bytes.subarray(block, block + 512));
     }
-    readWhole(bytes, chunkBytes);
+    readArchive(bytes, chunkBytes);
   });
 });
 
@@ -266,7 +266,7 @@ test('does not throw on any auth header or platform string', { timeout: timeoutM
 });
 
 /** Recomputes a header's checksum, so that the reader reaches the corrupted field. */
-function signHeader(block: Uint8Array): void {
+function fixHeaderChecksum(block: Uint8Array): void {
   if (block.subarray(257, 262).join() !== '117,115,116,97,114') {
     return;
   }
@@ -275,7 +275,7 @@ function signHeader(block: Uint8Array): void {
   block.set(new TextEncoder().encode(`${sum.toString(8).padStart(6, '0')}\0 `), 148);
 }
 
-function readWhole(bytes: Uint8Array, chunkBytes: number): void {
+function readArchive(bytes: Uint8Array, chunkBytes: number): void {
   let contentBytes = 0;
   const reader = new TarReader({
     entry: () => undefined,

@@ -204,39 +204,39 @@ function toHealthcheck(
 
 /** Serializes an image configuration as JSON. The inverse of {@link parseImageConfig}. */
 export function renderImageConfig(config: ImageConfig, extensions: object = {}): string {
-  const empty = (keys: readonly string[]): Record<string, object> | undefined =>
+  const keySet = (keys: readonly string[]): Record<string, object> | undefined =>
     keys.length === 0 ? undefined : Object.fromEntries(keys.map((key) => [key, {}]));
-  const some = (items: readonly string[]): readonly string[] | undefined =>
+  const nonEmptyList = (items: readonly string[]): readonly string[] | undefined =>
     items.length === 0 ? undefined : items;
-  const filled = (value: string): string | undefined => (value === '' ? undefined : value);
+  const nonEmptyText = (value: string): string | undefined => (value === '' ? undefined : value);
   return JSON.stringify({
-    created: filled(config.created),
-    author: filled(config.author),
-    comment: filled(config.comment),
+    created: nonEmptyText(config.created),
+    author: nonEmptyText(config.author),
+    comment: nonEmptyText(config.comment),
     architecture: config.architecture,
-    variant: filled(config.variant),
+    variant: nonEmptyText(config.variant),
     os: config.os,
     config: {
-      User: filled(config.user),
-      ExposedPorts: empty(config.exposedPorts),
-      Env: some(config.env),
-      Entrypoint: some(config.entrypoint),
-      Cmd: some(config.cmd),
-      Volumes: empty(config.volumes),
-      WorkingDir: filled(config.workingDir),
+      User: nonEmptyText(config.user),
+      ExposedPorts: keySet(config.exposedPorts),
+      Env: nonEmptyList(config.env),
+      Entrypoint: nonEmptyList(config.entrypoint),
+      Cmd: nonEmptyList(config.cmd),
+      Volumes: keySet(config.volumes),
+      WorkingDir: nonEmptyText(config.workingDir),
       Labels: Object.keys(config.labels).length === 0 ? undefined : config.labels,
-      StopSignal: filled(config.stopSignal),
+      StopSignal: nonEmptyText(config.stopSignal),
       Healthcheck: renderHealthcheck(config.healthcheck),
-      Shell: some(config.shell),
-      OnBuild: some(config.onBuild),
+      Shell: nonEmptyList(config.shell),
+      OnBuild: nonEmptyList(config.onBuild),
       ArgsEscaped: config.argsEscaped,
     },
     rootfs: { type: 'layers', diff_ids: config.diffIds },
     history: config.history.map((entry) => ({
-      created: filled(entry.created),
-      created_by: filled(entry.createdBy),
-      author: filled(entry.author),
-      comment: filled(entry.comment),
+      created: nonEmptyText(entry.created),
+      created_by: nonEmptyText(entry.createdBy),
+      author: nonEmptyText(entry.author),
+      comment: nonEmptyText(entry.comment),
       empty_layer: entry.isEmptyLayer ? true : undefined,
     })),
     ...extensions,

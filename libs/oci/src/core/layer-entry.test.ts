@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { cleanEntryPath, entryMeaning, opaqueName, whiteoutName } from './layer-entry.ts';
+import { cleanEntryPath, classifyEntry, opaqueName, whiteoutName } from './layer-entry.ts';
 
 describe('cleanEntryPath', () => {
   test.each([
@@ -45,13 +45,13 @@ describe('classifyEntry', () => {
     ['a/.wh...', 'ignored', 'a/.wh...'],
     ['a/.wh..', 'ignored', 'a/.wh..'],
     ['a/.wh.x/y', 'plain', 'a/.wh.x/y'],
-  ])('classifies %s', (path, kind, meant) => {
-    expect(entryMeaning(path)).toEqual({ kind, path: meant });
+  ])('classifies %s', (path, kind, target) => {
+    expect(classifyEntry(path)).toEqual({ kind, path: target });
   });
 
   test('round-trips whiteout and opaque names', () => {
-    expect(entryMeaning(whiteoutName('a/b'))).toEqual({ kind: 'whiteout', path: 'a/b' });
-    expect(entryMeaning(opaqueName('a'))).toEqual({ kind: 'opaque', path: 'a' });
-    expect(entryMeaning(opaqueName(''))).toEqual({ kind: 'opaque', path: '' });
+    expect(classifyEntry(whiteoutName('a/b'))).toEqual({ kind: 'whiteout', path: 'a/b' });
+    expect(classifyEntry(opaqueName('a'))).toEqual({ kind: 'opaque', path: 'a' });
+    expect(classifyEntry(opaqueName(''))).toEqual({ kind: 'opaque', path: '' });
   });
 });

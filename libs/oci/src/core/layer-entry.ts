@@ -47,7 +47,7 @@ function byteLength(text: string): number {
 }
 
 /** The kind of a layer entry (OCI image spec, layer: whiteouts). */
-export type EntryMeaning =
+export type LayerEntry =
   | { readonly kind: 'plain'; readonly path: string }
   /** Deletes `path` from the lower layers. */
   | { readonly kind: 'whiteout'; readonly path: string }
@@ -57,7 +57,7 @@ export type EntryMeaning =
   | { readonly kind: 'ignored'; readonly path: string };
 
 /** Distinguishes whiteouts from plain entries. `path` must be clean. */
-export function entryMeaning(path: string): EntryMeaning {
+export function classifyEntry(path: string): LayerEntry {
   const slash = path.lastIndexOf('/');
   const directory = slash === -1 ? '' : path.slice(0, slash);
   const name = path.slice(slash + 1);

@@ -7,6 +7,6 @@ const REF_NAME = 'org.opencontainers.image.ref.name';
  * the same.
  */
 export function nameInLayout(annotations: Readonly<Record<string, string>> | undefined): string | undefined {
-  const own = annotations?.[REF_NAME] ?? '';
-  return annotations?.[FULL_NAME] ?? (/[:/]/.test(own) ? own : undefined);
+  const refName = annotations?.[REF_NAME] ?? '';
+  return annotations?.[FULL_NAME] ?? (/[:/]/.test(refName) ? refName : undefined);
 }

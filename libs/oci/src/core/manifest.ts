@@ -95,12 +95,12 @@ export function parseManifest(bytes: Uint8Array, contentType?: string): Result<I
     const where = issue === undefined ? '' : ` at ${issue.path.join('.') || 'top'}: ${issue.message}`;
     return fail('invalid_argument', `the manifest is malformed${where}`);
   }
-  const stated = parsed.data.mediaType ?? contentType ?? '';
+  const declared = parsed.data.mediaType ?? contentType ?? '';
   if ('manifests' in parsed.data) {
-    const mediaType = isIndexType(stated) ? stated : MEDIA_TYPES.ociIndex;
+    const mediaType = isIndexType(declared) ? declared : MEDIA_TYPES.ociIndex;
     return ok({ kind: 'index', mediaType, manifests: parsed.data.manifests });
   }
-  const mediaType = isManifestType(stated) ? stated : MEDIA_TYPES.ociManifest;
+  const mediaType = isManifestType(declared) ? declared : MEDIA_TYPES.ociManifest;
   return ok({ kind: 'manifest', mediaType, config: parsed.data.config, layers: parsed.data.layers });
 }
 
@@ -131,10 +131,10 @@ function isSchema1(document: unknown, contentType: string | undefined): boolean 
  * Returns the index entry that best matches a platform. Attestations never match. The error lists the available
  * platforms.
  */
-export function choosePlatform(index: ImageIndex, wanted: Platform): Result<Descriptor> {
+export function choosePlatform(index: ImageIndex, requested: Platform): Result<Descriptor> {
   let best: { distance: number; descriptor: Descriptor } | undefined;
   for (const descriptor of index.manifests) {
-    const distance = distanceOf(descriptor, wanted);
+    const distance = distanceOf(descriptor, requested);
     if (distance !== undefined && (best === undefined || distance < best.distance)) {
       best = { distance, descriptor };
     }
@@ -147,16 +147,16 @@ export function choosePlatform(index: ImageIndex, wanted: Platform): Result<Desc
     .map((entry) => formatPlatform(toPlatform(entry)));
   return fail(
     'not_found',
-    `no matching manifest for ${formatPlatform(wanted)} in the manifest list entries; available platforms: ${present.join(', ') || 'none'}`,
+    `no matching manifest for ${formatPlatform(requested)} in the manifest list entries; available platforms: ${present.join(', ') || 'none'}`,
   );
 }
 
-function distanceOf(descriptor: Descriptor, wanted: Platform): number | undefined {
+function distanceOf(descriptor: Descriptor, requested: Platform): number | undefined {
   if (!isManifestType(descriptor.mediaType) && !isIndexType(descriptor.mediaType)) {
     return undefined;
   }
   // An entry without a platform matches anything, with the lowest priority.
-  return descriptor.platform === undefined ? 100 : platformDistance(wanted, toPlatform(descriptor));
+  return descriptor.platform === undefined ? 100 : platformDistance(requested, toPlatform(descriptor));
 }
 
 function toPlatform(descriptor: Descriptor): Platform {

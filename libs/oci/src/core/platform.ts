@@ -37,8 +37,8 @@ export function platformFromNodeArch(arch: string): Platform {
 export function normalizePlatform(platform: Platform): Platform {
   const architecture = ALIASES[platform.architecture] ?? platform.architecture;
   const implied = architecture === 'arm64' ? 'v8' : architecture === 'arm' ? 'v7' : undefined;
-  const given = platform.variant === '' ? undefined : platform.variant;
-  const variant = given ?? implied;
+  const explicit = platform.variant === '' ? undefined : platform.variant;
+  const variant = explicit ?? implied;
   return defined({ os: platform.os, architecture, variant });
 }
 
@@ -85,8 +85,8 @@ const ARM_FALLBACKS: Readonly<Record<string, readonly string[]>> = {
  * Ranks `candidate` for `requested`: 0 is an exact match, higher is worse, and undefined is incompatible. amd64
  * variants (v2, v3) match only on request. ARM falls back to older variants.
  */
-export function platformDistance(wanted: Platform, candidate: Platform): number | undefined {
-  const want = normalizePlatform(wanted);
+export function platformDistance(requested: Platform, candidate: Platform): number | undefined {
+  const want = normalizePlatform(requested);
   const have = normalizePlatform(candidate);
   if (want.os !== have.os || want.architecture !== have.architecture) {
     return undefined;

@@ -62,18 +62,18 @@ export class TarReader {
     while (offset < chunk.length) {
       switch (this.#state) {
         case 'header':
-          offset = this.#takeHeader(chunk, offset);
+          offset = this.#consumeHeader(chunk, offset);
           break;
         case 'content':
-          offset = this.#takeContent(chunk, offset);
+          offset = this.#consumeContent(chunk, offset);
           break;
         case 'extended':
-          offset = this.#takeExtended(chunk, offset);
+          offset = this.#consumeExtended(chunk, offset);
           break;
         case 'padding': {
-          const taken = Math.min(this.#paddingLeft, chunk.length - offset);
-          this.#paddingLeft -= taken;
-          offset += taken;
+          const count = Math.min(this.#paddingLeft, chunk.length - offset);
+          this.#paddingLeft -= count;
+          offset += count;
           if (this.#paddingLeft === 0) {
             this.#state = this.#afterPadding;
           }
@@ -99,15 +99,15 @@ export class TarReader {
     }
   }
 
-  #takeHeader(chunk: Uint8Array, offset: number): number {
-    const taken = Math.min(TAR_BLOCK_BYTES - this.#blockFill, chunk.length - offset);
-    this.#block.set(chunk.subarray(offset, offset + taken), this.#blockFill);
-    this.#blockFill += taken;
+  #consumeHeader(chunk: Uint8Array, offset: number): number {
+    const count = Math.min(TAR_BLOCK_BYTES - this.#blockFill, chunk.length - offset);
+    this.#block.set(chunk.subarray(offset, offset + count), this.#blockFill);
+    this.#blockFill += count;
     if (this.#blockFill === TAR_BLOCK_BYTES) {
       this.#blockFill = 0;
       this.#readHeader();
     }
-    return offset + taken;
+    return offset + count;
   }
 
   #readHeader(): void {
@@ -124,7 +124,7 @@ export class TarReader {
       this.#startExtended(letter, checkSize(readNumber(block, 124, 12)));
       return;
     }
-    const entry = this.#makeEntry(block, letter);
+    const entry = this.#parseEntry(block, letter);
     this.#pax = new Map();
     this.#longPath = undefined;
     this.#longLink = undefined;
@@ -144,14 +144,14 @@ export class TarReader {
     }
   }
 
-  #takeExtended(chunk: Uint8Array, offset: number): number {
-    const taken = Math.min(this.#extended.length - this.#extendedFill, chunk.length - offset);
-    this.#extended.set(chunk.subarray(offset, offset + taken), this.#extendedFill);
-    this.#extendedFill += taken;
+  #consumeExtended(chunk: Uint8Array, offset: number): number {
+    const count = Math.min(this.#extended.length - this.#extendedFill, chunk.length - offset);
+    this.#extended.set(chunk.subarray(offset, offset + count), this.#extendedFill);
+    this.#extendedFill += count;
     if (this.#extendedFill === this.#extended.length) {
       this.#finishExtended();
     }
-    return offset + taken;
+    return offset + count;
   }
 
   #finishExtended(): void {
@@ -170,7 +170,7 @@ export class TarReader {
     this.#enterPadding(bytes.length);
   }
 
-  #makeEntry(block: Uint8Array, letter: string): TarEntry {
+  #parseEntry(block: Uint8Array, letter: string): TarEntry {
     const pax = (key: string): Uint8Array | undefined => this.#pax.get(key) ?? this.#globalPax.get(key);
     const text = (key: string): string | undefined => {
       const value = pax(key);
@@ -224,16 +224,16 @@ export class TarReader {
     }
   }
 
-  #takeContent(chunk: Uint8Array, offset: number): number {
-    const taken = Math.min(this.#contentLeft, chunk.length - offset);
-    this.#sink.data(chunk.subarray(offset, offset + taken));
-    this.#contentLeft -= taken;
+  #consumeContent(chunk: Uint8Array, offset: number): number {
+    const count = Math.min(this.#contentLeft, chunk.length - offset);
+    this.#sink.data(chunk.subarray(offset, offset + count));
+    this.#contentLeft -= count;
     if (this.#contentLeft === 0) {
       this.#sink.entryEnd();
       this.#state = this.#paddingLeft === 0 ? 'header' : 'padding';
       this.#afterPadding = 'header';
     }
-    return offset + taken;
+    return offset + count;
   }
 
   #enterPadding(sizeBytes: number): void {
@@ -267,8 +267,8 @@ function checkChecksum(block: Uint8Array): void {
     unsigned += byte;
     signed += byte > 127 ? byte - 256 : byte;
   }
-  const stated = readNumber(block, 148, 8);
-  if (stated !== unsigned && stated !== signed) {
+  const declared = readNumber(block, 148, 8);
+  if (declared !== unsigned && declared !== signed) {
     throw malformed('a header has an invalid checksum');
   }
 }

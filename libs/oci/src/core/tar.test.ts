@@ -4,7 +4,7 @@ import type { TarEntry, TarEntryType } from './tar-entry.ts';
 import { TarReader } from './tar-reader.ts';
 import { encodeTarHeader, tarEnd, tarPadding } from './tar-writer.ts';
 
-interface Found {
+interface ParsedEntry {
   readonly entry: TarEntry;
   readonly content: string;
 }
@@ -13,7 +13,7 @@ function concatenate(parts: readonly Uint8Array[]): Uint8Array {
   return new Uint8Array(parts.flatMap((part) => [...part]));
 }
 
-function read(bytes: Uint8Array, chunkBytes: number): Found[] {
+function read(bytes: Uint8Array, chunkBytes: number): ParsedEntry[] {
   const found: { entry: TarEntry; content: string }[] = [];
   const reader = new TarReader({
     entry: (entry) => found.push({ entry, content: '' }),
@@ -55,14 +55,14 @@ describe('tar', () => {
       fc.property(
         fc.array(entries, { maxLength: 5 }),
         fc.integer({ min: 1, max: 2000 }),
-        (given, chunkBytes) => {
-          const parts = given.flatMap(({ content, ...entry }) => {
+        (inputs, chunkBytes) => {
+          const parts = inputs.flatMap(({ content, ...entry }) => {
             const bytes = new TextEncoder().encode(entry.type === 'file' ? content : '');
             return [encodeTarHeader({ ...entry, sizeBytes: bytes.length }), bytes, tarPadding(bytes.length)];
           });
           const found = read(concatenate([...parts, tarEnd()]), chunkBytes);
           expect(found).toEqual(
-            given.map(({ content, ...entry }) => ({
+            inputs.map(({ content, ...entry }) => ({
               entry: {
                 ...entry,
                 path: entry.type === 'directory' ? `${entry.path}/` : entry.path,

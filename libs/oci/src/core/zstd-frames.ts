@@ -60,7 +60,7 @@ export class ZstdFrameSplitter {
 
   /** @throws SwarmError `invalid_argument` for bytes that are not a frame. */
   push(chunk: Uint8Array): Uint8Array[] {
-    const pieces: Uint8Array[] = [];
+    const chunks: Uint8Array[] = [];
     let start = 0;
     let offset = 0;
     while (offset < chunk.length || ('pass' in this.#step && this.#step.pass === 0)) {
@@ -78,12 +78,12 @@ export class ZstdFrameSplitter {
       offset += passed;
       this.#step = passed < step.pass ? { ...step, pass: step.pass - passed } : this.#walk.next(0).value;
       if (passed === step.pass && step.endsFrame === true) {
-        pieces.push(chunk.subarray(start, offset));
+        chunks.push(chunk.subarray(start, offset));
         start = offset;
         this.#isInFrame = false;
       }
     }
-    return start < chunk.length ? [...pieces, chunk.subarray(start)] : pieces;
+    return start < chunk.length ? [...chunks, chunk.subarray(start)] : chunks;
   }
 
   /** @throws SwarmError `invalid_argument` if the stream ended inside a frame. */

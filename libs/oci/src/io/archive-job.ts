@@ -8,7 +8,7 @@ export type ArchiveJob =
   | ListJob
   | ContentJob
   | ReplaceJob
-  | ResolveOwnerJob
+  | ReadFilesJob
   | AdjustJob;
 
 /** Unpacks an archive (plain, gzip or zstd) into `directory` below `root`. */
@@ -80,7 +80,7 @@ export interface ListJob {
   readonly entriesMax: number;
 }
 
-export interface FolderContent {
+export interface DirectoryListing {
   /** Sorted by name. */
   readonly entries: readonly (Omit<ConfinedStat, 'resolvedPath'> & { readonly name: string })[];
   /** Whether the listing was truncated at `entriesMax`. */
@@ -105,7 +105,7 @@ export interface ReplaceJob {
 }
 
 /** Reads small files such as `/etc/passwd` below `root`. A missing file yields undefined. */
-export interface ResolveOwnerJob {
+export interface ReadFilesJob {
   readonly kind: 'read';
   readonly root: string;
   readonly paths: readonly string[];

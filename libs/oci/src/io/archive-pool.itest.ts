@@ -29,14 +29,14 @@ test('releases the file system on close, also after failed jobs', async () => {
     const archivePath = join(disk, 'archive.tar');
     writeFileSync(archivePath, archive);
     const pool = new ArchivePool();
-    const ends = await Promise.allSettled(
+    const results = await Promise.allSettled(
       Array.from({ length: JOBS }, (_, job) => {
-        const place = join(disk, String(job));
-        mkdirSync(place);
-        return pool.unpack({ kind: 'unpack', root: place, directory: '', archivePath, asLayer: true });
+        const destination = join(disk, String(job));
+        mkdirSync(destination);
+        return pool.unpack({ kind: 'unpack', root: destination, directory: '', archivePath, asLayer: true });
       }),
     );
-    expect(ends).toContainEqual({
+    expect(results).toContainEqual({
       status: 'rejected',
       reason: expect.objectContaining({ code: 'resource_exhausted' }) as unknown,
     });

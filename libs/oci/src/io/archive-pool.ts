@@ -4,11 +4,11 @@ import type {
   ArchiveJob,
   ConfinedStat,
   ContentJob,
-  FolderContent,
+  DirectoryListing,
   ListJob,
   PackJob,
   ReplaceJob,
-  ResolveOwnerJob,
+  ReadFilesJob,
   StatJob,
   UnpackJob,
   UnpackResult,
@@ -60,8 +60,8 @@ export class ArchivePool {
   }
 
   /** Lists a directory. */
-  async list(job: ListJob): Promise<FolderContent> {
-    return (await this.#pool.run(job)) as FolderContent;
+  async list(job: ListJob): Promise<DirectoryListing> {
+    return (await this.#pool.run(job)) as DirectoryListing;
   }
 
   #stream(job: PackJob | ContentJob): Readable {
@@ -83,7 +83,7 @@ export class ArchivePool {
   }
 
   /** Reads small files below a root, or returns undefined for each missing one. */
-  async read(job: ResolveOwnerJob): Promise<readonly (Uint8Array | undefined)[]> {
+  async read(job: ReadFilesJob): Promise<readonly (Uint8Array | undefined)[]> {
     return (await this.#pool.run(job)) as readonly (Uint8Array | undefined)[];
   }
 

@@ -23,7 +23,7 @@ import type {
   ConfinedStat,
   ContentJob,
   PackJob,
-  ResolveOwnerJob,
+  ReadFilesJob,
   StatJob,
   UnpackJob,
   UnpackResult,
@@ -31,10 +31,10 @@ import type {
 import { ConfinedWorker } from './confined-worker.ts';
 import { decompress } from './decompress.ts';
 import { ArchiveExtractor } from './extract-archive.ts';
-import { confineTo } from './native.ts';
+import { chrootThread } from './native.ts';
 import { packArchive } from './pack-archive.ts';
-import { countPassed } from './passed-buffers.ts';
-import { listFolder, readContent, replaceFile } from './volume-files.ts';
+import { trackStreamedBytes } from './passed-buffers.ts';
+import { listDirectory, readContent, replaceFile } from './volume-files.ts';
 
 /*
  * Worker thread for untrusted archives. It has a private root directory (unshare CLONE_FS) and chroots to each job's
@@ -57,22 +57,22 @@ async function perform(job: ArchiveJob): Promise<unknown> {
     case 'pack':
       return pack(job);
     case 'stat':
-      confineTo(job.root);
-      return describePaths(job);
+      chrootThread(job.root);
+      return statPaths(job);
     case 'list':
-      confineTo(job.root);
-      return listFolder(job.path, job.entriesMax);
+      chrootThread(job.root);
+      return listDirectory(job.path, job.entriesMax);
     case 'content':
       return content(job);
     case 'replace':
-      confineTo(job.root);
+      chrootThread(job.root);
       await replaceFile(job.path, worker.input);
       return null;
     case 'read':
-      confineTo(job.root);
+      chrootThread(job.root);
       return readFiles(job);
     case 'adjust':
-      confineTo(job.root);
+      chrootThread(job.root);
       return adjust(job);
   }
 }
@@ -82,7 +82,7 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
     job.archivePath === undefined
       ? worker.input
       : createReadStream('', { fd: openSync(job.archivePath, 'r'), highWaterMark: READ_CHUNK_BYTES });
-  confineTo(job.root);
+  chrootThread(job.root);
   const directory = cleanEntryPath(job.directory);
   if (!directory.ok) {
     throw directory.error;
@@ -104,7 +104,7 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
     for await (const chunk of await decompressed(archive)) {
       hash.update(chunk);
       reader.push(chunk);
-      countPassed(chunk.length);
+      trackStreamedBytes(chunk.length);
     }
     reader.finish();
     extractor.finish();
@@ -112,7 +112,7 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
     throw describeStreamError(error);
   } finally {
     extractor.abandon();
-    await closed(archive);
+    await closeStream(archive);
   }
   return {
     diffId: `sha256:${hash.digest('hex')}`,
@@ -124,7 +124,7 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
 }
 
 /** Waits until the stream's file is closed. It would leak if the thread terminated first. */
-async function closed(stream: Readable): Promise<void> {
+async function closeStream(stream: Readable): Promise<void> {
   stream.destroy();
   if (!stream.closed) {
     await new Promise<void>((resolve) => {
@@ -134,19 +134,19 @@ async function closed(stream: Readable): Promise<void> {
 }
 
 async function decompressed(archive: Readable): Promise<AsyncIterable<Buffer>> {
-  const head = await firstBytes(archive);
+  const head = await peekMagic(archive);
   return decompress(countBytes(archive), detectCompression(head));
 }
 
 function countBytes(archive: Readable): Transform {
   let bytes = 0;
-  let told = 0;
+  let reported = 0;
   const counter = new Transform({
     transform(chunk: Buffer, _encoding, callback) {
       bytes += chunk.length;
-      countPassed(chunk.length);
-      if (bytes - told >= PROGRESS_STEP_BYTES) {
-        told = bytes;
+      trackStreamedBytes(chunk.length);
+      if (bytes - reported >= PROGRESS_STEP_BYTES) {
+        reported = bytes;
         worker.reportProgress(bytes);
       }
       callback(null, chunk);
@@ -157,13 +157,13 @@ function countBytes(archive: Readable): Transform {
 }
 
 /** Peeks at the first four bytes. */
-async function firstBytes(stream: Readable): Promise<Buffer> {
-  const taken: Buffer[] = [];
+async function peekMagic(stream: Readable): Promise<Buffer> {
+  const chunks: Buffer[] = [];
   let size = 0;
   while (size < 4) {
     const chunk = stream.read() as Buffer | null;
     if (chunk !== null) {
-      taken.push(chunk);
+      chunks.push(chunk);
       size += chunk.length;
     } else if (stream.readableEnded) {
       break;
@@ -171,7 +171,7 @@ async function firstBytes(stream: Readable): Promise<Buffer> {
       await waitReadable(stream);
     }
   }
-  const head = Buffer.concat(taken);
+  const head = Buffer.concat(chunks);
   if (head.length > 0 && !stream.readableEnded) {
     stream.unshift(head);
   }
@@ -206,7 +206,7 @@ function describeStreamError(error: unknown): unknown {
 }
 
 async function pack(job: PackJob): Promise<null> {
-  confineTo(job.root);
+  chrootThread(job.root);
   const path = cleanEntryPath(job.path);
   if (!path.ok) {
     throw path.error;
@@ -215,7 +215,7 @@ async function pack(job: PackJob): Promise<null> {
 }
 
 function content(job: ContentJob): Promise<null> {
-  confineTo(job.root);
+  chrootThread(job.root);
   return sendAll(readContent(job.path));
 }
 
@@ -226,7 +226,7 @@ async function sendAll(chunks: Iterable<Uint8Array>): Promise<null> {
   return null;
 }
 
-function describePaths(job: StatJob): (ConfinedStat | undefined)[] {
+function statPaths(job: StatJob): (ConfinedStat | undefined)[] {
   return job.paths.map((path) => {
     const absolute = `/${path.replace(/^\/+/, '')}`;
     const stats = lstatSync(absolute, { throwIfNoEntry: false });
@@ -246,7 +246,7 @@ function describePaths(job: StatJob): (ConfinedStat | undefined)[] {
   });
 }
 
-function readFiles(job: ResolveOwnerJob): (Buffer | undefined)[] {
+function readFiles(job: ReadFilesJob): (Buffer | undefined)[] {
   return job.paths.map((path) => {
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats?.isFile() !== true || stats.size > job.bytesMax) {

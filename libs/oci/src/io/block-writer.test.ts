@@ -12,16 +12,16 @@ test('writes and hashes chunks of any size from a reused buffer', async () => {
   try {
     const hash = createHash('sha256');
     const writer = new BlockWriter(file, hash);
-    const pieces = [1, 16_384, 3_000_000, 0, 512 * 1024, 70_000].map((size) => randomBytes(size));
-    const memory = Buffer.alloc(3_000_000);
-    for (const piece of pieces) {
-      piece.copy(memory);
-      await writer.write(memory.subarray(0, piece.length));
+    const chunks = [1, 16_384, 3_000_000, 0, 512 * 1024, 70_000].map((size) => randomBytes(size));
+    const buffer = Buffer.alloc(3_000_000);
+    for (const chunk of chunks) {
+      chunk.copy(buffer);
+      await writer.write(buffer.subarray(0, chunk.length));
     }
     await writer.end();
-    const whole = Buffer.concat(pieces);
-    expect((await readFile(path)).equals(whole)).toBe(true);
-    expect(hash.digest('hex')).toBe(createHash('sha256').update(whole).digest('hex'));
+    const expected = Buffer.concat(chunks);
+    expect((await readFile(path)).equals(expected)).toBe(true);
+    expect(hash.digest('hex')).toBe(createHash('sha256').update(expected).digest('hex'));
   } finally {
     await file.close();
     await rm(folder, { recursive: true });

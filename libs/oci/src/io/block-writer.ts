@@ -1,7 +1,7 @@
 import type { Hash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 
-import { countPassed } from './passed-buffers.ts';
+import { trackStreamedBytes } from './passed-buffers.ts';
 
 /** The chunk size of a Node.js file write. */
 const BLOCK_BYTES = 512 * 1024;
@@ -14,7 +14,7 @@ export class BlockWriter {
   readonly #file: FileHandle;
   readonly #hash: Hash;
   #block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
-  #other = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+  #spare = Buffer.allocUnsafeSlow(BLOCK_BYTES);
   #filledBytes = 0;
   #writing: Promise<void> = Promise.resolve();
 
@@ -25,29 +25,29 @@ export class BlockWriter {
 
   /** The caller may reuse `chunk` afterwards. @throws the file system error of this or an earlier write. */
   async write(chunk: Uint8Array): Promise<void> {
-    countPassed(chunk.length);
-    let taken = 0;
-    while (taken < chunk.length) {
-      const part = chunk.subarray(taken, taken + BLOCK_BYTES - this.#filledBytes);
+    trackStreamedBytes(chunk.length);
+    let offset = 0;
+    while (offset < chunk.length) {
+      const part = chunk.subarray(offset, offset + BLOCK_BYTES - this.#filledBytes);
       this.#block.set(part, this.#filledBytes);
       this.#filledBytes += part.length;
-      taken += part.length;
+      offset += part.length;
       if (this.#filledBytes === BLOCK_BYTES) {
-        await this.#turn();
+        await this.#flush();
       }
     }
   }
 
   /** Flushes the buffered data. Call it after a source error too, so that the transfer can resume. */
   async end(): Promise<void> {
-    await this.#turn();
+    await this.#flush();
     await this.#writing;
   }
 
-  async #turn(): Promise<void> {
+  async #flush(): Promise<void> {
     await this.#writing;
     const full = this.#block.subarray(0, this.#filledBytes);
-    [this.#block, this.#other] = [this.#other, this.#block];
+    [this.#block, this.#spare] = [this.#spare, this.#block];
     this.#filledBytes = 0;
     this.#hash.update(full);
     this.#writing = this.#file.appendFile(full);

@@ -39,7 +39,7 @@ export class ConfinedPool<Job> {
   readonly #idle: { worker: Worker; timer: NodeJS.Timeout }[] = [];
   readonly #waiting: (() => void)[] = [];
   /** Terminating threads, which may still hold open files. */
-  readonly #ending = new Set<Promise<unknown>>();
+  readonly #terminating = new Set<Promise<unknown>>();
   #busy = 0;
   #isClosed = false;
 
@@ -55,14 +55,14 @@ export class ConfinedPool<Job> {
     }
     for (const { worker, timer } of this.#idle.splice(0)) {
       clearTimeout(timer);
-      this.#end(worker);
+      this.#terminate(worker);
     }
-    await Promise.all(this.#ending);
+    await Promise.all(this.#terminating);
   }
 
-  #end(worker: Worker): void {
-    const ended = worker.terminate().finally(() => this.#ending.delete(ended));
-    this.#ending.add(ended);
+  #terminate(worker: Worker): void {
+    const terminated = worker.terminate().finally(() => this.#terminating.delete(terminated));
+    this.#terminating.add(terminated);
   }
 
   /** Runs a job and returns its result. */
@@ -70,7 +70,7 @@ export class ConfinedPool<Job> {
     const worker = await this.#acquire();
     let isHealthy = false;
     try {
-      const result = await this.#converse(worker, job, hooks);
+      const result = await this.#execute(worker, job, hooks);
       isHealthy = true;
       return result;
     } catch (error: unknown) {
@@ -105,12 +105,12 @@ export class ConfinedPool<Job> {
   #release(worker: Worker, isHealthy: boolean): void {
     this.#busy -= 1;
     if (!isHealthy || this.#isClosed || this.#idle.length >= IDLE_WORKERS_MAX) {
-      this.#end(worker);
+      this.#terminate(worker);
     } else {
       const timer = setTimeout(() => {
         const index = this.#idle.findIndex((entry) => entry.worker === worker);
         this.#idle.splice(index, 1);
-        this.#end(worker);
+        this.#terminate(worker);
       }, IDLE_LIFETIME_MS);
       timer.unref();
       this.#idle.push({ worker, timer });
@@ -118,7 +118,7 @@ export class ConfinedPool<Job> {
     this.#waiting.shift()?.();
   }
 
-  #converse(worker: Worker, job: Job, hooks: JobHooks): Promise<unknown> {
+  #execute(worker: Worker, job: Job, hooks: JobHooks): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const feeder = new InputFeeder(worker, hooks, this.#options.name);
       const abort = (): void => {
@@ -131,7 +131,7 @@ export class ConfinedPool<Job> {
         feeder.stop();
         action();
       };
-      const lose = (reason: string): void => {
+      const failWorker = (reason: string): void => {
         settle(() => {
           reject(new SwarmError('internal', reason, { details: { worker: 'lost' } }));
         });
@@ -162,10 +162,10 @@ export class ConfinedPool<Job> {
         }
       });
       worker.on('error', (error: unknown) => {
-        lose(`the ${this.#options.name} worker failed: ${errorMessage(error)}`);
+        failWorker(`the ${this.#options.name} worker failed: ${errorMessage(error)}`);
       });
       worker.on('exit', (code) => {
-        lose(`the ${this.#options.name} worker exited with code ${String(code)}`);
+        failWorker(`the ${this.#options.name} worker exited with code ${String(code)}`);
       });
       if (hooks.signal?.aborted === true) {
         settle(() => {

@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { parentPort, type MessagePort } from 'node:worker_threads';
 import { SwarmError, assert, toErrorRecord } from '@skep/kernel';
 import { CHUNK_WINDOW, type FromWorker, type ToWorker } from './confined-messages.ts';
-import { detachFilesystemRoot, returnToRoot } from './native.ts';
+import { unshareFilesystem, restoreRoot } from './native.ts';
 
 function cancelled(): SwarmError {
   return new SwarmError('cancelled', 'the transfer was cancelled');
@@ -25,7 +25,7 @@ export class ConfinedWorker {
   constructor() {
     assert(parentPort !== null, 'a confined worker must run as a worker thread');
     this.#port = parentPort;
-    detachFilesystemRoot();
+    unshareFilesystem();
     this.#rootFd = openSync('/', 'r');
   }
 
@@ -88,7 +88,7 @@ export class ConfinedWorker {
 
   /** Undoes `chrootThread`. This also happens at the end of each job. */
   leaveRoot(): void {
-    returnToRoot(this.#rootFd);
+    restoreRoot(this.#rootFd);
   }
 
   #post(message: FromWorker, transfer: ArrayBuffer[] = []): void {

@@ -26,7 +26,7 @@ const BLOB = {
 };
 const ingesting = (): string[] => readdirSync(join(root, 'ingest'));
 
-function ingestCut(): Promise<void> {
+function ingestTruncated(): Promise<void> {
   return store.ingest(BLOB, () => Promise.resolve(Readable.from([CONTENT.subarray(0, 5)])));
 }
 
@@ -39,7 +39,7 @@ test('adopt replaces a blob that a power failure filled with zeros', async () =>
 });
 
 test('resumes an interrupted transfer at its offset', async () => {
-  await expect(ingestCut()).rejects.toMatchObject({ code: 'unavailable' });
+  await expect(ingestTruncated()).rejects.toMatchObject({ code: 'unavailable' });
   const offsets: number[] = [];
   await store.ingest(BLOB, (offset) => {
     offsets.push(offset);
@@ -49,7 +49,7 @@ test('resumes an interrupted transfer at its offset', async () => {
 });
 
 test('drops the partial data of an interrupted transfer', async () => {
-  await expect(ingestCut()).rejects.toMatchObject({ code: 'unavailable' });
+  await expect(ingestTruncated()).rejects.toMatchObject({ code: 'unavailable' });
   expect(ingesting()).toHaveLength(1);
   store.dropPartial([BLOB.digest]);
   expect(ingesting()).toEqual([]);

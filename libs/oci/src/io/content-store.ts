@@ -26,7 +26,7 @@ export const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
 export type BytesListener = (bytes: number) => void;
 
 /** Pins a blob before it becomes visible to garbage collection. */
-export type HoldBlob = (digest: Digest) => void;
+export type PinBlob = (digest: Digest) => void;
 
 /** Opens a blob at `offset`. It may be called again to resume after a failure. */
 export type BlobSource = (offset: number) => Promise<Readable>;
@@ -97,7 +97,7 @@ export class ContentStore {
   }
 
   /** Stores a document and returns its digest. Calls `hold` before the blob becomes visible. */
-  async putDocument(content: string | Uint8Array, hold: HoldBlob = () => undefined): Promise<Digest> {
+  async putDocument(content: string | Uint8Array, hold: PinBlob = () => undefined): Promise<Digest> {
     const bytes = Buffer.from(content);
     const digest = `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
     hold(digest);
@@ -111,7 +111,7 @@ export class ContentStore {
           await file.close();
           throw error;
         }
-        await this.#seal(file, digest, temporary);
+        await this.#commit(file, digest, temporary);
       });
     }
     return digest;
@@ -138,9 +138,13 @@ export class ContentStore {
   /** Stores a stream under its computed digest. Calls `hold` as {@link putDocument} does. */
   async ingestUnnamed(
     stream: Readable,
-    hold: HoldBlob = () => undefined,
+    hold: PinBlob = () => undefined,
   ): Promise<{ digest: Digest; size: number }> {
-    const temporary = join(this.root, 'ingest', `unnamed-${String(process.pid)}-${String(nextUnnamed())}`);
+    const temporary = join(
+      this.root,
+      'ingest',
+      `unnamed-${String(process.pid)}-${String(nextTemporaryId())}`,
+    );
     const hash = createHash('sha256');
     const file = await open(temporary, 'wx', 0o600);
     const writer = new BlockWriter(file, hash);
@@ -153,7 +157,7 @@ export class ContentStore {
       await writer.end();
       const digest = `sha256:${hash.digest('hex')}`;
       hold(digest);
-      await this.#seal(file, digest, temporary);
+      await this.#commit(file, digest, temporary);
       return { digest, size };
     } catch (error: unknown) {
       await file.close().catch(() => undefined);
@@ -210,20 +214,20 @@ export class ContentStore {
 
   /** Removes a blob atomically. Idempotent. */
   async remove(digest: Digest): Promise<void> {
-    const aside = join(this.root, 'ingest', `removed-${String(process.pid)}-${String(nextUnnamed())}`);
+    const trash = join(this.root, 'ingest', `removed-${String(process.pid)}-${String(nextTemporaryId())}`);
     try {
-      moveAside(this.blobPath(digest), aside);
+      moveAside(this.blobPath(digest), trash);
     } catch (error: unknown) {
       if (!isErrno(error, 'ENOENT')) {
         throw error;
       }
     }
-    await rm(aside, { force: true });
+    await rm(trash, { force: true });
   }
 
   /** Deletes the partial data of interrupted transfers. Transfers in progress are not affected. */
   dropPartial(digests: readonly Digest[]): void {
-    for (const digest of digests.filter((wanted) => !this.#ingesting.has(wanted))) {
+    for (const digest of digests.filter((candidate) => !this.#ingesting.has(candidate))) {
       // Synchronous, so that no transfer can start between the check and the removal.
       rmSync(this.#ingestPath(digest), { force: true });
     }
@@ -294,7 +298,7 @@ export class ContentStore {
     await rename(temporary, this.blobPath(blob.digest));
   }
 
-  async #seal(file: FileHandle, digest: Digest, temporary: string): Promise<void> {
+  async #commit(file: FileHandle, digest: Digest, temporary: string): Promise<void> {
     try {
       await file.sync();
     } finally {
@@ -311,11 +315,11 @@ export class ContentStore {
   }
 }
 
-let unnamedCount = 0;
+let temporaryCount = 0;
 
-function nextUnnamed(): number {
-  unnamedCount += 1;
-  return unnamedCount;
+function nextTemporaryId(): number {
+  temporaryCount += 1;
+  return temporaryCount;
 }
 
 function partsOf(digest: Digest): { algorithm: 'sha256' | 'sha512'; hex: string } {

@@ -7,7 +7,7 @@ import { SwarmError } from '@skep/kernel';
 
 import type { Digest } from '../core/digest.ts';
 import type { Compression } from '../core/media-types.ts';
-import type { ContentStore, HoldBlob } from './content-store.ts';
+import type { ContentStore, PinBlob } from './content-store.ts';
 import { decompress } from './decompress.ts';
 import { compressionOf } from './store-image.ts';
 
@@ -28,7 +28,7 @@ interface Conversion {
 export async function convertLayer(
   content: ContentStore,
   conversion: Conversion,
-  hold: HoldBlob,
+  hold: PinBlob,
 ): Promise<{ readonly digest: Digest; readonly size: number }> {
   const output = pipeline(readVerified(content, conversion), createCompressor(conversion), () => undefined);
   try {

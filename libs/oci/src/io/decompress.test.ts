@@ -58,8 +58,8 @@ test('decodes any frame options with any chunk boundaries', async () => {
           }),
           ...(skipped === null ? [] : [skippable(skipped)]),
         ]);
-        const wanted = Buffer.concat(frames.map((each) => each.content));
-        expect((await read(Buffer.concat(bytes), chunkBytes)).equals(wanted)).toBe(true);
+        const expected = Buffer.concat(frames.map((each) => each.content));
+        expect((await read(Buffer.concat(bytes), chunkBytes)).equals(expected)).toBe(true);
       },
     ),
     { numRuns: 40, seed: 31 },

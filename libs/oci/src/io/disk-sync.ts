@@ -2,20 +2,20 @@ import { Mutex } from '@skep/io/concurrency';
 
 /** Group commit for a file system. All requests that arrive during a sync share the next one. */
 export class DiskSync {
-  readonly #bringToDisk: () => Promise<void>;
+  readonly #flush: () => Promise<void>;
   readonly #running = new Mutex();
   #next: Promise<void> | undefined;
 
   /** `flush` resolves when all writes before its call are durable. */
-  constructor(bringToDisk: () => Promise<void>) {
-    this.#bringToDisk = bringToDisk;
+  constructor(flush: () => Promise<void>) {
+    this.#flush = flush;
   }
 
   /** Resolves when all earlier writes are durable. */
   sync(): Promise<void> {
     this.#next ??= this.#running.run(() => {
       this.#next = undefined;
-      return this.#bringToDisk();
+      return this.#flush();
     });
     return this.#next;
   }

@@ -25,18 +25,18 @@ const VALUES: Readonly<Record<string, Buffer>> = {
 };
 const pool = new ArchivePool(1);
 let root: string;
-let bare: string;
+let ramfs: string;
 
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), 'skep-xattrs-'));
-  bare = join(root, 'bare');
-  mkdirSync(bare);
-  execFileSync('mount', ['-t', 'ramfs', 'skep-test', bare]);
+  ramfs = join(root, 'bare');
+  mkdirSync(ramfs);
+  execFileSync('mount', ['-t', 'ramfs', 'skep-test', ramfs]);
 });
 
 afterAll(async () => {
   await pool.close();
-  execFileSync('umount', [bare]);
+  execFileSync('umount', [ramfs]);
   await rm(root, { recursive: true, force: true });
 });
 
@@ -72,21 +72,21 @@ test('skips foreign and inapplicable attributes, and keeps the others', async ()
 });
 
 test('reports the attributes that the file system does not support', async () => {
-  const result = await unpack(join(bare, 'layer'), [
+  const result = await unpack(join(ramfs, 'layer'), [
     withXattrs(ping, 'com.apple.quarantine', 'user.a', 'system.posix_acl_access'),
     withXattrs(directory, 'user.a', 'user.b'),
   ]);
   expect(result.lostXattrs).toEqual(['system.posix_acl_access', 'user.a', 'user.b']);
-  expect(readFileSync(join(bare, 'layer/ping'), 'utf8')).toBe('program');
+  expect(readFileSync(join(ramfs, 'layer/ping'), 'utf8')).toBe('program');
 });
 
 test('fails with a hint if file capabilities would be lost', async () => {
-  await expect(unpack(join(bare, 'strict'), [withXattrs(ping, 'security.capability')])).rejects.toMatchObject(
-    {
-      code: 'failed_precondition',
-      message: expect.stringMatching(
-        /^cannot set the file capabilities of "ping" .*; put the data root on a local disk/,
-      ),
-    },
-  );
+  await expect(
+    unpack(join(ramfs, 'strict'), [withXattrs(ping, 'security.capability')]),
+  ).rejects.toMatchObject({
+    code: 'failed_precondition',
+    message: expect.stringMatching(
+      /^cannot set the file capabilities of "ping" .*; put the data root on a local disk/,
+    ),
+  });
 });

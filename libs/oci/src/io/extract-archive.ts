@@ -18,11 +18,11 @@ import {
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { capabilityToHost } from '../core/file-capability.ts';
 import { toHostId, toHostOwner, type IdMap } from '../core/id-map.ts';
-import { cleanEntryPath, entryMeaning } from '../core/layer-entry.ts';
+import { cleanEntryPath, classifyEntry } from '../core/layer-entry.ts';
 import type { TarEntry } from '../core/tar-entry.ts';
 import type { TarSink } from '../core/tar-reader.ts';
 import { S_IFBLK, S_IFCHR, S_IFIFO, makeNode, setXattr } from './native.ts';
-import { noSpace } from './no-space.ts';
+import { noSpaceError } from './no-space.ts';
 import { rawPath } from './raw-path.ts';
 
 const OPAQUE_XATTR = 'trusted.overlay.opaque';
@@ -31,7 +31,7 @@ const CAPABILITY_XATTR = 'security.capability';
 const LINUX_XATTR = /^(?:user|system|security)\./;
 const NOT_SUPPORTED = 'ENOTSUP';
 /** Errors with which the kernel or file system permanently rejects an attribute. */
-const REFUSALS = new Set([NOT_SUPPORTED, 'EPERM', 'EACCES', 'EINVAL', 'ERANGE', 'E2BIG']);
+const UNSUPPORTED_ERRNOS = new Set([NOT_SUPPORTED, 'EPERM', 'EACCES', 'EINVAL', 'ERANGE', 'E2BIG']);
 const WHITEOUT_DEVICE = { major: 0, minor: 0 };
 
 export interface ExtractOptions {
@@ -102,7 +102,7 @@ export class ArchiveExtractor implements TarSink {
     try {
       this.#dispatch(entry, cleaned.value);
     } catch (error: unknown) {
-      throw describe(error, entry);
+      throw toExtractError(error, entry);
     }
   }
 
@@ -124,7 +124,7 @@ export class ArchiveExtractor implements TarSink {
         offset += writeSync(fd, chunk, offset, chunk.length - offset);
       }
     } catch (error: unknown) {
-      throw describe(error, entry);
+      throw toExtractError(error, entry);
     }
   }
 
@@ -142,7 +142,7 @@ export class ArchiveExtractor implements TarSink {
       this.#setXattrs(path, entry);
       futimesSync(fd, entry.modifiedAtMs / 1000, entry.modifiedAtMs / 1000);
     } catch (error: unknown) {
-      throw describe(error, entry);
+      throw toExtractError(error, entry);
     } finally {
       closeSync(fd);
     }
@@ -180,16 +180,16 @@ export class ArchiveExtractor implements TarSink {
   }
 
   #dispatch(entry: TarEntry, path: string): void {
-    const meaning = this.#options.asLayer ? entryMeaning(path) : ({ kind: 'plain', path } as const);
-    switch (meaning.kind) {
+    const classified = this.#options.asLayer ? classifyEntry(path) : ({ kind: 'plain', path } as const);
+    switch (classified.kind) {
       case 'ignored':
         return;
       case 'whiteout':
-        this.#writeWhiteout(meaning.path);
+        this.#writeWhiteout(classified.path);
         return;
       case 'opaque':
-        this.#ensureDirectory(meaning.path);
-        setXattr(this.#absolute(meaning.path), OPAQUE_XATTR, Buffer.from('y'));
+        this.#ensureDirectory(classified.path);
+        setXattr(this.#absolute(classified.path), OPAQUE_XATTR, Buffer.from('y'));
         return;
       case 'plain':
         this.#writeEntry(entry, path);
@@ -199,7 +199,7 @@ export class ArchiveExtractor implements TarSink {
   /** Hides `path` in the lower layers. An entry of this layer at the same path is kept. */
   #writeWhiteout(path: string): void {
     this.#ensureParent(path);
-    if (this.#find(path) !== undefined) {
+    if (this.#lstat(path) !== undefined) {
       return;
     }
     makeNode(this.#absolute(path), S_IFCHR, WHITEOUT_DEVICE);
@@ -215,11 +215,11 @@ export class ArchiveExtractor implements TarSink {
     }
     this.#ensureParent(path);
     const isOverWhiteout = this.#whiteouts.delete(path);
-    const isKept = this.#makeRoom(entry, path);
+    const isReused = this.#removeConflict(entry, path);
     const absolute = this.#absolute(path);
     switch (entry.type) {
       case 'directory':
-        if (!isKept) {
+        if (!isReused) {
           mkdirSync(rawPath(absolute), 0o700);
         }
         this.#finishDirectory(entry, path);
@@ -249,8 +249,8 @@ export class ArchiveExtractor implements TarSink {
   }
 
   /** Removes a conflicting file. Returns true if an existing directory is reused. */
-  #makeRoom(entry: TarEntry, path: string): boolean {
-    const existing = this.#find(path);
+  #removeConflict(entry: TarEntry, path: string): boolean {
+    const existing = this.#lstat(path);
     if (existing === undefined) {
       return false;
     }
@@ -269,9 +269,9 @@ export class ArchiveExtractor implements TarSink {
     rmSync(rawPath(this.#absolute(path)), { recursive: true, force: true });
     this.#knownDirectories.clear();
     this.#knownDirectories.add('');
-    for (const known of this.#directoryTimes.keys()) {
-      if (known === path || known.startsWith(`${path}/`)) {
-        this.#directoryTimes.delete(known);
+    for (const directory of this.#directoryTimes.keys()) {
+      if (directory === path || directory.startsWith(`${path}/`)) {
+        this.#directoryTimes.delete(directory);
       }
     }
     return false;
@@ -329,7 +329,7 @@ export class ArchiveExtractor implements TarSink {
       setXattr(this.#absolute(path), name, value);
     } catch (error: unknown) {
       const errno = String(errnoOf(error));
-      if (!REFUSALS.has(errno)) {
+      if (!UNSUPPORTED_ERRNOS.has(errno)) {
         throw error;
       }
       if (name === CAPABILITY_XATTR && entry.type === 'file') {
@@ -355,14 +355,14 @@ export class ArchiveExtractor implements TarSink {
   }
 
   /** An implied directory belongs to the container's root user. */
-  #giveToRoot(path: string): void {
+  #chownToRoot(path: string): void {
     const { idMap } = this.#options;
     if (idMap !== undefined) {
       lchownSync(rawPath(this.#absolute(path)), toHostId(idMap.uids, 0) ?? 0, toHostId(idMap.gids, 0) ?? 0);
     }
   }
 
-  #find(path: string): Stats | undefined {
+  #lstat(path: string): Stats | undefined {
     return lstatSync(rawPath(this.#absolute(path)), { throwIfNoEntry: false });
   }
 
@@ -378,7 +378,7 @@ export class ArchiveExtractor implements TarSink {
       return;
     }
     this.#ensureParent(path);
-    const existing = this.#find(path);
+    const existing = this.#lstat(path);
     const isWhiteout = this.#whiteouts.delete(path);
     if (existing === undefined || isWhiteout) {
       if (isWhiteout) {
@@ -386,7 +386,7 @@ export class ArchiveExtractor implements TarSink {
       }
       mkdirSync(rawPath(this.#absolute(path)), 0o755);
       chmodSync(rawPath(this.#absolute(path)), 0o755);
-      this.#giveToRoot(path);
+      this.#chownToRoot(path);
       this.#implied.add(path);
       if (isWhiteout) {
         setXattr(this.#absolute(path), OPAQUE_XATTR, Buffer.from('y'));
@@ -396,14 +396,14 @@ export class ArchiveExtractor implements TarSink {
   }
 }
 
-function describe(error: unknown, entry: TarEntry): SwarmError {
+function toExtractError(error: unknown, entry: TarEntry): SwarmError {
   if (error instanceof SwarmError && error.code !== 'internal') {
     return error;
   }
   const code = errnoOf(error);
   const name = JSON.stringify(entry.path.slice(0, 300));
   return code === 'ENOSPC' || code === 'EDQUOT'
-    ? noSpace(`${name} of a layer`, error)
+    ? noSpaceError(`${name} of a layer`, error)
     : new SwarmError('invalid_argument', `cannot unpack ${name}: ${errorMessage(error)}`, {
         cause: error,
         temporary: false,

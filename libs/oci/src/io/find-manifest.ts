@@ -34,11 +34,13 @@ export async function findManifest(
   const { client, store } = source;
   const { digest, tag = 'latest' } = reference;
   if (digest !== undefined) {
-    const isFromHere = store.reference(`${repositoryName(reference)}@${digest}`) !== undefined;
-    return (isFromHere ? await readStored(store, digest) : undefined) ?? client.getManifest(digest, signal);
+    const isFromRepository = store.reference(`${repositoryName(reference)}@${digest}`) !== undefined;
+    return (
+      (isFromRepository ? await readStored(store, digest) : undefined) ?? client.getManifest(digest, signal)
+    );
   }
-  const isKnown = store.reference(formatReference({ ...reference, tag })) !== undefined;
-  const current = isKnown ? await client.findDigest(tag, signal) : undefined;
+  const isStored = store.reference(formatReference({ ...reference, tag })) !== undefined;
+  const current = isStored ? await client.findDigest(tag, signal) : undefined;
   return (
     (current === undefined ? undefined : await readStored(store, current)) ?? client.getManifest(tag, signal)
   );

@@ -136,8 +136,11 @@ test('rejects archive bombs: too many bytes, too many entries, a false size', as
   await expect(unpack(zeros, { bytesMax: 1_000_000 })).rejects.toMatchObject({ code: 'too_large' });
   const many = buildTar(Array.from({ length: 1000 }, (_, index) => file(`f${String(index)}`, '')));
   await expect(unpack(many, { entriesMax: 500 })).rejects.toMatchObject({ code: 'too_large' });
-  const lie = Buffer.concat([encodeTarHeader({ path: 'x', type: 'file', sizeBytes: 2 ** 40 }), tarEnd()]);
-  await expect(unpack(lie)).rejects.toThrow('ends in the middle');
+  const falseSize = Buffer.concat([
+    encodeTarHeader({ path: 'x', type: 'file', sizeBytes: 2 ** 40 }),
+    tarEnd(),
+  ]);
+  await expect(unpack(falseSize)).rejects.toThrow('ends in the middle');
 });
 
 test('unpacks a layer with many entries', async () => {

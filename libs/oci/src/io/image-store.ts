@@ -279,7 +279,7 @@ export class ImageStore {
     const release = this.pin([digest]);
     return async () => {
       release();
-      if (!this.#needed().blobs.has(digest)) {
+      if (!this.#referenced().blobs.has(digest)) {
         await this.content.remove(digest);
       }
     };
@@ -302,23 +302,23 @@ export class ImageStore {
    */
   async collect(): Promise<readonly Digest[]> {
     const removed: Digest[] = [];
-    const { blobs, chains } = this.#needed();
+    const { blobs, chains } = this.#referenced();
     for (const { chainId } of this.layers.list().filter((layer) => !chains.has(layer.chainId))) {
-      if (!this.#needed().chains.has(chainId)) {
+      if (!this.#referenced().chains.has(chainId)) {
         removed.push(chainId);
         await this.layers.remove(chainId);
       }
     }
-    const unneeded = (await this.content.list()).filter((digest) => !blobs.has(digest));
-    for (const digest of unneeded) {
-      if (!this.#needed().blobs.has(digest)) {
+    const unreferenced = (await this.content.list()).filter((digest) => !blobs.has(digest));
+    for (const digest of unreferenced) {
+      if (!this.#referenced().blobs.has(digest)) {
         await this.content.remove(digest);
       }
     }
     return removed;
   }
 
-  #needed(): { readonly blobs: ReadonlySet<Digest>; readonly chains: ReadonlySet<Digest> } {
+  #referenced(): { readonly blobs: ReadonlySet<Digest>; readonly chains: ReadonlySet<Digest> } {
     const blobs = new Set<Digest>([...this.#pins.keys(), ...this.#cached()]);
     const chains = new Set<Digest>(blobs);
     for (const image of this.#images.values()) {

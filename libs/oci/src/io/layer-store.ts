@@ -70,7 +70,7 @@ export class LayerStore {
   /** Syncs the file system that holds layers and blobs. */
   readonly disk: DiskSync;
   /** Kept open, so that syncfs(2) reports every write error since the store was opened. */
-  readonly #folder: FileHandle;
+  readonly #rootHandle: FileHandle;
   readonly #root: string;
   readonly #pool: ArchivePool;
   readonly #layers: Map<Digest, UnpackedLayer>;
@@ -89,7 +89,7 @@ export class LayerStore {
     readonly layers: Map<Digest, UnpackedLayer>;
   }) {
     this.#root = parts.root;
-    this.#folder = parts.folder;
+    this.#rootHandle = parts.folder;
     this.disk = new DiskSync(() => syncFilesystem(parts.folder.fd));
     this.#pool = parts.pool;
     this.#layers = parts.layers;
@@ -114,7 +114,7 @@ export class LayerStore {
 
   async close(): Promise<void> {
     await this.disk.idle();
-    await this.#folder.close();
+    await this.#rootHandle.close();
   }
 
   /** Returns the directory of an unpacked layer. */
@@ -152,9 +152,9 @@ export class LayerStore {
       const below = previous;
       const diffId = diffIds[index] ?? '';
       const result = (async (): Promise<UnpackedLayer> => {
-        const known = this.#layers.get(chainId);
-        if (known !== undefined) {
-          return known;
+        const existing = this.#layers.get(chainId);
+        if (existing !== undefined) {
+          return existing;
         }
         const archive = await (archives[index] ?? missingArchive)();
         return this.#unpackOne({ chainId, diffId, archive, below });
@@ -218,14 +218,14 @@ export class LayerStore {
     // Synchronous up to the rename, so that a concurrent pull can unpack the layer again under the same name.
     this.#layers.delete(chainId);
     this.#temporaryCount += 1;
-    const aside = join(
+    const trash = join(
       this.#root,
       'incoming',
       `removed-${String(process.pid)}-${String(this.#temporaryCount)}`,
     );
     rmSync(this.#recordPath(chainId), { force: true });
-    moveAside(this.directory(layer), aside);
-    await rm(aside, { recursive: true, force: true });
+    moveAside(this.directory(layer), trash);
+    await rm(trash, { recursive: true, force: true });
   }
 
   async #unpackOne(work: {
@@ -346,9 +346,9 @@ export class LayerStore {
 
   #newLayerId(chainId: Digest): string {
     const hex = chainId.slice(chainId.indexOf(':') + 1);
-    const taken = new Set([...this.#layers.values()].map((layer) => layer.id));
+    const usedIds = new Set([...this.#layers.values()].map((layer) => layer.id));
     const short = hex.slice(0, LAYER_ID_DIGITS);
-    return taken.has(short) ? hex : short;
+    return usedIds.has(short) ? hex : short;
   }
 
   #recordPath(chainId: Digest): string {
@@ -356,9 +356,9 @@ export class LayerStore {
   }
 
   async #removeLeftovers(): Promise<void> {
-    const known = new Set([...this.#layers.values()].map((layer) => layer.id));
+    const existing = new Set([...this.#layers.values()].map((layer) => layer.id));
     for (const name of await readdir(join(this.#root, 'l'))) {
-      if (!known.has(name)) {
+      if (!existing.has(name)) {
         await rm(join(this.#root, 'l', name), { recursive: true, force: true });
       }
     }

@@ -13,7 +13,7 @@ import { loadImages, type LoadRequest, type LoadedImage } from './load-images.ts
 const platform = { os: 'linux', architecture: 'amd64' };
 const image = buildImage({ layers: [[{ path: 'file', type: 'file', content: 'x' }]] });
 /** Returns a digest that does not match its blob. */
-const madeUp = (n: number): string => `sha256:${String(n).repeat(64)}`;
+const fakeDigest = (n: number): string => `sha256:${String(n).repeat(64)}`;
 
 let root: string;
 let store: ImageStore;
@@ -52,8 +52,11 @@ function load(
 }
 
 test.each([
-  ['itself', { [madeUp(1)]: indexOf(madeUp(1)) }],
-  ['the one that names it', { [madeUp(1)]: indexOf(madeUp(2)), [madeUp(2)]: indexOf(madeUp(1)) }],
+  ['itself', { [fakeDigest(1)]: indexOf(fakeDigest(1)) }],
+  [
+    'the one that names it',
+    { [fakeDigest(1)]: indexOf(fakeDigest(2)), [fakeDigest(2)]: indexOf(fakeDigest(1)) },
+  ],
 ])('rejects an index that refers to %s', async (_which, blobs) => {
   await expect(load(blobs)).rejects.toMatchObject({ code: 'invalid_argument' });
 });
@@ -71,19 +74,19 @@ describe('a multi-platform archive', () => {
       platform: { os: 'linux', architecture: index === 0 ? 'amd64' : 'arm64' },
     })),
   });
-  const blobs = { [madeUp(1)]: variants, ...Object.fromEntries([...amd64.blobs, ...arm64.blobs]) };
+  const blobs = { [fakeDigest(1)]: variants, ...Object.fromEntries([...amd64.blobs, ...arm64.blobs]) };
 
   test.each([
     ['arm64', arm64],
     ['amd64', amd64],
-  ])('loads the image for %s', async (architecture, wanted) => {
+  ])('loads the image for %s', async (architecture, expected) => {
     const loaded = await load(blobs, { platform: { os: 'linux', architecture }, isPlatformAsked: true });
-    expect(loaded.map((each) => each.image.id)).toEqual([wanted.imageId]);
+    expect(loaded.map((each) => each.image.id)).toEqual([expected.imageId]);
   });
 
   test('rejects a single-platform archive for another platform', async () => {
-    const asked = { platform: { os: 'linux', architecture: 'arm64' }, isPlatformAsked: true };
-    const request = { store, scratchRoot: root, ...asked };
+    const options = { platform: { os: 'linux', architecture: 'arm64' }, isPlatformAsked: true };
+    const request = { store, scratchRoot: root, ...options };
     const archive = (image: BuiltImage): Readable => Readable.from([buildArchive(image, ['box:1'])]);
     await expect(loadImages({ ...request, archive: archive(amd64) })).rejects.toMatchObject({
       code: 'not_found',
@@ -95,8 +98,8 @@ describe('a multi-platform archive', () => {
 
 test('follows a nested index to the image', async () => {
   const blobs = {
-    [madeUp(1)]: indexOf(madeUp(2)),
-    [madeUp(2)]: indexOf(image.manifestDigest, MEDIA_TYPES.ociManifest),
+    [fakeDigest(1)]: indexOf(fakeDigest(2)),
+    [fakeDigest(2)]: indexOf(image.manifestDigest, MEDIA_TYPES.ociManifest),
     ...Object.fromEntries(image.blobs),
   };
   const [loaded] = await load(blobs);

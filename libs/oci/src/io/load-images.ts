@@ -163,7 +163,7 @@ async function loadDockerArchive(
         `the archive has no image configuration ${entry.Config.slice(0, 200)}`,
       );
     }
-    if (!isWanted(request, configBytes)) {
+    if (!matchesPlatform(request, configBytes)) {
       continue;
     }
     const layerPaths = await Promise.all((entry.Layers ?? []).map((name) => source.require(name)));
@@ -199,7 +199,7 @@ async function loadOciLayout(request: LoadRequest, source: ArchiveDirectory): Pr
     if (configBytes === undefined) {
       throw new SwarmError('invalid_argument', `the archive has no blob ${manifest.config.digest}`);
     }
-    if (!isWanted(request, configBytes)) {
+    if (!matchesPlatform(request, configBytes)) {
       continue;
     }
     const layerPaths = await Promise.all(
@@ -214,7 +214,7 @@ async function loadOciLayout(request: LoadRequest, source: ArchiveDirectory): Pr
   return loaded;
 }
 
-function isWanted({ isPlatformAsked, platform }: LoadRequest, configBytes: Buffer): boolean {
+function matchesPlatform({ isPlatformAsked, platform }: LoadRequest, configBytes: Buffer): boolean {
   if (isPlatformAsked !== true) {
     return true;
   }

@@ -16,9 +16,9 @@ async function isOnLoopback(hostname: string): Promise<boolean> {
  * port is open.
  */
 export function guardLoopback(registry: string): (hostname: string) => Promise<void> {
-  const own = registry.replace(/:\d+$/, '');
+  const registryHost = registry.replace(/:\d+$/, '');
   return async (hostname) => {
-    if (hostname !== own && (await isOnLoopback(hostname)) && !(await isOnLoopback(own))) {
+    if (hostname !== registryHost && (await isOnLoopback(hostname)) && !(await isOnLoopback(registryHost))) {
       const message = `the registry ${registry} refers to the loopback address ${hostname}; this is only allowed for a registry on a loopback address`;
       throw new SwarmError('failed_precondition', message);
     }

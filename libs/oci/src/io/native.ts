@@ -84,18 +84,18 @@ export function listXattrs(path: string): string[] {
 }
 
 /** Gives the calling thread a private root and working directory. */
-export function detachFilesystemRoot(): void {
+export function unshareFilesystem(): void {
   check(unshare(CLONE_FS), 'unshare', 'the file system root');
 }
 
 /** Changes the root of the calling thread. Requires an earlier {@link unshareFilesystem}. */
-export function confineTo(directory: string): void {
+export function chrootThread(directory: string): void {
   check(chdir(directory), 'chdir', directory);
   check(chroot('.'), 'chroot', directory);
 }
 
 /** Restores the root that `rootFd` refers to. */
-export function returnToRoot(rootFd: number): void {
+export function restoreRoot(rootFd: number): void {
   check(fchdir(rootFd), 'fchdir', '/');
   check(chroot('.'), 'chroot', '/');
 }

@@ -3,7 +3,7 @@ import { renameSync, rmSync } from 'node:fs';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
 /** Returns the error for a full disk. It sets an explicit reason, because a registry rate limit has the same code. */
-export function noSpace(what: string, cause: unknown): SwarmError {
+export function noSpaceError(what: string, cause: unknown): SwarmError {
   const message = `no space left on the disk for ${what}: remove images or add disk space`;
   return new SwarmError('resource_exhausted', message, {
     cause,
@@ -24,7 +24,7 @@ export function isDiskFull(error: unknown): boolean {
 
 /** Converts a disk-full error with {@link noSpaceError}, and returns other errors unchanged. */
 export function describeDiskError(error: unknown, what: string): unknown {
-  return isDiskFull(error) ? noSpace(what, error) : error;
+  return isDiskFull(error) ? noSpaceError(what, error) : error;
 }
 
 /** Renames a path that is about to be deleted. On a full disk the rename can fail, and the path is deleted in place. */

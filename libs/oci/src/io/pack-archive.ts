@@ -63,7 +63,10 @@ function* packEntry(
     options.fixedTimeMs ??
     Math.min(Math.floor(stats.mtimeMs / 1000) * 1000, options.latestTimeMs ?? Infinity);
   const xattrs = readXattrs(absolute, options.skipsUserXattrs);
-  const base = asInside({ ...baseEntry(absolute, stats, type, name), modifiedAtMs, xattrs }, options.idMap);
+  const base = mapToContainer(
+    { ...baseEntry(absolute, stats, type, name), modifiedAtMs, xattrs },
+    options.idMap,
+  );
   const firstName = stats.nlink > 1 && type === 'file' ? rememberLink(links, stats, name) : undefined;
   if (firstName !== undefined) {
     yield encodeTarHeader({ ...base, type: 'link', linkPath: firstName, sizeBytes: 0 });
@@ -138,7 +141,7 @@ export function readXattrs(absolute: string, skipsUser = false): ReadonlyMap<str
   return xattrs;
 }
 
-function asInside(entry: TarEntryInput, map: IdMap | undefined): TarEntryInput {
+function mapToContainer(entry: TarEntryInput, map: IdMap | undefined): TarEntryInput {
   if (map === undefined) {
     return entry;
   }
@@ -166,12 +169,12 @@ function* packFile(absolute: string, sizeBytes: number, entry: TarEntryInput): G
   const fd = openSync(rawPath(absolute), 'r');
   try {
     yield encodeTarHeader(entry);
-    let left = sizeBytes;
-    while (left > 0) {
-      const buffer = Buffer.alloc(Math.min(READ_BYTES, left));
+    let remaining = sizeBytes;
+    while (remaining > 0) {
+      const buffer = Buffer.alloc(Math.min(READ_BYTES, remaining));
       const count = readSync(fd, buffer, 0, buffer.length, null);
       const chunk = count === 0 ? buffer : buffer.subarray(0, count);
-      left -= chunk.length;
+      remaining -= chunk.length;
       yield chunk;
     }
   } finally {

@@ -14,10 +14,10 @@ export const REGISTRY_NAMES_HEADER = 'skep-registry-names';
 
 /** Short, because peers are on the same network. */
 const CONNECT_TIMEOUT_MS = 3_000;
-const ANSWER_TIMEOUT_MS = 15_000;
-const SILENCE_MAX_MS = 30_000;
+const HEADERS_TIMEOUT_MS = 15_000;
+const BODY_TIMEOUT_MS = 30_000;
 /** A few downloads saturate the network, and a layer that completes sooner can be served to other peers sooner. */
-const LAYERS_AT_ONCE = 2;
+const LAYER_CONCURRENCY = 2;
 /** An interrupted layer can resume on another connection. */
 const CONNECTIONS_MAX = 4;
 const NAMES_MAX = 100;
@@ -43,7 +43,7 @@ interface Peer {
   readonly broken: Map<Digest, number>;
 }
 
-type Answer = PoolResponse;
+type PeerResponse = PoolResponse;
 
 /**
  * Pulls an image from several peers in parallel. Each blob comes from the least loaded peer, and fails over to another
@@ -70,7 +70,7 @@ export class PeerClient implements ImageReader {
       hasFailed: false,
       broken: new Map<Digest, number>(),
     }));
-    this.layerOrder = { first: peers.length - 1, atOnce: LAYERS_AT_ONCE };
+    this.layerOrder = { first: peers.length - 1, atOnce: LAYER_CONCURRENCY };
   }
 
   /** IDs of the peers that failed a request. */
@@ -93,10 +93,10 @@ export class PeerClient implements ImageReader {
   }
 
   async getManifest(digest: Digest, signal?: AbortSignal): Promise<RemoteManifest> {
-    const { bytes, answer } = await this.#document('manifests', digest, signal);
-    const names = answer.headers[REGISTRY_NAMES_HEADER];
+    const { bytes, answer: response } = await this.#document('manifests', digest, signal);
+    const names = response.headers[REGISTRY_NAMES_HEADER];
     this.#registryNames = typeof names === 'string' ? names.split(',').slice(0, NAMES_MAX) : [];
-    return { bytes, digest, mediaType: String(answer.headers['content-type'] ?? '') };
+    return { bytes, digest, mediaType: String(response.headers['content-type'] ?? '') };
   }
 
   /** Fetches a small blob and verifies its digest. */
@@ -105,24 +105,24 @@ export class PeerClient implements ImageReader {
   }
 
   async openBlob(digest: Digest, offset: number, signal?: AbortSignal): Promise<Readable> {
-    return (await this.#ask({ kind: 'blobs', digest, offset, signal })).body;
+    return (await this.#request({ kind: 'blobs', digest, offset, signal })).body;
   }
 
   async #document(
     kind: 'manifests' | 'blobs',
     digest: Digest,
     signal: AbortSignal | undefined,
-  ): Promise<{ readonly bytes: Buffer; readonly answer: Answer }> {
+  ): Promise<{ readonly bytes: Buffer; readonly answer: PeerResponse }> {
     let failure: unknown;
     for (const _ of this.#peers) {
-      const answer = await this.#ask({ kind, digest, offset: 0, signal });
+      const response = await this.#request({ kind, digest, offset: 0, signal });
       try {
-        const { statusCode: status, headers, body } = answer;
+        const { statusCode: status, headers, body } = response;
         const bytes = await readBody({ status, headers, body }, DOCUMENT_BYTES_MAX);
         const [algorithm = '', hex] = digest.split(':');
         if (createHash(algorithm).update(bytes).digest('hex') === hex) {
           this.#lastSource.delete(digest);
-          return { bytes, answer };
+          return { bytes, answer: response };
         }
       } catch (error) {
         failure = error;
@@ -132,43 +132,47 @@ export class PeerClient implements ImageReader {
   }
 
   /** @throws SwarmError `unavailable` if no peer can serve the content. */
-  async #ask(wish: {
+  async #request(request: {
     readonly kind: 'manifests' | 'blobs';
     readonly digest: Digest;
     readonly offset: number;
     readonly signal: AbortSignal | undefined;
-  }): Promise<Answer> {
-    const { kind, digest, offset, signal } = wish;
-    this.#noteBroken(digest);
-    const left = new Set(this.#peers);
+  }): Promise<PeerResponse> {
+    const { kind, digest, offset, signal } = request;
+    this.#recordFailure(digest);
+    const candidates = new Set(this.#peers);
     const reasons: string[] = [];
-    for (let peer = best(left, digest); peer !== undefined; peer = best(left, digest)) {
-      left.delete(peer);
+    for (
+      let peer = selectPeer(candidates, digest);
+      peer !== undefined;
+      peer = selectPeer(candidates, digest)
+    ) {
+      candidates.delete(peer);
       const source = peer;
-      const ended = (): void => {
+      const release = (): void => {
         source.underWay -= 1;
       };
       source.underWay += 1;
       try {
-        const answer = await peer.pool.request(`${peer.origin}/v2/image/${kind}/${digest}`, {
+        const response = await peer.pool.request(`${peer.origin}/v2/image/${kind}/${digest}`, {
           headers: offset === 0 ? {} : { range: `bytes=${String(offset)}-` },
           signal: signal ?? null,
         });
-        if (answer.statusCode === (offset === 0 ? 200 : 206)) {
+        if (response.statusCode === (offset === 0 ? 200 : 206)) {
           this.#lastSource.set(digest, source);
-          answer.body.once('close', ended);
-          return answer;
+          response.body.once('close', release);
+          return response;
         }
-        await answer.body.dump();
-        if (answer.statusCode === 404) {
+        await response.body.dump();
+        if (response.statusCode === 404) {
           // Not a failure: the peer may still be pulling this layer.
-          ended();
+          release();
           reasons.push(`${peer.id}: not found`);
           continue;
         }
-        throw new SwarmError('unavailable', `status ${String(answer.statusCode)}`);
+        throw new SwarmError('unavailable', `status ${String(response.statusCode)}`);
       } catch (cause) {
-        ended();
+        release();
         if (signal?.aborted === true) {
           throw new SwarmError('cancelled', 'the transfer was cancelled', { cause });
         }
@@ -179,7 +183,7 @@ export class PeerClient implements ImageReader {
     throw new SwarmError('unavailable', `cannot get ${digest} from any node (${reasons.join('; ')})`);
   }
 
-  #noteBroken(digest: Digest): void {
+  #recordFailure(digest: Digest): void {
     const last = this.#lastSource.get(digest);
     if (last !== undefined) {
       last.broken.set(digest, (last.broken.get(digest) ?? 0) + 1);
@@ -189,7 +193,7 @@ export class PeerClient implements ImageReader {
 }
 
 /** Ranks peers by failures for this blob, then any failure, then load, then proximity. */
-function best(peers: Iterable<Peer>, digest: Digest): Peer | undefined {
+function selectPeer(peers: Iterable<Peer>, digest: Digest): Peer | undefined {
   const cost = (peer: Peer): readonly number[] => [
     peer.broken.get(digest) ?? 0,
     Number(peer.hasFailed),
@@ -211,7 +215,7 @@ function poolOf({ addr, tls, refuse }: ImagePeer): HttpPool {
     verify: refuse,
     connectTimeout: CONNECT_TIMEOUT_MS,
     connections: CONNECTIONS_MAX,
-    headersTimeout: ANSWER_TIMEOUT_MS,
-    bodyTimeout: SILENCE_MAX_MS,
+    headersTimeout: HEADERS_TIMEOUT_MS,
+    bodyTimeout: BODY_TIMEOUT_MS,
   });
 }

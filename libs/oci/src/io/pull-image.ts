@@ -48,7 +48,7 @@ export async function pullImage(
   const { manifest, digest: manifestDigest, documents } = await resolveManifest(request, top);
   const local = store.list().find(({ id }) => id === manifest.config.digest);
   const releasePins = store.pin([
-    ...(local === undefined ? [] : partsOf(local)),
+    ...(local === undefined ? [] : digestsOf(local)),
     ...documents.map((document) => document.digest),
     manifest.config.digest,
     ...manifest.layers.map((layer) => layer.digest),
@@ -99,7 +99,7 @@ function quietIfPresent(request: PullRequest, manifestDigest: Digest): PullReque
   return isPresent ? { ...request, onProgress: () => undefined } : request;
 }
 
-function partsOf({ manifestDigest, manifest, config }: StoredImage): readonly Digest[] {
+function digestsOf({ manifestDigest, manifest, config }: StoredImage): readonly Digest[] {
   return [manifestDigest, ...manifest.layers.map(({ digest }) => digest), ...chainIds(config.diffIds)];
 }
 
@@ -119,8 +119,9 @@ async function fetchContent(request: PullRequest, manifest: ImageManifest): Prom
     await fetchConfigAndLayers(request, manifest);
   } catch (error: unknown) {
     const digests = [manifest.config.digest, ...manifest.layers.map((layer) => layer.digest)];
-    const isOurs = isSwarmError(error, 'data_loss') && (await request.store.content.dropDamaged(digests)) > 0;
-    if (!isOurs) {
+    const wasLocalCorruption =
+      isSwarmError(error, 'data_loss') && (await request.store.content.dropDamaged(digests)) > 0;
+    if (!wasLocalCorruption) {
       throw error;
     }
     await fetchConfigAndLayers(request, manifest);
@@ -198,20 +199,20 @@ async function fetchLayers(
   const { first, atOnce } = request.client.layerOrder ?? { first: 0, atOnce: DOWNLOADS_MAX };
   const limit = limitConcurrency(atOnce);
   const chains = chainIds(diffIds);
-  const known = chains.map((chainId) => store.layers.get(chainId) !== undefined);
+  const isUnpacked = chains.map((chainId) => store.layers.get(chainId) !== undefined);
   // A sibling's failure stops the other transfers.
   const failure = new AbortController();
   const linked = signal === undefined ? failure.signal : AbortSignal.any([signal, failure.signal]);
   const linkedRequest = { ...request, signal: linked };
   manifest.layers.forEach((layer, index) => {
-    const status = known[index] === true ? 'Already exists' : 'Pulling fs layer';
+    const status = isUnpacked[index] === true ? 'Already exists' : 'Pulling fs layer';
     report({ id: shortDigest(layer.digest), status });
   });
   const downloads = new Map<number, Promise<void>>();
   const layers = [...manifest.layers.entries()];
   const start = first % Math.max(1, layers.length);
   for (const [index, layer] of [...layers.slice(start), ...layers.slice(0, start)]) {
-    const download = limit(() => downloadLayer(linkedRequest, layer, known[index] === true));
+    const download = limit(() => downloadLayer(linkedRequest, layer, isUnpacked[index] === true));
     download.catch((error: unknown) => {
       failure.abort(error);
     });
@@ -240,7 +241,7 @@ async function fetchLayers(
   try {
     const onReady = (index: number): void => {
       const layer = manifest.layers[index];
-      if (layer !== undefined && known[index] !== true) {
+      if (layer !== undefined && isUnpacked[index] !== true) {
         report({ id: shortDigest(layer.digest), status: 'Pull complete' });
       }
     };
@@ -262,10 +263,10 @@ async function downloadLayer(request: PullRequest, layer: Descriptor, isUnpacked
   if ((await request.store.content.size(layer.digest)) === layer.size) {
     return;
   }
-  let told = 0;
+  let reported = 0;
   await fetchBlob(request, layer, (bytes) => {
-    if (!isUnpacked && (bytes - told > 512 * 1024 || bytes === layer.size)) {
-      told = bytes;
+    if (!isUnpacked && (bytes - reported > 512 * 1024 || bytes === layer.size)) {
+      reported = bytes;
       report({ id, status: 'Downloading', currentBytes: bytes, totalBytes: layer.size });
     }
   });

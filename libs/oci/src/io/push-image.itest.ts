@@ -16,7 +16,7 @@ import { pushImage } from './push-image.ts';
 import { RegistryClient } from './registry-client.ts';
 import { startRegistry, type RegistryProcess } from '../testing/registry-process.ts';
 import { storeImage } from './store-image.ts';
-import { RegistryFront } from '../testing/registry-front.ts';
+import { FaultProxy } from '../testing/registry-front.ts';
 import { withStore } from '../testing/with-store.ts';
 
 const platform = { os: 'linux', architecture: 'amd64' };
@@ -26,7 +26,7 @@ const DIFF_ID = `sha256:${createHash('sha256').update(LAYER).digest('hex')}`;
 let root: string;
 let storeRoot: string;
 let registry: RegistryProcess;
-let front: RegistryFront;
+let front: FaultProxy;
 let store: ImageStore;
 let image: StoredImage;
 
@@ -34,7 +34,7 @@ beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), 'skep-push-'));
   await writeFile(join(root, 'layer.tar'), LAYER);
   registry = await startRegistry({ directory: join(root, 'registry') });
-  front = await RegistryFront.start(registry.domain);
+  front = await FaultProxy.start(registry.domain);
 });
 
 afterAll(async () => {

@@ -127,9 +127,9 @@ async function pushLayer(request: LayerPush, layer: Descriptor, format: PushForm
   const mediaType = OCI_LAYER_TYPES[compression];
   const { level } = format;
   const key = `${diffId} ${compression} ${String(level ?? 'default')}`;
-  const known = store.convertedLayers.get(key);
-  if (known !== undefined && (await reuseLayer(request, known.digest))) {
-    return { mediaType, digest: known.digest, size: known.size };
+  const cached = store.convertedLayers.get(key);
+  if (cached !== undefined && (await reuseLayer(request, cached.digest))) {
+    return { mediaType, digest: cached.digest, size: cached.size };
   }
   let discard = (): Promise<void> => Promise.resolve();
   try {
@@ -182,12 +182,12 @@ async function uploadLayer(request: LayerPush, layer: Descriptor): Promise<void>
   const id = shortDigest(request.diffId);
   const open = (): Readable => {
     let bytes = 0;
-    let told = 0;
+    let reported = 0;
     const counter = new Transform({
       transform(chunk: Buffer, _encoding, callback) {
         bytes += chunk.length;
-        if (bytes - told >= PROGRESS_STEP_BYTES || bytes === layer.size) {
-          told = bytes;
+        if (bytes - reported >= PROGRESS_STEP_BYTES || bytes === layer.size) {
+          reported = bytes;
           report({ id, status: 'Pushing', currentBytes: bytes, totalBytes: layer.size });
         }
         callback(null, chunk);

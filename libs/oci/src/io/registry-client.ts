@@ -29,13 +29,13 @@ export interface BlobUpload {
 }
 
 /** The response that started an upload, and the scope of its token. */
-interface Begun {
+interface UploadSession {
   readonly response: RegistryResponse;
   readonly scope: string;
 }
 
 /** Errors that mean that a repository is inaccessible or does not exist. */
-const REFUSALS: ReadonlySet<ErrorCode> = new Set([
+const MOUNT_DENIED_CODES: ReadonlySet<ErrorCode> = new Set([
   'unauthenticated',
   'permission_denied',
   'not_found',
@@ -185,10 +185,10 @@ export class RegistryClient {
   async pushBlob(blob: BlobUpload): Promise<'mounted' | 'uploaded'> {
     const { digest, size, mountFrom, signal } = blob;
     const mounting = mountFrom === undefined ? undefined : await this.#mount(digest, mountFrom, signal);
-    const { response: begun, scope } = mounting ?? (await this.#beginUpload({ digest, signal }));
-    const location = headerOf(begun, 'location');
-    await discard(begun);
-    if (begun.status === 201) {
+    const { response: started, scope } = mounting ?? (await this.#beginUpload({ digest, signal }));
+    const location = headerOf(started, 'location');
+    await discard(started);
+    if (started.status === 201) {
       return 'mounted';
     }
     if (location === undefined) {
@@ -225,11 +225,11 @@ export class RegistryClient {
    * Mounts a blob from another repository of the registry. Returns false if the registry requires an upload instead.
    */
   async mountBlob(digest: Digest, from: string, signal?: AbortSignal): Promise<boolean> {
-    const begun = await this.#mount(digest, from, signal);
-    if (begun !== undefined) {
-      await discard(begun.response);
+    const started = await this.#mount(digest, from, signal);
+    if (started !== undefined) {
+      await discard(started.response);
     }
-    return begun?.response.status === 201;
+    return started?.response.status === 201;
   }
 
   /** Uploads a manifest under a tag or its digest. */
@@ -256,11 +256,15 @@ export class RegistryClient {
   }
 
   /** Returns undefined if the registry denies the mount. The caller then starts a plain upload. */
-  async #mount(digest: Digest, from: string, signal: AbortSignal | undefined): Promise<Begun | undefined> {
+  async #mount(
+    digest: Digest,
+    from: string,
+    signal: AbortSignal | undefined,
+  ): Promise<UploadSession | undefined> {
     try {
       return await this.#beginUpload({ digest, from, signal });
     } catch (error: unknown) {
-      if (isSwarmError(error) && REFUSALS.has(error.code)) {
+      if (isSwarmError(error) && MOUNT_DENIED_CODES.has(error.code)) {
         return undefined;
       }
       throw error;
@@ -271,7 +275,7 @@ export class RegistryClient {
     readonly digest: Digest;
     readonly from?: string;
     readonly signal: AbortSignal | undefined;
-  }): Promise<Begun> {
+  }): Promise<UploadSession> {
     const { digest, from, signal } = upload;
     const query = from === undefined ? '' : `?mount=${digest}&from=${encodeURIComponent(from)}`;
     const scope = this.#scope('pull,push') + (from === undefined ? '' : ` repository:${from}:pull`);
@@ -299,10 +303,10 @@ export class RegistryClient {
     },
   ): Promise<RegistryResponse> {
     const { method = 'GET', signal } = options;
-    const ask = { method, path, headers, scope: this.#scope('pull'), signal };
+    const request = { method, path, headers, scope: this.#scope('pull'), signal };
     for (const reader of this.#readers) {
       try {
-        return await reader.expect(ask, options.expected, options.what);
+        return await reader.expect(request, options.expected, options.what);
       } catch (error: unknown) {
         if (reader === this.#origin || isSwarmError(error, 'cancelled')) {
           throw error;
@@ -325,8 +329,8 @@ function parseTagList(bytes: Buffer, repository: string): readonly string[] {
 
 /** Skips the bytes that were already received, for registries that ignore `Range`. */
 async function skipBytes(stream: Readable, count: number): Promise<void> {
-  let left = count;
-  while (left > 0) {
+  let remaining = count;
+  while (remaining > 0) {
     const chunk = stream.read() as Buffer | null;
     if (chunk === null) {
       if (stream.readableEnded) {
@@ -345,10 +349,10 @@ async function skipBytes(stream: Readable, count: number): Promise<void> {
       });
       continue;
     }
-    left -= chunk.length;
-    if (left < 0) {
-      stream.unshift(chunk.subarray(chunk.length + left));
-      left = 0;
+    remaining -= chunk.length;
+    if (remaining < 0) {
+      stream.unshift(chunk.subarray(chunk.length + remaining));
+      remaining = 0;
     }
   }
 }

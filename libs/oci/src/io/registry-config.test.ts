@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { expect, test } from 'vitest';
-import { isInsecureRegistry, trustedAuthorities } from './registry-config.ts';
+import { isInsecureRegistry, trustedCas } from './registry-config.ts';
 
 test.each([
   ['localhost:5000', [], true],
@@ -22,25 +22,25 @@ test.each([
 
 test('trusts a private CA in addition to the public ones, for its registry only', () => {
   const config = { certificateAuthorities: { 'registry.lan:5000': 'PEM' } };
-  const trusted = trustedAuthorities('registry.lan:5000', config);
+  const trusted = trustedCas('registry.lan:5000', config);
   expect(trusted).toContain('PEM');
   expect(trusted).toEqual(expect.arrayContaining(rootCertificates.slice(0, 5)));
-  expect(trustedAuthorities('registry.lan:5001', config)).toBeUndefined();
-  expect(trustedAuthorities('constructor', config)).toBeUndefined();
+  expect(trustedCas('registry.lan:5001', config)).toBeUndefined();
+  expect(trustedCas('constructor', config)).toBeUndefined();
 });
 
 test('rereads CA certificates from a certs.d directory on each call', () => {
   const directory = mkdtempSync(join(tmpdir(), 'skep-certs-'));
   try {
     const config = { certificateDirectory: directory };
-    expect(trustedAuthorities('registry.lan:5000', config)).toBeUndefined();
+    expect(trustedCas('registry.lan:5000', config)).toBeUndefined();
     mkdirSync(join(directory, 'registry.lan:5000'));
     writeFileSync(join(directory, 'registry.lan:5000/ca.crt'), 'CA');
     writeFileSync(join(directory, 'registry.lan:5000/client.key'), 'KEY');
-    expect(
-      trustedAuthorities('registry.lan:5000', config)?.filter((text) => !text.startsWith('-----')),
-    ).toEqual(['CA']);
-    expect(trustedAuthorities('registry.lan', config)).toBeUndefined();
+    expect(trustedCas('registry.lan:5000', config)?.filter((text) => !text.startsWith('-----'))).toEqual([
+      'CA',
+    ]);
+    expect(trustedCas('registry.lan', config)).toBeUndefined();
   } finally {
     rmSync(directory, { recursive: true });
   }

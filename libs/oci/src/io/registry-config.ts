@@ -6,7 +6,7 @@ import { getCACertificates } from 'node:tls';
 import type { ProxySettings } from '@skep/io/proxy';
 import { hostOf } from '@skep/kernel';
 import { DEFAULT_DOMAIN } from '../core/reference.ts';
-import type { Patience, RegistryPauses } from './registry-patience.ts';
+import type { RegistryTimeouts, RegistryRateLimits } from './registry-patience.ts';
 
 /** Connection settings for registries. */
 export interface RegistryConfig {
@@ -20,9 +20,9 @@ export interface RegistryConfig {
   readonly certificateDirectory?: string;
   /** Proxies for registries, mirrors and their redirect targets. */
   readonly proxies?: ProxySettings;
-  readonly patience?: Partial<Patience>;
+  readonly patience?: Partial<RegistryTimeouts>;
   /** Shared by all clients, so that they all respect a rate limit that one of them hit. */
-  readonly pauses?: RegistryPauses;
+  readonly pauses?: RegistryRateLimits;
 }
 
 /** Whether a registry may use plain HTTP or an unverified certificate. */
@@ -52,15 +52,16 @@ export function isInsecureRegistry(domain: string, insecure: readonly string[]):
  * Returns the CAs for a registry or mirror, or undefined for the defaults. The defaults are always included, because
  * the registry may redirect to storage with a public certificate.
  */
-export function trustedAuthorities(host: string, config: RegistryConfig): readonly string[] | undefined {
+export function trustedCas(host: string, config: RegistryConfig): readonly string[] | undefined {
   const { certificateAuthorities = {}, certificateDirectory } = config;
-  const given = Object.hasOwn(certificateAuthorities, host) ? [certificateAuthorities[host] ?? ''] : [];
-  const kept = certificateDirectory === undefined ? [] : readAuthorities(join(certificateDirectory, host));
-  const own = [...given, ...kept];
-  return own.length === 0 ? undefined : [...getCACertificates('default'), ...own];
+  const configured = Object.hasOwn(certificateAuthorities, host) ? [certificateAuthorities[host] ?? ''] : [];
+  const fromDirectory =
+    certificateDirectory === undefined ? [] : readCaFiles(join(certificateDirectory, host));
+  const additional = [...configured, ...fromDirectory];
+  return additional.length === 0 ? undefined : [...getCACertificates('default'), ...additional];
 }
 
-function readAuthorities(directory: string): string[] {
+function readCaFiles(directory: string): string[] {
   if (!existsSync(directory)) {
     return [];
   }

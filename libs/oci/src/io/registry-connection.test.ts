@@ -8,7 +8,7 @@ import type { Credentials } from './registry-auth.ts';
 import { RegistryConnection } from './registry-connection.ts';
 
 const PATH = '/v2/app/manifests/1';
-const LOGIN = { username: 'ann', password: 'secret' };
+const CREDENTIALS = { username: 'ann', password: 'secret' };
 const servers: Server[] = [];
 
 afterEach(() => {
@@ -71,20 +71,20 @@ async function get(base: string, credentials: Credentials, times = 1): Promise<s
 test('uses an anonymous token for a registry behind a redirect', async () => {
   const target = await registryWithTokens();
   const front = await redirectTo(target.url);
-  expect(await get(front.url, LOGIN, 2)).toBe('manifest');
+  expect(await get(front.url, CREDENTIALS, 2)).toBe('manifest');
   expect(target.seen).toEqual([`${PATH} -`, '/token -', `${PATH} Bearer t`, `${PATH} Bearer t`]);
   expect(front.seen).toEqual([`${PATH} -`, `${PATH} -`]);
 });
 
 test('follows a token service redirect, and sends credentials only to its origin', async () => {
-  const own = await registryWithTokens('/moved');
-  expect(await get(own.url, LOGIN)).toBe('manifest');
-  expect(own.seen.slice(1, 3)).toEqual(['/moved Basic', '/token Basic']);
+  const sameOrigin = await registryWithTokens('/moved');
+  expect(await get(sameOrigin.url, CREDENTIALS)).toBe('manifest');
+  expect(sameOrigin.seen.slice(1, 3)).toEqual(['/moved Basic', '/token Basic']);
 
   const tokens = await registryWithTokens();
   const moved = await redirectTo(tokens.url);
   const registry = await registryWithTokens(`${moved.url}/token`);
-  expect(await get(registry.url, LOGIN)).toBe('manifest');
+  expect(await get(registry.url, CREDENTIALS)).toBe('manifest');
   expect(await get(registry.url, { identityToken: 'refresh' })).toBe('manifest');
   expect([moved.seen[0], tokens.seen]).toEqual(['/token Basic', ['/token -', '/token -']]);
 });

@@ -4,7 +4,12 @@ import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import { describeConnectionFailure } from '../core/connection-failure.ts';
 import { RegistryAuthenticator, type Credentials, type TokenFetch } from './registry-auth.ts';
 import { isInsecureRegistry, registryHost, type RegistryConfig } from './registry-config.ts';
-import { PATIENCE, RegistryPauses, askInTime, type Patience } from './registry-patience.ts';
+import {
+  DEFAULT_TIMEOUTS,
+  RegistryRateLimits,
+  retryOnRateLimit,
+  type RegistryTimeouts,
+} from './registry-patience.ts';
 import { discard, headerOf, toError, type RegistryResponse } from './registry-response.ts';
 import { registryPool } from './registry-pool.ts';
 
@@ -33,11 +38,11 @@ export class RegistryConnection {
   readonly domain: string;
   readonly #pool: HttpPool;
   readonly #isInsecure: boolean;
-  readonly #authorities: string | undefined;
+  readonly #caDirectory: string | undefined;
   readonly #authenticator: RegistryAuthenticator;
   readonly #anonymous = new Map<string, RegistryAuthenticator>();
-  readonly #patience: Patience;
-  readonly #pauses: RegistryPauses;
+  readonly #timeouts: RegistryTimeouts;
+  readonly #rateLimits: RegistryRateLimits;
   /** Rate limits apply per account. */
   readonly #account: string;
   #baseUrl: Promise<string> | undefined;
@@ -49,22 +54,22 @@ export class RegistryConnection {
     const host = base === undefined ? domain : new URL(base).host;
     this.#isInsecure = isInsecureRegistry(host, config.insecureRegistries ?? []);
     this.#pool = registryPool(host, config, this.#isInsecure);
-    this.#authorities = config.certificateDirectory;
-    this.#patience = { ...PATIENCE, ...config.patience };
-    this.#pauses = config.pauses ?? new RegistryPauses();
+    this.#caDirectory = config.certificateDirectory;
+    this.#timeouts = { ...DEFAULT_TIMEOUTS, ...config.patience };
+    this.#rateLimits = config.pauses ?? new RegistryRateLimits();
     this.#account = credentials.username ?? credentials.identityToken ?? credentials.registryToken ?? '';
-    this.#authenticator = new RegistryAuthenticator(credentials, (ask) => this.#fetchToken(ask));
+    this.#authenticator = new RegistryAuthenticator(credentials, (request) => this.#fetchToken(request));
     this.#baseUrl = base === undefined ? undefined : Promise.resolve(base.replace(/(\/v2)?\/*$/, ''));
   }
 
   /** Sends a request, handling authentication challenges and redirects. Does not check the status. */
-  async send(ask: RegistryRequest): Promise<RegistryResponse> {
-    const base = await this.#base(ask.signal);
-    let url = new URL(ask.path.startsWith('/') ? `${base}${ask.path}` : ask.path, `${base}/`);
+  async send(request: RegistryRequest): Promise<RegistryResponse> {
+    const base = await this.#base(request.signal);
+    let url = new URL(request.path.startsWith('/') ? `${base}${request.path}` : request.path, `${base}/`);
     const { origin } = url;
     for (let hop = 0; hop <= REDIRECTS_MAX; hop += 1) {
       const authenticator = url.origin === origin ? this.#authenticator : this.#anonymousAt(url.origin);
-      const response = await this.#authorized(url.href, ask, authenticator);
+      const response = await this.#authorized(url.href, request, authenticator);
       const next = await redirectOf(response, url);
       if (next === undefined) {
         return response;
@@ -75,8 +80,12 @@ export class RegistryConnection {
   }
 
   /** Like {@link send}, but throws the registry's error unless the status is in `expected`. */
-  async expect(ask: RegistryRequest, expected: readonly number[], what: string): Promise<RegistryResponse> {
-    const response = await this.send(ask);
+  async expect(
+    request: RegistryRequest,
+    expected: readonly number[],
+    what: string,
+  ): Promise<RegistryResponse> {
+    const response = await this.send(request);
     if (expected.includes(response.status)) {
       return response;
     }
@@ -104,7 +113,7 @@ export class RegistryConnection {
     for (const base of candidates) {
       try {
         await discard(
-          await this.#once(`${base}/v2/`, { method: 'GET', path: '/v2/', scope: '', signal }, {}),
+          await this.#sendWithRetry(`${base}/v2/`, { method: 'GET', path: '/v2/', scope: '', signal }, {}),
         );
         return base;
       } catch (error: unknown) {
@@ -120,7 +129,7 @@ export class RegistryConnection {
   /** Credentials are for the registry only. A redirect target gets at most a separate anonymous token. */
   #anonymousAt(origin: string): RegistryAuthenticator {
     const authenticator =
-      this.#anonymous.get(origin) ?? new RegistryAuthenticator({}, (ask) => this.#fetchToken(ask));
+      this.#anonymous.get(origin) ?? new RegistryAuthenticator({}, (request) => this.#fetchToken(request));
     this.#anonymous.set(origin, authenticator);
     return authenticator;
   }
@@ -128,18 +137,21 @@ export class RegistryConnection {
   /** Sends a request to one URL, and again after an authentication challenge. */
   async #authorized(
     url: string,
-    ask: RegistryRequest,
+    request: RegistryRequest,
     authenticator: RegistryAuthenticator,
   ): Promise<RegistryResponse> {
     const send = (authorization: string | undefined): Promise<RegistryResponse> =>
-      this.#once(url, ask, { ...ask.headers, ...(authorization === undefined ? {} : { authorization }) });
-    const first = await send(authenticator.known(ask.scope));
+      this.#sendWithRetry(url, request, {
+        ...request.headers,
+        ...(authorization === undefined ? {} : { authorization }),
+      });
+    const first = await send(authenticator.known(request.scope));
     if (first.status !== 401) {
       return first;
     }
     const challenge = headerOf(first, 'www-authenticate') ?? '';
     await discard(first);
-    const authorization = await authenticator.answer(challenge, ask.scope);
+    const authorization = await authenticator.answer(challenge, request.scope);
     if (authorization === undefined) {
       throw new SwarmError(
         'permission_denied',
@@ -150,66 +162,70 @@ export class RegistryConnection {
   }
 
   /** Sends a request, and retries it after a short rate limit. */
-  #once(url: string, ask: RegistryRequest, headers: Record<string, string>): Promise<RegistryResponse> {
-    return askInTime({
+  #sendWithRetry(
+    url: string,
+    request: RegistryRequest,
+    headers: Record<string, string>,
+  ): Promise<RegistryResponse> {
+    return retryOnRateLimit({
       registry: this.domain,
       who: `${this.#account}@${new URL(url).host}`,
-      signal: ask.signal,
-      ask: () => this.#exchange(url, ask, headers),
-      pauses: this.#pauses,
-      pauseMaxMs: this.#patience.pauseMs,
+      signal: request.signal,
+      ask: () => this.#exchange(url, request, headers),
+      pauses: this.#rateLimits,
+      pauseMaxMs: this.#timeouts.pauseMs,
     });
   }
 
   async #exchange(
     url: string,
-    ask: RegistryRequest,
+    request: RegistryRequest,
     headers: Record<string, string>,
   ): Promise<RegistryResponse> {
     try {
       const response = await this.#pool.request(
         url,
         defined({
-          method: ask.method,
-          headersTimeout: ask.isSlow === true ? this.#patience.acceptMs : this.#patience.answerMs,
+          method: request.method,
+          headersTimeout: request.isSlow === true ? this.#timeouts.acceptMs : this.#timeouts.answerMs,
           bodyTimeout: BODY_TIMEOUT_MS,
           headers,
-          body: ask.body === undefined ? undefined : ask.body(),
-          signal: ask.signal,
+          body: request.body === undefined ? undefined : request.body(),
+          signal: request.signal,
         }),
       );
       return { status: response.statusCode, headers: response.headers, body: response.body };
     } catch (cause) {
-      if (ask.signal?.aborted === true) {
+      if (request.signal?.aborted === true) {
         throw new SwarmError('cancelled', 'the transfer was cancelled', { cause });
       }
       if (isSwarmError(cause)) {
         throw cause;
       }
-      throw this.#silence(url, cause);
+      throw this.#connectionError(url, cause);
     }
   }
 
   /** Returns the error for a failed connection to `url`, naming the proxy if one was used. */
-  #silence(url: string, cause: unknown): SwarmError {
+  #connectionError(url: string, cause: unknown): SwarmError {
     const proxy = this.#pool.proxyOf(url);
-    const why = describeConnectionFailure(cause, {
+    const reason = describeConnectionFailure(cause, {
       host: new URL(url).host,
-      authorities: this.#authorities,
+      authorities: this.#caDirectory,
     });
-    const remedy = why.includes('407') ? '; add USER:PASSWORD@ before the host in the proxy URL' : '';
-    const way = proxy === undefined ? '' : ` through the proxy ${proxy}`;
-    return new SwarmError('unavailable', `cannot reach the registry ${this.domain}${way}: ${why}${remedy}`, {
+    const hint = reason.includes('407') ? '; add USER:PASSWORD@ before the host in the proxy URL' : '';
+    const via = proxy === undefined ? '' : ` through the proxy ${proxy}`;
+    return new SwarmError('unavailable', `cannot reach the registry ${this.domain}${via}: ${reason}${hint}`, {
       cause,
     });
   }
 
   async #fetchToken(first: Parameters<TokenFetch>[0]): ReturnType<TokenFetch> {
-    let ask = first;
+    let request = first;
     for (let hop = 0; hop <= REDIRECTS_MAX; hop += 1) {
-      const { url, method, headers, body } = ask;
+      const { url, method, headers, body } = request;
       const sent = { method, path: url, scope: '', ...(body === undefined ? {} : { body: () => body }) };
-      const response = await this.#once(url, sent, headers);
+      const response = await this.#sendWithRetry(url, sent, headers);
       if (response.status === 429) {
         throw await toError(response, `the token service of ${this.domain}`);
       }
@@ -218,9 +234,9 @@ export class RegistryConnection {
         return { status: response.status, body: await response.body.text() };
       }
       // The header and the body hold credentials, which another origin must not receive.
-      ask =
+      request =
         next.origin === new URL(url).origin
-          ? { ...ask, url: next.href }
+          ? { ...request, url: next.href }
           : { url: next.href, method: 'GET', headers: {} };
     }
     throw new SwarmError('unavailable', `too many redirects from the token service of ${this.domain}`);

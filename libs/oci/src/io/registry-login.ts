@@ -14,7 +14,7 @@ export async function checkRegistryLogin(
   credentials: Credentials,
 ): Promise<void> {
   const connection = new RegistryConnection(domain, config, credentials);
-  const refused = (cause?: unknown): SwarmError =>
+  const unauthorized = (cause?: unknown): SwarmError =>
     new SwarmError('unauthenticated', `login attempt to ${domain} failed with status: 401 Unauthorized`, {
       cause,
     });
@@ -22,7 +22,7 @@ export async function checkRegistryLogin(
     const response = await connection.send({ method: 'GET', path: '/v2/', scope: '' });
     await discard(response);
     if (response.status === 401 || response.status === 403) {
-      throw refused();
+      throw unauthorized();
     }
     if (response.status !== 200) {
       throw new SwarmError(
@@ -31,7 +31,7 @@ export async function checkRegistryLogin(
       );
     }
   } catch (error: unknown) {
-    throw isSwarmError(error, 'permission_denied') ? refused(error) : error;
+    throw isSwarmError(error, 'permission_denied') ? unauthorized(error) : error;
   } finally {
     await connection.close();
   }

@@ -13,9 +13,9 @@ import { pullImage, type PullProgress } from './pull-image.ts';
 import { pushImage } from './push-image.ts';
 import { RegistryClient } from './registry-client.ts';
 import type { RegistryConfig } from './registry-config.ts';
-import { RegistryPauses } from './registry-patience.ts';
+import { RegistryRateLimits } from './registry-patience.ts';
 import { startRegistry, type RegistryProcess } from '../testing/registry-process.ts';
-import { RegistryFront } from '../testing/registry-front.ts';
+import { FaultProxy } from '../testing/registry-front.ts';
 import { withStore } from '../testing/with-store.ts';
 
 /*
@@ -28,12 +28,12 @@ const MANIFEST = /^GET .*\/manifests\//;
 
 let root: string;
 let registry: RegistryProcess;
-let front: RegistryFront;
+let front: FaultProxy;
 
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), 'skep-manners-'));
   registry = await startRegistry({ directory: join(root, 'registry') });
-  front = await RegistryFront.start(registry.domain);
+  front = await FaultProxy.start(registry.domain);
 });
 
 beforeEach(() => {
@@ -61,16 +61,16 @@ function push(
     const archive = Readable.from([buildArchive(image, [`${domain}/${name}`])]);
     await loadImages({ store, archive, scratchRoot: root, platform });
     const client = new RegistryClient(target, config);
-    const told: PullProgress[] = [];
+    const events: PullProgress[] = [];
     try {
       await pushImage({
         ...{ image: store.get(image.imageId), reference: target, client, store },
-        onProgress: (progress) => told.push(progress),
+        onProgress: (progress) => events.push(progress),
       });
     } finally {
       await client.close();
     }
-    return told.map(({ status }) => status);
+    return events.map(({ status }) => status);
   });
 }
 
@@ -144,7 +144,7 @@ test('retries after a short rate limit', async () => {
 test('reports a long rate limit with its duration, shares it between clients, and keeps the downloaded content', async () => {
   const image = newImage();
   await push(image, 'limited:1');
-  const pauses = new RegistryPauses();
+  const pauses = new RegistryRateLimits();
   front.meddle = ({ url = '' }, response) => {
     if (!url.endsWith(`/blobs/${image.imageId}`)) {
       return 'pass';

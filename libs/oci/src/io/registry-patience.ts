@@ -1,9 +1,9 @@
 import { sleep } from '@skep/io/timers';
 import { backoffMs } from '@skep/kernel';
-import { discard, headerOf, limited, type RegistryResponse } from './registry-response.ts';
+import { discard, headerOf, rateLimitError, type RegistryResponse } from './registry-response.ts';
 import { parseRetryAfter } from './retry-after.ts';
 
-export interface Patience {
+export interface RegistryTimeouts {
   /** Timeout for the response headers. */
   readonly answerMs: number;
   /** Timeout for the response to an upload. Some registries copy or scan the content first. */
@@ -12,37 +12,41 @@ export interface Patience {
   readonly pauseMs: number;
 }
 
-export const PATIENCE: Patience = { answerMs: 60_000, acceptMs: 30 * 60_000, pauseMs: 60_000 };
+export const DEFAULT_TIMEOUTS: RegistryTimeouts = {
+  answerMs: 60_000,
+  acceptMs: 30 * 60_000,
+  pauseMs: 60_000,
+};
 
 const ATTEMPTS_MAX = 4;
-const FIRST_PAUSE_MS = 1_000;
+const BACKOFF_BASE_MS = 1_000;
 /** Upper bound for remembering a rate limit, because it may be lifted early. */
-const PAUSE_KEPT_MAX_MS = 10 * 60_000;
+const LIMIT_TTL_MAX_MS = 10 * 60_000;
 
 /** Tracks the active rate limits of registries. All transfers of a host share one instance. */
-export class RegistryPauses {
+export class RegistryRateLimits {
   readonly #endsMs = new Map<string, number>();
 
   /** Returns the remaining time of the limit for a key (`account@host`). */
-  leftMs(who: string, nowMs: number): number {
-    const leftMs = Math.max((this.#endsMs.get(who) ?? 0) - nowMs, 0);
-    if (leftMs === 0) {
-      this.#endsMs.delete(who);
+  leftMs(key: string, nowMs: number): number {
+    const remainingMs = Math.max((this.#endsMs.get(key) ?? 0) - nowMs, 0);
+    if (remainingMs === 0) {
+      this.#endsMs.delete(key);
     }
-    return leftMs;
+    return remainingMs;
   }
 
-  begin(who: string, endMs: number): void {
-    this.#endsMs.set(who, endMs);
+  begin(key: string, endMs: number): void {
+    this.#endsMs.set(key, endMs);
   }
 }
 
-interface Turn {
+interface RateLimitedRequest {
   readonly registry: string;
   readonly who: string;
   readonly signal: AbortSignal | undefined;
   readonly ask: () => Promise<RegistryResponse>;
-  readonly pauses: RegistryPauses;
+  readonly pauses: RegistryRateLimits;
   readonly pauseMaxMs: number;
 }
 
@@ -51,31 +55,32 @@ interface Turn {
  * limit that another request hit.
  * @throws SwarmError `resource_exhausted` while a long rate limit is active.
  */
-export async function askInTime(turn: Turn): Promise<RegistryResponse> {
-  const { registry, who, signal, pauses, pauseMaxMs } = turn;
+export async function retryOnRateLimit(request: RateLimitedRequest): Promise<RegistryResponse> {
+  const { registry, who: key, signal, pauses, pauseMaxMs } = request;
   for (let attempt = 1; ; attempt += 1) {
-    const leftMs = pauses.leftMs(who, Date.now());
-    if (leftMs > pauseMaxMs) {
-      throw limited(`the rate limit of the registry ${registry} was exceeded`, leftMs);
+    const remainingMs = pauses.leftMs(key, Date.now());
+    if (remainingMs > pauseMaxMs) {
+      throw rateLimitError(`the rate limit of the registry ${registry} was exceeded`, remainingMs);
     }
-    if (leftMs > 0) {
-      await sleep(leftMs, { signal });
+    if (remainingMs > 0) {
+      await sleep(remainingMs, { signal });
     }
-    const answer = await turn.ask();
-    const isLimit = answer.status === 429;
-    if (!isLimit && answer.status !== 503) {
-      return answer;
+    const response = await request.ask();
+    const isLimit = response.status === 429;
+    if (!isLimit && response.status !== 503) {
+      return response;
     }
-    const wantedMs = parseRetryAfter(headerOf(answer, 'retry-after'), Date.now());
-    if (isLimit && wantedMs !== undefined) {
-      pauses.begin(who, Date.now() + Math.min(wantedMs, PAUSE_KEPT_MAX_MS));
+    const retryAfterMs = parseRetryAfter(headerOf(response, 'retry-after'), Date.now());
+    if (isLimit && retryAfterMs !== undefined) {
+      pauses.begin(key, Date.now() + Math.min(retryAfterMs, LIMIT_TTL_MAX_MS));
     }
     const waitMs =
-      wantedMs ?? (isLimit ? backoffMs(attempt - 1, { baseMs: FIRST_PAUSE_MS }) : Number.POSITIVE_INFINITY);
+      retryAfterMs ??
+      (isLimit ? backoffMs(attempt - 1, { baseMs: BACKOFF_BASE_MS }) : Number.POSITIVE_INFINITY);
     if (attempt === ATTEMPTS_MAX || waitMs > pauseMaxMs) {
-      return answer;
+      return response;
     }
-    await discard(answer);
+    await discard(response);
     await sleep(waitMs, { signal });
   }
 }

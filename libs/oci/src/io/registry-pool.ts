@@ -1,7 +1,7 @@
 import { HttpPool } from '@skep/io/http-pool';
 
 import { guardLoopback } from './loopback-guard.ts';
-import { trustedAuthorities, type RegistryConfig } from './registry-config.ts';
+import { trustedCas, type RegistryConfig } from './registry-config.ts';
 
 const CONNECTIONS_MAX = 8;
 
@@ -10,8 +10,8 @@ export function registryPool(host: string, config: RegistryConfig, isInsecure: b
   return HttpPool.remote({
     connections: CONNECTIONS_MAX,
     proxies: config.proxies ?? {},
-    ca: trustedAuthorities(host, config),
-    proxyCa: (proxyHost) => trustedAuthorities(proxyHost, config),
+    ca: trustedCas(host, config),
+    proxyCa: (proxyHost) => trustedCas(proxyHost, config),
     isInsecure,
     checkHost: guardLoopback(host),
   });

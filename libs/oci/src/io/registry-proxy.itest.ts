@@ -62,9 +62,9 @@ async function proxy(account?: string): Promise<ProxyProcess> {
 /** Pushes the image and pulls it into another store. */
 async function pushAndPull(domain: string, proxies: ProxySettings, isEncrypted = true): Promise<string> {
   const target = unwrap(parseReference(`${domain}/team/app:1`));
-  const authority = readFileSync(certificates.authorityFile, 'utf8');
+  const caPem = readFileSync(certificates.authorityFile, 'utf8');
   const trust = isEncrypted
-    ? { certificateAuthorities: { [domain]: authority } }
+    ? { certificateAuthorities: { [domain]: caPem } }
     : { insecureRegistries: [domain] };
   const client = new RegistryClient(target, { ...trust, proxies });
   const stores = [
@@ -104,8 +104,8 @@ test('sends absolute URLs to the HTTP proxy for a plain registry', async () => {
 
 test('bypasses the proxy for excluded hosts, and names an unreachable proxy', async () => {
   const domain = await registry(certificates);
-  const away = 'http://bee:hush-hush@127.0.0.1:1';
-  const proxies = { https: away };
+  const unreachable = 'http://bee:hush-hush@127.0.0.1:1';
+  const proxies = { https: unreachable };
   expect(await pushAndPull(domain, { ...proxies, none: 'example.net, 0.0.0.0/32' })).toBe(image.imageId);
   const failure: unknown = await pushAndPull(domain, proxies).catch((error: unknown) => error);
   expect(failure).toMatchObject({

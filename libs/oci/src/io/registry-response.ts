@@ -52,7 +52,7 @@ export async function toError(response: RegistryResponse, what: string): Promise
     case 413:
       return new SwarmError('too_large', message, { details });
     case 429:
-      return limited(message, parseRetryAfter(headerOf(response, 'retry-after'), Date.now()));
+      return rateLimitError(message, parseRetryAfter(headerOf(response, 'retry-after'), Date.now()));
     default:
       return new SwarmError(response.status >= 500 ? 'unavailable' : 'failed_precondition', message, {
         details,
@@ -61,11 +61,11 @@ export async function toError(response: RegistryResponse, what: string): Promise
 }
 
 /** Returns a rate limit error, with the retry time if it is known. */
-export function limited(message: string, leftMs: number | undefined): SwarmError {
-  if (leftMs === undefined) {
+export function rateLimitError(message: string, retryAfterMs: number | undefined): SwarmError {
+  if (retryAfterMs === undefined) {
     return new SwarmError('resource_exhausted', message, { temporary: false });
   }
-  const retryAfterSeconds = Math.ceil(leftMs / 1000);
+  const retryAfterSeconds = Math.ceil(retryAfterMs / 1000);
   return new SwarmError(
     'resource_exhausted',
     `${message}; try again in ${formatDurationMs(retryAfterSeconds * 1000)}`,

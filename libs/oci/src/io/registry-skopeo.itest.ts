@@ -37,19 +37,19 @@ let registry: RegistryProcess;
 let proxy: Server;
 let proxyDomain: string;
 /** The method and URL of each proxied request. */
-let passed: string[] = [];
+let requests: string[] = [];
 
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), 'skep-oci-'));
   registry = await startRegistry({ directory: join(root, 'registry') });
   proxy = createServer((incoming, outgoing) => {
-    passed.push(`${incoming.method ?? ''} ${incoming.url ?? ''}`);
+    requests.push(`${incoming.method ?? ''} ${incoming.url ?? ''}`);
     const [host, port] = registry.domain.split(':');
     const onward = httpRequest(
       { host, port, method: incoming.method, path: incoming.url, headers: incoming.headers },
-      (answer) => {
-        outgoing.writeHead(answer.statusCode ?? 500, answer.headers);
-        answer.pipe(outgoing);
+      (response) => {
+        outgoing.writeHead(response.statusCode ?? 500, response.headers);
+        response.pipe(outgoing);
       },
     );
     onward.on('error', () => outgoing.destroy());
@@ -61,7 +61,7 @@ beforeAll(async () => {
 });
 
 beforeEach(() => {
-  passed = [];
+  requests = [];
 });
 
 afterAll(async () => {
@@ -150,8 +150,8 @@ test('pushes an image that skopeo reads with the same digests', async () => {
   const image = makeImage('pushed');
   const name = `${registry.domain}/read/back:1`;
   const digest = await publish(image, name);
-  const told = JSON.parse(await skopeo('inspect', '--tls-verify=false', `docker://${name}`));
-  expect(told).toMatchObject({
+  const inspected = JSON.parse(await skopeo('inspect', '--tls-verify=false', `docker://${name}`));
+  expect(inspected).toMatchObject({
     Digest: digest,
     RepoTags: ['1'],
     Architecture: 'amd64',
@@ -163,7 +163,7 @@ test('pushes an image that skopeo reads with the same digests', async () => {
   const copy = await readCopy(directory);
   expect(sha256(copy.manifestBytes)).toBe(digest);
   expect(copy.manifest.config.digest).toBe(image.imageId);
-  expect(copy.manifest.layers.map((layer) => layer.digest)).toEqual(told.Layers);
+  expect(copy.manifest.layers.map((layer) => layer.digest)).toEqual(inspected.Layers);
   for (const { digest: layer } of copy.manifest.layers) {
     expect((await copy.blob(layer)).equals(image.blobs.get(layer) ?? Buffer.alloc(0))).toBe(true);
   }
@@ -252,31 +252,31 @@ test('mounts layers from another repository instead of uploading them', async ()
   const image = makeImage('mounted');
   const [from, to] = [`${proxyDomain}/mount/from:1`, `${proxyDomain}/mount/to:1`];
   await publish(image, from);
-  expect(passed.filter((line) => line.startsWith('PUT /v2/mount/from/blobs/'))).toHaveLength(3);
+  expect(requests.filter((line) => line.startsWith('PUT /v2/mount/from/blobs/'))).toHaveLength(3);
   await withStore(async (store) => {
     const { id } = await pull(store, from);
     await store.tag(id, to);
-    passed = [];
+    requests = [];
     const { digest, layers } = await push(store, to);
     expect(digest).toBe(image.manifestDigest);
     expect(Object.values(layers)).toEqual(Array(2).fill('Mounted from mount/from'));
     // The one upload is the configuration.
-    expect(passed.filter((line) => /^(PUT|PATCH) \/v2\/mount\/to\/blobs\//.test(line))).toHaveLength(1);
+    expect(requests.filter((line) => /^(PUT|PATCH) \/v2\/mount\/to\/blobs\//.test(line))).toHaveLength(1);
     expect(
-      passed.filter((line) => line.includes('?mount=sha256') && line.includes('from=mount')),
+      requests.filter((line) => line.includes('?mount=sha256') && line.includes('from=mount')),
     ).toHaveLength(2);
   });
   const directory = join(root, 'mounted');
   await skopeo('copy', ...PLAIN, `docker://${to}`, `dir:${directory}`);
   expect((await readCopy(directory)).manifest.config.digest).toBe(image.imageId);
   // A second push uploads nothing.
-  passed = [];
+  requests = [];
   await withStore(async (store) => {
     await pull(store, to);
     const { layers } = await push(store, to);
     expect(Object.values(layers)).toEqual(Array(2).fill('Layer already exists'));
   });
-  expect(passed.filter((line) => line.includes('/blobs/uploads/'))).toEqual([]);
+  expect(requests.filter((line) => line.includes('/blobs/uploads/'))).toEqual([]);
 });
 
 test('falls back to an upload if the mount source lacks the layers', async () => {

@@ -16,7 +16,7 @@ import { pushImage } from './push-image.ts';
 import type { Credentials } from './registry-auth.ts';
 import { RegistryClient } from './registry-client.ts';
 import { startRegistry, type RegistryProcess } from '../testing/registry-process.ts';
-import { RegistryFront } from '../testing/registry-front.ts';
+import { FaultProxy } from '../testing/registry-front.ts';
 import { withStore } from '../testing/with-store.ts';
 
 /*
@@ -33,12 +33,12 @@ const image: BuiltImage = buildImage({
 
 let root: string;
 let registry: RegistryProcess;
-let front: RegistryFront;
+let front: FaultProxy;
 
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), 'skep-oci-'));
   registry = await startRegistry({ directory: join(root, 'registry') });
-  front = await RegistryFront.start(registry.domain);
+  front = await FaultProxy.start(registry.domain);
   const store = await ImageStore.open(join(root, 'origin'));
   const name = `${registry.domain}/app:1`;
   await loadImages({
@@ -165,15 +165,19 @@ test('reports a full disk, and leaves the store consistent', async () => {
 });
 
 test("authenticates with a bearer token for the repository's scope", async () => {
-  const asked: { scope: string | null; authorization: string | undefined }[] = [];
+  const tokenRequests: { scope: string | null; authorization: string | undefined }[] = [];
   front.meddle = (request, response) => {
     const url = new URL(request.url ?? '/', `http://${front.domain}`);
     if (url.pathname === '/token') {
-      asked.push({ scope: url.searchParams.get('scope'), authorization: request.headers.authorization });
-      const isKnown = request.headers.authorization === `Basic ${Buffer.from('bee:hive').toString('base64')}`;
+      tokenRequests.push({
+        scope: url.searchParams.get('scope'),
+        authorization: request.headers.authorization,
+      });
+      const isAuthorized =
+        request.headers.authorization === `Basic ${Buffer.from('bee:hive').toString('base64')}`;
       response
-        .writeHead(isKnown ? 200 : 401)
-        .end(isKnown ? JSON.stringify({ token: 'opaque', expires_in: 300 }) : '{}');
+        .writeHead(isAuthorized ? 200 : 401)
+        .end(isAuthorized ? JSON.stringify({ token: 'opaque', expires_in: 300 }) : '{}');
       return 'answered';
     }
     if (request.headers.authorization !== 'Bearer opaque') {
@@ -192,10 +196,10 @@ test("authenticates with a bearer token for the repository's scope", async () =>
     await expect(pull(store, front.domain, { username: 'bee', password: 'wrong' })).rejects.toThrow(
       'pull access denied',
     );
-    asked.length = 0;
+    tokenRequests.length = 0;
     expect(await pull(store, front.domain, { username: 'bee', password: 'hive' })).toBe(image.imageId);
   });
-  expect(new Set(asked.map((each) => each.scope))).toEqual(new Set(['repository:app:pull']));
+  expect(new Set(tokenRequests.map((each) => each.scope))).toEqual(new Set(['repository:app:pull']));
 });
 
 test('authenticates with Basic credentials at a real registry', async () => {

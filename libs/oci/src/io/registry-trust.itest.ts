@@ -24,7 +24,7 @@ import {
   type RegistryProcessOptions,
 } from '../testing/registry-process.ts';
 import { makeCertificates, type TestCertificates } from '../testing/certificates.ts';
-import { RegistryFront } from '../testing/registry-front.ts';
+import { FaultProxy } from '../testing/registry-front.ts';
 import { readCopy, skopeo } from '../testing/skopeo.ts';
 import { startTokenService, type TokenService } from '../testing/token-service.ts';
 
@@ -59,11 +59,11 @@ async function start(options: Omit<RegistryProcessOptions, 'directory'>): Promis
 
 async function withClient<T>(
   name: string,
-  who: { config?: RegistryConfig; credentials?: Credentials },
+  options: { config?: RegistryConfig; credentials?: Credentials },
   work: (parts: { target: ImageReference; client: RegistryClient; store: ImageStore }) => Promise<T>,
 ): Promise<T> {
   const target = unwrap(parseReference(name));
-  const client = new RegistryClient(target, who.config, who.credentials);
+  const client = new RegistryClient(target, options.config, options.credentials);
   const store = await ImageStore.open(await mkdtemp(join(root, 'store-')));
   try {
     return await work({ target, client, store });
@@ -76,10 +76,10 @@ async function withClient<T>(
 /** Pushes the image and returns its digest. `siblings` are recorded as repositories that already have it. */
 function push(
   name: string,
-  who: { config?: RegistryConfig; credentials?: Credentials },
+  options: { config?: RegistryConfig; credentials?: Credentials },
   siblings: readonly string[] = [],
 ): Promise<string> {
-  return withClient(name, who, async ({ target, client, store }) => {
+  return withClient(name, options, async ({ target, client, store }) => {
     const archive = Readable.from([buildArchive(image, [name])]);
     await loadImages({ store, archive, scratchRoot: root, platform });
     for (const sibling of siblings) {
@@ -89,44 +89,47 @@ function push(
   });
 }
 
-function pull(name: string, who: { config?: RegistryConfig; credentials?: Credentials }): Promise<string> {
-  return withClient(name, who, async ({ target, client, store }) => {
+function pull(
+  name: string,
+  options: { config?: RegistryConfig; credentials?: Credentials },
+): Promise<string> {
+  return withClient(name, options, async ({ target, client, store }) => {
     return (await pullImage({ reference: target, platform, client, store })).image.id;
   });
 }
 
 /** Returns a non-loopback address for the registry, because 127.0.0.1 is always allowed without TLS. */
-function strictly({ domain }: RegistryProcess): string {
+function secureDomain({ domain }: RegistryProcess): string {
   return domain.replace('127.0.0.1', '0.0.0.0');
 }
 
-function believing(domain: string, { authorityFile }: TestCertificates): { config: RegistryConfig } {
+function trusting(domain: string, { authorityFile }: TestCertificates): { config: RegistryConfig } {
   return { config: { certificateAuthorities: { [domain]: readFileSync(authorityFile, 'utf8') } } };
 }
 
 test('verifies the certificate against the configured CA, unless the registry is insecure', async () => {
-  const domain = strictly(await start({ tls: certificates }));
+  const domain = secureDomain(await start({ tls: certificates }));
   const name = `${domain}/tls/app:1`;
   await expect(push(name, {})).rejects.toMatchObject({
     code: 'unavailable',
     message: expect.stringMatching(/cannot reach the registry .*(unable to verify|self.signed|certificate)/),
   });
   const stranger = makeCertificates(root, 'stranger');
-  await expect(push(name, believing(domain, stranger))).rejects.toMatchObject({ code: 'unavailable' });
-  expect(await push(name, believing(domain, certificates))).toBe(image.manifestDigest);
-  expect(await pull(name, believing(domain, certificates))).toBe(image.imageId);
+  await expect(push(name, trusting(domain, stranger))).rejects.toMatchObject({ code: 'unavailable' });
+  expect(await push(name, trusting(domain, certificates))).toBe(image.manifestDigest);
+  expect(await pull(name, trusting(domain, certificates))).toBe(image.imageId);
   expect(await pull(name, { config: { insecureRegistries: [domain] } })).toBe(image.imageId);
   expect(await pull(name, { config: { insecureRegistries: ['0.0.0.0/32'] } })).toBe(image.imageId);
   // skopeo reads the CA from a directory, and trusts the same certificate.
   const authorities = join(root, 'authorities');
   await mkdir(authorities);
   await copyFile(certificates.authorityFile, join(authorities, 'ca.crt'));
-  const told = await skopeo('inspect', `--cert-dir=${authorities}`, `docker://${name}`);
-  expect(JSON.parse(told)).toMatchObject({ Digest: image.manifestDigest });
+  const inspected = await skopeo('inspect', `--cert-dir=${authorities}`, `docker://${name}`);
+  expect(JSON.parse(inspected)).toMatchObject({ Digest: image.manifestDigest });
 });
 
 test('trusts a system CA only after trustSystemCas', async () => {
-  const name = `${strictly(await start({ tls: certificates }))}/none:1`;
+  const name = `${secureDomain(await start({ tls: certificates }))}/none:1`;
   const program = `
     import { RegistryClient, believeHostAuthorities, parseReference } from '${new URL('../index.ts', import.meta.url).href}';
     if (process.argv[1] === 'believe') believeHostAuthorities();
@@ -138,32 +141,32 @@ test('trusts a system CA only after trustSystemCas', async () => {
     SSL_CERT_FILE: certificates.authorityFile,
     SSL_CERT_DIR: join(root, 'none'),
   };
-  const answer = async (...args: readonly string[]): Promise<string> =>
+  const runProgram = async (...args: readonly string[]): Promise<string> =>
     (await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program, ...args], { env }))
       .stdout;
-  expect(await answer('believe')).toContain('MANIFEST_UNKNOWN');
-  expect(await answer()).toMatch(/unable to verify|self.signed/);
+  expect(await runProgram('believe')).toContain('MANIFEST_UNKNOWN');
+  expect(await runProgram()).toMatch(/unable to verify|self.signed/);
 });
 
 test('accepts any certificate or plain HTTP from an insecure registry', async () => {
   const [encrypted, plain] = [await start({ tls: certificates }), await start({})];
-  for (const domain of [strictly(encrypted), strictly(plain)]) {
+  for (const domain of [secureDomain(encrypted), secureDomain(plain)]) {
     const insecure = { config: { insecureRegistries: [domain] } };
     expect(await push(`${domain}/any/app:1`, insecure)).toBe(image.manifestDigest);
   }
-  await expect(pull(`${strictly(plain)}/any/app:1`, {})).rejects.toMatchObject({ code: 'unavailable' });
+  await expect(pull(`${secureDomain(plain)}/any/app:1`, {})).rejects.toMatchObject({ code: 'unavailable' });
 });
 
 test("applies the TLS settings of a mirror's own host, not those of the registry", async () => {
-  const mirror = strictly(await start({ tls: certificates }));
-  await push(`${mirror}/mirrored/app:1`, believing(mirror, certificates));
+  const mirror = secureDomain(await start({ tls: certificates }));
+  await push(`${mirror}/mirrored/app:1`, trusting(mirror, certificates));
   const absent = '0.0.0.0:1';
   const mirrors = { [absent]: [`https://${mirror}`] };
   const name = `${absent}/mirrored/app:1`;
-  const { config } = believing(mirror, certificates);
+  const { config } = trusting(mirror, certificates);
   expect(await pull(name, { config: { ...config, mirrors } })).toBe(image.imageId);
   expect(await pull(name, { config: { insecureRegistries: [mirror], mirrors } })).toBe(image.imageId);
-  for (const useless of [believing(absent, certificates).config, { insecureRegistries: [absent] }]) {
+  for (const useless of [trusting(absent, certificates).config, { insecureRegistries: [absent] }]) {
     await expect(pull(name, { config: { ...useless, mirrors } })).rejects.toMatchObject({
       code: 'unavailable',
     });
@@ -202,7 +205,9 @@ test('pushes, mounts and pulls with tokens, and fails without valid credentials'
     expect(await push(second, { credentials: account }, [`${domain}/team/first`])).toBe(image.manifestDigest);
     expect(await pull(second, { credentials: account })).toBe(image.imageId);
     await expect(pull(second, {})).rejects.toMatchObject({ code: 'permission_denied' });
-    const scopes = tokens.asked.filter(({ account: who }) => who === 'bee').map((each) => each.scopes);
+    const scopes = tokens.asked
+      .filter(({ account: options }) => options === 'bee')
+      .map((each) => each.scopes);
     // The mount requested both repositories in one token.
     expect(scopes.map((each) => [...each].sort())).toContainEqual([
       'repository:team/first:pull',
@@ -220,7 +225,7 @@ test('pushes, mounts and pulls with tokens, and fails without valid credentials'
 test('pushes without access to the mount source, and logs in despite a bogus challenge scope', async () => {
   const tokens = await startTokens((scope) => scope.startsWith('repository:team/'));
   const { domain } = await start({ token: tokenAuthentication(tokens) });
-  const front = await RegistryFront.start(domain);
+  const front = await FaultProxy.start(domain);
   // Some registries challenge `/v2/` with a scope that no account has.
   front.meddle = ({ url, headers }, response) => {
     if (url !== '/v2/' || headers.authorization !== undefined) {
@@ -255,11 +260,13 @@ test('pushes with credentials an image that skopeo can read only with them', asy
   const { domain } = await start({ htpasswdFile, tls: certificates });
   const name = `${domain}/guarded/app:1`;
   expect(await push(name, { credentials: account })).toBe(image.manifestDigest);
-  const ask = ['inspect', '--tls-verify=false', '--format', '{{.Digest}}'];
-  expect((await skopeo(...ask, '--creds', 'bee:hush-hush', `docker://${name}`)).trim()).toBe(
+  const inspectArgs = ['inspect', '--tls-verify=false', '--format', '{{.Digest}}'];
+  expect((await skopeo(...inspectArgs, '--creds', 'bee:hush-hush', `docker://${name}`)).trim()).toBe(
     image.manifestDigest,
   );
-  await expect(skopeo(...ask, `docker://${name}`)).rejects.toThrow(/authentication required|unauthorized/);
+  await expect(skopeo(...inspectArgs, `docker://${name}`)).rejects.toThrow(
+    /authentication required|unauthorized/,
+  );
 });
 
 test('reaches a dual-stack registry over the working family when connections are slow', async () => {

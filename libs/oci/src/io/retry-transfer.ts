@@ -22,7 +22,7 @@ export async function retryTransfer<T>(
       if (signal?.aborted === true) {
         throw new SwarmError('cancelled', 'the transfer was cancelled', { cause: error });
       }
-      if (failures >= ATTEMPTS_MAX || !isWorthRetrying(error)) {
+      if (failures >= ATTEMPTS_MAX || !isRetryable(error)) {
         throw error;
       }
       await sleep(RETRY_DELAY_MS * failures, { signal });
@@ -30,7 +30,7 @@ export async function retryTransfer<T>(
   }
 }
 
-function isWorthRetrying(error: unknown): boolean {
+function isRetryable(error: unknown): boolean {
   if (isSwarmError(error)) {
     return error.temporary;
   }

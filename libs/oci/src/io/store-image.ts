@@ -8,7 +8,7 @@ import type { Descriptor } from '../core/manifest.ts';
 import { MEDIA_TYPES, detectCompression, type Compression } from '../core/media-types.ts';
 import { OCI_LAYER_TYPES, layerCompression } from '../core/push-format.ts';
 import { decompress } from './decompress.ts';
-import type { HoldBlob } from './content-store.ts';
+import type { PinBlob } from './content-store.ts';
 import type { ImageStore, StoredImage } from './image-store.ts';
 import { chainIds } from './layer-store.ts';
 
@@ -28,13 +28,13 @@ type LayerDescriptor = Pick<Descriptor, 'mediaType' | 'digest' | 'size'>;
  * Imports an image from files. The manifest is always regenerated in a canonical form, so that an image keeps its
  * digests across save and load.
  */
-export async function storeImage(store: ImageStore, found: ImageFiles): Promise<StoredImage> {
-  const config = parseImageConfig(found.configBytes);
+export async function storeImage(store: ImageStore, files: ImageFiles): Promise<StoredImage> {
+  const config = parseImageConfig(files.configBytes);
   if (!config.ok) {
     throw config.error;
   }
   const { diffIds } = config.value;
-  if (diffIds.length !== found.layerPaths.length) {
+  if (diffIds.length !== files.layerPaths.length) {
     throw new SwarmError(
       'invalid_argument',
       'the layers in the image configuration do not match the archive',
@@ -47,22 +47,22 @@ export async function storeImage(store: ImageStore, found: ImageFiles): Promise<
   };
   try {
     const layers: LayerDescriptor[] = [];
-    for (const path of found.layerPaths) {
+    for (const path of files.layerPaths) {
       layers.push(await ingestLayer(store, path, hold));
     }
     await store.layers.unpackAll(
       diffIds,
       layers.map(({ digest }, index) => () => {
         const diffId = diffIds[index] ?? '';
-        found.onLayer?.(diffId, 0);
+        files.onLayer?.(diffId, 0);
         return Promise.resolve({
           archivePath: store.content.blobPath(digest),
           diffId,
-          onProgress: (bytes: number) => found.onLayer?.(diffId, bytes),
+          onProgress: (bytes: number) => files.onLayer?.(diffId, bytes),
         });
       }),
     );
-    return await registerImage(store, { ...found, layers }, hold);
+    return await registerImage(store, { ...files, layers }, hold);
   } finally {
     for (const release of pins) {
       release();
@@ -74,7 +74,7 @@ export async function storeImage(store: ImageStore, found: ImageFiles): Promise<
 export async function registerImage(
   store: ImageStore,
   image: Pick<ImageFiles, 'configBytes' | 'references'> & { readonly layers: readonly LayerDescriptor[] },
-  hold: HoldBlob,
+  hold: PinBlob,
 ): Promise<StoredImage> {
   const imageId = await store.content.putDocument(image.configBytes, hold);
   const manifestDigest = await store.content.putDocument(
@@ -94,7 +94,7 @@ export async function registerImage(
   return store.add({ manifestDigest, references });
 }
 
-async function ingestLayer(store: ImageStore, path: string, hold: HoldBlob): Promise<LayerDescriptor> {
+async function ingestLayer(store: ImageStore, path: string, hold: PinBlob): Promise<LayerDescriptor> {
   const { digest, size } = await store.content.ingestUnnamed(createReadStream(path), hold);
   return { mediaType: OCI_LAYER_TYPES[await compressionOf(path)], digest, size };
 }

@@ -23,7 +23,7 @@ import type { Readable } from 'node:stream';
 
 import { SwarmError } from '@skep/kernel';
 
-import type { FolderContent } from './archive-job.ts';
+import type { DirectoryListing } from './archive-job.ts';
 import { describeDiskError } from './no-space.ts';
 
 const READ_BYTES = 256 * 1024;
@@ -37,11 +37,11 @@ const NAME_BYTES_MAX = 255;
  */
 
 /** Lists a directory. @throws SwarmError `not_found`, or `invalid_argument` if it is not a directory. */
-export function listFolder(path: string, entriesMax: number): FolderContent {
-  const folder = absolute(path);
-  assertFolder(describe(folder, path), folder);
+export function listDirectory(path: string, entriesMax: number): DirectoryListing {
+  const parentPath = absolute(path);
+  assertDirectory(mustStat(parentPath, path), parentPath);
   const names: string[] = [];
-  const directory = opendirSync(folder);
+  const directory = opendirSync(parentPath);
   let isCut = false;
   try {
     for (let entry = directory.readSync(); entry !== null; entry = directory.readSync()) {
@@ -55,8 +55,8 @@ export function listFolder(path: string, entriesMax: number): FolderContent {
     directory.closeSync();
   }
   const entries = names.sort().flatMap((name) => {
-    const place = posix.join(folder, name);
-    const stats = lstatSync(place, { throwIfNoEntry: false });
+    const target = posix.join(parentPath, name);
+    const stats = lstatSync(target, { throwIfNoEntry: false });
     return stats === undefined
       ? []
       : [
@@ -67,7 +67,7 @@ export function listFolder(path: string, entriesMax: number): FolderContent {
             gid: stats.gid,
             sizeBytes: stats.size,
             modifiedAtMs: stats.mtimeMs,
-            linkTarget: stats.isSymbolicLink() ? readlinkSync(place) : '',
+            linkTarget: stats.isSymbolicLink() ? readlinkSync(target) : '',
           },
         ];
   });
@@ -76,12 +76,12 @@ export function listFolder(path: string, entriesMax: number): FolderContent {
 
 /** Reads a regular file in chunks. @throws SwarmError `not_found`, or `invalid_argument` for another file type. */
 export function* readContent(path: string): Generator<Uint8Array> {
-  const place = absolute(path);
-  assertFile(describe(place, path), place);
+  const target = absolute(path);
+  assertFile(mustStat(target, path), target);
   // O_NONBLOCK, because the file may have been replaced by a FIFO since the check.
-  const fd = openSync(place, constants.O_RDONLY | constants.O_NONBLOCK);
+  const fd = openSync(target, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
-    assertFile(fstatSync(fd), place);
+    assertFile(fstatSync(fd), target);
     for (;;) {
       const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
       const count = readSync(fd, buffer, 0, READ_BYTES, null);
@@ -100,21 +100,21 @@ export function* readContent(path: string): Generator<Uint8Array> {
  * @throws SwarmError `not_found` if its directory is missing, `invalid_argument` if the path is not a regular file.
  */
 export async function replaceFile(path: string, source: Readable): Promise<void> {
-  const named = absolute(path);
-  const old = look(named);
+  const requested = absolute(path);
+  const old = statIfExists(requested);
   if (old !== undefined) {
-    assertFile(old, named);
+    assertFile(old, requested);
   }
-  const place = old === undefined ? named : realpathSync.native(named);
-  const folder = posix.dirname(place);
-  const holder = describe(folder, folder);
-  assertFolder(holder, folder);
-  if (Buffer.byteLength(posix.basename(place)) > NAME_BYTES_MAX) {
+  const target = old === undefined ? requested : realpathSync.native(requested);
+  const parentPath = posix.dirname(target);
+  const parent = mustStat(parentPath, parentPath);
+  assertDirectory(parent, parentPath);
+  if (Buffer.byteLength(posix.basename(target)) > NAME_BYTES_MAX) {
     throw new SwarmError('invalid_argument', `a file name can have at most ${String(NAME_BYTES_MAX)} bytes`);
   }
-  const owner = old ?? holder;
-  const aside = posix.join(folder, `.${randomBytes(8).toString('hex')}.part`);
-  const fd = openSync(aside, 'wx', 0o600);
+  const owner = old ?? parent;
+  const temporary = posix.join(parentPath, `.${randomBytes(8).toString('hex')}.part`);
+  const fd = openSync(temporary, 'wx', 0o600);
   try {
     try {
       for await (const chunk of source as AsyncIterable<Buffer>) {
@@ -128,14 +128,14 @@ export async function replaceFile(path: string, source: Readable): Promise<void>
     } finally {
       closeSync(fd);
     }
-    renameSync(aside, place);
+    renameSync(temporary, target);
   } catch (error) {
-    rmSync(aside, { force: true });
-    throw describeDiskError(error, named);
+    rmSync(temporary, { force: true });
+    throw describeDiskError(error, requested);
   }
 }
 
-function assertFolder(stats: Stats, path: string): void {
+function assertDirectory(stats: Stats, path: string): void {
   if (!stats.isDirectory()) {
     throw new SwarmError('invalid_argument', `${path} is not a directory`);
   }
@@ -149,9 +149,9 @@ function absolute(path: string): string {
 }
 
 /** Returns undefined if the path does not exist or cannot be resolved. */
-function look(place: string): Stats | undefined {
+function statIfExists(target: string): Stats | undefined {
   try {
-    return statSync(place, { throwIfNoEntry: false });
+    return statSync(target, { throwIfNoEntry: false });
   } catch (error) {
     if (['ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG'].includes(codeOf(error))) {
       return undefined;
@@ -160,21 +160,21 @@ function look(place: string): Stats | undefined {
   }
 }
 
-function describe(place: string, path: string): Stats {
-  const stats = look(place);
+function mustStat(target: string, path: string): Stats {
+  const stats = statIfExists(target);
   if (stats === undefined) {
     throw new SwarmError('not_found', `${path === '' ? '/' : path} not found in this volume`);
   }
   return stats;
 }
 
-function assertFile(stats: Stats, place: string): void {
+function assertFile(stats: Stats, target: string): void {
   if (!stats.isFile()) {
     throw new SwarmError(
       'invalid_argument',
       stats.isDirectory()
-        ? `${place} is a directory`
-        : `${place} is a device, pipe or socket, not a regular file`,
+        ? `${target} is a directory`
+        : `${target} is a device, pipe or socket, not a regular file`,
     );
   }
 }

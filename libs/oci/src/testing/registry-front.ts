@@ -9,7 +9,7 @@ import {
 import type { AddressInfo } from 'node:net';
 
 /** Selects the fault for a request. `answered` means that the callback has sent the response itself. */
-export type Meddle = (
+export type FaultInjector = (
   request: IncomingMessage,
   response: ServerResponse,
 ) =>
@@ -21,10 +21,10 @@ export type Meddle = (
   | { readonly status: number };
 
 /** A fault-injecting reverse proxy for a real registry. */
-export class RegistryFront {
+export class FaultProxy {
   readonly #server: Server;
   readonly #registry: URL;
-  meddle: Meddle = () => 'pass';
+  meddle: FaultInjector = () => 'pass';
   /** The method and URL of each request since the last reset. */
   asked: string[] = [];
   /** The range of each blob GET: `whole` or `bytes=...`. */
@@ -37,8 +37,8 @@ export class RegistryFront {
     });
   }
 
-  static async start(registry: string): Promise<RegistryFront> {
-    const front = new RegistryFront(registry);
+  static async start(registry: string): Promise<FaultProxy> {
+    const front = new FaultProxy(registry);
     front.#server.listen(0, '127.0.0.1');
     await once(front.#server, 'listening');
     return front;
@@ -64,8 +64,8 @@ export class RegistryFront {
     if (request.method === 'GET' && request.url?.includes('/blobs/') === true) {
       this.blobRanges.push(request.headers.range ?? 'whole');
     }
-    const plan = this.meddle(request, response);
-    if (plan === 'answered') {
+    const fault = this.meddle(request, response);
+    if (fault === 'answered') {
       request.resume();
       return;
     }
@@ -79,15 +79,15 @@ export class RegistryFront {
         // Keep the Host header, so that upload URLs point to this proxy too.
         headers: request.headers,
       },
-      (answer) => {
-        if (typeof plan === 'object' && 'status' in plan) {
-          answer.resume();
-          response.writeHead(plan.status).end();
+      (upstream) => {
+        if (typeof fault === 'object' && 'status' in fault) {
+          upstream.resume();
+          response.writeHead(fault.status).end();
           return;
         }
-        const delayMs = typeof plan === 'object' && 'delayMs' in plan ? plan.delayMs : 0;
+        const delayMs = typeof fault === 'object' && 'delayMs' in fault ? fault.delayMs : 0;
         setTimeout(() => {
-          passOn(answer, response, plan);
+          relay(upstream, response, fault);
         }, delayMs);
       },
     );
@@ -96,20 +96,20 @@ export class RegistryFront {
   }
 }
 
-function passOn(answer: IncomingMessage, response: ServerResponse, plan: ReturnType<Meddle>): void {
-  response.writeHead(answer.statusCode ?? 500, answer.headers);
+function relay(upstream: IncomingMessage, response: ServerResponse, fault: ReturnType<FaultInjector>): void {
+  response.writeHead(upstream.statusCode ?? 500, upstream.headers);
   let sent = 0;
-  answer.on('data', (chunk: Buffer) => {
-    if (plan === 'corrupt') {
+  upstream.on('data', (chunk: Buffer) => {
+    if (fault === 'corrupt') {
       chunk[0] = (chunk[0] ?? 0) ^ 0xff;
     }
     sent += chunk.length;
     response.write(chunk);
-    if (typeof plan === 'object' && 'cutAfterBytes' in plan && sent > plan.cutAfterBytes) {
+    if (typeof fault === 'object' && 'cutAfterBytes' in fault && sent > fault.cutAfterBytes) {
       response.socket?.destroy();
-      answer.destroy();
+      upstream.destroy();
     }
   });
-  answer.on('end', () => response.end());
-  answer.on('error', () => response.destroy());
+  upstream.on('end', () => response.end());
+  upstream.on('error', () => response.destroy());
 }

@@ -47,15 +47,15 @@ export async function startRegistry(options: RegistryProcessOptions): Promise<Re
   await writeFile(configPath, renderConfig(options, domain));
   const [program = 'docker-registry', ...leading] = options.command ?? ['docker-registry'];
   const child = spawn(program, [...leading, 'serve', configPath], { stdio: ['ignore', 'ignore', 'pipe'] });
-  let complaint = '';
+  let stderr = '';
   child.stderr.on('data', (chunk: Buffer) => {
-    complaint = (complaint + chunk.toString()).slice(-2000);
+    stderr = (stderr + chunk.toString()).slice(-2000);
   });
   const deadline = Date.now() + START_DEADLINE_MS;
-  while (!(await answers(domain))) {
+  while (!(await isResponding(domain))) {
     if (child.exitCode !== null || Date.now() > deadline) {
       child.kill('SIGKILL');
-      throw new Error(`docker-registry does not start on ${domain}: ${complaint}`);
+      throw new Error(`docker-registry does not start on ${domain}: ${stderr}`);
     }
     await delay(POLL_MS);
   }
@@ -102,7 +102,7 @@ function renderAuthentication({ htpasswdFile, token }: RegistryProcessOptions): 
 }
 
 /** Any response counts, including the HTTP error of a TLS server. */
-async function answers(domain: string): Promise<boolean> {
+async function isResponding(domain: string): Promise<boolean> {
   try {
     const response = await request(`http://${domain}/v2/`);
     await response.body.dump();

@@ -7,14 +7,14 @@ import type { AddressInfo } from 'node:net';
 const LIFETIME_SECONDS = 300;
 
 /** A recorded token request. */
-export interface TokenQuestion {
+export interface TokenRequest {
   readonly account: string | null;
   readonly scopes: readonly string[];
 }
 
 export interface TokenService {
   readonly realm: string;
-  readonly asked: TokenQuestion[];
+  readonly asked: TokenRequest[];
   stop(): void;
 }
 
@@ -34,8 +34,8 @@ export async function startTokenService(options: {
 }): Promise<TokenService> {
   const certificate = new X509Certificate(readFileSync(options.certificateFile));
   const key = createPrivateKey(readFileSync(options.keyFile));
-  const asked: TokenQuestion[] = [];
-  const wanted = `Basic ${Buffer.from(`${options.username}:${options.password}`).toString('base64')}`;
+  const requests: TokenRequest[] = [];
+  const expected = `Basic ${Buffer.from(`${options.username}:${options.password}`).toString('base64')}`;
 
   function issue(scopes: readonly string[]): string {
     const now = Math.floor(Date.now() / 1000);
@@ -62,19 +62,19 @@ export async function startTokenService(options: {
   const server = createServer((request, response) => {
     const url = new URL(request.url ?? '/', 'http://service');
     const scopes = url.searchParams.getAll('scope');
-    asked.push({ account: url.searchParams.get('account'), scopes });
-    const isKnown =
-      request.headers.authorization === wanted &&
+    requests.push({ account: url.searchParams.get('account'), scopes });
+    const isAuthorized =
+      request.headers.authorization === expected &&
       scopes.every((scope) => options.isPermitted?.(scope) ?? true);
     response
-      .writeHead(isKnown ? 200 : 401, { 'content-type': 'application/json' })
-      .end(isKnown ? JSON.stringify({ token: issue(scopes), expires_in: LIFETIME_SECONDS }) : '{}');
+      .writeHead(isAuthorized ? 200 : 401, { 'content-type': 'application/json' })
+      .end(isAuthorized ? JSON.stringify({ token: issue(scopes), expires_in: LIFETIME_SECONDS }) : '{}');
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   return {
     realm: `http://127.0.0.1:${String((server.address() as AddressInfo).port)}/token`,
-    asked,
+    asked: requests,
     stop: () => {
       server.closeAllConnections();
       server.close();

@@ -2,7 +2,7 @@
 import { closeSync, openSync, rmSync, rmdirSync, unlinkSync } from 'node:fs';
 
 import { SwarmError, assert, errorMessage, isSwarmError } from '@skep/kernel';
-import { ConfinedWorker, confineTo, rawPath, readNames } from '@skep/oci/confined';
+import { ConfinedWorker, chrootThread, rawPath, readNames } from '@skep/oci/confined';
 
 import { IgnorePatterns } from '../../dockerfile/ignore-patterns.ts';
 import { copyFiles } from './copy-files.ts';
@@ -27,7 +27,7 @@ async function perform(job: FileJob): Promise<unknown> {
       assert(path.startsWith(`${job.sandbox}/`), 'a copy must stay in the directory of builds');
       return path.slice(job.sandbox.length);
     };
-    confineTo(job.sandbox);
+    chrootThread(job.sandbox);
     return finish(
       copyFiles({ ...job, root: inSandbox(job.root) }, { ...job.to, root: inSandbox(job.to.root) }),
     );
@@ -35,13 +35,13 @@ async function perform(job: FileJob): Promise<unknown> {
   if (job.kind === 'pack') {
     const fd = openSync(job.archive, 'wx', 0o600);
     try {
-      confineTo(job.root);
+      chrootThread(job.root);
       return await finish(packLayer(fd, job.latestTimeMs));
     } finally {
       closeSync(fd);
     }
   }
-  confineTo(job.root);
+  chrootThread(job.root);
   switch (job.kind) {
     case 'match':
       return matchPaths({ ...job, root: '' });

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 
-import { countPassed, packArchive } from '@skep/oci/confined';
+import { trackStreamedBytes, packArchive } from '@skep/oci/confined';
 
 import type { FileJobs } from './file-job.ts';
 
@@ -19,7 +19,7 @@ export function* packLayer(
     const bytes = Buffer.concat(pending.splice(0));
     hash.update(bytes);
     writeFileSync(fd, bytes);
-    countPassed(bytes.length);
+    trackStreamedBytes(bytes.length);
     written = size;
   };
   const onFile = (sizeBytes: number): void => {
