@@ -37,7 +37,7 @@ const PROGRAMS = {
     isSplit: true,
     entries: {
       swarmd: 'src/main.ts',
-      'archive-worker': '../libs/oci/src/io/archive-worker.ts',
+      'archive-worker': '../libs/oci/src/io/archive/archive-worker.ts',
       'sync-worker': 'src/volume/sync/sync-worker.ts',
       'build-worker': 'src/engine/build/files/build-worker.ts',
     },

@@ -26,12 +26,12 @@ describe('readOptions', () => {
       '--minutes',
       '5',
       '--test-name=pull|push',
-      'libs/oci/src/io/registry.itest.ts',
+      'libs/oci/src/io/transfer/registry.itest.ts',
     ]);
     expect(read).toMatchObject({
       ok: true,
       value: {
-        tests: ['libs/oci/src/io/registry.itest.ts'],
+        tests: ['libs/oci/src/io/transfer/registry.itest.ts'],
         testName: 'pull|push',
         accelerator: 'tcg',
         memoryMib: 4096,

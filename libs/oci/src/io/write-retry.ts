@@ -1,4 +1,4 @@
-import { isDiskFull } from './no-space.ts';
+import { isDiskFull } from './archive/no-space.ts';
 
 const RETRY_MS = 1_000;
 

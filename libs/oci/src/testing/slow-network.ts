@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { unwrap } from '@skep/kernel';
 import { parseReference } from '../core/reference.ts';
-import { RegistryClient } from '../io/registry-client.ts';
+import { RegistryClient } from '../io/registry/registry-client.ts';
 import { startRegistry } from './registry-process.ts';
 
 /*

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ImageStore } from '../io/image-store.ts';
+import { ImageStore } from '../io/store/image-store.ts';
 
 /** Runs `work` with an empty temporary store. */
 export async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T> {

@@ -1,0 +1,270 @@
+import { createHash } from 'node:crypto';
+import {
+  chmodSync,
+  createReadStream,
+  lchownSync,
+  lstatSync,
+  lutimesSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  statSync,
+} from 'node:fs';
+import { Transform, type Readable } from 'node:stream';
+import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import { cleanEntryPath } from '../../core/layer-entry.ts';
+import { detectCompression } from '../../core/media-types.ts';
+import { TarReader } from '../../core/tar-reader.ts';
+import type {
+  AdjustJob,
+  ArchiveJob,
+  ConfinedStat,
+  ContentJob,
+  PackJob,
+  ReadFilesJob,
+  StatJob,
+  UnpackJob,
+  UnpackResult,
+} from './archive-job.ts';
+import { ConfinedWorker } from '../confined/confined-worker.ts';
+import { decompress } from './decompress.ts';
+import { ArchiveExtractor } from './extract-archive.ts';
+import { chrootThread } from '../native.ts';
+import { packArchive } from './pack-archive.ts';
+import { trackStreamedBytes } from './buffer-gc.ts';
+import { listDirectory, readContent, replaceFile } from './volume-files.ts';
+
+/*
+ * Worker thread for untrusted archives. It has a private root directory (unshare CLONE_FS) and chroots to each job's
+ * root, so the kernel keeps paths, symbolic links and hard links from escaping. All file system calls must be
+ * synchronous: asynchronous ones run on libuv's threads, which are not confined.
+ */
+
+const BYTES_MAX_DEFAULT = 64 * 1024 ** 3;
+const ENTRIES_MAX_DEFAULT = 4_000_000;
+const PROGRESS_STEP_BYTES = 1024 * 1024;
+const READ_CHUNK_BYTES = 256 * 1024;
+
+const worker = new ConfinedWorker();
+worker.serve((job) => perform(job as ArchiveJob));
+
+async function perform(job: ArchiveJob): Promise<unknown> {
+  switch (job.kind) {
+    case 'unpack':
+      return unpack(job);
+    case 'pack':
+      return pack(job);
+    case 'stat':
+      chrootThread(job.root);
+      return statPaths(job);
+    case 'list':
+      chrootThread(job.root);
+      return listDirectory(job.path, job.entriesMax);
+    case 'content':
+      return content(job);
+    case 'replace':
+      chrootThread(job.root);
+      await replaceFile(job.path, worker.input);
+      return null;
+    case 'read':
+      chrootThread(job.root);
+      return readFiles(job);
+    case 'adjust':
+      chrootThread(job.root);
+      return adjust(job);
+  }
+}
+
+async function unpack(job: UnpackJob): Promise<UnpackResult> {
+  const archive: Readable =
+    job.archivePath === undefined
+      ? worker.input
+      : createReadStream('', { fd: openSync(job.archivePath, 'r'), highWaterMark: READ_CHUNK_BYTES });
+  chrootThread(job.root);
+  const directory = cleanEntryPath(job.directory);
+  if (!directory.ok) {
+    throw directory.error;
+  }
+  const extractor = new ArchiveExtractor(
+    defined({
+      root: directory.value === '' ? '' : `/${directory.value}`,
+      asLayer: job.asLayer,
+      noOverwriteDirNonDir: job.noOverwriteDirNonDir ?? false,
+      bytesMax: job.bytesMax ?? BYTES_MAX_DEFAULT,
+      entriesMax: job.entriesMax ?? ENTRIES_MAX_DEFAULT,
+      owner: job.owner,
+      idMap: job.idMap,
+    }),
+  );
+  const hash = createHash('sha256');
+  const reader = new TarReader(extractor);
+  try {
+    for await (const chunk of await decompressed(archive)) {
+      hash.update(chunk);
+      reader.push(chunk);
+      trackStreamedBytes(chunk.length);
+    }
+    reader.finish();
+    extractor.finish();
+  } catch (error: unknown) {
+    throw describeStreamError(error);
+  } finally {
+    extractor.abandon();
+    await closeStream(archive);
+  }
+  return {
+    diffId: `sha256:${hash.digest('hex')}`,
+    sizeBytes: extractor.sizeBytes,
+    entryCount: extractor.entryCount,
+    impliedDirectories: extractor.impliedDirectories,
+    lostXattrs: extractor.lostXattrs,
+  };
+}
+
+/** Waits until the stream's file is closed. It would leak if the thread terminated first. */
+async function closeStream(stream: Readable): Promise<void> {
+  stream.destroy();
+  if (!stream.closed) {
+    await new Promise<void>((resolve) => {
+      stream.once('close', resolve);
+    });
+  }
+}
+
+async function decompressed(archive: Readable): Promise<AsyncIterable<Buffer>> {
+  const head = await peekMagic(archive);
+  return decompress(countBytes(archive), detectCompression(head));
+}
+
+function countBytes(archive: Readable): Transform {
+  let bytes = 0;
+  let reported = 0;
+  const counter = new Transform({
+    transform(chunk: Buffer, _encoding, callback) {
+      bytes += chunk.length;
+      trackStreamedBytes(chunk.length);
+      if (bytes - reported >= PROGRESS_STEP_BYTES) {
+        reported = bytes;
+        worker.reportProgress(bytes);
+      }
+      callback(null, chunk);
+    },
+  });
+  archive.on('error', (error) => counter.destroy(error));
+  return archive.pipe(counter);
+}
+
+/** Peeks at the first four bytes. */
+async function peekMagic(stream: Readable): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  while (size < 4) {
+    const chunk = stream.read() as Buffer | null;
+    if (chunk !== null) {
+      chunks.push(chunk);
+      size += chunk.length;
+    } else if (stream.readableEnded) {
+      break;
+    } else {
+      await waitReadable(stream);
+    }
+  }
+  const head = Buffer.concat(chunks);
+  if (head.length > 0 && !stream.readableEnded) {
+    stream.unshift(head);
+  }
+  return head;
+}
+
+function waitReadable(stream: Readable): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const settle = (error?: unknown): void => {
+      stream.off('readable', settle).off('end', settle).off('error', settle);
+      if (error instanceof Error) {
+        reject(error);
+      } else {
+        resolve();
+      }
+    };
+    stream.on('readable', settle).on('end', settle).on('error', settle);
+  });
+}
+
+function describeStreamError(error: unknown): unknown {
+  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  if (
+    !isSwarmError(error) &&
+    (code.startsWith('Z_') || code.startsWith('ZSTD_') || code.startsWith('ERR_ZLIB'))
+  ) {
+    return new SwarmError('invalid_argument', `the archive cannot be decompressed: ${code}`, {
+      cause: error,
+    });
+  }
+  return error;
+}
+
+async function pack(job: PackJob): Promise<null> {
+  chrootThread(job.root);
+  const path = cleanEntryPath(job.path);
+  if (!path.ok) {
+    throw path.error;
+  }
+  return sendAll(packArchive({ ...job, root: '', path: path.value }));
+}
+
+function content(job: ContentJob): Promise<null> {
+  chrootThread(job.root);
+  return sendAll(readContent(job.path));
+}
+
+async function sendAll(chunks: Iterable<Uint8Array>): Promise<null> {
+  for (const bytes of chunks) {
+    await worker.send(bytes);
+  }
+  return null;
+}
+
+function statPaths(job: StatJob): (ConfinedStat | undefined)[] {
+  return job.paths.map((path) => {
+    const absolute = `/${path.replace(/^\/+/, '')}`;
+    const stats = lstatSync(absolute, { throwIfNoEntry: false });
+    if (stats === undefined) {
+      return undefined;
+    }
+    return {
+      mode: stats.mode,
+      uid: stats.uid,
+      gid: stats.gid,
+      sizeBytes: stats.size,
+      modifiedAtMs: stats.mtimeMs,
+      linkTarget: stats.isSymbolicLink() ? readlinkSync(absolute) : '',
+      resolvedPath:
+        statSync(absolute, { throwIfNoEntry: false }) === undefined ? '' : realpathSync.native(absolute),
+    };
+  });
+}
+
+function readFiles(job: ReadFilesJob): (Buffer | undefined)[] {
+  return job.paths.map((path) => {
+    const stats = statSync(path, { throwIfNoEntry: false });
+    if (stats?.isFile() !== true || stats.size > job.bytesMax) {
+      return undefined;
+    }
+    return readFileSync(path);
+  });
+}
+
+function adjust(job: AdjustJob): null {
+  for (const { path, mode, uid, gid, modifiedAtMs } of job.directories) {
+    const absolute = `/${path}`;
+    mkdirSync(absolute, { recursive: true });
+    lchownSync(absolute, uid, gid);
+    chmodSync(absolute, mode & 0o7777);
+    if (modifiedAtMs !== undefined) {
+      lutimesSync(absolute, modifiedAtMs / 1000, modifiedAtMs / 1000);
+    }
+  }
+  return null;
+}

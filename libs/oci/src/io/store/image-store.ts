@@ -1,0 +1,436 @@
+import { mkdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Mutex } from '@skep/io/concurrency';
+import { SwarmError } from '@skep/kernel';
+import { z } from 'zod';
+import { isDigest, type Digest } from '../../core/digest.ts';
+import { parseImageConfig, type ImageConfig } from '../../core/image-config.ts';
+import { parseManifest, type ImageManifest } from '../../core/manifest.ts';
+import { layerCompression, pushFormatSchema, type PushFormat } from '../../core/push-format.ts';
+import {
+  familiarReference,
+  formatReference,
+  parseReference,
+  parseReferenceParts,
+  repositoryName,
+} from '../../core/reference.ts';
+import { ArchivePool } from '../archive/archive-pool.ts';
+import { writeFileAtomically } from '../atomic-file.ts';
+import { ContentStore, isErrno } from './content-store.ts';
+import { LayerStore, chainIds, type UnpackedLayer } from './layer-store.ts';
+import { describeDiskError } from '../archive/no-space.ts';
+import { WriteRetry } from '../write-retry.ts';
+
+const ID_PREFIX_PATTERN = /^(?:sha256:)?([0-9a-f]{1,64})$/;
+
+const digestSchema = z.string().refine((text) => isDigest(text), 'not a digest');
+
+const convertedLayerSchema = z.object({ diffId: digestSchema, digest: digestSchema, size: z.int() });
+
+const fileSchema = z.object({
+  version: z.literal(1),
+  images: z.record(z.string(), z.object({ manifestDigest: digestSchema, taggedAtMs: z.number() })),
+  references: z.record(
+    z.string(),
+    z.object({
+      imageId: digestSchema,
+      digest: digestSchema,
+      isLocal: z.boolean().optional(),
+      pushFormat: pushFormatSchema.optional(),
+    }),
+  ),
+  convertedLayers: z.record(z.string(), convertedLayerSchema).default({}),
+});
+
+/** An image in the local store. */
+export interface StoredImage {
+  /** Digest of the configuration: Docker's image id. */
+  readonly id: Digest;
+  readonly manifestDigest: Digest;
+  readonly manifest: ImageManifest;
+  readonly config: ImageConfig;
+  readonly taggedAtMs: number;
+}
+
+interface ReferenceTarget {
+  readonly imageId: Digest;
+  /** The digest of the manifest or index that the registry has under this name. */
+  readonly digest: Digest;
+  /** The image came from a peer, and no registry is known to have this digest. */
+  readonly isLocal?: boolean | undefined;
+  /** The output options of the build that created this name. */
+  readonly pushFormat?: PushFormat | undefined;
+}
+
+/** A full reference to assign to an image. */
+export type ImageName = Omit<ReferenceTarget, 'imageId'> & { readonly name: string };
+
+/** The images of one host, with their references and unpacked layers. */
+export class ImageStore {
+  readonly content: ContentStore;
+  readonly layers: LayerStore;
+  readonly pool: ArchivePool;
+  /**
+   * Digests of the layers that pushes compressed, by layer and compression. Saved with the references. The blobs are
+   * not kept.
+   */
+  readonly convertedLayers = new Map<string, z.infer<typeof convertedLayerSchema>>();
+  readonly #file: string;
+  readonly #images = new Map<Digest, StoredImage>();
+  readonly #references = new Map<string, ReferenceTarget>();
+  /** Reference counts of the blobs and layers that are protected from garbage collection. */
+  readonly #pins = new Map<Digest, number>();
+  #cached: () => readonly Digest[] = () => [];
+  readonly #saving = new Mutex();
+  readonly #retry = new WriteRetry();
+
+  private constructor(parts: { content: ContentStore; layers: LayerStore; pool: ArchivePool; file: string }) {
+    this.content = parts.content;
+    this.layers = parts.layers;
+    this.pool = parts.pool;
+    this.#file = parts.file;
+  }
+
+  /** Opens or creates the store in the directory `root`. */
+  static async open(root: string, pool: ArchivePool = new ArchivePool()): Promise<ImageStore> {
+    await mkdir(root, { recursive: true, mode: 0o700 });
+    const content = await ContentStore.open(join(root, 'content'));
+    const layers = await LayerStore.open(root, pool);
+    const store = new ImageStore({ content, layers, pool, file: join(root, 'references.json') });
+    await store.#load();
+    return store;
+  }
+
+  /** Flushes pending writes and terminates the worker threads. */
+  async close(): Promise<void> {
+    if (this.#retry.isScheduled) {
+      await this.#write().catch(() => undefined);
+    }
+    this.#retry.cancel();
+    await this.#saving.idle();
+    await this.pool.close();
+    await this.layers.close();
+  }
+
+  list(): readonly StoredImage[] {
+    return [...this.#images.values()];
+  }
+
+  /** Returns the full references of an image (`docker.io/library/busybox:latest`, `...@sha256:...`). */
+  referencesOf(imageId: Digest): readonly string[] {
+    return [...this.#references].filter(([, target]) => target.imageId === imageId).map(([name]) => name);
+  }
+
+  /** Returns the digest references under which a registry has an image. */
+  registryNamesOf(imageId: Digest): readonly string[] {
+    return this.referencesOf(imageId).filter(
+      (name) => name.includes('@') && this.#references.get(name)?.isLocal !== true,
+    );
+  }
+
+  /**
+   * Whether a push rewrites the manifest of this image. A service may be pinned to the local manifest, which no registry
+   * can serve, even after a push.
+   */
+  hasLocalManifest({ id, manifest, manifestDigest }: StoredImage): boolean {
+    return (
+      !this.registryNamesOf(id).some((name) => name.endsWith(`@${manifestDigest}`)) &&
+      (manifest.layers.some((layer) => layerCompression(layer) === 'none') ||
+        this.referencesOf(id).some((name) => this.#references.get(name)?.pushFormat !== undefined))
+    );
+  }
+
+  /** Whether a registry can serve an image under every digest that a service may be pinned to. */
+  canPullAgain(imageId: Digest): boolean {
+    const image = this.#images.get(imageId);
+    return image !== undefined && this.registryNamesOf(imageId).length > 0 && !this.hasLocalManifest(image);
+  }
+
+  /** Returns the target of a full reference. */
+  reference(name: string): ReferenceTarget | undefined {
+    return this.#references.get(name);
+  }
+
+  /** Finds an image by reference, ID or ID prefix. Throws `invalid_argument` for an ambiguous prefix. */
+  find(ref: string): StoredImage | undefined {
+    const byReference = this.#findByReference(ref);
+    if (byReference !== undefined) {
+      return byReference;
+    }
+    const prefix = ID_PREFIX_PATTERN.exec(ref)?.[1];
+    if (prefix === undefined) {
+      return undefined;
+    }
+    const found = [...this.#images.values()].filter((image) => image.id.startsWith(`sha256:${prefix}`));
+    if (found.length > 1) {
+      throw new SwarmError(
+        'invalid_argument',
+        `image ID prefix ${prefix} is ambiguous: it matches ${String(found.length)} images`,
+      );
+    }
+    return found[0];
+  }
+
+  /** Like {@link find}, but throws `not_found` with Docker's message. */
+  get(ref: string): StoredImage {
+    const image = this.find(ref);
+    if (image === undefined) {
+      const parsed = parseReference(ref);
+      throw new SwarmError(
+        'not_found',
+        `No such image: ${parsed.ok ? familiarReference(parsed.value) : ref}`,
+      );
+    }
+    return image;
+  }
+
+  /** Registers and tags an image whose manifest, configuration and layers are in the store. */
+  async add(image: {
+    readonly manifestDigest: Digest;
+    readonly references: readonly ImageName[];
+  }): Promise<StoredImage> {
+    await this.layers.flush();
+    const stored = await this.#read(image.manifestDigest, Date.now());
+    this.#images.set(stored.id, stored);
+    for (const { name, ...target } of image.references) {
+      const before = this.#references.get(name);
+      const pushFormat = before?.imageId === stored.id ? before.pushFormat : undefined;
+      this.#references.set(name, { imageId: stored.id, pushFormat, ...target });
+    }
+    await this.#save();
+    return stored;
+  }
+
+  /** Points a reference at an image. */
+  async tag(
+    imageId: Digest,
+    name: string,
+    target: Partial<Pick<ReferenceTarget, 'digest' | 'pushFormat'>> = {},
+  ): Promise<void> {
+    const image = this.#images.get(imageId);
+    if (image === undefined) {
+      throw new SwarmError('not_found', `No such image: ${imageId}`);
+    }
+    this.#references.set(name, { imageId, digest: image.manifestDigest, ...target });
+    this.#images.set(imageId, { ...image, taggedAtMs: Date.now() });
+    await this.#save();
+  }
+
+  /** Removes references but keeps the image. */
+  async untag(names: readonly string[]): Promise<void> {
+    for (const name of names) {
+      this.#references.delete(name);
+    }
+    await this.#retry.writeOrDefer(() => this.#write());
+  }
+
+  /** Removes an image and its references, then runs garbage collection. Returns the chain IDs of the removed layers. */
+  async remove(imageId: Digest): Promise<readonly Digest[]> {
+    for (const name of this.referencesOf(imageId)) {
+      this.#references.delete(name);
+    }
+    this.#images.delete(imageId);
+    const diffIds = new Set(this.list().flatMap(({ config }) => config.diffIds));
+    for (const [key, { diffId }] of this.convertedLayers) {
+      if (!diffIds.has(diffId)) {
+        this.convertedLayers.delete(key);
+      }
+    }
+    // After a crash, a listed image whose manifest is gone is dropped when the list is loaded.
+    await this.#retry.writeOrDefer(() => this.#write());
+    return this.collect();
+  }
+
+  /** Returns the unpacked layers of an image, base layer first. Throws `data_loss` if one is missing. */
+  layersOf(image: StoredImage): readonly UnpackedLayer[] {
+    const layers = this.layers.chain(image.config.diffIds);
+    if (layers === undefined) {
+      throw new SwarmError('data_loss', `image ${image.id} is missing a layer; pull it again`);
+    }
+    return layers;
+  }
+
+  /**
+   * Protects blobs and layers (by digest or chain ID) from garbage collection until the returned function is called.
+   */
+  pin(digests: readonly Digest[]): () => void {
+    for (const digest of digests) {
+      this.#pins.set(digest, (this.#pins.get(digest) ?? 0) + 1);
+    }
+    let isReleased = false;
+    return () => {
+      if (isReleased) {
+        return;
+      }
+      isReleased = true;
+      for (const digest of digests) {
+        const count = (this.#pins.get(digest) ?? 1) - 1;
+        if (count === 0) {
+          this.#pins.delete(digest);
+        } else {
+          this.#pins.set(digest, count);
+        }
+      }
+    };
+  }
+
+  /** Pins a blob. The returned function removes it, unless something else needs it. */
+  pinTemporary(digest: Digest): () => Promise<void> {
+    const release = this.pin([digest]);
+    return async () => {
+      release();
+      if (!this.#referenced().blobs.has(digest)) {
+        await this.content.remove(digest);
+      }
+    };
+  }
+
+  /** Keeps the blobs and layers of the build cache. Unlike a pin, this does not mark their images as in use. */
+  retainCache(cached: () => readonly Digest[]): void {
+    this.#cached = cached;
+  }
+
+  /** Whether the image or its top layer is pinned. */
+  isPinned(image: StoredImage): boolean {
+    const top = chainIds(image.config.diffIds).at(-1);
+    return this.#pins.has(image.id) || (top !== undefined && this.#pins.has(top));
+  }
+
+  /**
+   * Removes unreferenced blobs and layers, and returns the chain IDs of the removed layers. References are rechecked
+   * before each atomic removal, so a concurrent pull either keeps the content or fetches it again.
+   */
+  async collect(): Promise<readonly Digest[]> {
+    const removed: Digest[] = [];
+    const { blobs, chains } = this.#referenced();
+    for (const { chainId } of this.layers.list().filter((layer) => !chains.has(layer.chainId))) {
+      if (!this.#referenced().chains.has(chainId)) {
+        removed.push(chainId);
+        await this.layers.remove(chainId);
+      }
+    }
+    const unreferenced = (await this.content.list()).filter((digest) => !blobs.has(digest));
+    for (const digest of unreferenced) {
+      if (!this.#referenced().blobs.has(digest)) {
+        await this.content.remove(digest);
+      }
+    }
+    return removed;
+  }
+
+  #referenced(): { readonly blobs: ReadonlySet<Digest>; readonly chains: ReadonlySet<Digest> } {
+    const blobs = new Set<Digest>([...this.#pins.keys(), ...this.#cached()]);
+    const chains = new Set<Digest>(blobs);
+    for (const image of this.#images.values()) {
+      blobs.add(image.id).add(image.manifestDigest);
+      for (const layer of image.manifest.layers) {
+        blobs.add(layer.digest);
+      }
+      for (const chainId of chainIds(image.config.diffIds)) {
+        chains.add(chainId);
+      }
+    }
+    for (const target of this.#references.values()) {
+      blobs.add(target.digest);
+    }
+    return { blobs, chains };
+  }
+
+  #findByReference(ref: string): StoredImage | undefined {
+    const parsed = parseReference(ref);
+    if (!parsed.ok) {
+      return undefined;
+    }
+    const { digest } = parsed.value;
+    const exact = this.#references.get(formatReference(parsed.value));
+    if (exact !== undefined) {
+      return this.#images.get(exact.imageId);
+    }
+    if (digest === undefined) {
+      return undefined;
+    }
+    // name:tag@digest is found by the digest alone.
+    const byDigest = this.#references.get(`${repositoryName(parsed.value)}@${digest}`);
+    return byDigest === undefined ? this.findManifest(digest) : this.#images.get(byDigest.imageId);
+  }
+
+  /** Finds an image by manifest digest. A locally built image has no digest reference. */
+  findManifest(digest: Digest): StoredImage | undefined {
+    return [...this.#images.values()].find((image) => image.manifestDigest === digest);
+  }
+
+  async #read(manifestDigest: Digest, taggedAtMs: number): Promise<StoredImage> {
+    const manifest = parseManifest(await this.content.readDocument(manifestDigest));
+    if (!manifest.ok) {
+      throw manifest.error;
+    }
+    if (manifest.value.kind !== 'manifest') {
+      throw new SwarmError('invalid_argument', `${manifestDigest} is an index, not an image`);
+    }
+    const id = manifest.value.config.digest;
+    const config = parseImageConfig(await this.content.readDocument(id));
+    if (!config.ok) {
+      throw config.error;
+    }
+    return { id, manifestDigest, manifest: manifest.value, config: config.value, taggedAtMs };
+  }
+
+  async #load(): Promise<void> {
+    let text: string;
+    try {
+      text = await readFile(this.#file, 'utf8');
+    } catch (error: unknown) {
+      if (isErrno(error, 'ENOENT')) {
+        return;
+      }
+      throw error;
+    }
+    const parsed = fileSchema.safeParse(JSON.parse(text));
+    if (!parsed.success) {
+      throw new SwarmError(
+        'data_loss',
+        `${this.#file} is corrupt; move it away to start with an empty image list`,
+      );
+    }
+    for (const [id, { manifestDigest, taggedAtMs }] of Object.entries(parsed.data.images)) {
+      try {
+        this.#images.set(id, await this.#read(manifestDigest, taggedAtMs));
+      } catch (error: unknown) {
+        if (!(error instanceof SwarmError)) {
+          throw error;
+        }
+        // An image with a corrupt or missing document is dropped, and pulled again when needed.
+      }
+    }
+    for (const [key, layer] of Object.entries(parsed.data.convertedLayers)) {
+      this.convertedLayers.set(key, layer);
+    }
+    for (const [name, target] of Object.entries(parsed.data.references)) {
+      if (this.#images.has(target.imageId) && parseReferenceParts(name).ok) {
+        this.#references.set(name, target);
+      }
+    }
+  }
+
+  async #save(): Promise<void> {
+    await this.#write().catch((error: unknown) => {
+      throw describeDiskError(error, 'the image list');
+    });
+  }
+
+  /** Serializes writes. A queued write includes all changes up to its start. */
+  #write(): Promise<void> {
+    return this.#saving.run(() => {
+      const images = [...this.#images.values()].map(
+        ({ id, manifestDigest, taggedAtMs }) => [id, { manifestDigest, taggedAtMs }] as const,
+      );
+      const file = {
+        version: 1,
+        images: Object.fromEntries(images),
+        references: Object.fromEntries(this.#references),
+        convertedLayers: Object.fromEntries(this.convertedLayers),
+      };
+      return writeFileAtomically(this.#file, JSON.stringify(file, null, 1));
+    });
+  }
+}
