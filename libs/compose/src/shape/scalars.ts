@@ -4,10 +4,10 @@ import { asMap } from '../tree/merge.ts';
 import type { ScalarTree } from '../tree/tree.ts';
 import { byKind, containing, list, oneOrMore, scalar, type Shape } from './shapes.ts';
 
-/** A text; numbers and the like are taken as they are written. */
+/** A string. Numbers and booleans keep their source text. */
 export const text: Shape<string> = scalar((tree) => tree.text, 'a string');
 
-/** A number that is written in YAML's other forms (`0x10`, `1e3`, `65_536`), in decimal. */
+/** Converts YAML's other number notations (`0x10`, `1e3`, `65_536`) to decimal. */
 function decimalOf({ text: written, value }: ScalarTree): string {
   if (typeof value === 'number') {
     return String(value);
@@ -18,17 +18,17 @@ function decimalOf({ text: written, value }: ScalarTree): string {
 const numberOf = (pattern: RegExp) => (tree: ScalarTree) =>
   pattern.test(decimalOf(tree)) ? Number(decimalOf(tree)) : undefined;
 
-/** `+.5` as `0.5`. */
+/** Normalizes `+.5` to `0.5`. */
 const withLeadingZeros = (word: string): string => word.replace(/^\+/, '').replace(/(?<!\d)\.(?=\d)/g, '0.');
 
 export const wholeNumber: Shape<number> = scalar(numberOf(/^[+-]?\d{1,15}$/), 'an integer');
 
 export const fraction: Shape<number> = scalar(numberOf(/^\d+(?:\.\d*)?$|^\.\d+$/), 'a number such as 0.5');
 
-/** The greatest comes first. */
+/** Higher values come first. */
 export const priority: Shape<number> = scalar(numberOf(/^-?\d+$/), 'an integer');
 
-/** `0440`, as a text too. */
+/** An octal file mode such as `0440`, quoted or not. */
 export const fileMode: Shape<number> = scalar(({ text: digits, value }) => {
   if (typeof value === 'number') {
     return Number.isInteger(value) ? value : undefined;
@@ -47,7 +47,7 @@ export const flag: Shape<boolean> = scalar(
   ['true', 'false'],
 );
 
-/** A duration such as `1m30s`, as nanoseconds; a number alone has seconds. */
+/** A duration such as `1m30s`, in nanoseconds. A bare number means seconds. */
 export const duration: Shape<number> = scalar((tree) => {
   const word = withLeadingZeros(tree.text)
     .replace('\u03BC', 'u')
@@ -56,7 +56,7 @@ export const duration: Shape<number> = scalar((tree) => {
   return parsed.ok ? Math.round(parsed.value * 1e6) : undefined;
 }, 'a duration such as 10s or 1m30s');
 
-/** A size such as `64m`, as bytes. */
+/** A size such as `64m`, in bytes. */
 export const size: Shape<number> = scalar((tree) => {
   const parsed = parseBytes(withLeadingZeros(decimalOf(tree)));
   return parsed.ok ? parsed.value : undefined;
@@ -72,7 +72,7 @@ export const limit = (shape: Shape<number>): Shape<number> =>
 
 export type KeyValues = ReadonlyMap<string, string | null>;
 
-/** Labels, environments and the like: a mapping, or a list of `KEY=value`. A value that is missing is null. */
+/** A mapping or a list of `KEY=value`, as for labels and environment variables. A missing value is null. */
 export const keyValues: Shape<KeyValues> = containing(readKeyValues, { held: [text], by: 'name' });
 
 function readKeyValues(...[spot, report]: Parameters<Shape<KeyValues>>): KeyValues {
@@ -93,7 +93,7 @@ function readKeyValues(...[spot, report]: Parameters<Shape<KeyValues>>): KeyValu
 
 export const texts: Shape<string[]> = oneOrMore(text);
 
-/** A command: a list, or a text split as a shell would split it. */
+/** A command: a list, or a string that is split into shell words. */
 export const commandLine: Shape<string[]> = byKind<string[]>({
   scalar: (spot, report) => {
     const line = text(spot, report);
@@ -116,7 +116,7 @@ const hasShellSyntax = (line: string): boolean =>
 const unescaped = (part: string): string =>
   part.replace(/\\([^]?)/g, (_all, char: string) => (char === 'n' ? '\n' : char === 't' ? '\t' : char));
 
-/** Splits a command line into words as Compose does: blanks separate, quotes and backslashes protect, nothing is expanded. */
+/** Splits a command line as Compose does: at whitespace, honouring quotes and backslashes, without any expansion. */
 export function splitWords(line: string): string[] {
   const words: string[] = [];
   let word: string | undefined;

@@ -4,57 +4,56 @@ import { DIAGNOSTICS_MAX, type DocumentPath, type Report } from '../diagnostics.
 import { isNull, type ScalarTree, type Tree } from '../tree/tree.ts';
 import { noEffect } from '../warnings.ts';
 
-/** A piece of a document, with the way that leads to it. */
+/** A node of a document, with its path. */
 export interface Spot {
   readonly tree: Tree;
   readonly path: DocumentPath;
 }
 
 /**
- * Reads a piece of a document as what it has to be there. What is wrong is reported and left out, so that all of a
- * file's errors are told at once.
+ * A parser and validator for one node of a document. It reports and skips invalid parts, so that one pass finds all
+ * errors of a file.
  */
 export interface Shape<T> {
   (spot: Spot, report: Report): T | undefined;
-  /** What it is made of, for the page that lists all keys and for editors. */
+  /** Its structure, for the reference page and for editors. */
   readonly inside?: Inside;
 }
 
 export interface Inside {
   readonly keys?: Readonly<Record<string, Shape<unknown>>>;
   readonly notes?: Notes;
-  /** Shapes of what it holds, or of what it may be itself. */
+  /** The shapes of its elements, or the alternatives of a union. */
   readonly held?: readonly Shape<unknown>[];
-  /** The way to `held`: a name, a place in a list, or none, as it is one of them. */
+  /** How `held` is selected: by mapping key, by list index, or by node kind for a union. */
   readonly by?: 'name' | 'index' | 'kind';
-  /** The values that it takes, where they can be counted. */
+  /** The allowed values, for an enumeration. */
   readonly words?: readonly string[];
 }
 
 export type KeyStatus = 'supported' | 'partial' | 'differs' | 'no effect' | 'rejected';
 
-/** What a cluster makes of a key, where that is not what a single host makes of it. */
+/** How a cluster treats a key, if that differs from Docker Compose. */
 export interface KeyNote {
   /**
-   * `changed`: something else happens, and a remark says what. `quiet`: the same, but nobody has to know. `refused`: the
-   * stack is not deployed.
+   * `changed`: it behaves differently, with a warning. `quiet`: likewise, without a warning. `refused`: it is an error.
    */
   readonly effect: 'changed' | 'quiet' | 'refused';
   /** How the reference page labels the key. A key without a note is supported. */
   readonly status: KeyStatus;
   readonly says: string;
-  /** The remark is made where the value is known: it depends on it. */
+  /** The diagnostic depends on the value, so the code that converts the value reports it. */
   readonly isToldElsewhere?: boolean;
 }
 
 export type Notes = Readonly<Record<string, KeyNote>>;
 
-/** The same shape, which tells what is in it. */
+/** Returns the shape with its structure attached. */
 export function containing<T>(shape: Shape<T>, inside: Inside | undefined): Shape<T> {
   return Object.assign((spot: Spot, report: Report) => shape(spot, report), { inside: inside ?? {} });
 }
 
-/** Remarks are logged and shown: what may be a secret is not quoted. */
+/** Quotes a value for a diagnostic. Diagnostics are logged and shown, so a possible secret yields an empty string. */
 export function quoted({ tree, path }: Spot): string {
   const mayBeSecret = path[0] === 'secrets' || path[0] === 'configs' || path.includes('environment');
   return tree.kind !== 'scalar' || mayBeSecret || path.length < 2
@@ -72,7 +71,7 @@ export function refuseKind(spot: Spot, report: Report, wanted: string): void {
   refuse(spot, report, `must be ${wanted}, not ${KIND_NAMES[spot.tree.kind]}`);
 }
 
-/** A single value that `read` understands; else `wanted` says what it has to be, with an example. */
+/** A scalar that `read` parses. `expected` describes the valid values in error messages. */
 export function scalar<T>(
   read: (tree: ScalarTree) => T | undefined,
   wanted: string,
@@ -92,7 +91,7 @@ export function scalar<T>(
   return containing(shape, { words });
 }
 
-/** One of some words. */
+/** An enumeration. */
 export function oneOf<const W extends string>(...words: readonly W[]): Shape<W> {
   return scalar(
     ({ text }) => words.find((word) => word === text),
@@ -110,7 +109,7 @@ export function unlessEmpty<T>(shape: Shape<T>): Shape<T> {
   );
 }
 
-/** Accepts other spellings of the words of a shape, and upper case. */
+/** Accepts synonyms of an enumeration's values, and upper case. */
 export function withSynonyms<T>(shape: Shape<T>, synonyms: Readonly<Record<string, string>> = {}): Shape<T> {
   const words = new Map(Object.entries(synonyms));
   return containing(({ tree, path }, report) => {
@@ -140,7 +139,7 @@ export function list<T>(item: Shape<T>): Shape<T[]> {
   return containing(shape, { held: [item], by: 'index' });
 }
 
-/** One of them, or a list. */
+/** A single item or a list of items. */
 export function oneOrMore<T>(item: Shape<T>): Shape<T[]> {
   const many = list(item);
   const shape: Shape<T[]> = (spot, report) => {
@@ -153,7 +152,7 @@ export function oneOrMore<T>(item: Shape<T>): Shape<T[]> {
   return containing(shape, { held: [item, many], by: 'kind' });
 }
 
-/** Things by name. An empty one is asked of `value` too: `data:` is a volume. */
+/** A mapping with user-defined keys. Null values are parsed too, because `data:` declares a volume. */
 export function named<T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> {
   const shape: Shape<ReadonlyMap<string, T>> = (spot, report) => {
     const { tree, path } = spot;
@@ -173,7 +172,7 @@ export function named<T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> {
   return containing(shape, { held: [value], by: 'name' });
 }
 
-/** Chooses by what stands there: a single value, a list or a mapping. */
+/** A union that selects its alternative by node kind: scalar, list or mapping. */
 export function byKind<T>(shapes: Partial<Record<Tree['kind'], Shape<T>>>): Shape<T> {
   const kinds = (['scalar', 'list', 'map'] as const).filter((kind) => shapes[kind] !== undefined);
   const chosen: Shape<T> = (spot, report) => {
@@ -190,8 +189,8 @@ export function byKind<T>(shapes: Partial<Record<Tree['kind'], Shape<T>>>): Shap
 export type Read<S> = { readonly [K in keyof S]?: S[K] extends Shape<infer T> ? T : never };
 
 /**
- * Settings by their keys; `x-...` may stand everywhere, and a key without a value is as if it were not there. `notes` are
- * told of the keys that are there.
+ * A mapping with fixed keys. `x-` keys are always allowed, and a null value counts as absent. Reports the `notes` of
+ * the keys that are present.
  */
 export function settings<S extends Readonly<Record<string, Shape<unknown>>>>(
   shapes: S,
@@ -245,7 +244,7 @@ function tell(
   );
 }
 
-/** Characters without width: text from web pages has them. */
+/** Zero-width characters, which are common in text copied from web pages. */
 const UNSEEN = /[\u200B-\u200F\u2060\uFEFF]/;
 
 function unknownKey(key: string, known: readonly string[]): string {

@@ -1,6 +1,6 @@
 import { keyInStack, type StackContext } from './stack-scope.ts';
 
-/** Refuses what the text of one service cannot make: other services, and what services refer to. */
+/** For a single-service file, rejects other services and any network, secret or config that is not external. */
 export function checkAlone({ service, stackName, file, report }: StackContext): void {
   if (service === undefined) {
     return;

@@ -14,7 +14,7 @@ interface Lying {
   readonly uid?: number;
 }
 
-/** What somebody with the folder answers: listings first, then what the stack asks for. */
+/** Acts as the client: parses repeatedly, and supplies the listings and files that the parser requests. */
 function deploy(text: string, folder: Readonly<Record<string, Lying>>, more: Partial<StackInput> = {}) {
   const contentOf = ({ text: content = '', data = bytes(content) }: Lying): Uint8Array => data;
   const files: Record<string, Uint8Array> = {};
@@ -120,7 +120,7 @@ describe('a file beside the text', () => {
     expect(said).toHaveLength(remark === '' ? 0 : 1);
     expect(said.join()).toContain(remark);
     expect(stack.configs).toHaveLength(isBrought ? 1 : 0);
-    // The manager gets what the stack is made of, and says the same.
+    // The manager receives only the used files, and must report the same diagnostics.
     const sent = Object.fromEntries(Object.entries(files).filter(([path]) => stack.files.includes(path)));
     const input = { name: 'shop', text: web(volume), variables: { STACK_FOLDER: '/home/ann' }, files: sent };
     expect(parseStack(input).diagnostics.map(({ message }) => message)).toEqual(said);

@@ -15,11 +15,11 @@ interface RelativeMount extends Mount {
 
 interface Wish {
   readonly path: DocumentPath;
-  /** What the text says itself. */
+  /** The explicit access mode, if the Compose file has one. */
   readonly access: 'ro' | 'rw' | undefined;
 }
 
-/** A bind mount with a relative source, as the compose file has it. */
+/** A bind mount with a relative source, as written in the Compose file. */
 export interface RelativeBind extends Pick<Wish, 'access'> {
   readonly service: string;
   readonly source: string;
@@ -31,8 +31,8 @@ interface Besides {
 }
 
 /**
- * A mount of what lies beside the text. Settings travel with the stack: what is marked as read-only, and a single text
- * that everybody may read. Data stays where it is: then the path is one of the host, the same on each node.
+ * Converts a bind mount with a relative source. Configuration is bundled into the stack: read-only mounts, and single
+ * world-readable text files. Data is not: it becomes a host path, which is the same on every node.
  */
 export function fromBeside(mount: RelativeMount, wish: Wish, context: StackContext): Besides {
   const isData = wish.access === 'rw' || writerOf(mount.source, context) !== undefined;
@@ -67,7 +67,7 @@ export function findDataDirectories(binds: readonly RelativeBind[], context: Sta
 
 const baseVariableOf = (source: string): string => (source.startsWith('~') ? HOME : STACK_FOLDER);
 
-/** The absolute path of a relative or `~` source. Undefined if the variable with its base is not set. */
+/** Returns the absolute path of a relative or `~` source, or undefined if the variable with its base is not set. */
 function hostPathOf(source: string, variable: StackContext['variable']): string | undefined {
   const base = variable(baseVariableOf(source));
   return base === undefined ? undefined : normalizePath(`${base}/${source.replace(/^~/, '')}`);
@@ -89,10 +89,10 @@ function whyWritable(text: string, context: StackContext): string | undefined {
   return whyItStays(first?.path === '' ? first : undefined, source, context);
 }
 
-/** Files that only keep a directory in git. */
+/** Files that only keep a directory in Git. */
 const PLACEHOLDER = /^\.(?:git)?keep$/;
 
-/** Or why it stays where it is. */
+/** Bundles the files of a mount into the stack, or returns the reason why it stays a host path. */
 function travel(mount: RelativeMount, { path, access }: Wish, context: StackContext): Besides | string {
   const source = normalizePath(mount.source);
   const listed = context.files.list(source);
@@ -105,7 +105,7 @@ function travel(mount: RelativeMount, { path, access }: Wish, context: StackCont
   if (staying !== undefined) {
     return staying;
   }
-  // The cluster keeps no empty config.
+  // A config cannot be empty.
   const files = listed.filter(({ size }) => size > 0);
   if (files.length === 0) {
     return 'it is empty';
@@ -137,12 +137,14 @@ function travel(mount: RelativeMount, { path, access }: Wish, context: StackCont
       message: `${group.summary}: ${group.subject}`,
     });
   }
-  // What the image has in the folder is hidden, as by the folder itself.
+  // A tmpfs hides the image's files in the directory, as the bind mount would.
   const cover: Mount = { type: 'tmpfs', target, readOnly: true, tmpfs: { mode: 0o755 } };
   return { mounts: isFolder ? [cover] : [], brought };
 }
 
-/** Without a word about writing: data is not told from settings but by what it looks like. */
+/**
+ * Guesses whether a mount without `:ro` or `:rw` is data. Returns the reason if so, and undefined for configuration.
+ */
 function whyItStays(
   file: ListedFile | undefined,
   source: string,
@@ -160,14 +162,14 @@ function whyItStays(
   if (files.isFormer(source)) {
     return undefined;
   }
-  // Whoever lists a file sends its text, but no data.
+  // The client sends the content of a listed text file, but not of a data file.
   const bytes = file.size > TEXT_BYTES_MAX ? undefined : files.look(source);
   return bytes !== undefined && isText(bytes)
     ? undefined
     : 'it is binary or larger than 1 MiB; add :ro to copy it into the stack';
 }
 
-/** What is larger is not read to see what it is. */
+/** A larger file is not inspected. */
 const TEXT_BYTES_MAX = 1024 * 1024;
 
 function isText(bytes: Uint8Array): boolean {

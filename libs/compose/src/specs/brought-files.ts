@@ -6,10 +6,10 @@ import type { ListedFile } from '../files/listing.ts';
 import type { PayloadSpec } from './payloads.ts';
 import { scopedName, type StackContext } from './stack-scope.ts';
 
-/** On a config or secret that a mounted file was made: who owns it, what they may do, and where it lay. */
+/** The label of a config or secret that was created from a mounted file: `mode:uid:gid:path`. */
 export const FILE_LABEL = 'skep.file';
 
-/** Files that a stack brings, for all its services together: they are written to the cluster as one change. */
+/** Limits on the bundled files of all services together, because they are written to the cluster as one change. */
 const BROUGHT_FILES_MAX = 100;
 const BROUGHT_BYTES_MAX = 1024 * 1024;
 
@@ -17,7 +17,7 @@ export const NOT_ALONG = 'it was not found next to the Compose file, or not sent
 
 type PayloadKind = 'secrets' | 'configs';
 
-/** A file of the stack in the containers of a service. */
+/** A reference from a service's containers to a bundled file. */
 export interface BroughtFile {
   readonly kind: PayloadKind;
   readonly name: string;
@@ -30,7 +30,7 @@ interface Brought {
   readonly size: number;
 }
 
-/** The configs and secrets that mounted files become. */
+/** Collects the mounted files that are bundled into a stack as configs and secrets. */
 export class BroughtFiles {
   readonly #byPath = new Map<string, Brought>();
 
@@ -38,7 +38,7 @@ export class BroughtFiles {
     return [...this.#byPath.values()].filter((one) => one.kind === kind).map(({ payload }) => payload);
   }
 
-  /** Brings the files of `root` to `target`; else says why they stay where they are, and brings none. */
+  /** Bundles all files of `root` for mounting at `target`, or bundles none and returns the reason. */
   add(
     files: readonly ListedFile[],
     { root, target }: { readonly root: string; readonly target: string },
@@ -90,7 +90,7 @@ export class BroughtFiles {
     return data === undefined ? { name, labels, isKept: true } : { name, labels, data };
   }
 
-  /** `conf.d/site.conf` as `shop_conf.d_site.conf`; with a hash where that is too long, or stands for another file. */
+  /** Maps `conf.d/site.conf` to `shop_conf.d_site.conf`. Adds a hash if the name is too long or already taken. */
   #nameOf(path: string, kind: PayloadKind, { stackName, file }: StackContext): string {
     const plain = path.replace(/[^a-zA-Z0-9.-]+/g, '_').replace(/^[._-]+|[._-]+$/g, '');
     const taken = new Set(this.of(kind).map(({ name }) => name));
@@ -108,7 +108,7 @@ export class BroughtFiles {
   }
 }
 
-/** Former versions get a number behind it. */
+/** Leaves space for the numeric suffix of earlier versions. */
 const NAME_LENGTH_MAX = 59;
 
 type Owner = Omit<FileTarget, 'name'>;
@@ -117,14 +117,14 @@ type Rights = Pick<ListedFile, 'mode'>;
 export const isPrivate = ({ mode }: Rights): boolean => (mode & 0o004) === 0;
 const bytesMaxOf = (rights: Rights): number => (isPrivate(rights) ? SECRET_BYTES_MAX : CONFIG_BYTES_MAX);
 
-/** Whose files they are differs from one person who deploys to the next: it counts for private ones alone. */
+/** Keeps the owner only for private files, because it varies with the user who deploys. */
 function ownerOf(rights: Omit<ListedFile, 'path' | 'size'>): Owner {
   return isPrivate(rights)
     ? { uid: String(rights.uid), gid: String(rights.gid), mode: rights.mode & 0o555 }
     : { uid: '0', gid: '0', mode: (rights.mode & 0o111) === 0 ? 0o444 : 0o555 };
 }
 
-/** The files that a stack has of an earlier deploy, by the labels of its secrets and configs. */
+/** Lists the files of the previous deploy, from the labels of the stack's secrets and configs. */
 export function formerFiles(kept: ReadonlyMap<string, string | undefined>): ListedFile[] {
   return [...kept.values()].flatMap((label) => {
     const [, mode, uid, gid, path] = /^([0-7]+):(\d+):(\d+):([^]+)$/.exec(label ?? '') ?? [];

@@ -2,11 +2,11 @@ import type { DocumentPath, Report } from '../diagnostics.ts';
 import type { ComposeBuild } from '../shape/build-keys.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
 
-/** What a build may use while it lasts, and the image does not keep. */
+/** Resources that are available during a build but are not stored in the image. */
 export interface BuildLoans {
-  /** Name -> a folder, from that of the stack, an address, or `docker-image://name`. */
+  /** Named contexts: a directory relative to the stack's, a URL, or `docker-image://name`. */
   readonly contexts: Readonly<Record<string, string>>;
-  /** `default`, or an id with the socket of its agent: `work=/run/agent`. */
+  /** `default`, or an ID with an agent socket: `work=/run/agent`. */
   readonly ssh: readonly string[];
   readonly secrets: readonly BuildSecret[];
 }
@@ -23,7 +23,7 @@ interface Lender {
   readonly report: Report;
 }
 
-/** What the text lends to the build of one service. Secrets are those of the file, by name. */
+/** Returns the contexts, SSH agents and secrets of one service's build. Secrets refer to the top-level `secrets`. */
 export function loansOf(build: ComposeBuild, lender: Lender): BuildLoans {
   const secrets = (build.secrets ?? []).flatMap((use, index) => {
     const { source = '', target } = typeof use === 'string' ? { source: use } : use;
@@ -44,7 +44,7 @@ export function loansOf(build: ComposeBuild, lender: Lender): BuildLoans {
   };
 }
 
-/** A text says why there is none. */
+/** Returns the source of a build secret, or an error message. */
 function secretNamed(
   name: string,
   { file, variables }: Lender,

@@ -10,11 +10,11 @@ import { loansOf, type BuildLoans } from './build-loans.ts';
 import { imageOf, isImageName } from './image-name.ts';
 import { plain } from './stack-scope.ts';
 
-/** How an image is made. */
+/** The options for building one image. */
 export interface BuildRecipe extends BuildLoans {
-  /** A folder, from that of the stack, or the address of a repository. */
+  /** A directory relative to the stack's, or a repository URL. */
   readonly context: string;
-  /** From the context. */
+  /** Relative to the context. */
   readonly dockerfile?: string;
   readonly dockerfileText?: string;
   readonly args: Readonly<Record<string, string>>;
@@ -33,11 +33,11 @@ export interface BuildRecipe extends BuildLoans {
 
 /** One build of a stack. */
 export interface StackBuild {
-  /** The services that it is for, by their keys in the text. */
+  /** The keys of the services that share this build. */
   readonly services: readonly string[];
-  /** The names that these run it by. */
+  /** The image names that these services run. */
   readonly images: readonly string[];
-  /** Further names that it gets. */
+  /** Additional tags. */
   readonly tags: readonly string[];
   readonly recipe: BuildRecipe;
 }
@@ -50,7 +50,7 @@ interface Surroundings {
   readonly report: Report;
 }
 
-/** What has to be built for the services of a stack. The same for several services is built once, with a name for each. */
+/** Returns the builds of a stack. Identical builds are merged into one, with an image name for each service. */
 export function buildsOf({ root, file, stackName, variables, report }: Surroundings): StackBuild[] {
   const builds = new Map<string, StackBuild>();
   const recipes = new Map<string, { readonly key: string; readonly recipe: string }>();
@@ -112,7 +112,10 @@ function recipeOf(
   });
 }
 
-/** A name alone takes its value from where the build is; without one there the Dockerfile's own stands. */
+/**
+ * An argument without a value takes it from the build environment. If it is unset there, the Dockerfile's default
+ * applies.
+ */
 function withValues(
   written: KeyValues | undefined,
   variables: Surroundings['variables'],
@@ -125,7 +128,7 @@ function withValues(
   );
 }
 
-/** `shop:cache`, or as BuildKit writes it: `type=registry,ref=shop:cache`. */
+/** Accepts `shop:cache`, or BuildKit's `type=registry,ref=shop:cache`. */
 function imageToCacheFrom(source: string): string[] {
   if (!source.includes('=')) {
     return [source];
@@ -142,7 +145,7 @@ interface Named {
   readonly report: Report;
 }
 
-/** What only Docker's own builder does. */
+/** Options that only Docker's builder supports. */
 const BEYOND = ['entitlements', 'privileged'] as const;
 const WITHOUT_EFFECT = ['cache_to', 'no_cache_filter', 'provenance', 'sbom'] as const;
 

@@ -3,19 +3,19 @@ import type { ComposeFile, ComposeService } from '../shape/compose-file.ts';
 import { imageOf, isImageName } from './image-name.ts';
 import type { StackContext } from './stack-scope.ts';
 
-/** Built images by the names that a text has for them: `shop-web` leads to `shop-web@sha256:...`. */
+/** Maps the image names in a Compose file to built images: `shop-web` to `shop-web@sha256:...`. */
 export type BuiltImages = ReadonlyMap<string, string>;
 
-/** What is no image with a digest is left out: the variable may be somebody else's. */
+/** Skips entries that are not an image with a digest, because the variable may be set for another purpose. */
 export function parseBuiltImages(text: string): BuiltImages {
   const references = text.split(/\s+/).filter((word) => word.includes('@') && isImageName(word));
   return new Map(references.map((reference) => [reference.slice(0, reference.indexOf('@')), reference]));
 }
 
-/** In one order always: the same images are no change. */
+/** Sorts the images, so that the same set does not count as a change. */
 export const formatBuiltImages = (images: BuiltImages): string => [...images.values()].sort().join(' ');
 
-/** The names of the images that services build, by the keys of these. */
+/** Returns the image name of each service with `build`, by service key. */
 export function builtNamesOf({ services }: ComposeFile, stackName: string): ReadonlyMap<string, string> {
   return new Map(
     [...(services ?? [])].flatMap(([key, service]): [string, string][] =>
@@ -25,8 +25,8 @@ export function builtNamesOf({ services }: ComposeFile, stackName: string): Read
 }
 
 /**
- * The images that the stack's services are to run by digest: those that some service of it builds, and that were built.
- * Others may have the same name without `build`, and run the same.
+ * Returns the built images that the stack pins by digest: those whose name a service builds. A service without `build`
+ * that has the same image name is pinned too.
  */
 export function builtImagesOf(
   file: ComposeFile,
@@ -39,7 +39,7 @@ export function builtImagesOf(
     : new Map([...parseBuiltImages(variable(STACK_IMAGES) ?? '')].filter(([name]) => names.has(name)));
 }
 
-/** The image that a service runs: by its digest when it was built for the stack. */
+/** Returns the image that a service runs, pinned by digest if it was built for the stack. */
 export function runImageOf(
   key: string,
   service: Pick<ComposeService, 'image' | 'build'>,

@@ -69,7 +69,7 @@ function toHealthcheck({ healthcheck }: ComposeService): ContainerSpec['healthch
   });
 }
 
-/** `name=address` and `name:address` as a line of /etc/hosts; an IPv6 address may stand in brackets. */
+/** Converts `name=address` and `name:address` to /etc/hosts lines. An IPv6 address may be in brackets. */
 function toHosts(
   { extra_hosts: hosts }: ComposeService,
   path: DocumentPath,

@@ -54,7 +54,7 @@ export class DataDirectories {
     return above ?? (nodes.length === segments.length ? nodes.at(-1)?.writerWithin : undefined);
   }
 
-  /** The label of a service with these mounts. It keeps the paths that the compose file lists itself. */
+  /** Returns the label for a service with these mounts. It keeps the paths that the Compose file lists explicitly. */
   label(mounts: readonly Mount[] | undefined, written: string | undefined): Record<string, string> {
     const roots = (mounts ?? []).flatMap(({ type, source }) =>
       type === 'bind' && source !== undefined ? (this.#rootOf(normalizePath(source)) ?? []) : [],

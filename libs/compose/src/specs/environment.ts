@@ -9,7 +9,7 @@ import { plain, type StackContext } from './stack-scope.ts';
 
 type EnvFileUse = NonNullable<ComposeService['env_file']>[number];
 
-/** Variables of a service: its files first, what stands in the text over them. */
+/** Returns the environment of a service. `environment` overrides `env_file`. */
 export function toEnvironment(
   service: ComposeService,
   path: DocumentPath,
@@ -40,7 +40,7 @@ export function toEnvironment(
   return lines.length === 0 ? undefined : lines;
 }
 
-/** Variables as they stand under a key `environment`; a name alone takes its value from where the stack is deployed. */
+/** Resolves an `environment` section. A name without a value takes it from the deploy environment. */
 export function valuesOf(
   written: EnvironmentValues | undefined,
   path: DocumentPath,
@@ -106,7 +106,7 @@ function readFile(
   return values;
 }
 
-/** Labels of a container: its files first, what stands in the text over them. */
+/** Returns the labels of a container. `labels` overrides `label_file`. */
 export function toLabels(
   service: ComposeService,
   path: DocumentPath,

@@ -8,13 +8,13 @@ import type { StackContext } from './stack-scope.ts';
 
 type WrittenDevice = NonNullable<ComposeService['devices']>[number];
 
-/** `nvidia.com/gpu=all`: a device by the name that its driver gave it. */
+/** Returns the CDI name of a device, such as `nvidia.com/gpu=all`, or undefined for a path. */
 export function cdiNameOf(device: WrittenDevice): string | undefined {
   const source = typeof device === 'string' ? device : (device.source ?? '');
   return /^[^/:=]+\/[^/:=]+=./.test(source) ? source : undefined;
 }
 
-/** The three places where a file asks for them. */
+/** Collects the GPU requests from `devices`, `gpus` and `deploy.resources.reservations.devices`. */
 export function toGpus(
   service: ComposeService,
   path: DocumentPath,

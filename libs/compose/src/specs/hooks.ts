@@ -8,7 +8,7 @@ import type { StackContext } from './stack-scope.ts';
 
 type WrittenHook = NonNullable<ComposeService['post_start']>[number];
 
-/** Commands that are run in the container beside its program. */
+/** Converts `post_start` and `pre_stop` to lifecycle hooks. */
 export function toHooks(
   service: ComposeService,
   path: DocumentPath,

@@ -7,7 +7,7 @@ import { noEffect } from '../warnings.ts';
 import { cdiNameOf, toGpus } from './gpus.ts';
 import { lastOfEach, type StackContext } from './stack-scope.ts';
 
-/** What a container gets of its node; undefined when it stays behind its own walls. */
+/** Returns the host access options of a container, or undefined if it has none. */
 export function toHostAccess(
   service: ComposeService,
   path: DocumentPath,
@@ -45,7 +45,7 @@ export function toHostAccess(
 
 const orAbsent = <T>(items: T[]): T[] | undefined => (items.length === 0 ? undefined : items);
 
-/** Words for a namespace of the container's own. */
+/** The values that select a private namespace. */
 const OWN: Readonly<Record<'pid' | 'ipc' | 'uts' | 'cgroup' | 'userns_mode', readonly string[]>> = {
   pid: ['', 'private'],
   ipc: ['', 'private', 'shareable'],
@@ -56,7 +56,7 @@ const OWN: Readonly<Record<'pid' | 'ipc' | 'uts' | 'cgroup' | 'userns_mode', rea
 
 type WrittenDevice = NonNullable<ComposeService['devices']>[number];
 
-/** `/dev/fuse`, `/dev/sda:/dev/xvda`, `/dev/sda:/dev/xvda:r`, `/dev/sda:r`, or the same as a mapping. */
+/** Parses `/dev/fuse`, `/dev/sda:/dev/xvda`, `/dev/sda:/dev/xvda:r`, `/dev/sda:r`, or the long syntax. */
 function toDevice(device: WrittenDevice): DeviceAccess {
   if (typeof device !== 'string') {
     const { source = '', target = source, permissions = 'rwm' } = device;

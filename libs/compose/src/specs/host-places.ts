@@ -3,10 +3,13 @@ import { hostRequirementsOf, type ServiceSpec } from '@skep/model';
 import { placeAt, type Tree } from '../tree/tree.ts';
 import { sourceOf } from './issue-places.ts';
 
-/** Where a stack's text has services reach into their hosts: by `<service> <field of its spec>`, as in `HostRequirement.path`. */
+/** Source positions by `<service> <spec field>`, with field paths as in `HostRequirement.path`. */
 export type HostPlaces = ReadonlyMap<string, { readonly line: number; readonly column: number }>;
 
-/** `keys` are those of `services` in the text. What stands in another file has no place in this one. */
+/**
+ * Returns the positions of the fields that require host permissions. `keys` are the Compose keys of `services`. Fields
+ * from other files are skipped.
+ */
 export function hostPlacesOf(
   root: Tree,
   keys: readonly string[],
@@ -45,7 +48,7 @@ export const fieldPlacesOf = (
   services: readonly ServiceSpec[],
 ): HostPlaces => hostPlacesOf(root, keys, services, () => CHECKED_FIELDS);
 
-/** `mounts[0].source` as steps. */
+/** Splits a field path such as `mounts[0].source` into segments. */
 function stepsOf(path: string): (string | number)[] {
   return path
     .split(/[.[\]]+/)

@@ -7,10 +7,12 @@ const NAME = new RegExp(
 );
 const LENGTH_MAX = 1024;
 
-/** Whether a text names an image as registries do: `nginx`, `registry:5000/team/web:1.2`, `web@sha256:...`. */
+/** Whether `text` is a valid image reference: `nginx`, `registry:5000/team/web:1.2`, `web@sha256:...`. */
 export const isImageName = (text: string): boolean => text.length <= LENGTH_MAX && NAME.test(text);
 
-/** The name of a service's image. One that is built has that which `docker compose -p <stack> build` gives it. */
+/**
+ * Returns the image name of a service. With only `build`, it is the name that `docker compose -p <stack> build` uses.
+ */
 export function imageOf(
   key: string,
   { image, build }: Pick<ComposeService, 'image' | 'build'>,

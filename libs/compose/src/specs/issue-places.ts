@@ -1,6 +1,6 @@
 import type { DocumentPath } from '../diagnostics.ts';
 
-/** Where the parts of a service's spec come from in a compose file. The longest that fits is taken. */
+/** Maps the fields of a service spec to their Compose keys. The longest matching prefix wins. */
 const SOURCES: readonly (readonly [spec: string, source: string])[] = [
   ['mode', 'deploy.replicas'],
   ['update', 'deploy.update_config'],
@@ -62,7 +62,7 @@ const SOURCES: readonly (readonly [spec: string, source: string])[] = [
   ['task.logDriver', 'logging'],
 ];
 
-/** The place in a service of the file that a part of its spec was made of. */
+/** Returns the path in a Compose service that a spec field came from. */
 export function sourceOf(issue: DocumentPath): DocumentPath {
   const path = issue.join('.');
   const [spec, source] =

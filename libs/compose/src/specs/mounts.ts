@@ -20,7 +20,7 @@ import { declaredName, lastOfEach, plain, type StackContext } from './stack-scop
 export interface ServiceMounts {
   readonly mounts: Mount[] | undefined;
   readonly imageMounts: ImageMount[] | undefined;
-  /** Files that lie beside the text and travel with it. */
+  /** The files that relative mounts bundle into the stack. */
   readonly brought: readonly BroughtFile[];
 }
 
@@ -124,7 +124,7 @@ export function collectDataDirectories(context: StackContext): void {
   findDataDirectories(binds, context);
 }
 
-/** What a text says itself of writing; a mount does not tell `rw` from no word. */
+/** Returns the explicit access mode. A `Mount` does not distinguish `rw` from the default. */
 function accessOf(volume: string | LongVolume): 'ro' | 'rw' | undefined {
   if (typeof volume !== 'string') {
     return volume.read_only === undefined ? undefined : volume.read_only ? 'ro' : 'rw';
@@ -250,7 +250,7 @@ function driverOf({ driver, driver_opts: options }: ComposeVolume) {
       });
 }
 
-/** Volumes that no node could make: their tasks would wait for ever. */
+/** Rejects unsupported volume drivers, whose tasks would stay pending forever. */
 export function checkVolumes(services: readonly ServiceSpec[], { file, report }: StackContext): void {
   const used = new Set(
     services.flatMap(({ task }) => (task.container.mounts ?? []).map(({ volume }) => volume?.driver?.name)),

@@ -16,7 +16,7 @@ import { declaredName, plain, scopedName, type StackContext } from './stack-scop
 
 const DEFAULT = 'default';
 
-/** The networks that tasks of a service join, each with the names that lead there. */
+/** Returns the network attachments of a service, each with its DNS aliases. */
 export function toAttachments(
   key: string,
   service: ComposeService,
@@ -31,7 +31,7 @@ export function toAttachments(
     const message = `network_mode ${mode} is not supported, because tasks may run on different nodes; attach both services to the same network`;
     context.report({ severity: 'error', path: [...path, 'network_mode'], message });
   }
-  // The default network is made by a stack; a service that is changed alone has those that its text names.
+  // Only a stack creates the default network. A single-service file gets only the networks that it names.
   const usual: [string, NetworkUse][] = context.service === undefined ? [[DEFAULT, {}]] : [];
   const wanted = service.networks ?? new Map(usual);
   return [...wanted].sort(byPriority).flatMap(([name, options]) => {
@@ -53,12 +53,12 @@ export function toAttachments(
   });
 }
 
-/** A container has its default route through the first of its networks. */
+/** A container's default route is on its first network. */
 function byPriority([, a]: readonly [string, NetworkUse], [, b]: readonly [string, NetworkUse]): number {
   return (b.gw_priority ?? 0) - (a.gw_priority ?? 0) || (b.priority ?? 0) - (a.priority ?? 0);
 }
 
-/** The virtual address that a service asks for on a network; what the file itself shows to be wrong is told here. */
+/** Returns the static VIP of a service on a network, validated against the subnets in the file. */
 function toAddress(
   { networks, deploy }: ComposeService,
   path: DocumentPath,
@@ -114,7 +114,7 @@ function toIpamConfigs(ipam: ComposeNetwork['ipam']): IpamConfig[] | undefined {
 
 type NetworkUse = NonNullable<ComposeService['networks']> extends ReadonlyMap<string, infer U> ? U : never;
 
-/** What a service is called besides its own name: by `container_name`, and by `links` of others. */
+/** Returns the aliases of a service from its `container_name` and from the `links` of other services. */
 function otherNames(key: string, { file, relations }: StackContext): readonly string[] {
   const own = file.services?.get(key)?.container_name;
   const linked = relations.linkedNames.get(key) ?? [];
@@ -123,13 +123,13 @@ function otherNames(key: string, { file, relations }: StackContext): readonly st
 
 /** A network of a stack; external ones must exist already. */
 export interface StackNetwork {
-  /** What the file calls it. */
+  /** Its key in the Compose file. */
   readonly key: string;
   readonly isExternal: boolean;
   readonly spec: NetworkSpec;
 }
 
-/** The networks of a stack, `default` when a service is on it. */
+/** Returns the networks of a stack, including `default` if a service uses it. */
 export function toNetworks(used: ReadonlySet<string>, context: StackContext): StackNetwork[] {
   const isImplied = used.has(scopedName(context.stackName, DEFAULT));
   const declared = new Map<string, ComposeNetwork>([
@@ -156,7 +156,7 @@ function toNetwork(key: string, network: ComposeNetwork, context: StackContext):
     name: declaredName(context.stackName, key, network),
     labels: { ...plain(network.labels), [STACK_LABEL]: context.stackName },
     driver: 'overlay',
-    // Those of another driver mean nothing to this one.
+    // The options of another driver do not apply to an overlay.
     driverOpts: network.driver_opts === undefined || !isOverlay ? undefined : plain(network.driver_opts),
     internal: network.internal,
     attachable: network.attachable,

@@ -14,21 +14,21 @@ import { UNCHANGED } from '../stored-text.ts';
 import type { BroughtFile } from './brought-files.ts';
 import { declaredName, lastOfEach, plain, type StackContext } from './stack-scope.ts';
 
-/** A secret or config that a stack brings or expects. */
+/** A secret or config that a stack creates or refers to. */
 export interface PayloadSpec {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** Absent for external ones, which must exist already, and for those that stay as they are. */
+  /** Absent for external objects, which must already exist, and for unchanged ones. */
   readonly data?: Uint8Array;
-  /** Each task gets it filled in. */
+  /** It is rendered as a template for each task. */
   readonly templating?: 'golang';
-  /** The stack has it, and its data stays. */
+  /** It exists in the cluster, and its data is unchanged. */
   readonly isKept?: true;
 }
 
 const DEFAULT_MODE = 0o444;
 
-/** The secrets and configs of one service, as references by name (the control plane resolves them to ids). */
+/** Returns the secret and config references of a service, by name. The control plane resolves them to IDs. */
 export function payloadReferences(
   service: ComposeService,
   path: DocumentPath,
@@ -78,7 +78,7 @@ function references(
   });
 }
 
-/** The secrets or configs of a stack: those of the top level, and those that mounted files became. */
+/** Returns the secrets or configs of a stack: the declared ones, then the bundled files. */
 export function toPayloads(kind: 'secrets' | 'configs', context: StackContext): PayloadSpec[] {
   return [...declaredPayloads(kind, context), ...context.brought.of(kind)];
 }
@@ -123,7 +123,7 @@ interface Declared {
   readonly declared: ComposePayload;
 }
 
-/** What no node could fill in. */
+/** Rejects a template that does not compile. */
 function checkTemplate(data: Uint8Array, { kind, key, declared }: Declared, { report }: StackContext): void {
   if (declared.template_driver === undefined) {
     return;
@@ -140,9 +140,9 @@ function checkTemplate(data: Uint8Array, { kind, key, declared }: Declared, { re
 /** Why there is no data. */
 interface NoData {
   readonly reason: string;
-  /** The text says so itself. */
+  /** The value is the {@link UNCHANGED} placeholder. */
   readonly isUnchanged: boolean;
-  /** The text is right, but what it speaks of did not come along. */
+  /** The declaration is valid, but its file or variable was not provided. */
   readonly isMissing: boolean;
 }
 
@@ -171,7 +171,7 @@ function findPayloadData(declared: ComposePayload, { variables, files }: StackCo
   return text.trim() === UNCHANGED ? NOT_KEPT : new TextEncoder().encode(text);
 }
 
-/** The same words wherever a file is missing: whoever reads a stack from its folder has looked there. */
+/** Formats the error for a missing file. It also fits a client that has searched the stack's directory. */
 export function notSent(file: string, remedy: string): string {
   return `file "${file}" was not found; send it with the Compose file, ${remedy}`;
 }

@@ -89,7 +89,7 @@ function toLongPort(port: LongPort, refuse: (message: string, step?: string) => 
       protocol: port.protocol ?? 'tcp',
       targetPort: target,
       publishedPort: published,
-      // Tools that write a file anew say ingress also where there is an address.
+      // Tools that normalize a Compose file write `mode: ingress` even with a host IP.
       publishMode: publishing.hostIp === undefined ? (port.mode ?? 'ingress') : 'host',
       hostIp: publishing.hostIp,
     }),

@@ -1,18 +1,18 @@
 import { DIAGNOSTICS_MAX } from '../diagnostics.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
 
-/** Other services, by the one that waits for them. */
+/** The dependencies of each service. */
 type Waits = ReadonlyMap<string, readonly string[]>;
 
-/** What the services of a file say of each other, gathered in one pass: there may be a thousand of them. */
+/** The relations between the services of a file. They are computed once, because there can be a thousand services. */
 export interface Relations {
-  /** The names that `links` of others give to a service. */
+  /** The aliases that other services' `links` give to a service. */
   readonly linkedNames: ReadonlyMap<string, readonly string[]>;
-  /** What services start after because they link to it; nothing where that would make a ring. */
+  /** The start dependencies that `links` and `volumes_from` imply. Empty if they would create a cycle. */
   readonly linkedServices: Waits;
-  /** Those that others wait for to complete. */
+  /** The services that others require to complete. */
   readonly awaited: ReadonlySet<string>;
-  /** Those that would wait for themselves, by way of others or at once; as many as can be told. */
+  /** The services in a dependency cycle, up to the limit on diagnostics. */
   readonly waitingForThemselves: ReadonlySet<string>;
 }
 
@@ -54,7 +54,7 @@ export function relationsOf({ services }: ComposeFile): Relations {
   };
 }
 
-/** What is left when all is started that waits for nothing, and then what waited for that, and so on. */
+/** Returns the services that a topological sort (Kahn's algorithm) leaves over: those in or behind a cycle. */
 function neverStarting(waits: Waits): Set<string> {
   const waiting = new Map<string, string[]>();
   const missing = new Map<string, number>();

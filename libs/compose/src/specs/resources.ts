@@ -3,7 +3,9 @@ import type { ResourceRequirements } from '@skep/model';
 
 import type { ComposeService } from '../shape/compose-file.ts';
 
-/** Limits of `deploy`, and where it has none those that stand beside it. */
+/**
+ * Returns the resources of a service. `deploy.resources` takes precedence over `cpus`, `mem_limit` and similar keys.
+ */
 export function toResources(service: ComposeService): ResourceRequirements | undefined {
   const { limits, reservations } = service.deploy?.resources ?? {};
   const limited = defined({
@@ -22,7 +24,7 @@ export function toResources(service: ComposeService): ResourceRequirements | und
     : undefined;
 }
 
-/** A part that says nothing stands in the spec when it stands in the file. */
+/** An empty section is kept only if the file has it. */
 const orAbsent = <T extends object>(part: T, written: object | undefined): T | undefined =>
   written === undefined && Object.keys(part).length === 0 ? undefined : part;
 

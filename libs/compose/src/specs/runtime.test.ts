@@ -8,11 +8,11 @@ import { parseStack, type StackInput } from '../parse-stack.ts';
 interface Reading {
   readonly said: readonly string[];
   readonly container: ContainerSpec | undefined;
-  /** The same after a way through an exported file. */
+  /** The container after a round trip through an export. */
   readonly again: ContainerSpec | undefined;
 }
 
-/** A service with these lines, from line 4 on. */
+/** Parses a service with these lines, which start at line 4. */
 function read(lines: string, more: Partial<StackInput> = {}): Reading {
   const text = `services:\n  web:\n    image: nginx\n${lines.replace(/^/gm, '    ')}\n`;
   const result = parseStack({ name: 'shop', text, ...more });

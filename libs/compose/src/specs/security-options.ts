@@ -39,7 +39,7 @@ export function toSecurity(
   };
 }
 
-/** What one option changes; undefined for one that is not known. */
+/** Returns the settings of one option, or undefined for an unknown option. */
 function changeOf(
   name: string,
   value: string,

@@ -20,7 +20,7 @@ import { toPorts } from './ports.ts';
 import { toResources } from './resources.ts';
 import { STACK_IMAGE_LABEL, plain, scopedName, type StackContext } from './stack-scope.ts';
 
-/** Translates one compose service into a service spec; what cannot be is reported and left out. */
+/** Converts a Compose service to a service spec. Invalid settings are reported and omitted. */
 export function toServiceSpec(key: string, service: ComposeService, context: StackContext): ServiceSpec {
   const path: DocumentPath = ['services', key];
   const ports = toPorts(service, path, context);
@@ -48,7 +48,7 @@ export function toServiceSpec(key: string, service: ComposeService, context: Sta
   });
 }
 
-/** What the file says of depends_on, and what the cluster does. */
+/** Maps the conditions of `depends_on` to start conditions. */
 export const CONDITIONS = {
   service_started: 'started',
   service_healthy: 'healthy',
@@ -70,12 +70,12 @@ function startOrder(
       ? [{ service: scopedName(context.stackName, key), condition: CONDITIONS[condition] }]
       : [],
   );
-  // Their order has no meaning, and a text in another one is no change.
+  // Sorted, so that reordering `depends_on` does not count as a change.
   waits.sort((a, b) => (a.service < b.service ? -1 : 1));
   return waits.length === 0 ? {} : { [START_AFTER_LABEL]: formatStartAfter(waits) };
 }
 
-/** One that others wait for to complete runs once, as it does without a cluster. */
+/** A service that others require to complete runs once, as in Docker Compose. */
 const restartOfAwaited = (key: string, { relations }: StackContext): TaskSpec['restart'] =>
   relations.awaited.has(key) ? { condition: 'on-failure' } : undefined;
 
@@ -118,7 +118,7 @@ function toTaskSpec(key: string, service: ComposeService, context: StackContext)
   });
 }
 
-/** What every node has; the options are those of the driver. */
+/** The log drivers that every node supports. */
 const LOG_DRIVERS: ReadonlySet<string> = new Set(['json-file', 'local', 'none']);
 
 function toLogDriver(key: string, { logging }: ComposeService, context: StackContext): TaskSpec['logDriver'] {

@@ -3,10 +3,10 @@ import { TmpfsOption, specificAddress, type Mount, type PortConfig } from '@skep
 
 import { normalizePath } from '../files/stack-files.ts';
 
-/** Most ports that one range may stand for. */
+/** Maximum ports in one range. */
 const RANGE_MAX = 1024;
 
-/** Parses a port in compose's short form: `80`, `8080:80`, `8080-8085:80-85/udp`, `127.0.0.1:8080:80`. */
+/** Parses the short port syntax: `80`, `8080:80`, `8080-8085:80-85/udp`, `127.0.0.1:8080:80`. */
 export function parseShortPort(text: string): Result<PortConfig[]> {
   const match =
     /^(?:(?:(\[[^\]]*\]|[^:]*|[\da-f:]{2,39}):)?(\d+(?:-\d+)?)?:)?(\d+(?:-\d+)?)(?:\/(tcp|udp|sctp)?)?$/.exec(
@@ -45,8 +45,8 @@ export function parseShortPort(text: string): Result<PortConfig[]> {
 }
 
 /**
- * Where a port is open that is asked for on `address`: through the routing mesh on every node, or on that address of the
- * nodes that run the service. Undefined when it is no address.
+ * Returns the publish mode for a host IP: ingress for an empty or wildcard address, and host mode for a specific one.
+ * Undefined for an invalid address.
  */
 export function publishingOn(address: string): Pick<PortConfig, 'publishMode' | 'hostIp'> | undefined {
   const plain = address.replace(/^\[(.*)\]$/, '$1');
@@ -83,7 +83,7 @@ const PROPAGATIONS: ReadonlySet<string> = new Set([
   'slave',
   'rslave',
 ]);
-/** Options that have no meaning on Linux, or none in a cluster. */
+/** Options that have no effect on Linux or in a cluster. */
 const IDLE_OPTIONS: ReadonlySet<string> = new Set([
   'rw',
   'z',
@@ -94,7 +94,7 @@ const IDLE_OPTIONS: ReadonlySet<string> = new Set([
   'default',
 ]);
 
-/** Parses a volume in compose's short form: `target`, `name:target[:ro]`, `/host/path:target[:ro]`. */
+/** Parses the short volume syntax: `target`, `name:target[:ro]`, `/host/path:target[:ro]`. */
 export function parseShortVolume(text: string): Result<Mount> {
   const parts = text.split(':');
   const [source, target = ''] = parts.length === 1 ? [undefined, parts[0]] : parts;
@@ -113,7 +113,7 @@ export function parseShortVolume(text: string): Result<Mount> {
   return ok(defined({ type: 'volume', source, target, ...readOnly, ...noCopy }));
 }
 
-/** Names of volumes begin with a letter or digit. */
+/** A volume name starts with a letter or digit. */
 export const isHostPath = (source: string): boolean => /^[/.~]/.test(source);
 
 const optionsOf = (volume: string): string[] => volume.split(':')[2]?.split(',') ?? [];
@@ -150,7 +150,7 @@ export const ignoredTmpfsOptions = (text: string): string[] =>
       !isTmpfsOption(option) && !/^(?:(?:size|mode)=.*|r[ow]|no(?:exec|suid|dev)|defaults|)$/.test(option),
   );
 
-/** Parses a tmpfs in compose's short form: `/run`, `/run:size=64m,mode=1777`. */
+/** Parses the short tmpfs syntax: `/run`, `/run:size=64m,mode=1777`. */
 export function parseShortTmpfs(text: string, sizeOf: (size: string) => number | undefined): Result<Mount> {
   const [target = ''] = text.split(':');
   const readOnly = tmpfsOptionsOf(text).includes('ro') ? { readOnly: true } : {};

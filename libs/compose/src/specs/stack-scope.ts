@@ -9,7 +9,7 @@ import type { Relations } from './relations.ts';
 
 export const STACK_IMAGE_LABEL = 'com.docker.stack.image';
 
-/** What the translation of a stack needs to know besides each of its objects. */
+/** The state that is shared while a Compose file is converted to specs. */
 export interface StackContext {
   readonly stackName: string;
   /** See StackInput. */
@@ -17,11 +17,10 @@ export interface StackContext {
   readonly file: ComposeFile;
   readonly relations: Relations;
   readonly variables: Readonly<Record<string, string>>;
-  /** The value of a variable that is needed without the text naming it: it is kept with the stack. */
+  /** Reads a variable that the file does not refer to explicitly, and marks it for storage with the stack. */
   readonly variable: (name: string) => string | undefined;
   readonly files: StackFiles;
   readonly builtImages: BuiltImages;
-  /** What mounted files became. */
   readonly brought: BroughtFiles;
   readonly data: DataDirectories;
   /** See StackInput. */
@@ -29,18 +28,18 @@ export interface StackContext {
   readonly report: Report;
 }
 
-/** Name of an object of a stack in the cluster: `<stack>_<name>`, unless it has a name of its own. */
+/** Returns an object's name in the cluster: `<stack>_<key>`, unless it has an explicit name. */
 export function scopedName(stackName: string, key: string, given?: string): string {
   return given ?? `${stackName}_${key}`;
 }
 
-/** The key in the stack's file that makes a name in the cluster; undefined if the stack's name is not before it. */
+/** The inverse of {@link scopedName}. Undefined if the name lacks the stack's prefix. */
 export function keyInStack(stackName: string, name: string): string | undefined {
   const prefix = scopedName(stackName, '');
   return name.startsWith(prefix) ? name.slice(prefix.length) : undefined;
 }
 
-/** Name of something that the top level declares. */
+/** Returns the cluster name of a top-level network, volume, secret or config. */
 export function declaredName(
   stackName: string,
   key: string,
@@ -53,7 +52,7 @@ export function declaredName(
   return scopedName(stackName, key, declared?.name ?? external);
 }
 
-/** Labels and the like as plain texts: a missing value is an empty one. */
+/** Converts key-value pairs to a record. A missing value becomes an empty string. */
 export function plain(values: KeyValues | undefined): Record<string, string> {
   return Object.fromEntries([...(values ?? [])].map(([key, value]) => [key, value ?? '']));
 }

@@ -3,7 +3,7 @@ import type { ContainerTuning, DiskLimit } from '@skep/model';
 
 import type { ComposeService } from '../shape/compose-file.ts';
 
-/** Weights and finer limits; 0 is the word for none in most of them. */
+/** Converts the cgroup tuning keys. For most of them, 0 means unset. */
 export function toTuning(service: ComposeService): ContainerTuning | undefined {
   const given = (value: number | undefined): number | undefined => (value === 0 ? undefined : value);
   const { blkio_config: io } = service;

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { stringify } from 'yaml';
 
-/** Compose files as chance makes them: of keys and values that may stand there, some of which go ill together. */
+/** Generates random Compose files from valid keys and values, some of which conflict. */
 
-/** What is refused. */
+/** Values that the parser rejects. */
 const SPOILED = { image: 'Not an image', volume: 'nowhere:/x', key: 'colour' };
 
-/** Texts as programs get them: blanks, quotes, dollar signs, colons, remarks, lines, other scripts. */
+/** Strings with whitespace, quotes, dollar signs, colons, comment markers, line breaks and non-Latin scripts. */
 const text = fc.oneof(
   fc.string({ unit: 'grapheme', maxLength: 12 }),
   fc.constantFrom(
@@ -123,7 +123,7 @@ const file = fc.record(
   { requiredKeys: ['services', 'networks', 'volumes', 'configs', 'secrets'] },
 );
 
-/** Most files are without what spoils them. */
+/** Replaces the invalid values, so that most files parse. */
 function withoutSpoiled(document: object): object {
   const good = (key: string, value: unknown): unknown =>
     key === SPOILED.key
@@ -136,7 +136,7 @@ function withoutSpoiled(document: object): object {
   return JSON.parse(JSON.stringify(document, good)) as object;
 }
 
-/** The text of a file, written in one of the ways that people and programs write YAML. */
+/** A Compose file in one of several YAML styles. */
 export const someFile: fc.Arbitrary<string> = fc
   .tuple(
     file,

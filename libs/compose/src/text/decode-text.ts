@@ -1,8 +1,8 @@
 import { fail, ok, type Result } from '@skep/kernel';
 
 /**
- * Reads a text file as people save it: UTF-8, or UTF-16 as Windows writes it, with or without a byte-order mark, with
- * any line ends. What is in another encoding is refused: guessing would send garbled text to programs.
+ * Decodes a UTF-8 or UTF-16 text file, with or without a byte-order mark, with any line endings. Other encodings are
+ * rejected, because a wrong guess would pass garbled text to containers.
  */
 export function decodeText(bytes: Uint8Array, name: string): Result<string> {
   const encoding = encodingOf(bytes);
@@ -24,7 +24,7 @@ function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
     : 'utf-8';
 }
 
-/** Lines that end with a carriage return alone, as old programs write them. Offsets stay. */
+/** Converts lone carriage returns to line feeds. Offsets are preserved. */
 export function withLineFeeds(text: string): string {
   return text.replace(/\r(?!\n)/g, '\n');
 }

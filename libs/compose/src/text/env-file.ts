@@ -1,20 +1,20 @@
 import { fillIn, variablesIn } from './template.ts';
 
 export interface EnvFileOptions {
-  /** Variables that values may speak of. */
+  /** Looks up the variables that values refer to. */
   readonly valueOf: (name: string) => string | undefined;
   /** Used for a variable that neither `valueOf` nor an earlier line sets. */
   readonly fallback?: (name: string) => string | undefined;
-  /** Values as they stand: quotes, remarks and dollar signs belong to them. */
+  /** Takes values literally, including quotes, comment markers and dollar signs. */
   readonly isRaw?: boolean | undefined;
 }
 
 export interface EnvFile {
-  /** A name without a value is there only when a variable gives it one. */
+  /** A name without a value is included only if a variable of that name is set. */
   readonly values: ReadonlyMap<string, string>;
-  /** In the words for the one who wrote the file; they quote no value. */
+  /** Syntax errors. Their messages never quote a value. */
   readonly problems: readonly { readonly line: number; readonly message: string }[];
-  /** Names of the variables that values speak of. */
+  /** The names of the variables that values refer to. */
   readonly variables: readonly string[];
   readonly unset: readonly UnsetVariable[];
 }
@@ -39,8 +39,8 @@ export const describeUnset = (file: string, unset: readonly UnsetVariable[]): st
   `${UNSET_SUMMARY}: ${unset.map((one) => unsetSubject(file, one)).join(', ')}`;
 
 /**
- * Reads an env file as compose does: a value in quotes may have several lines; one in double quotes knows `\n` and the
- * like; variables are filled in but in single quotes, from outside first, then from what stands above.
+ * Parses an env file as Compose does. Quoted values may span lines, and double quotes support escapes such as `\
+ * `. Variables are interpolated except in single quotes: from `valueOf` first, then from earlier lines.
  */
 export function parseEnvFile(text: string, { valueOf, fallback, isRaw = false }: EnvFileOptions): EnvFile {
   const values = new Map<string, string>();
@@ -83,7 +83,7 @@ export function parseEnvFile(text: string, { valueOf, fallback, isRaw = false }:
 interface Statement {
   readonly name?: string;
   readonly value?: string;
-  /** Variables are not filled in. */
+  /** The value is not interpolated. */
   readonly isLiteral: boolean;
   readonly problem?: string;
   readonly start: number;
@@ -152,7 +152,7 @@ function endOfLine(text: string, from: number): number {
 
 const lineAt = (text: string, offset: number): number => text.slice(0, offset).split('\n').length;
 
-/** A comment begins with a # after a blank. */
+/** Removes an inline comment, which starts at a `#` after whitespace. */
 export function withoutComment(value: string): string {
   const comment = /\s#/.exec(value);
   return comment === null ? value : value.slice(0, comment.index).trimEnd();
@@ -160,7 +160,7 @@ export function withoutComment(value: string): string {
 
 const ESCAPES: Readonly<Record<string, string>> = {
   ...{ a: '\u0007', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' },
-  // A dollar sign that begins no variable.
+  // A literal dollar sign, escaped for interpolation.
   $: '$$',
 };
 

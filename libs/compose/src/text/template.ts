@@ -1,20 +1,20 @@
-/** What a text with variables is filled in from, and who hears what is wrong with it. */
+/** The variable lookup and error callbacks for {@link substitute}. */
 export interface Filling {
   readonly valueOf: (name: string) => string | undefined;
   readonly onUnset: (name: string) => void;
-  /** Never quotes the text: it may be a secret's. Absent: a malformed `${` stays as written. */
+  /** The message never quotes the text, which may be a secret. If absent, a malformed `${` stays as written. */
   readonly onProblem?: (message: string) => void;
 }
 
-/** Variables may make a text longer, but not without end. */
+/** Maximum length of the result. */
 const FILLED_MAX = 4 * 1024 * 1024;
 const DEPTH_MAX = 8;
 const NAME = /[A-Za-z_][A-Za-z0-9_]*/y;
 
 /**
- * Fills in `$NAME` and `${NAME...}` as the compose specification has it: `${N}`, `${N:-default}`, `${N-default}`,
- * `${N:?error}`, `${N?error}`, `${N:+other}`, `${N+other}`, `$$` for a dollar sign; what follows an operator may hold
- * variables itself.
+ * Substitutes `$NAME` and `${NAME...}` as in the Compose specification: `${N}`, `${N:-default}`, `${N-default}`,
+ * `${N:?error}`, `${N?error}`, `${N:+other}`, `${N+other}`, and `$$` for a dollar sign. The argument of an operator may
+ * contain further variables.
  */
 export function fillIn(text: string, filling: Filling, depth = 0): string {
   let out = '';
@@ -45,7 +45,7 @@ export function fillIn(text: string, filling: Filling, depth = 0): string {
   return out;
 }
 
-/** Names of all variables that a text speaks of, whether it needs them or not. */
+/** Returns the names of all variables in a text, including those in unused defaults. */
 export function variablesIn(text: string): string[] {
   return text.includes('$')
     ? [...text.matchAll(/\$(?:\$|\{?([A-Za-z_]\w*))/g)].flatMap(([, name]) =>
@@ -59,11 +59,11 @@ interface Variable {
   readonly name: string;
   readonly operator?: string | undefined;
   readonly argument?: string | undefined;
-  /** Behind it. */
+  /** The offset after the variable. */
   readonly end: number;
 }
 
-/** The variable at a dollar sign, or why there is none. */
+/** Parses the variable at a dollar sign, or returns an error message. */
 function variableAt(text: string, dollar: number): Variable | string {
   const next = text[dollar + 1];
   if (next === '$') {

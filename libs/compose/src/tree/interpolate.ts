@@ -2,11 +2,11 @@ import type { DocumentPath, Finding, Report } from '../diagnostics.ts';
 import { fillIn, variablesIn } from '../text/template.ts';
 import { childOf, entriesOf, isExtension, isNull, type ScalarTree, type Tree } from './tree.ts';
 
-/** Names of the variables that a stack speaks of. */
+/** The names of the variables that a stack refers to. */
 export interface VariableNames {
-  /** Used where everybody who reads services sees the value. */
+  /** Used in values that are visible to every reader of the services. */
   readonly open: Set<string>;
-  /** Used for a secret's text. */
+  /** Used in the content of a secret. */
   readonly secret: Set<string>;
 }
 
@@ -21,15 +21,15 @@ export interface Interpolation {
 }
 
 /**
- * Fills in the variables of every text of a document. Keys are left alone, and so is what stands under `x-...`. What stands
- * under `build` is for who builds: its variables, which may be somebody's passwords, stay there.
+ * Interpolates the variables in all string values of a document. Keys and `x-` extensions are unchanged. `build` is
+ * interpolated only for a client that builds. Its variables may hold passwords, so they are never recorded.
  */
 export function interpolate(
   root: Tree,
   { variables, names, report, isBuilding = false }: Interpolation,
 ): Tree {
   collectNamed(root, names);
-  // An alias may stand for the same piece in many places, but a secret's text is told apart.
+  // Aliased nodes are memoized per kind, because one node can be both secret content and an ordinary value.
   const done = {
     open: new Map<Tree, Tree>(),
     secret: new Map<Tree, Tree>(),
@@ -93,7 +93,7 @@ function kindOf([top, , key]: DocumentPath): keyof VariableNames | 'build' {
   return top === 'services' && key === 'build' ? 'build' : 'open';
 }
 
-/** Variables that are named without a dollar sign. */
+/** Collects the variables that are referred to by name, without a dollar sign. */
 function collectNamed(root: Tree, names: VariableNames): void {
   for (const kind of ['secrets', 'configs'] as const) {
     for (const [, { value }] of entriesOf(childOf(root, kind))) {
@@ -114,7 +114,7 @@ function collectNamed(root: Tree, names: VariableNames): void {
   }
 }
 
-/** A name without a value takes the variable's. */
+/** An environment entry without a value refers to the variable of that name. */
 function collectUnvalued(environment: Tree | undefined, names: VariableNames): void {
   if (environment?.kind === 'list') {
     environment.items.forEach((item) => {

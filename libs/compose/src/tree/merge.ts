@@ -14,23 +14,23 @@ import {
   type Tree,
 } from './tree.ts';
 
-/** What is joined as mappings are, though it may be written otherwise. */
+/** Rules for values that merge as mappings, even when written in another form. */
 type MapRule =
-  /** Items `KEY=value`, and mappings, by key. */
+  /** `KEY=value` items and mappings, merged by key. */
   | 'byKey'
-  /** Names, and mappings of settings, by name. */
+  /** Lists of names and mappings of options, merged by name. */
   | 'byName'
-  /** The folder of a build, and mappings that have it as their `context`. */
+  /** A build directory, which is short for `{context}`. */
   | 'byContext';
 
-/** How the lists at one place of a document are laid one over the other. */
+/** How the lists at one path of a document are merged. */
 type ListRule =
   | MapRule
-  /** The later one is taken as it is. */
+  /** The later value replaces the earlier one. */
   | 'replace'
-  /** Lines `name=address`, of which several may have the same name. */
+  /** `name=address` entries, where a name may occur several times. */
   | 'asLines'
-  /** Items that mean the same thing, by what they mean. */
+  /** Items are deduplicated by the key that this function returns. */
   | ((item: Tree) => string);
 
 const portOf = (item: Tree): string => {
@@ -55,7 +55,7 @@ const targetOf = (item: Tree): string => {
 
 const itself = (item: Tree): string => (item.kind === 'scalar' ? item.text : meaningOf(item));
 
-/** Lists of a service that do not simply follow one another. `*` stands for any key. */
+/** The lists that are not simply concatenated. `*` matches any key. */
 const RULES: readonly (readonly [DocumentPath, ListRule])[] = [
   ...['command', 'entrypoint'].map((key): [DocumentPath, ListRule] => [['services', '*', key], 'replace']),
   [['services', '*', 'healthcheck', 'test'], 'replace'],
@@ -98,8 +98,8 @@ function ruleFor(path: DocumentPath): ListRule | undefined {
 }
 
 /**
- * Lays one document over another, as the compose specification has it for several files: mappings are joined, lists
- * follow one another, single values are replaced; `!reset` takes a value away and `!override` replaces it whole.
+ * Merges an override document into a base, as in the Compose specification: mappings are merged, lists are
+ * concatenated, and scalars are replaced. `!reset` removes a value, and `!override` replaces it without merging.
  */
 export function mergeTrees(below: Tree, above: Tree, path: DocumentPath = []): Tree {
   const rule = ruleFor(path);
@@ -140,13 +140,13 @@ function withImpliedConditions(tree: MapTree, path: DocumentPath): MapTree {
   );
 }
 
-/** A single value may stand where a list may. */
+/** Whether the values merge as lists. A scalar counts as a list of one item. */
 function isListed(below: Tree, above: Tree, rule: ListRule | undefined): boolean {
   const kinds = [below.kind, above.kind];
   return !kinds.includes('map') && (kinds.includes('list') || rule !== undefined);
 }
 
-/** Options are those of their driver. */
+/** Logging options are not merged if the driver changes. */
 function isOtherDriver(path: DocumentPath, below: MapTree, above: MapTree): boolean {
   const [from, to] = [textAt(below, 'driver'), textAt(above, 'driver')];
   return path.length === 3 && path[2] === 'logging' && from !== undefined && to !== undefined && from !== to;
@@ -179,7 +179,7 @@ function joinLists(below: ListTree, above: ListTree, rule: ((item: Tree) => stri
   return { ...above, items: [...items.values()] };
 }
 
-/** A document as it is deployed: what `!reset` takes away is gone, in it and in all that it holds. */
+/** Applies the merge tags recursively: removes `!reset` nodes and clears the other tags. */
 function settled({ mark: own, ...tree }: Tree): Tree {
   if (own === 'reset') {
     return nullTree(tree.place);
@@ -212,7 +212,7 @@ function asLines(tree: Tree): ListTree {
 const isMapRule = (rule: ListRule | undefined): rule is MapRule =>
   rule === 'byKey' || rule === 'byName' || rule === 'byContext';
 
-/** `[A=1, B]` as `{A: 1, B: null}`, `[db]` as `{db: null}`, and the folder of a build as `{context: ./web}`. */
+/** Converts `[A=1, B]` to `{A: 1, B: null}`, `[db]` to `{db: null}`, and a build directory to `{context: ./web}`. */
 export function asMap(tree: Tree, rule: MapRule): MapTree {
   if (tree.kind === 'map') {
     return tree;

@@ -1,4 +1,4 @@
-/** What people's files have where YAML stumbles, and what to do about it. The first that fits is told. */
+/** Common causes of YAML syntax errors, with their remedies. The first match is reported. */
 const CAUSES: readonly { readonly isIn: (line: string) => boolean; readonly advice: string }[] = [
   {
     isIn: (line) => /^\s*(```|~~~)/.test(line),
@@ -23,8 +23,8 @@ const CAUSES: readonly { readonly isIn: (line: string) => boolean; readonly advi
 ];
 
 /**
- * Says why a text is no YAML. `message` is the parser's own, taken without the piece of text that it may quote: that
- * may be a secret.
+ * Returns the message for a YAML syntax error. If no known cause matches, it uses the parser's `message` without the
+ * quoted source text, which may be a secret.
  */
 export function adviceFor(text: string, offset: number, message: string): string {
   const known = causeNear(text, offset);
@@ -32,7 +32,7 @@ export function adviceFor(text: string, offset: number, message: string): string
   return known ?? first;
 }
 
-/** A mistake is often noticed a line after it was made. */
+/** Also checks the previous line, because the parser often fails one line after the mistake. */
 function causeNear(text: string, offset: number): string | undefined {
   const start = text.lastIndexOf('\n', Math.max(0, offset - 1)) + 1;
   const end = text.indexOf('\n', offset);

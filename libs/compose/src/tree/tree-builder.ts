@@ -4,7 +4,7 @@ import type { SourceLocation } from '../diagnostics.ts';
 import type { Entry, MergeMark, ScalarTree, Tree } from './tree.ts';
 import { isMergeKey, rangeOfNode } from './yaml-nodes.ts';
 
-/** Pieces that aliases may stand for in all: a guard against texts that grow without end. */
+/** Maximum total of nodes that aliases expand to, as a guard against alias bombs. */
 const PIECES_MAX = 500_000;
 
 interface Built {
@@ -12,14 +12,14 @@ interface Built {
   readonly pieces: number;
 }
 
-/** Something wrong with a document that is well-formed YAML. */
+/** A problem in a document that is syntactically valid YAML. */
 export interface TreeProblem {
   readonly severity: 'error' | 'warning';
   readonly message: string;
   readonly place: SourceLocation;
 }
 
-/** Makes a {@link Tree} of the nodes of one YAML document: aliases and merged mappings (`<<`) are resolved. */
+/** Builds a {@link Tree} from one YAML document, resolving aliases and merge keys (`<<`). */
 export class TreeBuilder {
   readonly problems: TreeProblem[] = [];
   readonly #text: SourceLocation['text'];
@@ -30,7 +30,7 @@ export class TreeBuilder {
     this.#text = text;
   }
 
-  /** @throws RangeError for a text that is too large with its aliases written out. */
+  /** @throws RangeError if the aliases expand to too many nodes. */
   build(node: unknown): Tree {
     return this.#build(node).tree;
   }
@@ -141,7 +141,7 @@ export class TreeBuilder {
   }
 }
 
-/** Digits and words as they are written; null is nothing. */
+/** Returns the source text of a scalar; empty for null. */
 function textOf({ value, source }: Scalar): string {
   if (typeof value === 'string') {
     return value;

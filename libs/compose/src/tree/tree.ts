@@ -1,12 +1,12 @@
 import type { DocumentPath, SourceLocation } from '../diagnostics.ts';
 
 /**
- * A document as plain data that knows where each piece stands, so that remarks have a place after files were put
- * together. Shared pieces (aliases) are one object: work on a tree has to remember what it has done.
+ * A document as plain data with source locations, so that diagnostics keep their position after files are merged.
+ * Aliases share one object, so a traversal must memoize its results.
  */
 export type Tree = ScalarTree | ListTree | MapTree;
 
-/** How a piece takes part when files are put together. */
+/** The merge tag of a node: `!reset` or `!override`. */
 export type MergeMark = 'reset' | 'override';
 
 interface Piece {
@@ -18,9 +18,9 @@ export interface ScalarTree extends Piece {
   readonly kind: 'scalar';
   /** The text as written: `1.10`, `0440`, `yes`. Empty for null. */
   readonly text: string;
-  /** What YAML makes of it. */
+  /** The value as YAML resolves it. */
   readonly value: string | number | boolean | null;
-  /** The text before its variables were filled in. */
+  /** The text before interpolation. */
   readonly written?: string;
 }
 
@@ -53,7 +53,7 @@ export function mapTree(entries: ReadonlyMap<string, Entry>, place: SourceLocati
 
 export const isNull = (tree: Tree | undefined): boolean => tree?.kind === 'scalar' && tree.value === null;
 
-/** Extension fields have no meaning themselves; aliases lead to what stands in them. */
+/** Whether a key is an extension field. Its content has an effect only through aliases. */
 export function isExtension(path: DocumentPath, key: string): boolean {
   return key.startsWith('x-') && (path.length === 0 || (path.length === 2 && path[0] === 'services'));
 }
@@ -65,17 +65,17 @@ export function childOf(tree: Tree | undefined, step: string | number): Tree | u
   return tree?.kind === 'list' && typeof step === 'number' ? tree.items[step] : undefined;
 }
 
-/** The value at a path; undefined where there is none. */
+/** Returns the node at a path, if any. */
 export function treeAt(root: Tree | undefined, path: DocumentPath): Tree | undefined {
   return path.reduce<Tree | undefined>(childOf, root);
 }
 
-/** The entries of a mapping; none for everything else. */
+/** Returns the entries of a mapping; empty for any other node. */
 export function entriesOf(tree: Tree | undefined): readonly (readonly [string, Entry])[] {
   return tree?.kind === 'map' ? [...tree.entries] : [];
 }
 
-/** The same text for pieces that say the same. */
+/** Serializes a tree without its locations, for comparison. */
 export function meaningOf(tree: Tree): string {
   if (tree.kind === 'scalar') {
     return JSON.stringify(tree.text);
@@ -85,7 +85,7 @@ export function meaningOf(tree: Tree): string {
     : `{${[...tree.entries].map(([key, { value }]) => `${JSON.stringify(key)}:${meaningOf(value)}`).join()}}`;
 }
 
-/** A copy with other entries; undefined removes one. */
+/** Returns a copy with the given entries replaced. An undefined value removes the entry. */
 export function withEntries(tree: MapTree, changes: Iterable<readonly [string, Tree | undefined]>): MapTree {
   const entries = new Map(tree.entries);
   for (const [key, value] of changes) {
@@ -98,7 +98,7 @@ export function withEntries(tree: MapTree, changes: Iterable<readonly [string, T
   return { ...tree, entries };
 }
 
-/** Where a path leads, or the last piece on the way to it. */
+/** Returns the location of a path, or of its deepest existing ancestor. */
 export function placeAt(root: Tree, path: DocumentPath, atKey = false): SourceLocation {
   let tree = root;
   let place = root.place;

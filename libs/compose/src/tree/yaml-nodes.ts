@@ -1,15 +1,18 @@
 import { isAlias, isCollection, isMap, isPair, isScalar, isSeq, type Document, type YAMLMap } from 'yaml';
 
-/** Deepest nesting of a text; people's files have about ten levels. */
+/** Maximum nesting depth. Real files have about ten levels. */
 const DEPTH_MAX = 64;
 
-/** Something wrong with a text as YAML, with the range that it stands at. */
+/** A YAML error with its source range. */
 export interface NodeProblem {
   readonly message: string;
   readonly range: readonly [number, number];
 }
 
-/** What the reader of YAML leaves unchecked, or checks in quadratic time: duplicate keys and depth. */
+/**
+ * Checks for duplicate keys and excessive depth. The YAML library needs quadratic time for the first, and does not
+ * check the second.
+ */
 export function nodeProblems(document: Document): NodeProblem[] {
   const problems: NodeProblem[] = [];
   const waiting: { readonly node: unknown; readonly depth: number }[] = [
@@ -59,7 +62,7 @@ function duplicateKeys(map: YAMLMap): NodeProblem[] {
   return problems;
 }
 
-/** What each alias of a document stands for. */
+/** Maps each alias of a document to its anchor's node. */
 export function aliasTargets(document: Document): ReadonlyMap<unknown, unknown> {
   const targets = new Map<unknown, unknown>();
   const anchors = new Map<string, unknown>();
@@ -82,10 +85,7 @@ export function aliasTargets(document: Document): ReadonlyMap<unknown, unknown> 
   return targets;
 }
 
-/**
- * The values that stand under `key` of a mapping, those merged into it (`<<`) included: a text may write a value at any
- * of these places.
- */
+/** Returns the values of `key` in a mapping and in all mappings that are merged into it (`<<`). */
 export function valuesUnder(targets: ReadonlyMap<unknown, unknown>, node: unknown, key?: string): unknown[] {
   const found: unknown[] = [];
   const seen = new Set<unknown>();

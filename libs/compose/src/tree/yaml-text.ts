@@ -7,7 +7,7 @@ import { TreeBuilder } from './tree-builder.ts';
 import type { Tree } from './tree.ts';
 import { nodeProblems, type NodeProblem } from './yaml-nodes.ts';
 
-/** File modes are written with a leading zero (`0440`), as YAML 1.1 has it and compose files use it. */
+/** Compose files write file modes with a leading zero (`0440`), which is YAML 1.1 octal. */
 const legacyOctal: ScalarTag = {
   tag: 'tag:yaml.org,2002:int',
   default: true,
@@ -15,10 +15,10 @@ const legacyOctal: ScalarTag = {
   resolve: (text) => Number.parseInt(text, 8),
 };
 
-/** A YAML text with its positions. Several documents in it are laid one over the other, as several files are. */
+/** A parsed YAML file with source positions. Its documents are merged like multiple files. */
 export class YamlText {
   readonly text: string;
-  /** Where it came from; absent for a stack's own text. */
+  /** The file name. Absent for the main Compose file. */
   readonly file?: string;
   readonly documents: readonly Document[];
   readonly #lines = new LineCounter();
@@ -34,7 +34,7 @@ export class YamlText {
       version: '1.2',
       customTags: (tags) => [legacyOctal, ...tags],
       prettyErrors: false,
-      // The library compares each key with all before it; nodeProblems finds duplicates in one pass.
+      // The library's check is quadratic; nodeProblems finds duplicates in one pass.
       uniqueKeys: false,
       logLevel: 'silent',
     });
@@ -46,7 +46,7 @@ export class YamlText {
     return { line: Math.max(1, line), column: Math.max(1, col) };
   }
 
-  /** Errors of syntax, duplicate keys included; empty when the text is well-formed. */
+  /** Returns the syntax errors, including duplicate keys. */
   syntaxErrors(): Finding[] {
     // The parser does not recover: further errors of a document are consequences of the first.
     const errors = this.documents.flatMap((document) => document.errors.slice(0, 1));
@@ -59,7 +59,7 @@ export class YamlText {
       .map(({ message, range }) => ({ severity: 'error', path: [], message, place: { text: this, range } }));
   }
 
-  /** The documents as data; call only when there are no syntax errors. @throws RangeError for one that is too large. */
+  /** Returns a tree per document. Requires that there are no syntax errors. @throws RangeError if one is too large. */
   trees(report: Report): Tree[] {
     return this.documents.map((document) => {
       const builder = new TreeBuilder(this);
