@@ -15,7 +15,7 @@ describe('parseVersionedPath', () => {
     expect(result.ok && result.value).toEqual({ version: { major: 1, minor }, path: rest });
   });
 
-  test('refuses versions outside the served range in Docker’s words', () => {
+  test('rejects unsupported versions with Docker’s messages', () => {
     const old = parseVersionedPath('/v1.23/info');
     expect(!old.ok && old.error.message).toBe(
       'client version 1.23 is too old. Minimum supported API version is 1.24, please upgrade your client to a newer version',

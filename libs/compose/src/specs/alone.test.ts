@@ -11,7 +11,7 @@ const said = (text: string, service = 'shop_web'): string[] =>
     ({ line, column, message }) => `${String(line)}:${String(column)} ${message}`,
   );
 
-test('the text of one service holds that service, and nothing that a stack would make', () => {
+test('a single-service file rejects other services and non-external objects', () => {
   expect(said('services:\n  web: { image: nginx }\n')).toEqual([]);
   expect(said('services:\n  web: { image: nginx }\n  db: { image: postgres }\n')).toEqual([
     '3:3 this file can only define the service web; remove db, or rename it to web',
@@ -25,7 +25,7 @@ test('the text of one service holds that service, and nothing that a stack would
   ]);
 });
 
-test('a service of no stack is read again by its own name, however long', () => {
+test('a service without a stack round-trips with a name of maximum length', () => {
   const name = `w${'e'.repeat(60)}b`;
   const spec: ServiceSpec = {
     name,

@@ -55,8 +55,8 @@ const web = (volume: string): string =>
   `services:\n  web:\n    image: nginx\n    volumes:\n      - ${volume}\n`;
 const containerOf = ({ services }: StackSpecs) => services[0]?.task.container;
 
-describe('a file beside the text', () => {
-  test('that is read-only is a config of the stack, at the same place', () => {
+describe('a relative bind mount of a file', () => {
+  test('becomes a config at the same target if it is read-only', () => {
     const { stack, said } = deploy(web('./nginx.conf:/etc/nginx/nginx.conf:ro'), {
       'nginx.conf': { text: 'events {}' },
     });
@@ -129,7 +129,7 @@ describe('a file beside the text', () => {
     );
   });
 
-  test('that is private and read-only is a secret, of the same owner', () => {
+  test('becomes a secret with the same owner if it is private and read-only', () => {
     const { stack } = deploy(web('./key.pem:/key.pem:ro'), {
       'key.pem': { text: 'k', mode: 0o600, uid: 999 },
     });
@@ -140,12 +140,12 @@ describe('a file beside the text', () => {
     });
   });
 
-  test('that may be run, may be run there', () => {
+  test('stays executable', () => {
     const { stack } = deploy(web('./run.sh:/run.sh:ro'), { 'run.sh': { text: '#!/bin/sh', mode: 0o755 } });
     expect(containerOf(stack)?.configs?.[0]?.file.mode).toBe(0o555);
   });
 
-  test('that no listing tells of is taken as it is sent', () => {
+  test('is copied even if no listing was sent', () => {
     const files = { './a': bytes('x') };
     const result = parseStack({ name: 'shop', text: web('./a:/a:ro'), files });
     expect(madeOf(result).configs).toMatchObject([{ name: 'shop_a', data: bytes('x') }]);
@@ -153,7 +153,7 @@ describe('a file beside the text', () => {
   });
 });
 
-describe('a folder beside the text', () => {
+describe('a relative bind mount of a directory', () => {
   const folder = {
     'conf.d/a.conf': { text: 'a' },
     'conf.d/more/b.conf': { text: 'b' },
@@ -161,7 +161,7 @@ describe('a folder beside the text', () => {
     'other/a.conf': { text: 'c' },
   };
 
-  test('that is read-only becomes its files, and hides what the image has there', () => {
+  test('becomes configs over a tmpfs if it is read-only', () => {
     const { stack, said } = deploy(web('./conf.d:/etc/conf.d/:ro'), folder);
     expect(said).toEqual([]);
     expect(stack.configs.map(({ name }) => name)).toEqual(['shop_conf.d_a.conf', 'shop_conf.d_more_b.conf']);
@@ -174,7 +174,7 @@ describe('a folder beside the text', () => {
     ]);
   });
 
-  test('may hold data without that, and is not even asked for its files', () => {
+  test('stays a host path without :ro, and its files are not requested', () => {
     const { files, said } = deploy(web('./conf.d:/etc/conf.d'), folder);
     expect(said).toEqual([
       '/home/ann/conf.d is a host path that pins web to the node that has it, and is created if it is missing: it is a directory and may hold data; add :ro to copy its files into the stack',
@@ -182,7 +182,7 @@ describe('a folder beside the text', () => {
     expect(Object.keys(files)).toEqual(['conf.d/']);
   });
 
-  test('of too many files stays where it is', () => {
+  test('stays a host path if it has too many files', () => {
     const many = Object.fromEntries(
       Array.from({ length: 101 }, (_, index) => [`html/${String(index)}`, { text: 'x' }]),
     );
@@ -191,7 +191,7 @@ describe('a folder beside the text', () => {
     expect(stack.configs).toEqual([]);
   });
 
-  test('and its files have names of their own', () => {
+  test('gives its files unique config names', () => {
     const long = `${'x'.repeat(70)}.conf`;
     const text = `${web('./a:/a:ro')}      - ./a_b:/a_b:ro\n      - ./${long}:/long:ro\nconfigs: {c: {content: x}}\n`;
     const { stack } = deploy(text, {
@@ -207,7 +207,7 @@ describe('a folder beside the text', () => {
   });
 });
 
-describe('a stack with files', () => {
+describe('a stack with bundled files', () => {
   const text = `${web('./conf.d:/etc/conf.d:ro')}      - ./site.conf:/site.conf\n      - ./key:/key:ro\n`;
   const { stack } = deploy(text, {
     'conf.d/a.sh': { text: 'a', mode: 0o755 },
@@ -218,7 +218,7 @@ describe('a stack with files', () => {
     [...stack.configs, ...stack.secrets].map(({ name, labels }) => [name, labels[FILE_LABEL]]),
   );
 
-  test('keeps them when its text is sent alone', () => {
+  test('keeps them when only the Compose file is sent', () => {
     const again = madeOf(parseStack({ name: 'shop', text, kept }));
     expect(again.services).toEqual(stack.services);
     expect([...again.configs, ...again.secrets].map(({ name, isKept }) => [name, isKept])).toEqual(
@@ -226,7 +226,7 @@ describe('a stack with files', () => {
     );
   });
 
-  test('is made again by its export', () => {
+  test('round-trips through an export', () => {
     const source = exportStack({
       name: 'shop',
       services: stack.services,
@@ -240,7 +240,7 @@ describe('a stack with files', () => {
     expect(again.secrets.map(({ labels }) => labels)).toEqual(stack.secrets.map(({ labels }) => labels));
   });
 
-  test('of templates is made again by its export', () => {
+  test('keeps the template driver of a secret through an export', () => {
     const secrets = [{ name: 'shop_s', templating: 'golang' as const }];
     const source = exportStack({
       name: 'shop',
@@ -253,7 +253,7 @@ describe('a stack with files', () => {
     expect(madeOf(again).secrets[0]).toMatchObject({ templating: 'golang', isKept: true });
   });
 
-  test('of binary configs is made again by its export too', () => {
+  test('keeps a binary config through an export', () => {
     const configs = [{ name: 'shop_logo', data: new Uint8Array([0, 255]) }];
     const { services } = stack;
     const source = exportStack({ name: 'shop', services, networks: [], secrets: [], configs });
@@ -266,7 +266,7 @@ describe('a stack with files', () => {
   });
 });
 
-test('without a host folder, as with git, the error names :ro or submodules', () => {
+test('without a host directory, as with Git sync, the error mentions :ro or submodules', () => {
   const folder = { 'pages/index.html': { text: 'Hello' } };
   const fromGit = (volume: string) => () => deploy(web(volume), folder, { variables: {} });
   expect(fromGit('./pages:/pages')).toThrow(

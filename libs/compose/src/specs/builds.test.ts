@@ -25,7 +25,7 @@ const PLAIN = {
   ...{ noCache: false, pull: false, contexts: {}, ssh: [], secrets: [] },
 };
 
-describe('how an image is built', () => {
+describe('build options', () => {
   test.each<[string, string, object]>([
     ['a folder', './web', { context: './web' }],
     ['a repository', 'https://host/a.git#main:web', { context: 'https://host/a.git#main:web' }],
@@ -57,13 +57,13 @@ describe('how an image is built', () => {
     expect(recipe(build, { variables: { C: 'see' } })).toEqual({ ...PLAIN, ...wanted });
   });
 
-  test('what the service says of its platform holds for the image too', () => {
+  test("the service's platform is the default for the build", () => {
     expect(read('services: {web: {build: ., platform: linux/arm64}}').builds[0]?.recipe.platform).toBe(
       'linux/arm64',
     );
   });
 
-  test('the later file adds to the earlier one, which may name a folder alone', () => {
+  test('a later file merges into an earlier build, including the short form', () => {
     const text = `${web('./web')}\n---\n${web('{args: [A=1], target: dev}')}\n---\n${web('{args: {A: 2}}')}`;
     expect(recipe('.', { text })).toEqual({ ...PLAIN, context: './web', args: { A: '2' }, target: 'dev' });
   });
@@ -74,7 +74,7 @@ describe('how an image is built', () => {
     ['{target: dev}', 'parts/shop'],
     ['https://host/a.git', 'https://host/a.git'],
     ['{additional_contexts: {lib: ../lib}}', 'parts/shop', { lib: 'parts/lib' }],
-  ])('an included file has its own folder: %s', (build, context, contexts = {}) => {
+  ])('paths are relative to the included file: %s', (build, context, contexts = {}) => {
     const files = { 'parts/shop/more.yaml': new TextEncoder().encode(web(build)) };
     expect(recipe('.', { text: 'include: [parts/shop/more.yaml]', files })).toMatchObject({
       context,
@@ -83,7 +83,7 @@ describe('how an image is built', () => {
   });
 });
 
-describe('what a build is lent', () => {
+describe('build contexts, SSH agents and secrets', () => {
   test.each<[string, object]>([
     [
       'additional_contexts: {a: ../lib, b: "docker-image://alpine"}',
@@ -104,7 +104,7 @@ describe('what a build is lent', () => {
     });
   });
 
-  test('a secret that nobody has is an error at its place', () => {
+  test('an undeclared or unset secret is an error at its position', () => {
     const said = read(`${web('{secrets: [a, b]}')}\nsecrets: {b: {environment: NOT_SET}}`).said;
     expect(said).toEqual(
       expect.arrayContaining([
@@ -115,11 +115,11 @@ describe('what a build is lent', () => {
   });
 });
 
-describe('what is built', () => {
+describe('the list of builds', () => {
   const of = (builds: readonly StackBuild[]) =>
     builds.map(({ services, images, tags }) => [services.join(), images.join(), tags.join()]);
 
-  test('the same once, with a name for each service', () => {
+  test('has one entry for identical builds, with an image name per service', () => {
     const text = `services:
   web: {build: {context: ., tags: ["shop:new"]}, image: "shop:1"}
   worker: {build: ., command: work}
@@ -134,13 +134,13 @@ describe('what is built', () => {
     expect(of(read(text, { variables: { COMPOSE_PROFILES: 'debug' } }).builds)).toHaveLength(3);
   });
 
-  test('nothing, for who does not build: then nothing under build is wrong either', () => {
+  test('is empty without isBuilding, and build sections are then not validated', () => {
     const text = web('{context: "${NOT_SET:?set it}", colour: red, secrets: [a]}');
     expect(read(text, { isBuilding: false })).toMatchObject({ builds: [], said: [], services: [{}] });
   });
 });
 
-describe('what cannot be built is refused with a remedy', () => {
+describe('unsupported builds are rejected with a remedy', () => {
   test.each([
     [
       '{additional_contexts: {a: "service:b"}}',
@@ -175,7 +175,7 @@ describe('what cannot be built is refused with a remedy', () => {
   });
 });
 
-describe('an image that was built', () => {
+describe('a built image', () => {
   const text = `services:
   web: {build: {args: {TOKEN: "$TOKEN"}}, image: "shop:$TAG"}
   worker: {image: "shop:$TAG"}
@@ -185,7 +185,7 @@ describe('an image that was built', () => {
   const run = (variables: Record<string, string>) =>
     read(text, { isBuilding: false, variables }).services.map(({ task }) => task.container.image);
 
-  test('is run by its digest, by all services that name it', () => {
+  test('is pinned by digest in all services that name it', () => {
     expect(run({ TAG: '1', STACK_IMAGES: images })).toEqual([
       `shop:1@${DIGEST}`,
       `shop:1@${DIGEST}`,
@@ -194,13 +194,13 @@ describe('an image that was built', () => {
     expect(run({ TAG: '2', STACK_IMAGES: images })).toEqual(['shop:2', 'shop:2', 'other']);
   });
 
-  test('is kept with the stack, and what only the build needed is not', () => {
+  test('is stored with the stack, unlike the variables of the build', () => {
     const variables = { TAG: '1', TOKEN: 'PLANTED', STACK_IMAGES: images };
     const { stored } = read(text, { isBuilding: false, variables });
     expect(stored).toEqual({ source: text, variables: { TAG: '1', STACK_IMAGES: images } });
   });
 
-  test('leaves nothing to say of build; another one does', () => {
+  test('suppresses the build warning only for its own name', () => {
     const said = (variables: Record<string, string>) =>
       parseStack({ name: 'shop', text, variables }).diagnostics.map(({ message }) => message);
     expect(said({ TAG: '1', STACK_IMAGES: images })).toEqual([]);

@@ -42,7 +42,7 @@ test.each([
   ]);
 });
 
-test('absolute paths and missing read-only paths are no data directories', () => {
+test('absolute paths and missing read-only paths are not data directories', () => {
   const { services } = parse(textOf(['/var/log:/log', './site.conf:/site.conf:ro']));
   expect(services.map(labelOf)).toEqual([undefined]);
   expect(services[0]?.task.container.mounts?.map(({ bind }) => bind)).toEqual([

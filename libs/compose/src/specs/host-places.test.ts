@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { parseStack } from '../parse-stack.ts';
 
-test('what takes a right on the hosts is found again in the text', () => {
+test('records the source position of each setting that requires a host permission', () => {
   const text = [
     'services:',
     '  web:',

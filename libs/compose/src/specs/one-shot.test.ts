@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { parseStack } from '../parse-stack.ts';
 
-test('a service may run once unless the file shows that it keeps running', () => {
+test('a service is a one-shot candidate unless the file shows that it is long-running', () => {
   const text = `services:
   always: { image: app, restart: always }
   swarm: { image: app, deploy: { replicas: 1 } }

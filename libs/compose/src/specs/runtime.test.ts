@@ -29,7 +29,7 @@ function read(lines: string, more: Partial<StackInput> = {}): Reading {
   };
 }
 
-test('access to the node, weights and finer limits', () => {
+test('converts host access and cgroup tuning keys', () => {
   const reading = read(`privileged: true
 devices:
   - /dev/fuse
@@ -103,7 +103,7 @@ test.each([
   expect(reading.again).toEqual(reading.container);
 });
 
-test('commands beside the program', () => {
+test('converts lifecycle hooks', () => {
   const reading = read(
     `post_start:
   - command: ./migrate --all "two words"
@@ -142,6 +142,6 @@ test.each([
   ['gpus: many', 'error 4:11 "many" is not one of all'],
   ['post_start: [{user: root}]', 'error 4:18 command is required'],
   ['pre_stop: [{comand: sync}]', 'error 4:17 unknown key comand; did you mean command?'],
-])('%s is refused at its place', (line, error) => {
+])('reports %s at its position', (line, error) => {
   expect(read(line).said.join('\n')).toMatch(error);
 });
