@@ -6,7 +6,7 @@ import { testSize } from '@skep/kernel/testing';
 import { exportStack } from './export/export-stack.ts';
 import { stackOfOne } from './export/stack-of-one.ts';
 import { parseStack, type StackResult, type StackSpecs } from './parse-stack.ts';
-import { someFile } from './testing/some-file.ts';
+import { composeFileArbitrary } from './testing/some-file.ts';
 import { decodeText } from './text/decode-text.ts';
 
 /*
@@ -50,7 +50,7 @@ test(
   'any file is parsed, or rejected with a position inside it',
   () => {
     let parsedCount = 0;
-    check(someFile, (text) => {
+    check(composeFileArbitrary, (text) => {
       const result = parse(text);
       expectValidPositions(text, result);
       parsedCount += result.ok ? 1 : 0;
@@ -72,7 +72,7 @@ const withoutSecretData = ({ secrets, ...stack }: StackSpecs): unknown => ({
 test(
   'an exported stack parses to the same stack',
   () => {
-    check(someFile, (text) => {
+    check(composeFileArbitrary, (text) => {
       const stack = stackOf(parse(text));
       fc.pre(stack !== undefined);
       const withData = <T extends { readonly data?: Uint8Array }>(payloads: readonly T[]): T[] =>
@@ -93,7 +93,7 @@ test(
 test(
   'each service round-trips through a single-service export',
   () => {
-    check(someFile, (text) => {
+    check(composeFileArbitrary, (text) => {
       const stack = stackOf(parse(text));
       fc.pre(stack !== undefined);
       for (const spec of stack.services) {
@@ -134,7 +134,7 @@ test.each(Object.entries(ENCODINGS))(
   'a file parses identically %s',
   (_name, encode) => {
     check(
-      someFile,
+      composeFileArbitrary,
       (text) => {
         const decoded = decodeText(encode(text), 'compose.yaml');
         expect(decoded.ok).toBe(true);
@@ -153,7 +153,7 @@ test.each(['---\n', '---\n{}\n', '---\nservices:\n', '---\n# a remark\n'])(
   'merging with an empty document changes nothing: %j',
   (empty) => {
     check(
-      someFile,
+      composeFileArbitrary,
       (text) => {
         expect(specsOf(parse(`${text}\n${empty}`))).toEqual(specsOf(parse(text)));
         expect(specsOf(parse(`${empty}${text.startsWith('%') ? '' : '---\n'}${text}`))).toEqual(

@@ -15,12 +15,12 @@ import { StackFiles } from './files/stack-files.ts';
 import { withActiveProfiles } from './files/profiles.ts';
 import { PROJECT_NAME } from './builtin-variables.ts';
 import { composeFile, type ComposeFile, type ComposeService } from './shape/compose-file.ts';
-import { checkAlone } from './specs/alone.ts';
-import { BroughtFiles, formerFiles } from './specs/brought-files.ts';
+import { checkSingleService } from './specs/alone.ts';
+import { BundledFiles, deployedFilesOf } from './specs/brought-files.ts';
 import { builtImagesOf, builtNamesOf } from './specs/built-images.ts';
 import { buildsOf, type StackBuild } from './specs/builds.ts';
 import { DataDirectories } from './specs/data-directories.ts';
-import { fieldPlacesOf, hostPlacesOf, type HostPlaces } from './specs/host-places.ts';
+import { fieldPositionsOf, hostAccessPositionsOf, type FieldPositions } from './specs/host-places.ts';
 import { imageOf, isImageName } from './specs/image-name.ts';
 import { sourceOf } from './specs/issue-places.ts';
 import { checkVolumes, collectDataDirectories } from './specs/mounts.ts';
@@ -33,7 +33,7 @@ import type { StackContext } from './specs/stack-scope.ts';
 import { UNCHANGED, toStoredText, type StoredText } from './stored-text.ts';
 import { withLineFeeds } from './text/decode-text.ts';
 import type { VariableNames, Variables } from './tree/interpolate.ts';
-import { isExtension, placeAt, type Tree } from './tree/tree.ts';
+import { isExtension, locationAt, type Tree } from './tree/tree.ts';
 import { YamlText } from './tree/yaml-text.ts';
 import { groupWarnings } from './warnings.ts';
 
@@ -73,9 +73,9 @@ export interface StackSpecs {
   readonly networks: readonly StackNetwork[];
   readonly secrets: readonly PayloadSpec[];
   readonly configs: readonly PayloadSpec[];
-  readonly hostPlaces: HostPlaces;
+  readonly hostPlaces: FieldPositions;
   /** Source positions for errors that only the cluster detects, by `<service> <field>`. */
-  readonly fieldPlaces: HostPlaces;
+  readonly fieldPlaces: FieldPositions;
   /** Names of the variables that the stack uses. */
   readonly variables: readonly string[];
   /** The names of the input files that were used. */
@@ -124,7 +124,7 @@ function readStack(input: StackInput): StackResult {
   const names: VariableNames = { open: new Set(), secret: new Set() };
   const findings: Finding[] = [...nameFindings(name)];
   const report: Report = (finding) => void findings.push(finding);
-  const deployedFiles = input.files === undefined && kept !== undefined ? formerFiles(kept) : [];
+  const deployedFiles = input.files === undefined && kept !== undefined ? deployedFilesOf(kept) : [];
   const files = new StackFiles(input.files ?? {}, deployedFiles);
   const merged = new ComposeLoader({ files, names, report, isBuilding }).read(source, {
     folder: '',
@@ -154,7 +154,7 @@ function readStack(input: StackInput): StackResult {
     return finish();
   }
   return finish(() => {
-    const bundled = new BroughtFiles();
+    const bundled = new BundledFiles();
     const builds = isBuilding ? buildsOf({ root, file, stackName: name, variables, report }) : [];
     const context: StackContext = {
       relations: relationsOf(file),
@@ -171,8 +171,8 @@ function readStack(input: StackInput): StackResult {
       report,
     };
     return toStackSpecs(context, (services) => ({
-      hostPlaces: hostPlacesOf(root, [...(file.services?.keys() ?? [])], services),
-      fieldPlaces: fieldPlacesOf(root, [...(file.services?.keys() ?? [])], services),
+      hostPlaces: hostAccessPositionsOf(root, [...(file.services?.keys() ?? [])], services),
+      fieldPlaces: fieldPositionsOf(root, [...(file.services?.keys() ?? [])], services),
       variables: [...names.open, ...names.secret].sort(),
       files: files.used,
       builtNames: builtNamesOf(file, name),
@@ -192,7 +192,7 @@ function resolveFindings(
   const seen = new Set<string>();
   return [...error, ...groupWarnings(warning)]
     .map((finding) => {
-      const found = root === undefined ? source.start() : placeAt(root, finding.path, finding.atKey);
+      const found = root === undefined ? source.start() : locationAt(root, finding.path, finding.atKey);
       return toDiagnostic(finding, finding.place ?? found);
     })
     .filter(({ file = '', line, column, message }) => {
@@ -265,7 +265,7 @@ function toStackSpecs(
   if (file.services === undefined || file.services.size === 0) {
     report({ severity: 'error', path: ['services'], message: 'a stack needs at least one service' });
   }
-  checkAlone(context);
+  checkSingleService(context);
   collectDataDirectories(context);
   const services = [...(file.services ?? [])].map(([key, service]) => {
     checkService(key, service, context);

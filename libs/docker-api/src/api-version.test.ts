@@ -16,12 +16,12 @@ describe('parseVersionedPath', () => {
   });
 
   test('rejects unsupported versions with Docker’s messages', () => {
-    const old = parseVersionedPath('/v1.23/info');
-    expect(!old.ok && old.error.message).toBe(
+    const tooOld = parseVersionedPath('/v1.23/info');
+    expect(!tooOld.ok && tooOld.error.message).toBe(
       'client version 1.23 is too old. Minimum supported API version is 1.24, please upgrade your client to a newer version',
     );
-    const young = parseVersionedPath('/v1.99/info');
-    expect(!young.ok && young.error.message).toBe(
+    const tooNew = parseVersionedPath('/v1.99/info');
+    expect(!tooNew.ok && tooNew.error.message).toBe(
       'client version 1.99 is too new. Maximum supported API version is 1.51',
     );
   });

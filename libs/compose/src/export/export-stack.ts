@@ -5,7 +5,7 @@ import { STACK_LABEL, type NetworkSpec, type ServiceSpec } from '@skep/model';
 
 import { keyInStack } from '../specs/stack-scope.ts';
 import { UNCHANGED } from '../stored-text.ts';
-import { hasOddBlanks } from '../text/plain-blanks.ts';
+import { hasUnicodeSpaces } from '../text/plain-blanks.ts';
 import { exportService } from './export-service.ts';
 import { ObjectKeys } from './object-keys.ts';
 import { withoutLabels } from './format.ts';
@@ -119,7 +119,7 @@ function toYaml(file: object): string {
         node.type = 'QUOTE_DOUBLE';
       }
       if (key !== 'key' && typeof node.value === 'string') {
-        if (hasOddBlanks(node.value)) {
+        if (hasUnicodeSpaces(node.value)) {
           node.type = 'QUOTE_DOUBLE';
         }
         node.value = node.value.replaceAll('$', '$$$$');

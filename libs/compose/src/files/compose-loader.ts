@@ -7,7 +7,7 @@ import {
   entriesOf,
   isNull,
   mapTree,
-  meaningOf,
+  fingerprintOf,
   nullTree,
   treeAt,
   withEntries,
@@ -273,7 +273,7 @@ export class ComposeLoader {
       }
       const merged = entriesOf(added).map(([name, { keyPlace, value }]): [string, Tree] => {
         const existing = childOf(own, name);
-        if (existing === undefined || isNull(existing) || meaningOf(existing) === meaningOf(value)) {
+        if (existing === undefined || isNull(existing) || fingerprintOf(existing) === fingerprintOf(value)) {
           return [name, value];
         }
         const message = `two included files define ${name}, so the definitions are merged; rename one to keep both`;

@@ -1,7 +1,7 @@
 import { BUILD_NOTES, BUILD_SECRET_NOTES } from './key-notes.ts';
 import type { Shape } from './shapes.ts';
-import { byKind, list, named, settings, type Read } from './shapes.ts';
-import { flag, keyValues, size, text, texts, wholeNumber, type KeyValues } from './scalars.ts';
+import { byKind, list, named, settings, type Parsed } from './shapes.ts';
+import { flag, keyValues, size, text, texts, integer, type KeyValues } from './scalars.ts';
 
 /** Accepts any value, and records only that the key is present. */
 const anything: Shape<true> = () => true;
@@ -18,10 +18,10 @@ export const extraHosts: Shape<string[]> = byKind<string[]>({
 /** A ulimit. A single number sets both the soft and the hard limit. */
 export const ulimit = byKind<{ readonly soft?: number; readonly hard?: number }>({
   scalar: (spot, report) => {
-    const both = wholeNumber(spot, report);
+    const both = integer(spot, report);
     return both === undefined ? undefined : { soft: both, hard: both };
   },
-  map: settings({ soft: wholeNumber, hard: wholeNumber }),
+  map: settings({ soft: integer, hard: integer }),
 });
 
 const secretReference = byKind<string | { readonly source?: string; readonly target?: string }>({
@@ -70,7 +70,7 @@ const BUILD = {
   isolation: anything,
 } satisfies Readonly<Record<string, Shape<unknown>>>;
 
-export type ComposeBuild = Read<typeof BUILD>;
+export type ComposeBuild = Parsed<typeof BUILD>;
 
 /** The `build` section. Only a client that builds parses it; managers neither read nor validate it. */
 export const composeBuild: Shape<ComposeBuild> = byKind<ComposeBuild>({

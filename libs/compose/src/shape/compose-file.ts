@@ -33,11 +33,11 @@ import {
   size,
   text,
   texts,
-  wholeNumber,
+  integer,
 } from './scalars.ts';
 import {
   byKind,
-  containing,
+  withStructure,
   list,
   named,
   oneOf,
@@ -46,9 +46,9 @@ import {
   settings,
   unlessEmpty,
   withSynonyms,
-  type Read,
+  type Parsed,
   type Shape,
-  type Spot,
+  type Cursor,
 } from './shapes.ts';
 
 /**
@@ -65,7 +65,7 @@ const nonEmpty = unlessEmpty(text);
 const port = settings(
   {
     name: nonEmpty,
-    target: wholeNumber,
+    target: integer,
     published: text,
     host_ip: text,
     protocol: unlessEmpty(withSynonyms(oneOf('tcp', 'udp', 'sctp'))),
@@ -104,7 +104,7 @@ const payloadReference = settings({ source: text, target: text, uid: text, gid: 
 type PayloadReference = Made<typeof payloadReference>;
 
 const updateConfig = settings({
-  parallelism: wholeNumber,
+  parallelism: integer,
   delay: duration,
   failure_action: unlessEmpty(oneOf('pause', 'continue', 'rollback')),
   monitor: duration,
@@ -114,7 +114,7 @@ const updateConfig = settings({
 
 const deploy = settings({
   mode: unlessEmpty(oneOf('replicated', 'global', 'replicated-job', 'global-job')),
-  replicas: wholeNumber,
+  replicas: integer,
   labels: keyValues,
   endpoint_mode: unlessEmpty(oneOf('vip', 'dnsrr')),
   update_config: updateConfig,
@@ -122,23 +122,23 @@ const deploy = settings({
   restart_policy: settings({
     condition: unlessEmpty(restartCondition),
     delay: duration,
-    max_attempts: wholeNumber,
+    max_attempts: integer,
     window: duration,
   }),
   placement: settings({
     constraints: list(text),
     preferences: list(settings({ spread: text })),
-    max_replicas_per_node: wholeNumber,
+    max_replicas_per_node: integer,
   }),
   resources: settings({
-    limits: settings({ cpus: fraction, memory: limit(size), pids: limit(wholeNumber) }),
+    limits: settings({ cpus: fraction, memory: limit(size), pids: limit(integer) }),
     reservations: settings(
       {
         cpus: fraction,
         memory: size,
         pids: anything,
         generic_resources: list(
-          settings({ discrete_resource_spec: settings({ kind: text, value: wholeNumber }) }),
+          settings({ discrete_resource_spec: settings({ kind: text, value: integer }) }),
         ),
         devices: gpuList,
       },
@@ -152,7 +152,7 @@ const healthcheck = settings({
   test: byKind<string | string[]>({ scalar: text, list: list(text) }),
   interval: duration,
   timeout: duration,
-  retries: wholeNumber,
+  retries: integer,
   start_period: duration,
   start_interval: duration,
   disable: flag,
@@ -176,8 +176,8 @@ const networkAttachment = settings(
 /** Accepts a mapping, or a list of names without options. An empty list counts as absent. */
 const byName = <T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> => {
   const map = named(value);
-  return containing(
-    (spot: Spot, report: Report) =>
+  return withStructure(
+    (spot: Cursor, report: Report) =>
       spot.tree.kind === 'list' && spot.tree.items.length === 0
         ? undefined
         : map({ ...spot, tree: spot.tree.kind === 'list' ? asMap(spot.tree, 'byName') : spot.tree }, report),
@@ -258,11 +258,11 @@ const SERVICE = {
   logging: settings({ driver: nonEmpty, options: keyValues }, LOGGING_NOTES),
   restart: unlessEmpty(withSynonyms(restart, { none: 'no', any: 'always' })),
   deploy,
-  scale: wholeNumber,
+  scale: integer,
   cpus: fraction,
   mem_limit: limit(size),
   mem_reservation: size,
-  pids_limit: limit(wholeNumber),
+  pids_limit: limit(integer),
   platform: nonEmpty,
   pull_policy: text,
   pull_refresh_after: text,
@@ -288,7 +288,7 @@ const SERVICE = {
 } satisfies Readonly<Record<string, Shape<unknown>>>;
 
 const service = settings(SERVICE, SERVICE_NOTES);
-export type ComposeService = Read<typeof SERVICE>;
+export type ComposeService = Parsed<typeof SERVICE>;
 
 interface External {
   readonly isExternal: boolean;
@@ -297,7 +297,7 @@ interface External {
 
 /** `external: true`, or the legacy `external: {name}`. */
 const external = byKind<External>({
-  scalar: containing((spot, report) => {
+  scalar: withStructure((spot, report) => {
     const isExternal = flag(spot, report);
     return isExternal === undefined ? undefined : { isExternal };
   }, flag.inside),

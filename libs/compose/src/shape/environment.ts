@@ -1,7 +1,7 @@
 import type { SourceLocation } from '../diagnostics.ts';
 import { asMap } from '../tree/merge.ts';
 import { keyValues } from './scalars.ts';
-import { containing, type Shape } from './shapes.ts';
+import { withStructure, type Shape } from './shapes.ts';
 
 export interface EnvironmentValue {
   readonly text: string | null;
@@ -21,4 +21,4 @@ const readEnvironment: Shape<EnvironmentValues> = (spot, report) => {
   );
 };
 
-export const environment = containing(readEnvironment, keyValues.inside);
+export const environment = withStructure(readEnvironment, keyValues.inside);

@@ -1,4 +1,4 @@
-import { containing, oneOf, withSynonyms, type Shape } from './shapes.ts';
+import { withStructure, oneOf, withSynonyms, type Shape } from './shapes.ts';
 
 const condition = withSynonyms(oneOf('none', 'on-failure', 'any'), {
   always: 'any',
@@ -8,7 +8,7 @@ const condition = withSynonyms(oneOf('none', 'on-failure', 'any'), {
 });
 
 /** Reads `restart_policy.condition`. Compose also accepts the values of `restart` there. */
-export const restartCondition: Shape<'none' | 'on-failure' | 'any'> = containing((spot, report) => {
+export const restartCondition: Shape<'none' | 'on-failure' | 'any'> = withStructure((spot, report) => {
   const { tree, path } = spot;
   const value = condition(spot, report);
   if (value === 'any' && tree.kind === 'scalar' && tree.text.toLowerCase() !== 'any') {

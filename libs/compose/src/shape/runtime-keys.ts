@@ -1,7 +1,7 @@
 import { environment } from './environment.ts';
 import { BLKIO_NOTES, GPU_NOTES } from './key-notes.ts';
-import { commandLine, flag, size, text, wholeNumber } from './scalars.ts';
-import { byKind, containing, list, oneOf, scalar, settings, type Shape } from './shapes.ts';
+import { commandLine, flag, size, text, integer } from './scalars.ts';
+import { byKind, withStructure, list, oneOf, scalar, settings, type Shape } from './shapes.ts';
 
 /** The service keys for host access, cgroup tuning and lifecycle hooks. */
 
@@ -50,7 +50,7 @@ export const RUNTIME_KEYS = {
   devices: list(byKind<string | LongDevice>({ scalar: text, map: longDevice })),
   device_cgroup_rules: list(text),
   gpus: byKind<LongGpu[]>({
-    scalar: containing(
+    scalar: withStructure(
       (spot, report) => (allGpus(spot, report) === undefined ? undefined : [{ count: 'all' }]),
       allGpus.inside,
     ),
@@ -64,7 +64,7 @@ export const RUNTIME_KEYS = {
   userns_mode: text,
   blkio_config: settings(
     {
-      weight: wholeNumber,
+      weight: integer,
       weight_device: anything,
       device_read_bps: perSecond,
       device_write_bps: perSecond,
@@ -73,9 +73,9 @@ export const RUNTIME_KEYS = {
     },
     BLKIO_NOTES,
   ),
-  cpu_shares: wholeNumber,
-  cpu_period: wholeNumber,
-  cpu_quota: wholeNumber,
+  cpu_shares: integer,
+  cpu_period: integer,
+  cpu_quota: integer,
   cpuset: text,
   memswap_limit: sizeOrUnlimited,
   mem_swappiness: signedNumber,

@@ -2,17 +2,17 @@ import { parseBytes, parseDurationMs } from '@skep/kernel/units';
 
 import { asMap } from '../tree/merge.ts';
 import type { ScalarTree } from '../tree/tree.ts';
-import { byKind, containing, list, oneOrMore, scalar, type Shape } from './shapes.ts';
+import { byKind, withStructure, list, oneOrMore, scalar, type Shape } from './shapes.ts';
 
 /** A string. Numbers and booleans keep their source text. */
 export const text: Shape<string> = scalar((tree) => tree.text, 'a string');
 
 /** Converts YAML's other number notations (`0x10`, `1e3`, `65_536`) to decimal. */
-function decimalOf({ text: written, value }: ScalarTree): string {
+function decimalOf({ text: source, value }: ScalarTree): string {
   if (typeof value === 'number') {
     return String(value);
   }
-  return /^\d[\d_]*$/.test(written) ? written.replaceAll('_', '') : written;
+  return /^\d[\d_]*$/.test(source) ? source.replaceAll('_', '') : source;
 }
 
 const numberOf = (pattern: RegExp) => (tree: ScalarTree) =>
@@ -21,7 +21,7 @@ const numberOf = (pattern: RegExp) => (tree: ScalarTree) =>
 /** Normalizes `+.5` to `0.5`. */
 const withLeadingZeros = (word: string): string => word.replace(/^\+/, '').replace(/(?<!\d)\.(?=\d)/g, '0.');
 
-export const wholeNumber: Shape<number> = scalar(numberOf(/^[+-]?\d{1,15}$/), 'an integer');
+export const integer: Shape<number> = scalar(numberOf(/^[+-]?\d{1,15}$/), 'an integer');
 
 export const fraction: Shape<number> = scalar(numberOf(/^\d+(?:\.\d*)?$|^\.\d+$/), 'a number such as 0.5');
 
@@ -64,7 +64,7 @@ export const size: Shape<number> = scalar((tree) => {
 
 /** A limit for which -1 means unlimited. */
 export const limit = (shape: Shape<number>): Shape<number> =>
-  containing(
+  withStructure(
     (spot, report) =>
       spot.tree.kind === 'scalar' && spot.tree.text === '-1' ? undefined : shape(spot, report),
     shape.inside,
@@ -73,7 +73,7 @@ export const limit = (shape: Shape<number>): Shape<number> =>
 export type KeyValues = ReadonlyMap<string, string | null>;
 
 /** A mapping or a list of `KEY=value`, as for labels and environment variables. A missing value is null. */
-export const keyValues: Shape<KeyValues> = containing(readKeyValues, { held: [text], by: 'name' });
+export const keyValues: Shape<KeyValues> = withStructure(readKeyValues, { held: [text], by: 'name' });
 
 function readKeyValues(...[spot, report]: Parameters<Shape<KeyValues>>): KeyValues {
   const { tree } = spot;
@@ -83,9 +83,9 @@ function readKeyValues(...[spot, report]: Parameters<Shape<KeyValues>>): KeyValu
   const map = asMap(tree, 'byKey');
   const found = new Map<string, string | null>();
   for (const [key, { value }] of map.entries) {
-    const read = text({ tree: value, path: [...spot.path, key] }, report);
-    if (read !== undefined) {
-      found.set(key, value.kind === 'scalar' && value.value === null ? null : read);
+    const parsed = text({ tree: value, path: [...spot.path, key] }, report);
+    if (parsed !== undefined) {
+      found.set(key, value.kind === 'scalar' && value.value === null ? null : parsed);
     }
   }
   return found;

@@ -5,7 +5,7 @@ import { isNull, type ScalarTree, type Tree } from '../tree/tree.ts';
 import { noEffect } from '../warnings.ts';
 
 /** A node of a document, with its path. */
-export interface Spot {
+export interface Cursor {
   readonly tree: Tree;
   readonly path: DocumentPath;
 }
@@ -15,12 +15,12 @@ export interface Spot {
  * errors of a file.
  */
 export interface Shape<T> {
-  (spot: Spot, report: Report): T | undefined;
+  (cursor: Cursor, report: Report): T | undefined;
   /** Its structure, for the reference page and for editors. */
-  readonly inside?: Inside;
+  readonly inside?: Structure;
 }
 
-export interface Inside {
+export interface Structure {
   readonly keys?: Readonly<Record<string, Shape<unknown>>>;
   readonly notes?: Notes;
   /** The shapes of its elements, or the alternatives of a union. */
@@ -49,46 +49,48 @@ export interface KeyNote {
 export type Notes = Readonly<Record<string, KeyNote>>;
 
 /** Returns the shape with its structure attached. */
-export function containing<T>(shape: Shape<T>, inside: Inside | undefined): Shape<T> {
-  return Object.assign((spot: Spot, report: Report) => shape(spot, report), { inside: inside ?? {} });
+export function withStructure<T>(shape: Shape<T>, structure: Structure | undefined): Shape<T> {
+  return Object.assign((cursor: Cursor, report: Report) => shape(cursor, report), {
+    inside: structure ?? {},
+  });
 }
 
 /** Quotes a value for a diagnostic. Diagnostics are logged and shown, so a possible secret yields an empty string. */
-export function quoted({ tree, path }: Spot): string {
+export function quoted({ tree, path }: Cursor): string {
   const mayBeSecret = path[0] === 'secrets' || path[0] === 'configs' || path.includes('environment');
   return tree.kind !== 'scalar' || mayBeSecret || path.length < 2
     ? ''
     : `"${(tree.written ?? tree.text).slice(0, 80)}" `;
 }
 
-export function refuse({ path }: Spot, report: Report, message: string): void {
+export function reportError({ path }: Cursor, report: Report, message: string): void {
   report({ severity: 'error', path, message });
 }
 
 const KIND_NAMES = { scalar: 'a single value', list: 'a list', map: 'a mapping' } as const;
 
-export function refuseKind(spot: Spot, report: Report, wanted: string): void {
-  refuse(spot, report, `must be ${wanted}, not ${KIND_NAMES[spot.tree.kind]}`);
+export function reportWrongKind(cursor: Cursor, report: Report, expected: string): void {
+  reportError(cursor, report, `must be ${expected}, not ${KIND_NAMES[cursor.tree.kind]}`);
 }
 
 /** A scalar that `read` parses. `expected` describes the valid values in error messages. */
 export function scalar<T>(
   read: (tree: ScalarTree) => T | undefined,
-  wanted: string,
+  expected: string,
   words: readonly string[] = [],
 ): Shape<T> {
-  const shape: Shape<T> = (spot, report) => {
-    if (spot.tree.kind !== 'scalar') {
-      refuseKind(spot, report, wanted);
+  const shape: Shape<T> = (cursor, report) => {
+    if (cursor.tree.kind !== 'scalar') {
+      reportWrongKind(cursor, report, expected);
       return undefined;
     }
-    const value = read(spot.tree);
+    const value = read(cursor.tree);
     if (value === undefined) {
-      refuse(spot, report, `${quoted(spot)}is not ${wanted}`);
+      reportError(cursor, report, `${quoted(cursor)}is not ${expected}`);
     }
     return value;
   };
-  return containing(shape, { words });
+  return withStructure(shape, { words });
 }
 
 /** An enumeration. */
@@ -102,9 +104,9 @@ export function oneOf<const W extends string>(...words: readonly W[]): Shape<W> 
 
 /** Treats an empty string, as `${NAME:-}` produces it, like a missing key. */
 export function unlessEmpty<T>(shape: Shape<T>): Shape<T> {
-  return containing(
-    (spot, report) =>
-      spot.tree.kind === 'scalar' && spot.tree.text === '' ? undefined : shape(spot, report),
+  return withStructure(
+    (cursor, report) =>
+      cursor.tree.kind === 'scalar' && cursor.tree.text === '' ? undefined : shape(cursor, report),
     shape.inside,
   );
 }
@@ -112,7 +114,7 @@ export function unlessEmpty<T>(shape: Shape<T>): Shape<T> {
 /** Accepts synonyms of an enumeration's values, and upper case. */
 export function withSynonyms<T>(shape: Shape<T>, synonyms: Readonly<Record<string, string>> = {}): Shape<T> {
   const words = new Map(Object.entries(synonyms));
-  return containing(({ tree, path }, report) => {
+  return withStructure(({ tree, path }, report) => {
     if (tree.kind !== 'scalar') {
       return shape({ tree, path }, report);
     }
@@ -125,10 +127,10 @@ export function withSynonyms<T>(shape: Shape<T>, synonyms: Readonly<Record<strin
 }
 
 export function list<T>(item: Shape<T>): Shape<T[]> {
-  const shape: Shape<T[]> = (spot, report) => {
-    const { tree, path } = spot;
+  const shape: Shape<T[]> = (cursor, report) => {
+    const { tree, path } = cursor;
     if (tree.kind !== 'list') {
-      refuseKind(spot, report, 'a list');
+      reportWrongKind(cursor, report, 'a list');
       return undefined;
     }
     return tree.items.flatMap((inner, index) => {
@@ -136,57 +138,57 @@ export function list<T>(item: Shape<T>): Shape<T[]> {
       return value === undefined ? [] : [value];
     });
   };
-  return containing(shape, { held: [item], by: 'index' });
+  return withStructure(shape, { held: [item], by: 'index' });
 }
 
 /** A single item or a list of items. */
 export function oneOrMore<T>(item: Shape<T>): Shape<T[]> {
   const many = list(item);
-  const shape: Shape<T[]> = (spot, report) => {
-    if (spot.tree.kind === 'list') {
-      return many(spot, report);
+  const shape: Shape<T[]> = (cursor, report) => {
+    if (cursor.tree.kind === 'list') {
+      return many(cursor, report);
     }
-    const value = item(spot, report);
+    const value = item(cursor, report);
     return value === undefined ? undefined : [value];
   };
-  return containing(shape, { held: [item, many], by: 'kind' });
+  return withStructure(shape, { held: [item, many], by: 'kind' });
 }
 
 /** A mapping with user-defined keys. Null values are parsed too, because `data:` declares a volume. */
 export function named<T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> {
-  const shape: Shape<ReadonlyMap<string, T>> = (spot, report) => {
-    const { tree, path } = spot;
+  const shape: Shape<ReadonlyMap<string, T>> = (cursor, report) => {
+    const { tree, path } = cursor;
     if (tree.kind !== 'map') {
-      refuseKind(spot, report, 'a mapping of names');
+      reportWrongKind(cursor, report, 'a mapping of names');
       return undefined;
     }
     const found = new Map<string, T>();
     for (const [key, entry] of tree.entries) {
-      const read = value({ tree: entry.value, path: [...path, key] }, report);
-      if (read !== undefined) {
-        found.set(key, read);
+      const parsed = value({ tree: entry.value, path: [...path, key] }, report);
+      if (parsed !== undefined) {
+        found.set(key, parsed);
       }
     }
     return found;
   };
-  return containing(shape, { held: [value], by: 'name' });
+  return withStructure(shape, { held: [value], by: 'name' });
 }
 
 /** A union that selects its alternative by node kind: scalar, list or mapping. */
 export function byKind<T>(shapes: Partial<Record<Tree['kind'], Shape<T>>>): Shape<T> {
   const kinds = (['scalar', 'list', 'map'] as const).filter((kind) => shapes[kind] !== undefined);
-  const chosen: Shape<T> = (spot, report) => {
-    const shape = shapes[spot.tree.kind];
+  const chosen: Shape<T> = (cursor, report) => {
+    const shape = shapes[cursor.tree.kind];
     if (shape === undefined) {
-      refuseKind(spot, report, kinds.map((kind) => KIND_NAMES[kind]).join(' or '));
+      reportWrongKind(cursor, report, kinds.map((kind) => KIND_NAMES[kind]).join(' or '));
     }
-    return shape?.(spot, report);
+    return shape?.(cursor, report);
   };
   const held = kinds.flatMap((kind) => shapes[kind] ?? []);
-  return containing(chosen, { held, by: 'kind' });
+  return withStructure(chosen, { held, by: 'kind' });
 }
 
-export type Read<S> = { readonly [K in keyof S]?: S[K] extends Shape<infer T> ? T : never };
+export type Parsed<S> = { readonly [K in keyof S]?: S[K] extends Shape<infer T> ? T : never };
 
 /**
  * A mapping with fixed keys. `x-` keys are always allowed, and a null value counts as absent. Reports the `notes` of
@@ -195,15 +197,15 @@ export type Read<S> = { readonly [K in keyof S]?: S[K] extends Shape<infer T> ? 
 export function settings<S extends Readonly<Record<string, Shape<unknown>>>>(
   shapes: S,
   notes: Notes = {},
-): Shape<Read<S>> {
-  const known = Object.keys(shapes);
-  const shape: Shape<Read<S>> = (spot, report) => {
-    const { tree, path } = spot;
+): Shape<Parsed<S>> {
+  const validKeys = Object.keys(shapes);
+  const shape: Shape<Parsed<S>> = (cursor, report) => {
+    const { tree, path } = cursor;
     if (isNull(tree)) {
       return {};
     }
     if (tree.kind !== 'map') {
-      refuseKind(spot, report, 'a mapping');
+      reportWrongKind(cursor, report, 'a mapping');
       return undefined;
     }
     const found: [string, unknown][] = [];
@@ -213,20 +215,20 @@ export function settings<S extends Readonly<Record<string, Shape<unknown>>>>(
       if (inner === undefined) {
         unknown.push(...(key.startsWith('x-') ? [] : [key]));
       } else if (!isNull(value)) {
-        const read = inner({ tree: value, path: [...path, key] }, report);
-        found.push([key, read]);
-        tell(notes, { path: [...path, key], isOff: read === false }, report);
+        const parsed = inner({ tree: value, path: [...path, key] }, report);
+        found.push([key, parsed]);
+        reportNote(notes, { path: [...path, key], isOff: parsed === false }, report);
       }
     }
     for (const key of unknown.slice(0, DIAGNOSTICS_MAX)) {
-      report({ severity: 'error', path: [...path, key], atKey: true, message: unknownKey(key, known) });
+      report({ severity: 'error', path: [...path, key], atKey: true, message: unknownKey(key, validKeys) });
     }
-    return Object.fromEntries(found.filter(([, value]) => value !== undefined)) as Read<S>;
+    return Object.fromEntries(found.filter(([, value]) => value !== undefined)) as Parsed<S>;
   };
-  return containing(shape, { keys: shapes, notes });
+  return withStructure(shape, { keys: shapes, notes });
 }
 
-function tell(
+function reportNote(
   notes: Notes,
   { path, isOff }: { readonly path: DocumentPath; readonly isOff: boolean },
   report: Report,
@@ -245,14 +247,14 @@ function tell(
 }
 
 /** Zero-width characters, which are common in text copied from web pages. */
-const UNSEEN = /[\u200B-\u200F\u2060\uFEFF]/;
+const ZERO_WIDTH = /[\u200B-\u200F\u2060\uFEFF]/;
 
-function unknownKey(key: string, known: readonly string[]): string {
-  if (UNSEEN.test(key)) {
+function unknownKey(key: string, validKeys: readonly string[]): string {
+  if (ZERO_WIDTH.test(key)) {
     return 'this key contains an invisible character, probably copied from a web page; retype it';
   }
-  const near = closest(key, known);
-  return near.length === 0
+  const suggestions = closest(key, validKeys);
+  return suggestions.length === 0
     ? `unknown key ${key}; custom keys must start with x-`
-    : `unknown key ${key}; did you mean ${near.join(' or ')}?`;
+    : `unknown key ${key}; did you mean ${suggestions.join(' or ')}?`;
 }

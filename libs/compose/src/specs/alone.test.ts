@@ -6,21 +6,21 @@ import { exportStack } from '../export/export-stack.ts';
 import { stackOfOne } from '../export/stack-of-one.ts';
 import { parseStack } from '../parse-stack.ts';
 
-const said = (text: string, service = 'shop_web'): string[] =>
+const messagesOf = (text: string, service = 'shop_web'): string[] =>
   parseStack({ name: 'shop', text, service }).diagnostics.map(
     ({ line, column, message }) => `${String(line)}:${String(column)} ${message}`,
   );
 
 test('a single-service file rejects other services and non-external objects', () => {
-  expect(said('services:\n  web: { image: nginx }\n')).toEqual([]);
-  expect(said('services:\n  web: { image: nginx }\n  db: { image: postgres }\n')).toEqual([
+  expect(messagesOf('services:\n  web: { image: nginx }\n')).toEqual([]);
+  expect(messagesOf('services:\n  web: { image: nginx }\n  db: { image: postgres }\n')).toEqual([
     '3:3 this file can only define the service web; remove db, or rename it to web',
   ]);
-  expect(said('services:\n  front: { image: nginx }\n')).toEqual([
+  expect(messagesOf('services:\n  front: { image: nginx }\n')).toEqual([
     '2:3 this file can only define the service web; remove front, or rename it to web',
   ]);
   const networks = 'networks:\n  back: {}\n  old: { external: true }\n';
-  expect(said(`services:\n  web: { image: nginx, networks: [back, old] }\n${networks}`)).toEqual([
+  expect(messagesOf(`services:\n  web: { image: nginx, networks: [back, old] }\n${networks}`)).toEqual([
     '4:3 a single-service file cannot create networks; create back first, then declare it with external: true and its name',
   ]);
 });
@@ -43,10 +43,10 @@ test('a service without a stack round-trips with a name of maximum length', () =
     },
     mode: { type: 'replicated', replicas: 2 },
   };
-  const one = stackOfOne(spec);
-  const text = exportStack(one);
+  const single = stackOfOne(spec);
+  const text = exportStack(single);
   expect(text).toContain('memory: 512M');
-  const result = parseStack({ name: one.name, text, service: name });
+  const result = parseStack({ name: single.name, text, service: name });
   expect(result.diagnostics).toEqual([]);
   expect(result.ok && result.stack.services).toMatchObject([
     {

@@ -1,14 +1,14 @@
 import { keyInStack, type StackContext } from './stack-scope.ts';
 
 /** For a single-service file, rejects other services and any network, secret or config that is not external. */
-export function checkAlone({ service, stackName, file, report }: StackContext): void {
+export function checkSingleService({ service, stackName, file, report }: StackContext): void {
   if (service === undefined) {
     return;
   }
-  const own = keyInStack(stackName, service) ?? service;
+  const serviceKey = keyInStack(stackName, service) ?? service;
   for (const key of file.services?.keys() ?? []) {
-    if (key !== own) {
-      const message = `this file can only define the service ${own}; remove ${key}, or rename it to ${own}`;
+    if (key !== serviceKey) {
+      const message = `this file can only define the service ${serviceKey}; remove ${key}, or rename it to ${serviceKey}`;
       report({ severity: 'error', path: ['services', key], atKey: true, message });
     }
   }

@@ -7,7 +7,7 @@ import { FILE_LABEL } from './brought-files.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-interface Lying {
+interface FakeFile {
   readonly text?: string;
   readonly data?: Uint8Array;
   readonly mode?: number;
@@ -15,10 +15,10 @@ interface Lying {
 }
 
 /** Acts as the client: parses repeatedly, and supplies the listings and files that the parser requests. */
-function deploy(text: string, folder: Readonly<Record<string, Lying>>, more: Partial<StackInput> = {}) {
-  const contentOf = ({ text: content = '', data = bytes(content) }: Lying): Uint8Array => data;
+function deploy(text: string, folder: Readonly<Record<string, FakeFile>>, options: Partial<StackInput> = {}) {
+  const contentOf = ({ text: content = '', data = bytes(content) }: FakeFile): Uint8Array => data;
   const files: Record<string, Uint8Array> = {};
-  const answer = (path: string): Uint8Array | undefined => {
+  const supply = (path: string): Uint8Array | undefined => {
     if (!path.endsWith('/')) {
       return folder[path] && contentOf(folder[path]);
     }
@@ -31,20 +31,25 @@ function deploy(text: string, folder: Readonly<Record<string, Lying>>, more: Par
     return found.length === 0 ? undefined : formatListing(found);
   };
   for (;;) {
-    const input = { name: 'shop', text, variables: { STACK_FOLDER: '/home/ann' }, files, ...more };
+    const input = { name: 'shop', text, variables: { STACK_FOLDER: '/home/ann' }, files, ...options };
     const result = parseStack(input);
     const found = result.missing.flatMap((path) => {
-      const data = files[path] === undefined ? answer(path) : undefined;
+      const data = files[path] === undefined ? supply(path) : undefined;
       return data === undefined ? [] : [[path, data] as const];
     });
     if (found.length === 0) {
-      return { result, files, said: result.diagnostics.map(({ message }) => message), stack: madeOf(result) };
+      return {
+        result,
+        files,
+        said: result.diagnostics.map(({ message }) => message),
+        stack: stackOf(result),
+      };
     }
     Object.assign(files, Object.fromEntries(found));
   }
 }
 
-const madeOf = (result: ReturnType<typeof parseStack>): StackSpecs => {
+const stackOf = (result: ReturnType<typeof parseStack>): StackSpecs => {
   if (!result.ok) {
     throw new Error(result.diagnostics.map(({ message }) => message).join('\n'));
   }
@@ -74,7 +79,7 @@ describe('a relative bind mount of a file', () => {
     expect(stack.variables).toEqual([]);
   });
 
-  test.each<[string, string, Lying, string, boolean]>([
+  test.each<[string, string, FakeFile, string, boolean]>([
     [
       'a text',
       './a:/a',
@@ -115,17 +120,17 @@ describe('a relative bind mount of a file', () => {
       'a exceeds the 1000 KiB limit',
       false,
     ],
-  ])('%s', (_name, volume, file, remark, isBrought) => {
+  ])('%s', (_name, volume, file, message, isBundled) => {
     const { stack, said, files } = deploy(web(volume), { a: file });
-    expect(said).toHaveLength(remark === '' ? 0 : 1);
-    expect(said.join()).toContain(remark);
-    expect(stack.configs).toHaveLength(isBrought ? 1 : 0);
+    expect(said).toHaveLength(message === '' ? 0 : 1);
+    expect(said.join()).toContain(message);
+    expect(stack.configs).toHaveLength(isBundled ? 1 : 0);
     // The manager receives only the used files, and must report the same diagnostics.
     const sent = Object.fromEntries(Object.entries(files).filter(([path]) => stack.files.includes(path)));
     const input = { name: 'shop', text: web(volume), variables: { STACK_FOLDER: '/home/ann' }, files: sent };
     expect(parseStack(input).diagnostics.map(({ message }) => message)).toEqual(said);
     expect(containerOf(stack)?.mounts?.map(({ source }) => source)).toEqual(
-      isBrought ? undefined : ['/home/ann/a'],
+      isBundled ? undefined : ['/home/ann/a'],
     );
   });
 
@@ -148,7 +153,7 @@ describe('a relative bind mount of a file', () => {
   test('is copied even if no listing was sent', () => {
     const files = { './a': bytes('x') };
     const result = parseStack({ name: 'shop', text: web('./a:/a:ro'), files });
-    expect(madeOf(result).configs).toMatchObject([{ name: 'shop_a', data: bytes('x') }]);
+    expect(stackOf(result).configs).toMatchObject([{ name: 'shop_a', data: bytes('x') }]);
     expect(result.missing).toEqual(['a/']);
   });
 });
@@ -219,7 +224,7 @@ describe('a stack with bundled files', () => {
   );
 
   test('keeps them when only the Compose file is sent', () => {
-    const again = madeOf(parseStack({ name: 'shop', text, kept }));
+    const again = stackOf(parseStack({ name: 'shop', text, kept }));
     expect(again.services).toEqual(stack.services);
     expect([...again.configs, ...again.secrets].map(({ name, isKept }) => [name, isKept])).toEqual(
       [...kept.keys()].map((name) => [name, true]),
@@ -234,7 +239,7 @@ describe('a stack with bundled files', () => {
       secrets: stack.secrets.map(({ name, labels }) => ({ name, labels })),
       configs: stack.configs,
     });
-    const again = madeOf(parseStack({ name: 'shop', text: source, kept }));
+    const again = stackOf(parseStack({ name: 'shop', text: source, kept }));
     expect(again.services).toEqual(stack.services);
     expect(again.configs).toEqual(stack.configs);
     expect(again.secrets.map(({ labels }) => labels)).toEqual(stack.secrets.map(({ labels }) => labels));
@@ -250,7 +255,7 @@ describe('a stack with bundled files', () => {
       configs: [],
     });
     const again = parseStack({ name: 'shop', text: source, kept: new Map([['shop_s', undefined]]) });
-    expect(madeOf(again).secrets[0]).toMatchObject({ templating: 'golang', isKept: true });
+    expect(stackOf(again).secrets[0]).toMatchObject({ templating: 'golang', isKept: true });
   });
 
   test('keeps a binary config through an export', () => {
@@ -262,7 +267,7 @@ describe('a stack with bundled files', () => {
       text: source,
       kept: new Map([...kept, ['shop_logo', undefined]]),
     });
-    expect(madeOf(again).configs[0]).toMatchObject({ name: 'shop_logo', isKept: true });
+    expect(stackOf(again).configs[0]).toMatchObject({ name: 'shop_logo', isKept: true });
   });
 });
 

@@ -5,7 +5,7 @@ import { normalizePath } from '../files/stack-files.ts';
 import type { ListedFile } from '../files/listing.ts';
 import { HOME, STACK_FOLDER } from '../builtin-variables.ts';
 import { listNames } from '../warnings.ts';
-import { isPrivate, NOT_ALONG, type BroughtFile } from './brought-files.ts';
+import { isPrivate, NOT_FOUND_REASON, type BundledFile } from './brought-files.ts';
 import type { Writer } from './data-directories.ts';
 import type { StackContext } from './stack-scope.ts';
 
@@ -13,33 +13,37 @@ interface RelativeMount extends Mount {
   readonly source: string;
 }
 
-interface Wish {
+interface MountRequest {
   readonly path: DocumentPath;
   /** The explicit access mode, if the Compose file has one. */
   readonly access: 'ro' | 'rw' | undefined;
 }
 
 /** A bind mount with a relative source, as written in the Compose file. */
-export interface RelativeBind extends Pick<Wish, 'access'> {
+export interface RelativeBind extends Pick<MountRequest, 'access'> {
   readonly service: string;
   readonly source: string;
 }
 
-interface Besides {
+interface ConvertedMount {
   readonly mounts: readonly Mount[];
-  readonly brought: readonly BroughtFile[];
+  readonly brought: readonly BundledFile[];
 }
 
 /**
  * Converts a bind mount with a relative source. Configuration is bundled into the stack: read-only mounts, and single
  * world-readable text files. Data is not: it becomes a host path, which is the same on every node.
  */
-export function fromBeside(mount: RelativeMount, wish: Wish, context: StackContext): Besides {
-  const isData = wish.access === 'rw' || writerOf(mount.source, context) !== undefined;
-  const travelling = isData ? '' : travel(mount, wish, context);
-  return typeof travelling === 'string'
-    ? { mounts: [toHostMount(mount, { wish, why: travelling }, context)], brought: [] }
-    : travelling;
+export function convertRelativeMount(
+  mount: RelativeMount,
+  request: MountRequest,
+  context: StackContext,
+): ConvertedMount {
+  const isData = request.access === 'rw' || writerOf(mount.source, context) !== undefined;
+  const bundled = isData ? '' : bundle(mount, request, context);
+  return typeof bundled === 'string'
+    ? { mounts: [toHostMount(mount, { wish: request, why: bundled }, context)], brought: [] }
+    : bundled;
 }
 
 /** Records the paths that services write to. It runs before any service is translated, because it affects all of them. */
@@ -86,24 +90,28 @@ function whyWritable(text: string, context: StackContext): string | undefined {
     return '';
   }
   const [first] = listed;
-  return whyItStays(first?.path === '' ? first : undefined, source, context);
+  return whyData(first?.path === '' ? first : undefined, source, context);
 }
 
 /** Files that only keep a directory in Git. */
 const PLACEHOLDER = /^\.(?:git)?keep$/;
 
 /** Bundles the files of a mount into the stack, or returns the reason why it stays a host path. */
-function travel(mount: RelativeMount, { path, access }: Wish, context: StackContext): Besides | string {
+function bundle(
+  mount: RelativeMount,
+  { path, access }: MountRequest,
+  context: StackContext,
+): ConvertedMount | string {
   const source = normalizePath(mount.source);
   const listed = context.files.list(source);
   if (listed === undefined) {
-    return NOT_ALONG;
+    return NOT_FOUND_REASON;
   }
   const [first] = listed;
-  const isFolder = first?.path !== '';
-  const staying = access === 'ro' ? undefined : whyItStays(isFolder ? undefined : first, source, context);
-  if (staying !== undefined) {
-    return staying;
+  const isDirectory = first?.path !== '';
+  const dataReason = access === 'ro' ? undefined : whyData(isDirectory ? undefined : first, source, context);
+  if (dataReason !== undefined) {
+    return dataReason;
   }
   // A config cannot be empty.
   const files = listed.filter(({ size }) => size > 0);
@@ -111,9 +119,9 @@ function travel(mount: RelativeMount, { path, access }: Wish, context: StackCont
     return 'it is empty';
   }
   const target = normalizePath(mount.target);
-  const brought = context.brought.add(files, { root: source, target }, context);
-  if (typeof brought === 'string') {
-    return brought;
+  const bundled = context.brought.add(files, { root: source, target }, context);
+  if (typeof bundled === 'string') {
+    return bundled;
   }
   if (access === undefined) {
     const message = `${mount.source} is copied into the stack and is read-only; add :ro to confirm, or :rw for a host path`;
@@ -139,17 +147,13 @@ function travel(mount: RelativeMount, { path, access }: Wish, context: StackCont
   }
   // A tmpfs hides the image's files in the directory, as the bind mount would.
   const cover: Mount = { type: 'tmpfs', target, readOnly: true, tmpfs: { mode: 0o755 } };
-  return { mounts: isFolder ? [cover] : [], brought };
+  return { mounts: isDirectory ? [cover] : [], brought: bundled };
 }
 
 /**
  * Guesses whether a mount without `:ro` or `:rw` is data. Returns the reason if so, and undefined for configuration.
  */
-function whyItStays(
-  file: ListedFile | undefined,
-  source: string,
-  { files }: StackContext,
-): string | undefined {
+function whyData(file: ListedFile | undefined, source: string, { files }: StackContext): string | undefined {
   if (file === undefined) {
     return 'it is a directory and may hold data; add :ro to copy its files into the stack';
   }
@@ -182,15 +186,16 @@ function isText(bytes: Uint8Array): boolean {
 
 function toHostMount(
   mount: RelativeMount,
-  { wish, why }: { readonly wish: Wish; readonly why: string },
+  { wish: request, why: hostPathReason }: { readonly wish: MountRequest; readonly why: string },
   context: StackContext,
 ): Mount {
   const { source } = mount;
-  const { path } = wish;
+  const { path } = request;
   const absolute = hostPathOf(source, context.variable);
   if (absolute === undefined) {
-    const reason = why === '' && wish.access === undefined ? whyWritable(source, context) : why;
-    const message = describeUnsent(source, wish.access === 'rw' ? WRITABLE : reason);
+    const reason =
+      hostPathReason === '' && request.access === undefined ? whyWritable(source, context) : hostPathReason;
+    const message = describeUnsent(source, request.access === 'rw' ? WRITABLE : reason);
     context.report({ severity: 'error', path, message });
     return { ...mount, source: '/' };
   }
@@ -198,9 +203,10 @@ function toHostMount(
     // Adds only a text file that did not fit into the stack; findDataDirectories has found all others.
     context.data.addWriter({ service: String(path[1]), path: absolute });
   }
-  const message = describeHostPath(mount, { wish, why, absolute }, context);
+  const message = describeHostPath(mount, { wish: request, why: hostPathReason, absolute }, context);
   const writer = context.data.writerOf(absolute)?.service;
-  const detail = writer === undefined ? `: ${why}` : writer === path[1] ? '' : `: ${writer} writes to it`;
+  const detail =
+    writer === undefined ? `: ${hostPathReason}` : writer === path[1] ? '' : `: ${writer} writes to it`;
   const summary =
     writer === undefined
       ? 'these paths cannot be copied into the stack, so each node that runs the service needs them'
@@ -217,26 +223,41 @@ function toHostMount(
 const WRITABLE = 'it is writable; add :ro to copy it into the stack';
 
 /** Why a relative path can be neither sent with the stack nor used as a host path. */
-function describeUnsent(source: string, why = ''): string {
-  const reason = why === '' || why === NOT_ALONG ? 'it was not found (Git sync cannot use submodules)' : why;
+function describeUnsent(source: string, hostPathReason = ''): string {
+  const reason =
+    hostPathReason === '' || hostPathReason === NOT_FOUND_REASON
+      ? 'it was not found (Git sync cannot use submodules)'
+      : hostPathReason;
   return `"${source}" cannot be sent with the stack: ${reason}. For a host path, write an absolute path or set the variable ${baseVariableOf(source)}`;
 }
 
 function describeHostPath(
   mount: RelativeMount,
-  { wish, why, absolute }: { readonly wish: Wish; readonly why: string; readonly absolute: string },
+  {
+    wish: request,
+    why: hostPathReason,
+    absolute,
+  }: { readonly wish: MountRequest; readonly why: string; readonly absolute: string },
   context: StackContext,
 ): string {
-  const service = String(wish.path[1]);
+  const service = String(request.path[1]);
   const ifMissing = mount.bind?.createMountpoint === true ? 'is created if it is missing' : 'must exist';
   const withReason = (text: string, reason = ''): string => (reason === '' ? text : `${text}: ${reason}`);
   const writer = context.data.writerOf(absolute);
   if (writer === undefined) {
-    return withReason(`${absolute} is a host path on each node that runs ${service}, and ${ifMissing}`, why);
+    return withReason(
+      `${absolute} is a host path on each node that runs ${service}, and ${ifMissing}`,
+      hostPathReason,
+    );
   }
   const text = `${absolute} is a host path that pins ${service} to the node that has it, and ${ifMissing}`;
   if (mount.readOnly === true || writer.service !== service || writer.path !== absolute) {
     return withReason(text, `${writer.service} writes to ${writer.path === absolute ? 'it' : writer.path}`);
   }
-  return withReason(text, why === '' && wish.access === undefined ? whyWritable(mount.source, context) : why);
+  return withReason(
+    text,
+    hostPathReason === '' && request.access === undefined
+      ? whyWritable(mount.source, context)
+      : hostPathReason,
+  );
 }

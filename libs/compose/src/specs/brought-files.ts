@@ -10,32 +10,32 @@ import { scopedName, type StackContext } from './stack-scope.ts';
 export const FILE_LABEL = 'skep.file';
 
 /** Limits on the bundled files of all services together, because they are written to the cluster as one change. */
-const BROUGHT_FILES_MAX = 100;
-const BROUGHT_BYTES_MAX = 1024 * 1024;
+const BUNDLED_FILES_MAX = 100;
+const BUNDLED_BYTES_MAX = 1024 * 1024;
 
-export const NOT_ALONG = 'it was not found next to the Compose file, or not sent with it';
+export const NOT_FOUND_REASON = 'it was not found next to the Compose file, or not sent with it';
 
 type PayloadKind = 'secrets' | 'configs';
 
 /** A reference from a service's containers to a bundled file. */
-export interface BroughtFile {
+export interface BundledFile {
   readonly kind: PayloadKind;
   readonly name: string;
   readonly file: FileTarget;
 }
 
-interface Brought {
+interface BundleEntry {
   readonly kind: PayloadKind;
   readonly payload: PayloadSpec;
   readonly size: number;
 }
 
 /** Collects the mounted files that are bundled into a stack as configs and secrets. */
-export class BroughtFiles {
-  readonly #byPath = new Map<string, Brought>();
+export class BundledFiles {
+  readonly #byPath = new Map<string, BundleEntry>();
 
   of(kind: PayloadKind): PayloadSpec[] {
-    return [...this.#byPath.values()].filter((one) => one.kind === kind).map(({ payload }) => payload);
+    return [...this.#byPath.values()].filter((entry) => entry.kind === kind).map(({ payload }) => payload);
   }
 
   /** Bundles all files of `root` for mounting at `target`, or bundles none and returns the reason. */
@@ -43,37 +43,42 @@ export class BroughtFiles {
     files: readonly ListedFile[],
     { root, target }: { readonly root: string; readonly target: string },
     context: StackContext,
-  ): readonly BroughtFile[] | string {
-    const wanted = files.map((file) => ({ ...file, full: normalizePath(`${root}/${file.path}`) }));
-    const problem = this.#tooMuch(wanted);
+  ): readonly BundledFile[] | string {
+    const requested = files.map((file) => ({ ...file, full: normalizePath(`${root}/${file.path}`) }));
+    const problem = this.#limitProblem(requested);
     if (problem !== undefined) {
       return problem;
     }
-    const { files: shelf } = context;
-    if (wanted.filter(({ full }) => shelf.look(full) === undefined && !shelf.isFormer(full)).length > 0) {
-      return NOT_ALONG;
+    const { files: stackFiles } = context;
+    if (
+      requested.filter(({ full }) => stackFiles.look(full) === undefined && !stackFiles.isFormer(full))
+        .length > 0
+    ) {
+      return NOT_FOUND_REASON;
     }
-    return wanted.map(({ full, path, size, ...rights }) => {
-      const owner = ownerOf(rights);
-      const kind = isPrivate(rights) ? 'secrets' : 'configs';
-      const known = this.#byPath.get(full);
-      const payload = known?.payload ?? this.#payloadOf(full, { kind, owner }, context);
+    return requested.map(({ full, path, size, ...permissions }) => {
+      const owner = ownerOf(permissions);
+      const kind = isPrivate(permissions) ? 'secrets' : 'configs';
+      const existing = this.#byPath.get(full);
+      const payload = existing?.payload ?? this.#payloadOf(full, { kind, owner }, context);
       this.#byPath.set(full, { kind, payload, size });
       const name = path === '' ? target : `${target === '/' ? '' : target}/${path}`;
       return { kind, name: payload.name, file: { name, ...owner } };
     });
   }
 
-  #tooMuch(wanted: readonly { readonly full: string; readonly size: number; readonly mode: number }[]) {
-    const large = wanted.find(({ size, ...rights }) => size >= bytesMaxOf(rights));
+  #limitProblem(
+    requested: readonly { readonly full: string; readonly size: number; readonly mode: number }[],
+  ) {
+    const large = requested.find(({ size, ...permissions }) => size >= bytesMaxOf(permissions));
     if (large !== undefined) {
       return `${large.full} exceeds the ${formatBytes(bytesMaxOf(large))} limit of a ${isPrivate(large) ? 'secret' : 'config'}`;
     }
     const sizes = new Map([...this.#byPath].map(([path, { size }]) => [path, size]));
-    wanted.forEach(({ full, size }) => sizes.set(full, size));
+    requested.forEach(({ full, size }) => sizes.set(full, size));
     const bytes = [...sizes.values()].reduce((sum, size) => sum + size, 0);
-    return sizes.size > BROUGHT_FILES_MAX || bytes > BROUGHT_BYTES_MAX
-      ? `the stack would exceed its limit of ${String(BROUGHT_FILES_MAX)} copied files or ${formatBytes(BROUGHT_BYTES_MAX)}`
+    return sizes.size > BUNDLED_FILES_MAX || bytes > BUNDLED_BYTES_MAX
+      ? `the stack would exceed its limit of ${String(BUNDLED_FILES_MAX)} copied files or ${formatBytes(BUNDLED_BYTES_MAX)}`
       : undefined;
   }
 
@@ -84,22 +89,22 @@ export class BroughtFiles {
   ): PayloadSpec {
     const { stackName, files } = context;
     const name = this.#nameOf(path, kind, context);
-    const rights = [owner.mode.toString(8), owner.uid, owner.gid].join(':');
-    const labels = { [FILE_LABEL]: `${rights}:${path}`, [STACK_LABEL]: stackName };
+    const permissions = [owner.mode.toString(8), owner.uid, owner.gid].join(':');
+    const labels = { [FILE_LABEL]: `${permissions}:${path}`, [STACK_LABEL]: stackName };
     const data = files.take(path);
     return data === undefined ? { name, labels, isKept: true } : { name, labels, data };
   }
 
   /** Maps `conf.d/site.conf` to `shop_conf.d_site.conf`. Adds a hash if the name is too long or already taken. */
   #nameOf(path: string, kind: PayloadKind, { stackName, file }: StackContext): string {
-    const plain = path.replace(/[^a-zA-Z0-9.-]+/g, '_').replace(/^[._-]+|[._-]+$/g, '');
+    const sanitized = path.replace(/[^a-zA-Z0-9.-]+/g, '_').replace(/^[._-]+|[._-]+$/g, '');
     const taken = new Set(this.of(kind).map(({ name }) => name));
-    const name = scopedName(stackName, plain);
+    const name = scopedName(stackName, sanitized);
     if (
-      plain !== '' &&
+      sanitized !== '' &&
       name.length <= NAME_LENGTH_MAX &&
       !taken.has(name) &&
-      file[kind]?.has(plain) !== true
+      file[kind]?.has(sanitized) !== true
     ) {
       return name;
     }
@@ -112,21 +117,22 @@ export class BroughtFiles {
 const NAME_LENGTH_MAX = 59;
 
 type Owner = Omit<FileTarget, 'name'>;
-type Rights = Pick<ListedFile, 'mode'>;
+type Permissions = Pick<ListedFile, 'mode'>;
 
-export const isPrivate = ({ mode }: Rights): boolean => (mode & 0o004) === 0;
-const bytesMaxOf = (rights: Rights): number => (isPrivate(rights) ? SECRET_BYTES_MAX : CONFIG_BYTES_MAX);
+export const isPrivate = ({ mode }: Permissions): boolean => (mode & 0o004) === 0;
+const bytesMaxOf = (permissions: Permissions): number =>
+  isPrivate(permissions) ? SECRET_BYTES_MAX : CONFIG_BYTES_MAX;
 
 /** Keeps the owner only for private files, because it varies with the user who deploys. */
-function ownerOf(rights: Omit<ListedFile, 'path' | 'size'>): Owner {
-  return isPrivate(rights)
-    ? { uid: String(rights.uid), gid: String(rights.gid), mode: rights.mode & 0o555 }
-    : { uid: '0', gid: '0', mode: (rights.mode & 0o111) === 0 ? 0o444 : 0o555 };
+function ownerOf(permissions: Omit<ListedFile, 'path' | 'size'>): Owner {
+  return isPrivate(permissions)
+    ? { uid: String(permissions.uid), gid: String(permissions.gid), mode: permissions.mode & 0o555 }
+    : { uid: '0', gid: '0', mode: (permissions.mode & 0o111) === 0 ? 0o444 : 0o555 };
 }
 
 /** Lists the files of the previous deploy, from the labels of the stack's secrets and configs. */
-export function formerFiles(kept: ReadonlyMap<string, string | undefined>): ListedFile[] {
-  return [...kept.values()].flatMap((label) => {
+export function deployedFilesOf(labels: ReadonlyMap<string, string | undefined>): ListedFile[] {
+  return [...labels.values()].flatMap((label) => {
     const [, mode, uid, gid, path] = /^([0-7]+):(\d+):(\d+):([^]+)$/.exec(label ?? '') ?? [];
     return path === undefined
       ? []

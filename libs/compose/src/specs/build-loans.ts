@@ -3,7 +3,7 @@ import type { ComposeBuild } from '../shape/build-keys.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
 
 /** Resources that are available during a build but are not stored in the image. */
-export interface BuildLoans {
+export interface BuildResources {
   /** Named contexts: a directory relative to the stack's, a URL, or `docker-image://name`. */
   readonly contexts: Readonly<Record<string, string>>;
   /** `default`, or an ID with an agent socket: `work=/run/agent`. */
@@ -15,7 +15,7 @@ export type BuildSecret =
   | { readonly id: string; readonly file: string }
   | { readonly id: string; readonly text: string };
 
-interface Lender {
+interface BuildScope {
   readonly key: string;
   readonly path: DocumentPath;
   readonly file: ComposeFile;
@@ -24,20 +24,20 @@ interface Lender {
 }
 
 /** Returns the contexts, SSH agents and secrets of one service's build. Secrets refer to the top-level `secrets`. */
-export function loansOf(build: ComposeBuild, lender: Lender): BuildLoans {
-  const secrets = (build.secrets ?? []).flatMap((use, index) => {
-    const { source = '', target } = typeof use === 'string' ? { source: use } : use;
-    const found = secretNamed(source, lender);
+export function buildResourcesOf(build: ComposeBuild, scope: BuildScope): BuildResources {
+  const secrets = (build.secrets ?? []).flatMap((reference, index) => {
+    const { source = '', target } = typeof reference === 'string' ? { source: reference } : reference;
+    const found = resolveSecret(source, scope);
     if (typeof found === 'string') {
-      const message = `${lender.key}: ${found}`;
-      lender.report({ severity: 'error', path: [...lender.path, 'secrets', index], message });
+      const message = `${scope.key}: ${found}`;
+      scope.report({ severity: 'error', path: [...scope.path, 'secrets', index], message });
       return [];
     }
     return [{ id: target ?? source, ...found }];
   });
   return {
     contexts: Object.fromEntries(
-      [...(build.additional_contexts ?? [])].map(([name, where]) => [name, where ?? '']),
+      [...(build.additional_contexts ?? [])].map(([name, source]) => [name, source ?? '']),
     ),
     ssh: [...(build.ssh ?? [])].map(([id, socket]) => (socket === null ? id : `${id}=${socket}`)),
     secrets,
@@ -45,9 +45,9 @@ export function loansOf(build: ComposeBuild, lender: Lender): BuildLoans {
 }
 
 /** Returns the source of a build secret, or an error message. */
-function secretNamed(
+function resolveSecret(
   name: string,
-  { file, variables }: Lender,
+  { file, variables }: BuildScope,
 ): { readonly file: string } | { readonly text: string } | string {
   const declared = file.secrets?.get(name);
   if (declared === undefined) {

@@ -5,8 +5,8 @@ import type { StackBuild } from './builds.ts';
 
 const DIGEST = `sha256:${'ab'.repeat(32)}`;
 
-function read(text: string, more: Partial<StackInput> = {}) {
-  const result = parseStack({ name: 'shop', text, isBuilding: true, ...more });
+function read(text: string, options: Partial<StackInput> = {}) {
+  const result = parseStack({ name: 'shop', text, isBuilding: true, ...options });
   return {
     builds: result.ok ? result.stack.builds : [],
     services: result.ok ? result.stack.services : [],
@@ -18,7 +18,7 @@ function read(text: string, more: Partial<StackInput> = {}) {
 }
 
 const web = (build: string): string => `services: {web: {build: ${build}}}`;
-const recipe = (build: string, more?: Partial<StackInput>) => read(web(build), more).builds[0]?.recipe;
+const recipe = (build: string, options?: Partial<StackInput>) => read(web(build), options).builds[0]?.recipe;
 
 const PLAIN = {
   ...{ context: '.', args: {}, labels: {}, extraHosts: [], ulimits: [], cacheFrom: [] },
@@ -53,8 +53,8 @@ describe('build options', () => {
       },
     ],
     ['caches', '{cache_from: [a:1, "type=registry,ref=b:2", "type=gha"]}', { cacheFrom: ['a:1', 'b:2'] }],
-  ])('%s', (_name, build, wanted) => {
-    expect(recipe(build, { variables: { C: 'see' } })).toEqual({ ...PLAIN, ...wanted });
+  ])('%s', (_name, build, expected) => {
+    expect(recipe(build, { variables: { C: 'see' } })).toEqual({ ...PLAIN, ...expected });
   });
 
   test("the service's platform is the default for the build", () => {
@@ -95,12 +95,12 @@ describe('build contexts, SSH agents and secrets', () => {
     ['ssh: {work: /run/agent}', { ssh: ['work=/run/agent'] }],
     ['secrets: [npm]', { secrets: [{ id: 'npm', file: './npmrc' }] }],
     ['secrets: [{source: token, target: t}]', { secrets: [{ id: 't', text: 'hush' }] }],
-  ])('%s', (keys, wanted) => {
+  ])('%s', (keys, expected) => {
     const text = `${web(`{${keys}}`)}\nsecrets: {npm: {file: ./npmrc}, token: {environment: TOKEN}}`;
     const files = { npmrc: new TextEncoder().encode('token') };
     expect(read(text, { variables: { TOKEN: 'hush' }, files }).builds[0]?.recipe).toEqual({
       ...PLAIN,
-      ...wanted,
+      ...expected,
     });
   });
 
@@ -116,7 +116,7 @@ describe('build contexts, SSH agents and secrets', () => {
 });
 
 describe('the list of builds', () => {
-  const of = (builds: readonly StackBuild[]) =>
+  const summarize = (builds: readonly StackBuild[]) =>
     builds.map(({ services, images, tags }) => [services.join(), images.join(), tags.join()]);
 
   test('has one entry for identical builds, with an image name per service', () => {
@@ -127,11 +127,11 @@ describe('the list of builds', () => {
   plain: {image: nginx}
   debug: {build: ./debug, profiles: [debug]}
 `;
-    expect(of(read(text).builds)).toEqual([
+    expect(summarize(read(text).builds)).toEqual([
       ['web,worker', 'shop:1,shop-worker', 'shop:new'],
       ['other', 'shop-other', ''],
     ]);
-    expect(of(read(text, { variables: { COMPOSE_PROFILES: 'debug' } }).builds)).toHaveLength(3);
+    expect(summarize(read(text, { variables: { COMPOSE_PROFILES: 'debug' } }).builds)).toHaveLength(3);
   });
 
   test('is empty without isBuilding, and build sections are then not validated', () => {
@@ -170,7 +170,9 @@ describe('unsupported builds are rejected with a remedy', () => {
   ])('%s', (text, message) => {
     const result = parseStack({ name: 'shop', text, isBuilding: true });
     expect(
-      result.diagnostics.map((one) => `${one.severity} 1 ${one.path}: ${one.message}`).join('\n'),
+      result.diagnostics
+        .map((diagnostic) => `${diagnostic.severity} 1 ${diagnostic.path}: ${diagnostic.message}`)
+        .join('\n'),
     ).toContain(message);
   });
 });

@@ -6,12 +6,12 @@ import { composeBuild, type ComposeBuild } from '../shape/build-keys.ts';
 import type { ComposeFile, ComposeService } from '../shape/compose-file.ts';
 import type { KeyValues } from '../shape/scalars.ts';
 import { treeAt, type Tree } from '../tree/tree.ts';
-import { loansOf, type BuildLoans } from './build-loans.ts';
+import { buildResourcesOf, type BuildResources } from './build-loans.ts';
 import { imageOf, isImageName } from './image-name.ts';
-import { plain } from './stack-scope.ts';
+import { toRecord } from './stack-scope.ts';
 
 /** The options for building one image. */
-export interface BuildRecipe extends BuildLoans {
+export interface BuildRecipe extends BuildResources {
   /** A directory relative to the stack's, or a repository URL. */
   readonly context: string;
   /** Relative to the context. */
@@ -42,7 +42,7 @@ export interface StackBuild {
   readonly recipe: BuildRecipe;
 }
 
-interface Surroundings {
+interface BuildsInput {
   readonly root: Tree;
   readonly file: ComposeFile;
   readonly stackName: string;
@@ -51,7 +51,7 @@ interface Surroundings {
 }
 
 /** Returns the builds of a stack. Identical builds are merged into one, with an image name for each service. */
-export function buildsOf({ root, file, stackName, variables, report }: Surroundings): StackBuild[] {
+export function buildsOf({ root, file, stackName, variables, report }: BuildsInput): StackBuild[] {
   const builds = new Map<string, StackBuild>();
   const recipes = new Map<string, { readonly key: string; readonly recipe: string }>();
   for (const [key, service] of file.services ?? []) {
@@ -62,25 +62,25 @@ export function buildsOf({ root, file, stackName, variables, report }: Surroundi
     if (build === undefined) {
       continue;
     }
-    refuseWhatCannotBe(build, { key, path, stackName, report });
+    checkUnsupported(build, { key, path, stackName, report });
     checkTags(build, { key, path, stackName, report });
     const image = imageOf(key, service, stackName);
     const recipe = {
       ...recipeOf(build, service, variables),
-      ...loansOf(build, { key, path, file, variables, report }),
+      ...buildResourcesOf(build, { key, path, file, variables, report }),
     };
-    const meaning = JSON.stringify(recipe);
+    const fingerprint = JSON.stringify(recipe);
     const other = recipes.get(image);
-    if (other !== undefined && other.recipe !== meaning) {
+    if (other !== undefined && other.recipe !== fingerprint) {
       const message = `${key} and ${other.key} build different images with the same name ${image}; set a different image for one of them`;
       report({ severity: 'error', path, atKey: true, message });
     }
-    recipes.set(image, { key, recipe: meaning });
-    const same = builds.get(meaning) ?? { services: [], images: [], tags: [], recipe };
-    builds.set(meaning, {
-      services: [...same.services, key],
-      images: [...new Set([...same.images, image])],
-      tags: [...new Set([...same.tags, ...(build.tags ?? [])])],
+    recipes.set(image, { key, recipe: fingerprint });
+    const existing = builds.get(fingerprint) ?? { services: [], images: [], tags: [], recipe };
+    builds.set(fingerprint, {
+      services: [...existing.services, key],
+      images: [...new Set([...existing.images, image])],
+      tags: [...new Set([...existing.tags, ...(build.tags ?? [])])],
       recipe,
     });
   }
@@ -90,14 +90,14 @@ export function buildsOf({ root, file, stackName, variables, report }: Surroundi
 function recipeOf(
   build: ComposeBuild,
   service: ComposeService,
-  variables: Surroundings['variables'],
-): Omit<BuildRecipe, keyof BuildLoans> {
+  variables: BuildsInput['variables'],
+): Omit<BuildRecipe, keyof BuildResources> {
   return defined({
     context: build.context ?? '.',
     dockerfile: build.dockerfile_inline === undefined ? build.dockerfile : undefined,
     dockerfileText: build.dockerfile_inline,
-    args: withValues(build.args, variables),
-    labels: plain(build.labels),
+    args: resolveBuildArgs(build.args, variables),
+    labels: toRecord(build.labels),
     target: build.target,
     network: build.network,
     extraHosts: (build.extra_hosts ?? []).map((line) => line.replace(/[:=]/, ':')),
@@ -116,9 +116,9 @@ function recipeOf(
  * An argument without a value takes it from the build environment. If it is unset there, the Dockerfile's default
  * applies.
  */
-function withValues(
+function resolveBuildArgs(
   written: KeyValues | undefined,
-  variables: Surroundings['variables'],
+  variables: BuildsInput['variables'],
 ): Record<string, string> {
   return Object.fromEntries(
     [...(written ?? [])].flatMap(([name, text]): [string, string][] => {
@@ -138,7 +138,7 @@ function imageToCacheFrom(source: string): string[] {
   return parts.get('type') === 'registry' && reference !== undefined ? [reference] : [];
 }
 
-interface Named {
+interface BuildSite {
   readonly key: string;
   readonly path: DocumentPath;
   readonly stackName: string;
@@ -146,33 +146,33 @@ interface Named {
 }
 
 /** Options that only Docker's builder supports. */
-const BEYOND = ['entitlements', 'privileged'] as const;
-const WITHOUT_EFFECT = ['cache_to', 'no_cache_filter', 'provenance', 'sbom'] as const;
+const UNSUPPORTED_OPTIONS = ['entitlements', 'privileged'] as const;
+const IGNORED_OPTIONS = ['cache_to', 'no_cache_filter', 'provenance', 'sbom'] as const;
 
-function refuseWhatCannotBe(build: ComposeBuild, { key, path, stackName, report }: Named): void {
+function checkUnsupported(build: ComposeBuild, { key, path, stackName, report }: BuildSite): void {
   const remedy = `run "docker compose -p ${stackName} build ${key}" on this host, then deploy with --no-build`;
-  const refuse = (name: keyof ComposeBuild, what: string): void => {
+  const reject = (name: keyof ComposeBuild, what: string): void => {
     report({ severity: 'error', path: [...path, name], atKey: true, message: `${key}: ${what}; ${remedy}` });
   };
-  for (const name of BEYOND) {
+  for (const name of UNSUPPORTED_OPTIONS) {
     if (build[name] === true) {
-      refuse(name, `stack deploy cannot build with ${name}`);
+      reject(name, `stack deploy cannot build with ${name}`);
     }
   }
-  const linked = [...(build.additional_contexts ?? [])].find(([, where]) => where?.startsWith('service:'));
+  const linked = [...(build.additional_contexts ?? [])].find(([, source]) => source?.startsWith('service:'));
   if (linked !== undefined) {
-    refuse(
+    reject(
       'additional_contexts',
       `stack deploy cannot use another service's image as a build context (${linked[0]})`,
     );
   }
   if ((build.platforms?.length ?? 0) > 1) {
-    refuse('platforms', 'stack deploy cannot build for multiple platforms');
+    reject('platforms', 'stack deploy cannot build for multiple platforms');
   }
   if (build.dockerfile_inline !== undefined && isRemoteContext(build.context ?? '.')) {
-    refuse('dockerfile_inline', 'stack deploy cannot combine dockerfile_inline with a remote context');
+    reject('dockerfile_inline', 'stack deploy cannot combine dockerfile_inline with a remote context');
   }
-  for (const name of WITHOUT_EFFECT) {
+  for (const name of IGNORED_OPTIONS) {
     if (build[name] !== undefined) {
       const message = `${name}: has no effect on builds by stack deploy`;
       report({ severity: 'warning', path: [...path, name], atKey: true, message });
@@ -180,7 +180,7 @@ function refuseWhatCannotBe(build: ComposeBuild, { key, path, stackName, report 
   }
 }
 
-function checkTags({ tags = [] }: ComposeBuild, { path, report }: Named): void {
+function checkTags({ tags = [] }: ComposeBuild, { path, report }: BuildSite): void {
   for (const [index, tag] of tags.entries()) {
     if (!isImageName(tag) || tag.includes('@')) {
       const message = `"${tag.slice(0, 80)}" is not a valid image name; use a lowercase name:tag`;

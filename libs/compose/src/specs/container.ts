@@ -10,7 +10,7 @@ import { toHostAccess } from './host-access.ts';
 import { toMounts } from './mounts.ts';
 import { payloadReferences } from './payloads.ts';
 import { toSecurity } from './security-options.ts';
-import { plain, type StackContext } from './stack-scope.ts';
+import { toRecord, type StackContext } from './stack-scope.ts';
 import { toTuning } from './tuning.ts';
 
 export function toContainer(key: string, service: ComposeService, context: StackContext): ContainerSpec {
@@ -43,7 +43,7 @@ export function toContainer(key: string, service: ComposeService, context: Stack
         : undefined,
     ...payloadReferences(service, path, context, brought),
     init: service.init,
-    sysctls: service.sysctls === undefined ? undefined : plain(service.sysctls),
+    sysctls: service.sysctls === undefined ? undefined : toRecord(service.sysctls),
     capabilityAdd: service.cap_add,
     capabilityDrop: service.cap_drop,
     ulimits: toUlimits(service),

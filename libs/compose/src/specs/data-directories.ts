@@ -55,14 +55,14 @@ export class DataDirectories {
   }
 
   /** Returns the label for a service with these mounts. It keeps the paths that the Compose file lists explicitly. */
-  label(mounts: readonly Mount[] | undefined, written: string | undefined): Record<string, string> {
+  label(mounts: readonly Mount[] | undefined, explicit: string | undefined): Record<string, string> {
     const roots = (mounts ?? []).flatMap(({ type, source }) =>
       type === 'bind' && source !== undefined ? (this.#rootOf(normalizePath(source)) ?? []) : [],
     );
     if (roots.length === 0) {
       return {};
     }
-    const all = [...formatDataDirectories(roots.sort()).split(','), ...(written?.split(',') ?? [])];
+    const all = [...formatDataDirectories(roots.sort()).split(','), ...(explicit?.split(',') ?? [])];
     return { [DATA_DIRECTORIES_LABEL]: [...new Set(all)].filter((path) => path !== '').join(',') };
   }
 

@@ -5,9 +5,9 @@ import { UNCHANGED } from '../stored-text.ts';
 import { readEnvFile } from '../files/env-files.ts';
 import { withLiteralBraces } from './literal-braces.ts';
 import { notSent } from './payloads.ts';
-import { plain, type StackContext } from './stack-scope.ts';
+import { toRecord, type StackContext } from './stack-scope.ts';
 
-type EnvFileUse = NonNullable<ComposeService['env_file']>[number];
+type EnvFileReference = NonNullable<ComposeService['env_file']>[number];
 
 /** Returns the environment of a service. `environment` overrides `env_file`. */
 export function toEnvironment(
@@ -16,15 +16,15 @@ export function toEnvironment(
   context: StackContext,
 ): string[] | undefined {
   const merged = new Map<string, string>();
-  const own = valuesOf(service.environment, [...path, 'environment'], context);
-  const fallback = (name: string): string | undefined => own.get(name) ?? merged.get(name);
+  const inline = valuesOf(service.environment, [...path, 'environment'], context);
+  const fallback = (name: string): string | undefined => inline.get(name) ?? merged.get(name);
   for (const [index, file] of (service.env_file ?? []).entries()) {
     for (const [name, value] of readFile({ ...file, fallback }, [...path, 'env_file', index], context)) {
       merged.set(name, value);
     }
   }
   for (const name of service.environment?.keys() ?? []) {
-    const value = own.get(name);
+    const value = inline.get(name);
     if (value === undefined) {
       merged.delete(name);
     } else {
@@ -42,23 +42,23 @@ export function toEnvironment(
 
 /** Resolves an `environment` section. A name without a value takes it from the deploy environment. */
 export function valuesOf(
-  written: EnvironmentValues | undefined,
+  entries: EnvironmentValues | undefined,
   path: DocumentPath,
   context: StackContext,
 ): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
-  for (const [name, { text, place }] of written ?? []) {
-    const taken = text ?? context.variable(name);
+  for (const [name, { text, place }] of entries ?? []) {
+    const value = text ?? context.variable(name);
     const at = { path, place };
     if (name === '') {
       context.report({ severity: 'error', ...at, message: 'the variable name is missing; write NAME=value' });
-    } else if (text === null && taken === UNCHANGED) {
+    } else if (text === null && value === UNCHANGED) {
       const message = `variable ${name} holds a secret, so its value was not stored; set it again`;
       context.report({ severity: 'error', ...at, message });
-    } else if (taken === undefined) {
+    } else if (value === undefined) {
       context.report({ severity: 'warning', ...at, ...unset(name) });
     } else {
-      found.set(name, taken);
+      found.set(name, value);
     }
   }
   return found;
@@ -82,17 +82,17 @@ function readFile(
     required,
     format,
     fallback = () => undefined,
-  }: EnvFileUse & { readonly fallback?: (name: string) => string | undefined },
+  }: EnvFileReference & { readonly fallback?: (name: string) => string | undefined },
   path: DocumentPath,
   context: StackContext,
 ): Iterable<[string, string]> {
   const bytes = context.files.take(name);
-  const refuse = (message: string): [] => {
+  const reject = (message: string): [] => {
     context.report({ severity: 'error', path, message });
     return [];
   };
   if (bytes === undefined) {
-    return required === false ? [] : refuse(notSent(name, 'or set the values under environment'));
+    return required === false ? [] : reject(notSent(name, 'or set the values under environment'));
   }
   const { values, variables } = readEnvFile(name, bytes, {
     at: { path },
@@ -115,5 +115,5 @@ export function toLabels(
   const files = (service.label_file ?? []).flatMap((file, index) => [
     ...readFile({ path: file }, [...path, 'label_file', index], context),
   ]);
-  return { ...Object.fromEntries(files), ...plain(service.labels) };
+  return { ...Object.fromEntries(files), ...toRecord(service.labels) };
 }

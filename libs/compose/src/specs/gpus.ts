@@ -6,10 +6,10 @@ import type { ComposeService } from '../shape/compose-file.ts';
 import type { LongGpu } from '../shape/runtime-keys.ts';
 import type { StackContext } from './stack-scope.ts';
 
-type WrittenDevice = NonNullable<ComposeService['devices']>[number];
+type ComposeDevice = NonNullable<ComposeService['devices']>[number];
 
 /** Returns the CDI name of a device, such as `nvidia.com/gpu=all`, or undefined for a path. */
-export function cdiNameOf(device: WrittenDevice): string | undefined {
+export function cdiNameOf(device: ComposeDevice): string | undefined {
   const source = typeof device === 'string' ? device : (device.source ?? '');
   return /^[^/:=]+\/[^/:=]+=./.test(source) ? source : undefined;
 }
@@ -21,9 +21,9 @@ export function toGpus(
   context: StackContext,
 ): GpuRequest[] | undefined {
   const reserved = [...path, 'deploy', 'resources', 'reservations', 'devices'];
-  const named = (service.devices ?? []).flatMap((device) => cdiNameOf(device) ?? []);
+  const cdiNames = (service.devices ?? []).flatMap((device) => cdiNameOf(device) ?? []);
   const gpus = [
-    ...(named.length === 0 ? [] : [{ driver: 'cdi', ids: named }]),
+    ...(cdiNames.length === 0 ? [] : [{ driver: 'cdi', ids: cdiNames }]),
     ...(service.gpus ?? []).flatMap((gpu, index) => toGpu(gpu, [...path, 'gpus', index], context)),
     ...(service.deploy?.resources?.reservations?.devices ?? []).flatMap((gpu, index) =>
       toGpu(gpu, [...reserved, index], context),

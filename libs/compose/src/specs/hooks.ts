@@ -6,7 +6,7 @@ import type { ComposeService } from '../shape/compose-file.ts';
 import { valuesOf } from './environment.ts';
 import type { StackContext } from './stack-scope.ts';
 
-type WrittenHook = NonNullable<ComposeService['post_start']>[number];
+type ComposeHook = NonNullable<ComposeService['post_start']>[number];
 
 /** Converts `post_start` and `pre_stop` to lifecycle hooks. */
 export function toHooks(
@@ -22,7 +22,7 @@ export function toHooks(
   return Object.keys(hooks).length === 0 ? undefined : hooks;
 }
 
-function toHook(hook: WrittenHook, path: DocumentPath, context: StackContext): ContainerHook {
+function toHook(hook: ComposeHook, path: DocumentPath, context: StackContext): ContainerHook {
   const { command = [] } = hook;
   if (command.length === 0) {
     context.report({ severity: 'error', path, message: 'command is required in a lifecycle hook' });

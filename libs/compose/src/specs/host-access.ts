@@ -14,9 +14,9 @@ export function toHostAccess(
   context: StackContext,
   confinement: HostAccess,
 ): HostAccess | undefined {
-  const ofHost = (key: keyof typeof OWN): 'host' | undefined => {
+  const hostMode = (key: keyof typeof PRIVATE_MODES): 'host' | undefined => {
     const mode = service[key];
-    if (mode !== undefined && mode !== 'host' && !OWN[key].includes(mode)) {
+    if (mode !== undefined && mode !== 'host' && !PRIVATE_MODES[key].includes(mode)) {
       const message = `${key}: ${mode.slice(0, 80)} has no effect; the container gets a private namespace unless the value is host`;
       context.report(noEffect([...path, key], message));
     }
@@ -32,11 +32,11 @@ export function toHostAccess(
     ),
     gpus: toGpus(service, path, context),
     deviceRules: service.device_cgroup_rules,
-    pidMode: ofHost('pid'),
-    ipcMode: ofHost('ipc'),
-    utsMode: ofHost('uts'),
-    cgroupMode: ofHost('cgroup'),
-    usernsMode: ofHost('userns_mode'),
+    pidMode: hostMode('pid'),
+    ipcMode: hostMode('ipc'),
+    utsMode: hostMode('uts'),
+    cgroupMode: hostMode('cgroup'),
+    usernsMode: hostMode('userns_mode'),
     cgroupParent: service.cgroup_parent,
     ...confinement,
   });
@@ -46,7 +46,7 @@ export function toHostAccess(
 const orAbsent = <T>(items: T[]): T[] | undefined => (items.length === 0 ? undefined : items);
 
 /** The values that select a private namespace. */
-const OWN: Readonly<Record<'pid' | 'ipc' | 'uts' | 'cgroup' | 'userns_mode', readonly string[]>> = {
+const PRIVATE_MODES: Readonly<Record<'pid' | 'ipc' | 'uts' | 'cgroup' | 'userns_mode', readonly string[]>> = {
   pid: ['', 'private'],
   ipc: ['', 'private', 'shareable'],
   uts: ['', 'private'],
@@ -54,10 +54,10 @@ const OWN: Readonly<Record<'pid' | 'ipc' | 'uts' | 'cgroup' | 'userns_mode', rea
   userns_mode: ['', 'private'],
 };
 
-type WrittenDevice = NonNullable<ComposeService['devices']>[number];
+type ComposeDevice = NonNullable<ComposeService['devices']>[number];
 
 /** Parses `/dev/fuse`, `/dev/sda:/dev/xvda`, `/dev/sda:/dev/xvda:r`, `/dev/sda:r`, or the long syntax. */
-function toDevice(device: WrittenDevice): DeviceAccess {
+function toDevice(device: ComposeDevice): DeviceAccess {
   if (typeof device !== 'string') {
     const { source = '', target = source, permissions = 'rwm' } = device;
     return { hostPath: source, containerPath: target, permissions };

@@ -1,33 +1,33 @@
 import { hostRequirementsOf, type ServiceSpec } from '@skep/model';
 
-import { placeAt, type Tree } from '../tree/tree.ts';
+import { locationAt, type Tree } from '../tree/tree.ts';
 import { sourceOf } from './issue-places.ts';
 
 /** Source positions by `<service> <spec field>`, with field paths as in `HostRequirement.path`. */
-export type HostPlaces = ReadonlyMap<string, { readonly line: number; readonly column: number }>;
+export type FieldPositions = ReadonlyMap<string, { readonly line: number; readonly column: number }>;
 
 /**
  * Returns the positions of the fields that require host permissions. `keys` are the Compose keys of `services`. Fields
  * from other files are skipped.
  */
-export function hostPlacesOf(
+export function hostAccessPositionsOf(
   root: Tree,
   keys: readonly string[],
   services: readonly ServiceSpec[],
   fieldsOf: (spec: ServiceSpec) => readonly string[] = (spec) =>
     hostRequirementsOf(spec).map(({ path }) => path),
-): HostPlaces {
-  const places = new Map<string, { readonly line: number; readonly column: number }>();
+): FieldPositions {
+  const positions = new Map<string, { readonly line: number; readonly column: number }>();
   for (const [index, spec] of services.entries()) {
     for (const path of fieldsOf(spec)) {
       const source = path.startsWith('task.networks[') ? ['network_mode'] : sourceOf(stepsOf(path));
-      const { text, range } = placeAt(root, ['services', keys[index] ?? '', ...source]);
+      const { text, range } = locationAt(root, ['services', keys[index] ?? '', ...source]);
       if (text.file === undefined) {
-        places.set(`${spec.name} ${path}`, text.position(range[0]));
+        positions.set(`${spec.name} ${path}`, text.position(range[0]));
       }
     }
   }
-  return places;
+  return positions;
 }
 
 /** The fields that the cluster may reject although the file is valid. The empty path is the service itself. */
@@ -42,11 +42,11 @@ const CHECKED_FIELDS = [
   'task.container.configs',
 ];
 
-export const fieldPlacesOf = (
+export const fieldPositionsOf = (
   root: Tree,
   keys: readonly string[],
   services: readonly ServiceSpec[],
-): HostPlaces => hostPlacesOf(root, keys, services, () => CHECKED_FIELDS);
+): FieldPositions => hostAccessPositionsOf(root, keys, services, () => CHECKED_FIELDS);
 
 /** Splits a field path such as `mounts[0].source` into segments. */
 function stepsOf(path: string): (string | number)[] {

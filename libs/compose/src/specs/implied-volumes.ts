@@ -11,9 +11,9 @@ const API_SOCKET = '/var/run/docker.sock:/var/run/docker.sock';
 export function withImpliedVolumes(file: ComposeFile, report: Report): ComposeFile {
   const resolved = new Map<string, Volume[]>();
   const volumesOf = (key: string, service: ComposeService): Volume[] => {
-    const known = resolved.get(key);
-    if (known !== undefined) {
-      return known;
+    const cached = resolved.get(key);
+    if (cached !== undefined) {
+      return cached;
     }
     const { volumes = [], volumes_from: references = [] } = service;
     // Ends the recursion if services refer to each other.
@@ -24,7 +24,7 @@ export function withImpliedVolumes(file: ComposeFile, report: Report): ComposeFi
       const shared =
         other === undefined
           ? undefined
-          : volumesOf(name, other).filter((one) => typeof one === 'string' || one.type !== 'tmpfs');
+          : volumesOf(name, other).filter((volume) => typeof volume === 'string' || volume.type !== 'tmpfs');
       checkShared(name, shared, { path: ['services', key, 'volumes_from', index], report });
       return (shared ?? []).map((volume) => (mode === 'ro' ? readOnly(volume) : volume));
     });

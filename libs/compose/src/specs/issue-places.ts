@@ -63,8 +63,8 @@ const SOURCES: readonly (readonly [spec: string, source: string])[] = [
 ];
 
 /** Returns the path in a Compose service that a spec field came from. */
-export function sourceOf(issue: DocumentPath): DocumentPath {
-  const path = issue.join('.');
+export function sourceOf(field: DocumentPath): DocumentPath {
+  const path = field.join('.');
   const [spec, source] =
     SOURCES.filter(([prefix]) => path === prefix || path.startsWith(`${prefix}.`)).sort(
       ([a], [b]) => b.length - a.length,
@@ -72,6 +72,6 @@ export function sourceOf(issue: DocumentPath): DocumentPath {
   if (spec === undefined || source === undefined) {
     return [];
   }
-  const next = issue[spec.split('.').length];
+  const next = field[spec.split('.').length];
   return [...source.split('.'), ...(typeof next === 'number' ? [next] : [])];
 }

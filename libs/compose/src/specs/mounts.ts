@@ -3,8 +3,8 @@ import { STACK_LABEL, bindRecursion, type ImageMount, type Mount, type ServiceSp
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService, ComposeVolume, LongVolume } from '../shape/compose-file.ts';
-import { findDataDirectories, fromBeside, type RelativeBind } from './beside.ts';
-import type { BroughtFile } from './brought-files.ts';
+import { findDataDirectories, convertRelativeMount, type RelativeBind } from './beside.ts';
+import type { BundledFile } from './brought-files.ts';
 import { isImageName } from './image-name.ts';
 import {
   accessOfShort,
@@ -15,17 +15,17 @@ import {
   targetOf,
   unknownOptions,
 } from './short-syntax.ts';
-import { declaredName, lastOfEach, plain, type StackContext } from './stack-scope.ts';
+import { declaredName, lastOfEach, toRecord, type StackContext } from './stack-scope.ts';
 
 export interface ServiceMounts {
   readonly mounts: Mount[] | undefined;
   readonly imageMounts: ImageMount[] | undefined;
   /** The files that relative mounts bundle into the stack. */
-  readonly brought: readonly BroughtFile[];
+  readonly brought: readonly BundledFile[];
 }
 
 export function toMounts(service: ComposeService, path: DocumentPath, context: StackContext): ServiceMounts {
-  const brought: BroughtFile[] = [];
+  const bundled: BundledFile[] = [];
   const images: ImageMount[] = [];
   const mounts = distinctVolumes(service, path, context).flatMap(([index, volume]): Mount[] => {
     const at = [...path, 'volumes', index];
@@ -43,15 +43,15 @@ export function toMounts(service: ComposeService, path: DocumentPath, context: S
     }
     // The short form implies create_host_path, as in Compose.
     const created = typeof volume === 'string' ? { bind: { ...mount.bind, createMountpoint: true } } : {};
-    const besides = fromBeside(
+    const converted = convertRelativeMount(
       { ...mount, ...created, source: mount.source },
       { path: at, access: accessOf(volume) },
       context,
     );
-    brought.push(...besides.brought);
-    return [...besides.mounts];
+    bundled.push(...converted.brought);
+    return [...converted.mounts];
   });
-  const temporary = (service.tmpfs ?? []).flatMap((text, index): Mount[] => {
+  const tmpfsMounts = (service.tmpfs ?? []).flatMap((text, index): Mount[] => {
     const parsed = parseShortTmpfs(text, sizeOf);
     const at = [...path, 'tmpfs', index];
     for (const option of ignoredTmpfsOptions(text)) {
@@ -78,17 +78,17 @@ export function toMounts(service: ComposeService, path: DocumentPath, context: S
     }
     return parsed.ok ? [parsed.value] : [];
   });
-  const shared: Mount[] =
+  const shmMounts: Mount[] =
     service.shm_size === undefined ||
     service.shm_size === 0 ||
-    [...mounts, ...temporary].some((mount) => targetOf(mount) === '/dev/shm')
+    [...mounts, ...tmpfsMounts].some((mount) => targetOf(mount) === '/dev/shm')
       ? []
       : [{ type: 'tmpfs', target: '/dev/shm', tmpfs: { sizeBytes: service.shm_size } }];
-  const all = [...mounts, ...lastOfEach(temporary, targetOf), ...shared];
+  const all = [...mounts, ...lastOfEach(tmpfsMounts, targetOf), ...shmMounts];
   return {
     mounts: all.length === 0 ? undefined : all,
     imageMounts: images.length === 0 ? undefined : images,
-    brought,
+    brought: bundled,
   };
 }
 
@@ -158,7 +158,7 @@ function shortMount(text: string, path: DocumentPath, { report }: StackContext):
   return parsed.ok ? parsed.value : undefined;
 }
 
-const TYPES_NOT_THERE = {
+const UNSUPPORTED_TYPES = {
   cluster: 'cluster volumes are not supported; use a volume with driver_opts, for example for NFS',
   npipe: 'named pipes are only available on Windows',
 } as const;
@@ -170,7 +170,7 @@ function longMount(
 ): Mount | ImageMount | undefined {
   const { type = 'volume', target, source } = volume;
   if (type === 'cluster' || type === 'npipe') {
-    report({ severity: 'error', path: [...path, 'type'], message: TYPES_NOT_THERE[type] });
+    report({ severity: 'error', path: [...path, 'type'], message: UNSUPPORTED_TYPES[type] });
     return undefined;
   }
   if (target?.startsWith('/') !== true) {
@@ -199,7 +199,7 @@ function longMount(
         : defined({
             noCopy: named.nocopy,
             subpath: named.subpath,
-            labels: named.labels && plain(named.labels),
+            labels: named.labels && toRecord(named.labels),
           }),
     tmpfs: tmpfs === undefined ? undefined : defined({ sizeBytes: tmpfs.size, mode: tmpfs.mode }),
   });
@@ -235,7 +235,7 @@ function withDeclaredVolume(mount: Mount, path: DocumentPath, context: StackCont
       ...mount.volume,
       labels: isExternal
         ? undefined
-        : { ...mount.volume?.labels, ...plain(declared.labels), [STACK_LABEL]: context.stackName },
+        : { ...mount.volume?.labels, ...toRecord(declared.labels), [STACK_LABEL]: context.stackName },
       driver: driverOf(declared),
     }),
   };
@@ -246,7 +246,7 @@ function driverOf({ driver, driver_opts: options }: ComposeVolume) {
     ? undefined
     : defined<{ name: string; options?: Record<string, string> }>({
         name: driver ?? 'local',
-        options: options === undefined ? undefined : plain(options),
+        options: options === undefined ? undefined : toRecord(options),
       });
 }
 

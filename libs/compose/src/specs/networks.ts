@@ -12,7 +12,7 @@ import {
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeNetwork, ComposeService } from '../shape/compose-file.ts';
 import { noEffect } from '../warnings.ts';
-import { declaredName, plain, scopedName, type StackContext } from './stack-scope.ts';
+import { declaredName, toRecord, scopedName, type StackContext } from './stack-scope.ts';
 
 const DEFAULT = 'default';
 
@@ -32,21 +32,21 @@ export function toAttachments(
     context.report({ severity: 'error', path: [...path, 'network_mode'], message });
   }
   // Only a stack creates the default network. A single-service file gets only the networks that it names.
-  const usual: [string, NetworkUse][] = context.service === undefined ? [[DEFAULT, {}]] : [];
-  const wanted = service.networks ?? new Map(usual);
-  return [...wanted].sort(byPriority).flatMap(([name, options]) => {
+  const defaults: [string, AttachmentOptions][] = context.service === undefined ? [[DEFAULT, {}]] : [];
+  const requested = service.networks ?? new Map(defaults);
+  return [...requested].sort(byPriority).flatMap(([name, options]) => {
     const declared = context.file.networks?.get(name);
     if (declared === undefined && name !== DEFAULT) {
       const message = `network "${name}" is not declared; add it under networks at the top level`;
       context.report({ severity: 'error', path: [...path, 'networks'], message });
       return [];
     }
-    const aliases = [key, ...otherNames(key, context), ...(options.aliases ?? [])];
+    const aliases = [key, ...impliedAliases(key, context), ...(options.aliases ?? [])];
     return [
       defined({
         target: declaredName(context.stackName, name, declared),
         aliases: [...new Set(aliases)],
-        driverOpts: options.driver_opts === undefined ? undefined : plain(options.driver_opts),
+        driverOpts: options.driver_opts === undefined ? undefined : toRecord(options.driver_opts),
         ipv4Address: toAddress(service, [...path, 'networks', name], context),
       }),
     ];
@@ -54,7 +54,10 @@ export function toAttachments(
 }
 
 /** A container's default route is on its first network. */
-function byPriority([, a]: readonly [string, NetworkUse], [, b]: readonly [string, NetworkUse]): number {
+function byPriority(
+  [, a]: readonly [string, AttachmentOptions],
+  [, b]: readonly [string, AttachmentOptions],
+): number {
   return (b.gw_priority ?? 0) - (a.gw_priority ?? 0) || (b.priority ?? 0) - (a.priority ?? 0);
 }
 
@@ -71,11 +74,11 @@ function toAddress(
     return undefined;
   }
   const at = [...path, 'ipv4_address'];
-  const say = (severity: 'warning' | 'error', message: string): void => {
+  const reportAddress = (severity: 'warning' | 'error', message: string): void => {
     report({ severity, path: at, message });
   };
   if (deploy?.endpoint_mode === 'dnsrr') {
-    say(
+    reportAddress(
       'warning',
       'has no effect: a service with endpoint_mode dnsrr has no virtual IP; remove endpoint_mode',
     );
@@ -86,7 +89,7 @@ function toAddress(
   }
   const subnets = toIpamConfigs(declared?.ipam)?.filter(({ subnet }) => subnet !== undefined) ?? [];
   if (subnets.length === 0) {
-    say(
+    reportAddress(
       'warning',
       `has no effect: network ${name} has no explicit subnet; set one under networks.${name}.ipam.config`,
     );
@@ -94,7 +97,7 @@ function toAddress(
   }
   const problem = staticAddressProblem(address, subnets);
   if (problem !== undefined) {
-    say('error', `${address} ${problem}`);
+    reportAddress('error', `${address} ${problem}`);
   }
   return problem === undefined ? address : undefined;
 }
@@ -107,18 +110,19 @@ function toIpamConfigs(ipam: ComposeNetwork['ipam']): IpamConfig[] | undefined {
         subnet: config.subnet,
         gateway: config.gateway,
         range: config.ip_range,
-        auxAddresses: config.aux_addresses === undefined ? undefined : plain(config.aux_addresses),
+        auxAddresses: config.aux_addresses === undefined ? undefined : toRecord(config.aux_addresses),
       }),
     );
 }
 
-type NetworkUse = NonNullable<ComposeService['networks']> extends ReadonlyMap<string, infer U> ? U : never;
+type AttachmentOptions =
+  NonNullable<ComposeService['networks']> extends ReadonlyMap<string, infer U> ? U : never;
 
 /** Returns the aliases of a service from its `container_name` and from the `links` of other services. */
-function otherNames(key: string, { file, relations }: StackContext): readonly string[] {
-  const own = file.services?.get(key)?.container_name;
+function impliedAliases(key: string, { file, relations }: StackContext): readonly string[] {
+  const containerName = file.services?.get(key)?.container_name;
   const linked = relations.linkedNames.get(key) ?? [];
-  return own === undefined ? linked : [own, ...linked];
+  return containerName === undefined ? linked : [containerName, ...linked];
 }
 
 /** A network of a stack; external ones must exist already. */
@@ -154,10 +158,10 @@ function toNetwork(key: string, network: ComposeNetwork, context: StackContext):
   const { ipam } = network;
   return defined<NetworkSpec>({
     name: declaredName(context.stackName, key, network),
-    labels: { ...plain(network.labels), [STACK_LABEL]: context.stackName },
+    labels: { ...toRecord(network.labels), [STACK_LABEL]: context.stackName },
     driver: 'overlay',
     // The options of another driver do not apply to an overlay.
-    driverOpts: network.driver_opts === undefined || !isOverlay ? undefined : plain(network.driver_opts),
+    driverOpts: network.driver_opts === undefined || !isOverlay ? undefined : toRecord(network.driver_opts),
     internal: network.internal,
     attachable: network.attachable,
     ipv6: network.enable_ipv6 === true ? undefined : network.enable_ipv6,
@@ -167,7 +171,7 @@ function toNetwork(key: string, network: ComposeNetwork, context: StackContext):
         : defined({
             driver: ipam.driver,
             configs: toIpamConfigs(ipam),
-            options: ipam.options === undefined ? undefined : plain(ipam.options),
+            options: ipam.options === undefined ? undefined : toRecord(ipam.options),
           }),
   });
 }

@@ -11,8 +11,8 @@ import type { DocumentPath } from '../diagnostics.ts';
 import { pathFrom } from '../files/stack-files.ts';
 import type { ComposePayload, ComposeService } from '../shape/compose-file.ts';
 import { UNCHANGED } from '../stored-text.ts';
-import type { BroughtFile } from './brought-files.ts';
-import { declaredName, lastOfEach, plain, type StackContext } from './stack-scope.ts';
+import type { BundledFile } from './brought-files.ts';
+import { declaredName, lastOfEach, toRecord, type StackContext } from './stack-scope.ts';
 
 /** A secret or config that a stack creates or refers to. */
 export interface PayloadSpec {
@@ -33,13 +33,13 @@ export function payloadReferences(
   service: ComposeService,
   path: DocumentPath,
   context: StackContext,
-  brought: readonly BroughtFile[],
+  bundled: readonly BundledFile[],
 ): { secrets?: SecretReference[]; configs?: ConfigReference[] } {
   const all = (kind: 'secrets' | 'configs') => [
     ...lastOfEach(references(service[kind], { kind, path, context }), ({ file }) =>
       pathFrom(kind === 'secrets' ? '/run/secrets' : '/', file.name),
     ),
-    ...brought.filter((one) => one.kind === kind),
+    ...bundled.filter((file) => file.kind === kind),
   ];
   const secrets = all('secrets').map(({ name, file }) => ({ secretId: '', secretName: name, file }));
   const configs = all('configs').map(({ name, file }) => ({ configId: '', configName: name, file }));
@@ -53,18 +53,18 @@ interface ReferenceContext {
 }
 
 function references(
-  wanted: ComposeService['secrets'],
+  items: ComposeService['secrets'],
   { kind, path, context }: ReferenceContext,
 ): { name: string; file: FileTarget }[] {
-  return (wanted ?? []).flatMap((item, index) => {
+  return (items ?? []).flatMap((item, index) => {
     const { source, target, uid, gid, mode } = typeof item === 'string' ? { source: item } : item;
     const declared = source === undefined ? undefined : context.file[kind]?.get(source);
     if (source === undefined || declared === undefined) {
-      const one = kind.slice(0, -1);
+      const singular = kind.slice(0, -1);
       const message =
         source === undefined
-          ? `source is required; set it to the name of the ${one}`
-          : `${one} "${source}" is not declared; add it under ${kind} at the top level`;
+          ? `source is required; set it to the name of the ${singular}`
+          : `${singular} "${source}" is not declared; add it under ${kind} at the top level`;
       context.report({ severity: 'error', path: [...path, kind, index], message });
       return [];
     }
@@ -84,23 +84,25 @@ export function toPayloads(kind: 'secrets' | 'configs', context: StackContext): 
 }
 
 function declaredPayloads(kind: 'secrets' | 'configs', context: StackContext): PayloadSpec[] {
-  const uses = [...(context.file.services?.values() ?? [])].flatMap((service) => service[kind] ?? []);
-  const used = new Set(uses.map((use) => (typeof use === 'string' ? use : use.source)));
+  const referenced = [...(context.file.services?.values() ?? [])].flatMap((service) => service[kind] ?? []);
+  const used = new Set(
+    referenced.map((reference) => (typeof reference === 'string' ? reference : reference.source)),
+  );
   return [...(context.file[kind] ?? [])].flatMap(([key, declared]) => {
     const name = declaredName(context.stackName, key, declared);
     if (declared.external?.isExternal === true) {
       return { name, labels: {} };
     }
-    const labels = { ...plain(declared.labels), [STACK_LABEL]: context.stackName };
+    const labels = { ...toRecord(declared.labels), [STACK_LABEL]: context.stackName };
     const found = findPayloadData(declared, context);
-    const own = defined<PayloadSpec>({ name, labels, templating: declared.template_driver });
+    const base = defined<PayloadSpec>({ name, labels, templating: declared.template_driver });
     if (found instanceof Uint8Array) {
       checkTemplate(found, { kind, key, declared }, context);
-      return { ...own, data: found };
+      return { ...base, data: found };
     }
     const isKept = context.kept === undefined ? found.isUnchanged : context.kept.has(name) && found.isMissing;
     if (isKept) {
-      return { ...own, isKept };
+      return { ...base, isKept };
     }
     if (found.isMissing && !found.isUnchanged && !used.has(key)) {
       const group = { summary: `these unused ${kind} have no data and are not created`, subject: key };
@@ -155,10 +157,10 @@ const NOT_KEPT: NoData = {
 };
 
 function findPayloadData(declared: ComposePayload, { variables, files }: StackContext): Uint8Array | NoData {
-  const given = [declared.file, declared.content, declared.environment].filter(
+  const sources = [declared.file, declared.content, declared.environment].filter(
     (source) => source !== undefined,
   );
-  if (given.length !== 1) {
+  if (sources.length !== 1) {
     return noData('set exactly one of file, content, environment or external: true', false);
   }
   if (declared.file !== undefined) {

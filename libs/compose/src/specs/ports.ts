@@ -10,16 +10,16 @@ const PORT_MAX = 65_535;
 
 export function toPorts(service: ComposeService, path: DocumentPath, { report }: StackContext): PortConfig[] {
   const targets = new Map<string, number>();
-  const ports = (service.ports ?? []).flatMap((written, index): PortConfig[] => {
+  const ports = (service.ports ?? []).flatMap((entry, index): PortConfig[] => {
     const at = [...path, 'ports', index];
-    const port = withOnePublishedPort(written, at, report);
-    const refuse = (message: string, step?: string): PortConfig[] => {
+    const port = withOnePublishedPort(entry, at, report);
+    const reject = (message: string, step?: string): PortConfig[] => {
       report({ severity: 'error', path: step === undefined ? at : [...at, step], message });
       return [];
     };
-    const parsed = typeof port === 'string' ? parseShortPort(port) : ok(toLongPort(port, refuse));
+    const parsed = typeof port === 'string' ? parseShortPort(port) : ok(toLongPort(port, reject));
     if (!parsed.ok) {
-      return refuse(parsed.error.message);
+      return reject(parsed.error.message);
     }
     const hostIp = parsed.value[0]?.hostIp;
     if (hostIp?.includes(':') === true) {
@@ -27,14 +27,14 @@ export function toPorts(service: ComposeService, path: DocumentPath, { report }:
       report({ severity: 'warning', path: at, message });
       return [];
     }
-    for (const one of parsed.value.filter(({ publishedPort = 0 }) => publishedPort !== 0)) {
-      const target = targets.get(listenerOf(one)) ?? one.targetPort;
-      if (target !== one.targetPort) {
-        return refuse(
-          `port ${String(one.publishedPort)}/${one.protocol} is already published for target ${String(target)}; choose another port`,
+    for (const config of parsed.value.filter(({ publishedPort = 0 }) => publishedPort !== 0)) {
+      const target = targets.get(listenerOf(config)) ?? config.targetPort;
+      if (target !== config.targetPort) {
+        return reject(
+          `port ${String(config.publishedPort)}/${config.protocol} is already published for target ${String(target)}; choose another port`,
         );
       }
-      targets.set(listenerOf(one), target);
+      targets.set(listenerOf(config), target);
     }
     return parsed.value;
   });
@@ -66,22 +66,22 @@ function withOnePublishedPort(
   return typeof port === 'string' ? port.replace(range, first) : { ...port, published: first };
 }
 
-function toLongPort(port: LongPort, refuse: (message: string, step?: string) => PortConfig[]): PortConfig[] {
+function toLongPort(port: LongPort, reject: (message: string, step?: string) => PortConfig[]): PortConfig[] {
   const { target } = port;
   if (target === undefined) {
-    return refuse('target is required; set it to the container port');
+    return reject('target is required; set it to the container port');
   }
   if (target < 1 || target > PORT_MAX) {
-    return refuse(`${String(target)} is not a port from 1 to 65535`, 'target');
+    return reject(`${String(target)} is not a port from 1 to 65535`, 'target');
   }
   const published =
     port.published === undefined || port.published === '' ? undefined : Number(port.published);
   if (published !== undefined && (!Number.isInteger(published) || published < 0 || published > PORT_MAX)) {
-    return refuse(`"${String(port.published)}" is not a port from 1 to 65535`, 'published');
+    return reject(`"${String(port.published)}" is not a port from 1 to 65535`, 'published');
   }
   const publishing = publishingOn(port.host_ip ?? '');
   if (publishing === undefined) {
-    return refuse(`"${port.host_ip ?? ''}" is not a valid IP address, such as 127.0.0.1`, 'host_ip');
+    return reject(`"${port.host_ip ?? ''}" is not a valid IP address, such as 127.0.0.1`, 'host_ip');
   }
   return [
     defined({

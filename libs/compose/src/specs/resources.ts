@@ -25,8 +25,8 @@ export function toResources(service: ComposeService): ResourceRequirements | und
 }
 
 /** An empty section is kept only if the file has it. */
-const orAbsent = <T extends object>(part: T, written: object | undefined): T | undefined =>
-  written === undefined && Object.keys(part).length === 0 ? undefined : part;
+const orAbsent = <T extends object>(part: T, section: object | undefined): T | undefined =>
+  section === undefined && Object.keys(part).length === 0 ? undefined : part;
 
 type Reservations = NonNullable<NonNullable<ComposeService['deploy']>['resources']>['reservations'];
 

@@ -5,7 +5,7 @@ import type { ContainerSpec } from '@skep/model';
 import { exportStack } from '../export/export-stack.ts';
 import { parseStack, type StackInput } from '../parse-stack.ts';
 
-interface Reading {
+interface Parsed {
   readonly said: readonly string[];
   readonly container: ContainerSpec | undefined;
   /** The container after a round trip through an export. */
@@ -13,24 +13,24 @@ interface Reading {
 }
 
 /** Parses a service with these lines, which start at line 4. */
-function read(lines: string, more: Partial<StackInput> = {}): Reading {
+function read(lines: string, options: Partial<StackInput> = {}): Parsed {
   const text = `services:\n  web:\n    image: nginx\n${lines.replace(/^/gm, '    ')}\n`;
-  const result = parseStack({ name: 'shop', text, ...more });
-  const said = result.diagnostics.map(
+  const result = parseStack({ name: 'shop', text, ...options });
+  const messages = result.diagnostics.map(
     ({ severity, line, column, message }) => `${severity} ${String(line)}:${String(column)} ${message}`,
   );
   const services = result.ok ? result.stack.services : [];
   const source = exportStack({ name: 'shop', services, networks: [], secrets: [], configs: [] });
   const second = parseStack({ name: 'shop', text: source });
   return {
-    said,
+    said: messages,
     container: services[0]?.task.container,
     again: second.ok ? second.stack.services[0]?.task.container : undefined,
   };
 }
 
 test('converts host access and cgroup tuning keys', () => {
-  const reading = read(`privileged: true
+  const parsed = read(`privileged: true
 devices:
   - /dev/fuse
   - /dev/sda:/dev/xvda:r
@@ -56,8 +56,8 @@ blkio_config:
   weight: 300
   device_read_bps: [{path: /dev/sda, rate: 1mb}]
   device_write_iops: [{path: /dev/sda, rate: 30}]`);
-  expect(reading.said).toEqual([]);
-  expect(reading.container).toMatchObject({
+  expect(parsed.said).toEqual([]);
+  expect(parsed.container).toMatchObject({
     domainname: 'example.org',
     hostAccess: {
       privileged: true,
@@ -81,7 +81,7 @@ blkio_config:
       ],
     },
   });
-  expect(reading.again).toEqual(reading.container);
+  expect(parsed.again).toEqual(parsed.container);
 });
 
 test.each([
@@ -97,14 +97,14 @@ test.each([
     [{ ids: ['0', '3'] }],
   ],
 ])('%s', (lines, gpus) => {
-  const reading = read(lines);
-  expect(reading.said).toEqual([]);
-  expect(reading.container?.hostAccess).toEqual({ gpus });
-  expect(reading.again).toEqual(reading.container);
+  const parsed = read(lines);
+  expect(parsed.said).toEqual([]);
+  expect(parsed.container?.hostAccess).toEqual({ gpus });
+  expect(parsed.again).toEqual(parsed.container);
 });
 
 test('converts lifecycle hooks', () => {
-  const reading = read(
+  const parsed = read(
     `post_start:
   - command: ./migrate --all "two words"
     user: root
@@ -116,8 +116,8 @@ pre_stop:
     environment: {A: 1}`,
     { variables: { TOKEN: 'x' } },
   );
-  expect(reading.said).toEqual([]);
-  expect(reading.container?.hooks).toEqual({
+  expect(parsed.said).toEqual([]);
+  expect(parsed.container?.hooks).toEqual({
     postStart: [
       {
         ...{ command: ['./migrate', '--all', 'two words'], user: 'root', privileged: true },
@@ -126,7 +126,7 @@ pre_stop:
     ],
     preStop: [{ command: ['sync'], env: ['A=1'] }],
   });
-  expect(reading.again).toEqual(reading.container);
+  expect(parsed.again).toEqual(parsed.container);
 });
 
 test.each([

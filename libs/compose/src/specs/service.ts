@@ -18,7 +18,7 @@ import { toContainer } from './container.ts';
 import { toAttachments } from './networks.ts';
 import { toPorts } from './ports.ts';
 import { toResources } from './resources.ts';
-import { STACK_IMAGE_LABEL, plain, scopedName, type StackContext } from './stack-scope.ts';
+import { STACK_IMAGE_LABEL, toRecord, scopedName, type StackContext } from './stack-scope.ts';
 
 /** Converts a Compose service to a service spec. Invalid settings are reported and omitted. */
 export function toServiceSpec(key: string, service: ComposeService, context: StackContext): ServiceSpec {
@@ -27,7 +27,7 @@ export function toServiceSpec(key: string, service: ComposeService, context: Sta
   const deploy = service.deploy;
   const endpointMode = deploy?.endpoint_mode;
   const task = toTaskSpec(key, service, context);
-  const labels = plain(deploy?.labels);
+  const labels = toRecord(deploy?.labels);
   return defined({
     name: context.service ?? scopedName(context.stackName, key),
     labels: {
@@ -57,22 +57,22 @@ export const CONDITIONS = {
 
 function startOrder(
   name: string,
-  { depends_on: wanted }: ComposeService,
+  { depends_on: dependsOn }: ComposeService,
   context: StackContext,
 ): Record<string, string> {
   const linked = context.relations.linkedServices.get(name) ?? [];
-  const others: NonNullable<typeof wanted> = new Map([
+  const others: NonNullable<typeof dependsOn> = new Map([
     ...linked.map((key) => [key, {}] as const),
-    ...(wanted ?? []),
+    ...(dependsOn ?? []),
   ]);
-  const waits = [...others].flatMap(([key, { condition = 'service_started' }]): StartAfter[] =>
+  const dependencies = [...others].flatMap(([key, { condition = 'service_started' }]): StartAfter[] =>
     context.file.services?.has(key) === true
       ? [{ service: scopedName(context.stackName, key), condition: CONDITIONS[condition] }]
       : [],
   );
   // Sorted, so that reordering `depends_on` does not count as a change.
-  waits.sort((a, b) => (a.service < b.service ? -1 : 1));
-  return waits.length === 0 ? {} : { [START_AFTER_LABEL]: formatStartAfter(waits) };
+  dependencies.sort((a, b) => (a.service < b.service ? -1 : 1));
+  return dependencies.length === 0 ? {} : { [START_AFTER_LABEL]: formatStartAfter(dependencies) };
 }
 
 /** A service that others require to complete runs once, as in Docker Compose. */
@@ -98,12 +98,12 @@ export function oneShotCandidates(specs: readonly ServiceSpec[], { file }: Stack
 function toTaskSpec(key: string, service: ComposeService, context: StackContext): TaskSpec {
   const placement = service.deploy?.placement;
   const [os, architecture] = service.platform?.split('/') ?? [];
-  const isPlaced = placement !== undefined || os !== undefined;
+  const hasPlacement = placement !== undefined || os !== undefined;
   return defined({
     container: toContainer(key, service, context),
     resources: toResources(service),
     restart: toRestart(service) ?? restartOfAwaited(key, context),
-    placement: isPlaced
+    placement: hasPlacement
       ? defined({
           constraints: placement?.constraints,
           preferences: placement?.preferences?.flatMap(({ spread }) =>
@@ -131,7 +131,7 @@ function toLogDriver(key: string, { logging }: ComposeService, context: StackCon
     context.report({ severity: 'warning', path: ['services', key, 'logging', 'driver'], message });
     return undefined;
   }
-  return defined({ name: driver, options: options === undefined ? undefined : plain(options) });
+  return defined({ name: driver, options: options === undefined ? undefined : toRecord(options) });
 }
 
 function toMode(service: ComposeService, path: DocumentPath, { report }: StackContext): ServiceMode {

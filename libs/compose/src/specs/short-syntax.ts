@@ -49,15 +49,15 @@ export function parseShortPort(text: string): Result<PortConfig[]> {
  * Undefined for an invalid address.
  */
 export function publishingOn(address: string): Pick<PortConfig, 'publishMode' | 'hostIp'> | undefined {
-  const plain = address.replace(/^\[(.*)\]$/, '$1');
-  if (plain === '') {
+  const unbracketed = address.replace(/^\[(.*)\]$/, '$1');
+  if (unbracketed === '') {
     return { publishMode: 'ingress' };
   }
-  const hostIp = specificAddress(plain);
+  const hostIp = specificAddress(unbracketed);
   if (hostIp !== undefined) {
     return { publishMode: 'host', hostIp };
   }
-  return parseIp(plain) === undefined ? undefined : { publishMode: 'ingress' };
+  return parseIp(unbracketed) === undefined ? undefined : { publishMode: 'ingress' };
 }
 
 function portRange(text: string): number[] {
@@ -84,7 +84,7 @@ const PROPAGATIONS: ReadonlySet<string> = new Set([
   'rslave',
 ]);
 /** Options that have no effect on Linux or in a cluster. */
-const IDLE_OPTIONS: ReadonlySet<string> = new Set([
+const NO_OP_OPTIONS: ReadonlySet<string> = new Set([
   'rw',
   'z',
   'Z',
@@ -125,7 +125,7 @@ export const accessOfShort = (volume: string): 'ro' | 'rw' | undefined =>
 export const unknownOptions = (volume: string): string[] =>
   optionsOf(volume).filter(
     (option) =>
-      !['', 'ro', 'nocopy'].includes(option) && !IDLE_OPTIONS.has(option) && !PROPAGATIONS.has(option),
+      !['', 'ro', 'nocopy'].includes(option) && !NO_OP_OPTIONS.has(option) && !PROPAGATIONS.has(option),
   );
 
 /** The normalized mount point of a volume in either syntax. */

@@ -2,7 +2,7 @@ import type { Report } from '../diagnostics.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
 import type { KeyValues } from '../shape/scalars.ts';
 import type { StackFiles } from '../files/stack-files.ts';
-import type { BroughtFiles } from './brought-files.ts';
+import type { BundledFiles } from './brought-files.ts';
 import type { BuiltImages } from './built-images.ts';
 import type { DataDirectories } from './data-directories.ts';
 import type { Relations } from './relations.ts';
@@ -21,7 +21,7 @@ export interface StackContext {
   readonly variable: (name: string) => string | undefined;
   readonly files: StackFiles;
   readonly builtImages: BuiltImages;
-  readonly brought: BroughtFiles;
+  readonly brought: BundledFiles;
   readonly data: DataDirectories;
   /** See StackInput. */
   readonly kept: ReadonlyMap<string, string | undefined> | undefined;
@@ -29,8 +29,8 @@ export interface StackContext {
 }
 
 /** Returns an object's name in the cluster: `<stack>_<key>`, unless it has an explicit name. */
-export function scopedName(stackName: string, key: string, given?: string): string {
-  return given ?? `${stackName}_${key}`;
+export function scopedName(stackName: string, key: string, explicitName?: string): string {
+  return explicitName ?? `${stackName}_${key}`;
 }
 
 /** The inverse of {@link scopedName}. Undefined if the name lacks the stack's prefix. */
@@ -53,7 +53,7 @@ export function declaredName(
 }
 
 /** Converts key-value pairs to a record. A missing value becomes an empty string. */
-export function plain(values: KeyValues | undefined): Record<string, string> {
+export function toRecord(values: KeyValues | undefined): Record<string, string> {
   return Object.fromEntries([...(values ?? [])].map(([key, value]) => [key, value ?? '']));
 }
 

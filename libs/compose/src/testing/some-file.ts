@@ -4,7 +4,7 @@ import { stringify } from 'yaml';
 /** Generates random Compose files from valid keys and values, some of which conflict. */
 
 /** Values that the parser rejects. */
-const SPOILED = { image: 'Not an image', volume: 'nowhere:/x', key: 'colour' };
+const INVALID = { image: 'Not an image', volume: 'nowhere:/x', key: 'colour' };
 
 /** Strings with whitespace, quotes, dollar signs, colons, comment markers, line breaks and non-Latin scripts. */
 const text = fc.oneof(
@@ -47,7 +47,7 @@ const commandLine = fc.oneof(
   fc.array(text, { maxLength: 3 }),
   fc.constantFrom('serve --port 80', "sh -c 'a b'"),
 );
-const changes = part({
+const updateConfig = part({
   ...{ parallelism: count, delay: duration, monitor: duration },
   failure_action: fc.constantFrom('pause', 'continue'),
   max_failure_ratio: fc.constantFrom(0, 0.25, 0.5),
@@ -55,7 +55,7 @@ const changes = part({
 });
 
 const deploy = part({
-  ...{ replicas: count, labels: values, update_config: changes, rollback_config: changes },
+  ...{ replicas: count, labels: values, update_config: updateConfig, rollback_config: updateConfig },
   endpoint_mode: fc.constantFrom('vip', 'dnsrr'),
   restart_policy: part({ condition: fc.constantFrom('any', 'none'), delay: duration, max_attempts: count }),
   placement: part({
@@ -70,7 +70,7 @@ const deploy = part({
 
 const service = fc.record(
   {
-    image: fc.constantFrom('nginx', 'registry:5000/team/web:1.2', SPOILED.image),
+    image: fc.constantFrom('nginx', 'registry:5000/team/web:1.2', INVALID.image),
     ...{ command: commandLine, entrypoint: commandLine, environment: values, labels: values, deploy },
     ...{ hostname: word, user: fc.constantFrom('1000:1000', 'root', 33), working_dir: fc.constant('/srv') },
     ...{ tty: fc.boolean(), init: fc.boolean(), read_only: fc.boolean(), stdin_open: fc.boolean() },
@@ -83,7 +83,7 @@ const service = fc.record(
       mode: 'host',
     }),
     networks: fc.oneof(some('front', 'back'), fc.constant({ front: { aliases: ['www'] }, back: null })),
-    volumes: some<unknown>('data:/data', '/srv:/srv:ro', '/cache', SPOILED.volume, {
+    volumes: some<unknown>('data:/data', '/srv:/srv:ro', '/cache', INVALID.volume, {
       ...{ type: 'tmpfs', target: '/t', tmpfs: { size: 4096 } },
     }),
     configs: some<unknown>('site', { source: 'site', target: '/etc/site', mode: 0o440 }),
@@ -102,18 +102,21 @@ const service = fc.record(
     restart: fc.constantFrom('always', 'no', 'on-failure:3'),
     ...{ links: some('db:database'), container_name: word, platform: fc.constantFrom('linux/amd64') },
     logging: fc.constant({ options: { 'max-size': '10m' } }),
-    ...{ 'x-mine': text, [SPOILED.key]: text },
+    ...{ 'x-mine': text, [INVALID.key]: text },
   },
   { requiredKeys: ['image'] },
 );
 
-const waiting = fc
+const dependent = fc
   .tuple(service, some('db', 'web'))
   .map(([settings, others]): object => ({ ...settings, depends_on: others }));
 
 const file = fc.record(
   {
-    services: fc.record({ db: service, web: service, 'long.name': waiting }, { requiredKeys: ['db', 'web'] }),
+    services: fc.record(
+      { db: service, web: service, 'long.name': dependent },
+      { requiredKeys: ['db', 'web'] },
+    ),
     networks: fc.constant({ front: null, back: { internal: true, labels: { a: 'b' } } }),
     volumes: fc.constantFrom({ data: null }, { data: { name: 'shared', driver_opts: { type: 'tmpfs' } } }),
     configs: fc.record({ site: fc.record({ content: text }) }),
@@ -124,20 +127,20 @@ const file = fc.record(
 );
 
 /** Replaces the invalid values, so that most files parse. */
-function withoutSpoiled(document: object): object {
-  const good = (key: string, value: unknown): unknown =>
-    key === SPOILED.key
+function withoutInvalid(document: object): object {
+  const replacer = (key: string, value: unknown): unknown =>
+    key === INVALID.key
       ? undefined
-      : value === SPOILED.image
+      : value === INVALID.image
         ? 'nginx'
-        : value === SPOILED.volume
+        : value === INVALID.volume
           ? '/elsewhere'
           : value;
-  return JSON.parse(JSON.stringify(document, good)) as object;
+  return JSON.parse(JSON.stringify(document, replacer)) as object;
 }
 
 /** A Compose file in one of several YAML styles. */
-export const someFile: fc.Arbitrary<string> = fc
+export const composeFileArbitrary: fc.Arbitrary<string> = fc
   .tuple(
     file,
     fc.constantFrom('BLOCK_FOLDED' as const, 'QUOTE_DOUBLE' as const, 'PLAIN' as const),
@@ -145,7 +148,7 @@ export const someFile: fc.Arbitrary<string> = fc
     fc.nat(4),
   )
   .map(([document, style, isFlow, chance]) =>
-    stringify(chance === 0 ? document : withoutSpoiled(document), {
+    stringify(chance === 0 ? document : withoutInvalid(document), {
       defaultStringType: style,
       collectionStyle: isFlow ? 'flow' : 'any',
     }),

@@ -1,4 +1,4 @@
-import { fillIn, variablesIn } from './template.ts';
+import { substitute, variablesIn } from './template.ts';
 
 export interface EnvFileOptions {
   /** Looks up the variables that values refer to. */
@@ -47,9 +47,9 @@ export function parseEnvFile(text: string, { valueOf, fallback, isRaw = false }:
   const problems: { line: number; message: string }[] = [];
   const variables = new Set<string>();
   const unset: UnsetVariable[] = [];
-  const fill = (value: string, { name: key = '', start }: Statement): string => {
+  const expand = (value: string, { name: key = '', start }: Statement): string => {
     variablesIn(value).forEach((name) => variables.add(name));
-    return fillIn(value, {
+    return substitute(value, {
       valueOf: (name) => valueOf(name) ?? values.get(name) ?? fallback?.(name),
       onUnset: (variable) => {
         if (unset.length < UNSET_MAX) {
@@ -68,7 +68,7 @@ export function parseEnvFile(text: string, { valueOf, fallback, isRaw = false }:
     const { name, value } = statement;
     if (name !== undefined) {
       const found =
-        value === undefined ? valueOf(name) : statement.isLiteral ? value : fill(value, statement);
+        value === undefined ? valueOf(name) : statement.isLiteral ? value : expand(value, statement);
       if (value === undefined) {
         variables.add(name);
       }

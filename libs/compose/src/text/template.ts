@@ -1,5 +1,5 @@
 /** The variable lookup and error callbacks for {@link substitute}. */
-export interface Filling {
+export interface SubstitutionOptions {
   readonly valueOf: (name: string) => string | undefined;
   readonly onUnset: (name: string) => void;
   /** The message never quotes the text, which may be a secret. If absent, a malformed `${` stays as written. */
@@ -7,7 +7,7 @@ export interface Filling {
 }
 
 /** Maximum length of the result. */
-const FILLED_MAX = 4 * 1024 * 1024;
+const RESULT_LENGTH_MAX = 4 * 1024 * 1024;
 const DEPTH_MAX = 8;
 const NAME = /[A-Za-z_][A-Za-z0-9_]*/y;
 
@@ -16,7 +16,7 @@ const NAME = /[A-Za-z_][A-Za-z0-9_]*/y;
  * `${N:?error}`, `${N?error}`, `${N:+other}`, `${N+other}`, and `$$` for a dollar sign. The argument of an operator may
  * contain further variables.
  */
-export function fillIn(text: string, filling: Filling, depth = 0): string {
+export function substitute(text: string, options: SubstitutionOptions, depth = 0): string {
   let out = '';
   let position = 0;
   while (position < text.length) {
@@ -27,18 +27,18 @@ export function fillIn(text: string, filling: Filling, depth = 0): string {
     out += text.slice(position, dollar);
     const found = variableAt(text, dollar);
     if (typeof found === 'string') {
-      if (filling.onProblem !== undefined) {
-        filling.onProblem(found);
+      if (options.onProblem !== undefined) {
+        options.onProblem(found);
         return out;
       }
       out += '$';
       position = dollar + 1;
     } else {
-      out += found.name === '' ? '$' : valueOf(found, filling, depth);
+      out += found.name === '' ? '$' : valueOf(found, options, depth);
       position = found.end;
     }
-    if (out.length > FILLED_MAX) {
-      filling.onProblem?.('the value is larger than 4 MiB after interpolation');
+    if (out.length > RESULT_LENGTH_MAX) {
+      options.onProblem?.('the value is larger than 4 MiB after interpolation');
       return '';
     }
   }
@@ -99,13 +99,13 @@ function closingBrace(text: string, from: number): number {
   return last;
 }
 
-function valueOf(variable: Variable, filling: Filling, depth: number): string {
-  const value = filling.valueOf(variable.name);
+function valueOf(variable: Variable, options: SubstitutionOptions, depth: number): string {
+  const value = options.valueOf(variable.name);
   if (variable.operator !== undefined) {
-    return withOperator(variable, value, { filling, depth });
+    return withOperator(variable, value, { filling: options, depth });
   }
   if (value === undefined) {
-    filling.onUnset(variable.name);
+    options.onUnset(variable.name);
   }
   return value ?? '';
 }
@@ -113,25 +113,25 @@ function valueOf(variable: Variable, filling: Filling, depth: number): string {
 function withOperator(
   { name, operator = '', argument = '' }: Variable,
   value: string | undefined,
-  { filling, depth }: { readonly filling: Filling; readonly depth: number },
+  { filling: options, depth }: { readonly filling: SubstitutionOptions; readonly depth: number },
 ): string {
   if (depth >= DEPTH_MAX) {
-    filling.onProblem?.(`variables are nested more than ${String(DEPTH_MAX)} levels deep`);
+    options.onProblem?.(`variables are nested more than ${String(DEPTH_MAX)} levels deep`);
     return '';
   }
-  const given = value ?? '';
-  const isMissing = operator.startsWith(':') ? given === '' : value === undefined;
-  const inner = (): string => fillIn(argument, filling, depth + 1);
+  const current = value ?? '';
+  const isMissing = operator.startsWith(':') ? current === '' : value === undefined;
+  const inner = (): string => substitute(argument, options, depth + 1);
   if (operator.endsWith('-')) {
-    return isMissing ? inner() : given;
+    return isMissing ? inner() : current;
   }
   if (operator.endsWith('+')) {
     return isMissing ? '' : inner();
   }
-  if (isMissing && filling.onProblem === undefined) {
-    filling.onUnset(name);
+  if (isMissing && options.onProblem === undefined) {
+    options.onUnset(name);
   } else if (isMissing) {
-    filling.onProblem?.(`variable ${name} must be set${argument === '' ? '' : `: ${argument}`}`);
+    options.onProblem?.(`variable ${name} must be set${argument === '' ? '' : `: ${argument}`}`);
   }
-  return given;
+  return current;
 }

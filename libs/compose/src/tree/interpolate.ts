@@ -1,5 +1,5 @@
 import type { DocumentPath, Finding, Report } from '../diagnostics.ts';
-import { fillIn, variablesIn } from '../text/template.ts';
+import { substitute, variablesIn } from '../text/template.ts';
 import { childOf, entriesOf, isExtension, isNull, type ScalarTree, type Tree } from './tree.ts';
 
 /** The names of the variables that a stack refers to. */
@@ -30,16 +30,16 @@ export function interpolate(
 ): Tree {
   collectNamed(root, names);
   // Aliased nodes are memoized per kind, because one node can be both secret content and an ordinary value.
-  const done = {
+  const cache = {
     open: new Map<Tree, Tree>(),
     secret: new Map<Tree, Tree>(),
     build: new Map<Tree, Tree>(),
   };
   const valueOf = (name: string): string | undefined =>
     Object.hasOwn(variables, name) ? variables[name] : undefined;
-  const fill = (tree: ScalarTree, path: DocumentPath): Tree => {
+  const substituteScalar = (tree: ScalarTree, path: DocumentPath): Tree => {
     const at = { path, place: tree.place };
-    const text = fillIn(tree.text, {
+    const text = substitute(tree.text, {
       valueOf,
       onUnset: (name) => report({ ...at, ...unsetWarning(name, kindOf(path) === 'build') }),
       onProblem: (message) => report({ severity: 'error', ...at, message }),
@@ -51,21 +51,21 @@ export function interpolate(
     if (kind === 'build' && !isBuilding) {
       return tree;
     }
-    const known = done[kind].get(tree);
-    if (known !== undefined) {
-      return known;
+    const cached = cache[kind].get(tree);
+    if (cached !== undefined) {
+      return cached;
     }
-    const filled = visitNew(tree, path, kind);
-    done[kind].set(tree, filled);
-    return filled;
+    const result = visitNew(tree, path, kind);
+    cache[kind].set(tree, result);
+    return result;
   };
-  const visitNew = (tree: Tree, path: DocumentPath, kind: keyof typeof done): Tree => {
+  const visitNew = (tree: Tree, path: DocumentPath, kind: keyof typeof cache): Tree => {
     if (tree.kind === 'scalar') {
       const used = typeof tree.value === 'string' ? variablesIn(tree.text) : [];
       if (kind !== 'build') {
         used.forEach((name) => names[kind].add(name));
       }
-      return typeof tree.value === 'string' && tree.text.includes('$') ? fill(tree, path) : tree;
+      return typeof tree.value === 'string' && tree.text.includes('$') ? substituteScalar(tree, path) : tree;
     }
     if (tree.kind === 'list') {
       return { ...tree, items: tree.items.map((item, index) => visit(item, [...path, index])) };
@@ -80,8 +80,8 @@ export function interpolate(
 }
 
 /** Managers do not read `build`, so its variables form a separate group. */
-function unsetWarning(name: string, isOfBuild: boolean): Omit<Finding, 'path'> {
-  const summary = `these ${isOfBuild ? 'build ' : ''}variables are not set and default to an empty string (write $$ for a dollar sign)`;
+function unsetWarning(name: string, isBuildVariable: boolean): Omit<Finding, 'path'> {
+  const summary = `these ${isBuildVariable ? 'build ' : ''}variables are not set and default to an empty string (write $$ for a dollar sign)`;
   const message = `variable ${name} is not set and defaults to an empty string`;
   return { severity: 'warning', isDangerous: true, message, group: { summary, subject: name } };
 }

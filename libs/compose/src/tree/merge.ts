@@ -4,7 +4,7 @@ import {
   entriesOf,
   isNull,
   mapTree,
-  meaningOf,
+  fingerprintOf,
   nullTree,
   textTree,
   withEntries,
@@ -53,7 +53,7 @@ const targetOf = (item: Tree): string => {
   return parts[1] ?? item.text;
 };
 
-const itself = (item: Tree): string => (item.kind === 'scalar' ? item.text : meaningOf(item));
+const identityOf = (item: Tree): string => (item.kind === 'scalar' ? item.text : fingerprintOf(item));
 
 /** The lists that are not simply concatenated. `*` matches any key. */
 const RULES: readonly (readonly [DocumentPath, ListRule])[] = [
@@ -82,11 +82,11 @@ const RULES: readonly (readonly [DocumentPath, ListRule])[] = [
     targetOf,
   ]),
   ...['cap_add', 'cap_drop', 'dns', 'dns_search', 'dns_opt', 'env_file', 'expose', 'group_add'].map(
-    (key): [DocumentPath, ListRule] => [['services', '*', key], itself],
+    (key): [DocumentPath, ListRule] => [['services', '*', key], identityOf],
   ),
   ...['profiles', 'security_opt', 'tmpfs'].map((key): [DocumentPath, ListRule] => [
     ['services', '*', key],
-    itself,
+    identityOf,
   ]),
 ];
 
@@ -101,24 +101,26 @@ function ruleFor(path: DocumentPath): ListRule | undefined {
  * Merges an override document into a base, as in the Compose specification: mappings are merged, lists are
  * concatenated, and scalars are replaced. `!reset` removes a value, and `!override` replaces it without merging.
  */
-export function mergeTrees(below: Tree, above: Tree, path: DocumentPath = []): Tree {
+export function mergeTrees(base: Tree, override: Tree, path: DocumentPath = []): Tree {
   const rule = ruleFor(path);
-  if (above.mark === undefined && isNull(above)) {
-    return isNullAValue(path) ? above : below;
+  if (override.mark === undefined && isNull(override)) {
+    return isNullAValue(path) ? override : base;
   }
-  if (above.mark !== undefined || isNull(below) || rule === 'replace') {
-    return settled(above);
+  if (override.mark !== undefined || isNull(base) || rule === 'replace') {
+    return applyTags(override);
   }
   if (isMapRule(rule)) {
-    return joinMaps(asMap(below, rule), withImpliedConditions(asMap(above, rule), path), path);
+    return mergeMaps(asMap(base, rule), withImpliedConditions(asMap(override, rule), path), path);
   }
   if (rule === 'asLines') {
-    return joinLists(asLines(below), asLines(above), itself);
+    return mergeLists(asLines(base), asLines(override), identityOf);
   }
-  if (below.kind === 'map' && above.kind === 'map') {
-    return isOtherDriver(path, below, above) ? settled(above) : joinMaps(below, above, path);
+  if (base.kind === 'map' && override.kind === 'map') {
+    return isOtherDriver(path, base, override) ? applyTags(override) : mergeMaps(base, override, path);
   }
-  return isListed(below, above, rule) ? joinLists(asList(below), asList(above), rule) : settled(above);
+  return mergesAsList(base, override, rule)
+    ? mergeLists(asList(base), asList(override), rule)
+    : applyTags(override);
 }
 
 /** `command: null` restores the image's command, and a variable without a value is taken from the environment. */
@@ -141,57 +143,63 @@ function withImpliedConditions(tree: MapTree, path: DocumentPath): MapTree {
 }
 
 /** Whether the values merge as lists. A scalar counts as a list of one item. */
-function isListed(below: Tree, above: Tree, rule: ListRule | undefined): boolean {
-  const kinds = [below.kind, above.kind];
+function mergesAsList(base: Tree, override: Tree, rule: ListRule | undefined): boolean {
+  const kinds = [base.kind, override.kind];
   return !kinds.includes('map') && (kinds.includes('list') || rule !== undefined);
 }
 
 /** Logging options are not merged if the driver changes. */
-function isOtherDriver(path: DocumentPath, below: MapTree, above: MapTree): boolean {
-  const [from, to] = [textAt(below, 'driver'), textAt(above, 'driver')];
+function isOtherDriver(path: DocumentPath, base: MapTree, override: MapTree): boolean {
+  const [from, to] = [textAt(base, 'driver'), textAt(override, 'driver')];
   return path.length === 3 && path[2] === 'logging' && from !== undefined && to !== undefined && from !== to;
 }
 
-function joinMaps(below: MapTree, above: MapTree, path: DocumentPath): MapTree {
-  const entries = new Map(below.entries);
-  for (const [key, entry] of above.entries) {
-    const known = entries.get(key);
+function mergeMaps(base: MapTree, override: MapTree, path: DocumentPath): MapTree {
+  const entries = new Map(base.entries);
+  for (const [key, entry] of override.entries) {
+    const existing = entries.get(key);
     if (entry.value.mark === 'reset') {
       entries.delete(key);
     } else {
       const value =
-        known === undefined ? settled(entry.value) : mergeTrees(known.value, entry.value, [...path, key]);
+        existing === undefined
+          ? applyTags(entry.value)
+          : mergeTrees(existing.value, entry.value, [...path, key]);
       entries.set(key, { ...entry, value });
     }
   }
-  return { ...below, place: above.place, entries };
+  return { ...base, place: override.place, entries };
 }
 
-function joinLists(below: ListTree, above: ListTree, rule: ((item: Tree) => string) | undefined): ListTree {
-  const added = (settled(above) as ListTree).items;
+function mergeLists(
+  base: ListTree,
+  override: ListTree,
+  rule: ((item: Tree) => string) | undefined,
+): ListTree {
+  const added = (applyTags(override) as ListTree).items;
   if (rule === undefined) {
-    return { ...above, items: [...below.items, ...added] };
+    return { ...override, items: [...base.items, ...added] };
   }
   const items = new Map<string, Tree>();
-  for (const item of [...below.items, ...added]) {
+  for (const item of [...base.items, ...added]) {
     items.set(rule(item), item);
   }
-  return { ...above, items: [...items.values()] };
+  return { ...override, items: [...items.values()] };
 }
 
 /** Applies the merge tags recursively: removes `!reset` nodes and clears the other tags. */
-function settled({ mark: own, ...tree }: Tree): Tree {
-  if (own === 'reset') {
+function applyTags({ mark: tag, ...tree }: Tree): Tree {
+  if (tag === 'reset') {
     return nullTree(tree.place);
   }
   if (tree.kind === 'scalar') {
     return tree;
   }
   if (tree.kind === 'list') {
-    return { ...tree, items: tree.items.filter(({ mark }) => mark !== 'reset').map(settled) };
+    return { ...tree, items: tree.items.filter(({ mark }) => mark !== 'reset').map(applyTags) };
   }
   const entries = [...tree.entries].flatMap(([key, entry]): [string, Entry][] =>
-    entry.value.mark === 'reset' ? [] : [[key, { ...entry, value: settled(entry.value) }]],
+    entry.value.mark === 'reset' ? [] : [[key, { ...entry, value: applyTags(entry.value) }]],
   );
   return { ...tree, entries: new Map(entries) };
 }
@@ -202,7 +210,7 @@ function asList(tree: Tree): ListTree {
 
 function asLines(tree: Tree): ListTree {
   const items = entriesOf(tree).flatMap(([key, { value }]) =>
-    asList(settled(value))
+    asList(applyTags(value))
       .items.filter((item) => !isNull(item))
       .map((item) => textTree(`${key}=${item.kind === 'scalar' ? item.text : ''}`, item.place)),
   );

@@ -27,9 +27,9 @@ const CAUSES: readonly { readonly isIn: (line: string) => boolean; readonly advi
  * quoted source text, which may be a secret.
  */
 export function adviceFor(text: string, offset: number, message: string): string {
-  const known = causeNear(text, offset);
+  const advice = causeNear(text, offset);
   const first = (message.split('\n')[0] ?? message).replace(/: ".*$/, '');
-  return known ?? first;
+  return advice ?? first;
 }
 
 /** Also checks the previous line, because the parser often fails one line after the mistake. */

@@ -5,7 +5,7 @@ import type { Entry, MergeMark, ScalarTree, Tree } from './tree.ts';
 import { isMergeKey, rangeOfNode } from './yaml-nodes.ts';
 
 /** Maximum total of nodes that aliases expand to, as a guard against alias bombs. */
-const PIECES_MAX = 500_000;
+const EXPANDED_NODES_MAX = 500_000;
 
 interface Built {
   readonly tree: Tree;
@@ -24,7 +24,7 @@ export class TreeBuilder {
   readonly problems: TreeProblem[] = [];
   readonly #text: SourceLocation['text'];
   readonly #anchors = new Map<string, Built>();
-  #repeated = 0;
+  #expandedNodes = 0;
 
   constructor(text: SourceLocation['text']) {
     this.#text = text;
@@ -43,15 +43,15 @@ export class TreeBuilder {
     if (isAlias(node)) {
       const built = this.#anchors.get(node.source);
       if (built === undefined) {
-        this.#report('error', `anchor &${node.source} is not defined before this alias`, this.#place(node));
+        this.#report('error', `anchor &${node.source} is not defined before this alias`, this.#locate(node));
       }
-      this.#repeated += built?.pieces ?? 0;
-      if (this.#repeated > PIECES_MAX) {
+      this.#expandedNodes += built?.pieces ?? 0;
+      if (this.#expandedNodes > EXPANDED_NODES_MAX) {
         throw new RangeError('YAML aliases expand to too many nodes');
       }
       return built ?? leaf(this.#scalar(undefined, node));
     }
-    const built = this.#buildOwn(node);
+    const built = this.#buildNode(node);
     const anchor = isScalar(node) || isMap(node) || isSeq(node) ? node.anchor : undefined;
     if (anchor !== undefined) {
       this.#anchors.set(anchor, built);
@@ -59,21 +59,21 @@ export class TreeBuilder {
     return built;
   }
 
-  #buildOwn(node: unknown): Built {
+  #buildNode(node: unknown): Built {
     const mark = this.#markOf(node);
-    const piece = { place: this.#place(node), ...(mark === undefined ? {} : { mark }) };
+    const common = { place: this.#locate(node), ...(mark === undefined ? {} : { mark }) };
     if (isMap(node)) {
       const { entries, pieces } = this.#entries(node);
-      return { tree: { kind: 'map', entries, ...piece }, pieces };
+      return { tree: { kind: 'map', entries, ...common }, pieces };
     }
     if (isSeq(node)) {
       const items = node.items.map((item) => this.#build(isPair(item) ? item.value : item));
       return {
-        tree: { kind: 'list', items: items.map(({ tree }) => tree), ...piece },
+        tree: { kind: 'list', items: items.map(({ tree }) => tree), ...common },
         pieces: sizeOf(items),
       };
     }
-    return leaf({ ...this.#scalar(isScalar(node) ? node : undefined, node), ...piece });
+    return leaf({ ...this.#scalar(isScalar(node) ? node : undefined, node), ...common });
   }
 
   #entries(map: YAMLMap): { entries: Map<string, Entry>; pieces: number } {
@@ -88,9 +88,9 @@ export class TreeBuilder {
       } else {
         const key = isScalar(pair.key) ? textOf(pair.key) : undefined;
         if (key === undefined) {
-          this.#report('error', 'a key must be a string', this.#place(pair.key));
+          this.#report('error', 'a key must be a string', this.#locate(pair.key));
         } else {
-          entries.set(key, { keyPlace: this.#place(pair.key), value: value.tree });
+          entries.set(key, { keyPlace: this.#locate(pair.key), value: value.tree });
         }
       }
     }
@@ -112,16 +112,17 @@ export class TreeBuilder {
     const { value } = scalar ?? { value: null };
     if (value instanceof Uint8Array) {
       const message = 'the tag !!binary is not supported; write the value as a quoted string';
-      this.#report('error', message, this.#place(node));
+      this.#report('error', message, this.#locate(node));
     }
     const text = scalar === undefined ? '' : textOf(scalar);
-    const known = typeof value === 'bigint' ? Number(value) : value instanceof Object ? text : value;
-    const isPlain = typeof known === 'string' || typeof known === 'number' || typeof known === 'boolean';
+    const normalized = typeof value === 'bigint' ? Number(value) : value instanceof Object ? text : value;
+    const isPlain =
+      typeof normalized === 'string' || typeof normalized === 'number' || typeof normalized === 'boolean';
     return {
       kind: 'scalar',
       text,
-      value: isPlain ? known : null,
-      place: this.#place(node),
+      value: isPlain ? normalized : null,
+      place: this.#locate(node),
     };
   }
 
@@ -131,12 +132,12 @@ export class TreeBuilder {
       return tag === '!reset' ? 'reset' : 'override';
     }
     if (tag?.startsWith('!') === true && tag !== '!') {
-      this.#report('warning', `the tag ${tag} is not supported and is ignored`, this.#place(node));
+      this.#report('warning', `the tag ${tag} is not supported and is ignored`, this.#locate(node));
     }
     return undefined;
   }
 
-  #place(node: unknown): SourceLocation {
+  #locate(node: unknown): SourceLocation {
     return { text: this.#text, range: rangeOfNode(node) ?? [0, 0] };
   }
 }

@@ -9,12 +9,12 @@ export type Tree = ScalarTree | ListTree | MapTree;
 /** The merge tag of a node: `!reset` or `!override`. */
 export type MergeMark = 'reset' | 'override';
 
-interface Piece {
+interface BaseNode {
   readonly place: SourceLocation;
   readonly mark?: MergeMark;
 }
 
-export interface ScalarTree extends Piece {
+export interface ScalarTree extends BaseNode {
   readonly kind: 'scalar';
   /** The text as written: `1.10`, `0440`, `yes`. Empty for null. */
   readonly text: string;
@@ -24,7 +24,7 @@ export interface ScalarTree extends Piece {
   readonly written?: string;
 }
 
-export interface ListTree extends Piece {
+export interface ListTree extends BaseNode {
   readonly kind: 'list';
   readonly items: readonly Tree[];
 }
@@ -34,21 +34,21 @@ export interface Entry {
   readonly value: Tree;
 }
 
-export interface MapTree extends Piece {
+export interface MapTree extends BaseNode {
   readonly kind: 'map';
   readonly entries: ReadonlyMap<string, Entry>;
 }
 
-export function textTree(text: string, place: SourceLocation): ScalarTree {
-  return { kind: 'scalar', text, value: text, place };
+export function textTree(text: string, location: SourceLocation): ScalarTree {
+  return { kind: 'scalar', text, value: text, place: location };
 }
 
-export function nullTree(place: SourceLocation): ScalarTree {
-  return { kind: 'scalar', text: '', value: null, place };
+export function nullTree(location: SourceLocation): ScalarTree {
+  return { kind: 'scalar', text: '', value: null, place: location };
 }
 
-export function mapTree(entries: ReadonlyMap<string, Entry>, place: SourceLocation): MapTree {
-  return { kind: 'map', entries, place };
+export function mapTree(entries: ReadonlyMap<string, Entry>, location: SourceLocation): MapTree {
+  return { kind: 'map', entries, place: location };
 }
 
 export const isNull = (tree: Tree | undefined): boolean => tree?.kind === 'scalar' && tree.value === null;
@@ -76,13 +76,13 @@ export function entriesOf(tree: Tree | undefined): readonly (readonly [string, E
 }
 
 /** Serializes a tree without its locations, for comparison. */
-export function meaningOf(tree: Tree): string {
+export function fingerprintOf(tree: Tree): string {
   if (tree.kind === 'scalar') {
     return JSON.stringify(tree.text);
   }
   return tree.kind === 'list'
-    ? `[${tree.items.map(meaningOf).join()}]`
-    : `{${[...tree.entries].map(([key, { value }]) => `${JSON.stringify(key)}:${meaningOf(value)}`).join()}}`;
+    ? `[${tree.items.map(fingerprintOf).join()}]`
+    : `{${[...tree.entries].map(([key, { value }]) => `${JSON.stringify(key)}:${fingerprintOf(value)}`).join()}}`;
 }
 
 /** Returns a copy with the given entries replaced. An undefined value removes the entry. */
@@ -99,18 +99,18 @@ export function withEntries(tree: MapTree, changes: Iterable<readonly [string, T
 }
 
 /** Returns the location of a path, or of its deepest existing ancestor. */
-export function placeAt(root: Tree, path: DocumentPath, atKey = false): SourceLocation {
+export function locationAt(root: Tree, path: DocumentPath, atKey = false): SourceLocation {
   let tree = root;
-  let place = root.place;
+  let location = root.place;
   for (const [depth, step] of path.entries()) {
     const entry = tree.kind === 'map' ? tree.entries.get(String(step)) : undefined;
     const next = entry?.value ?? childOf(tree, step);
     if (next === undefined) {
       break;
     }
-    const isKeyWanted = (atKey && depth === path.length - 1) || isNull(next);
-    place = isKeyWanted ? (entry?.keyPlace ?? next.place) : next.place;
+    const usesKey = (atKey && depth === path.length - 1) || isNull(next);
+    location = usesKey ? (entry?.keyPlace ?? next.place) : next.place;
     tree = next;
   }
-  return place;
+  return location;
 }

@@ -15,10 +15,8 @@ export interface NodeProblem {
  */
 export function nodeProblems(document: Document): NodeProblem[] {
   const problems: NodeProblem[] = [];
-  const waiting: { readonly node: unknown; readonly depth: number }[] = [
-    { node: document.contents, depth: 1 },
-  ];
-  for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+  const stack: { readonly node: unknown; readonly depth: number }[] = [{ node: document.contents, depth: 1 }];
+  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
     const { node, depth } = next;
     if (!isCollection(node)) {
       continue;
@@ -32,7 +30,7 @@ export function nodeProblems(document: Document): NodeProblem[] {
     }
     for (const item of node.items) {
       for (const inner of isPair(item) ? [item.key, item.value] : [item]) {
-        waiting.push({ node: inner, depth: depth + 1 });
+        stack.push({ node: inner, depth: depth + 1 });
       }
     }
   }
@@ -66,19 +64,19 @@ function duplicateKeys(map: YAMLMap): NodeProblem[] {
 export function aliasTargets(document: Document): ReadonlyMap<unknown, unknown> {
   const targets = new Map<unknown, unknown>();
   const anchors = new Map<string, unknown>();
-  const waiting: unknown[] = [document.contents];
-  while (waiting.length > 0) {
-    const node = waiting.pop();
+  const stack: unknown[] = [document.contents];
+  while (stack.length > 0) {
+    const node = stack.pop();
     if (isAlias(node)) {
       targets.set(node, anchors.get(node.source));
     } else if (isPair(node)) {
-      waiting.push(node.value, node.key);
+      stack.push(node.value, node.key);
     } else if (isScalar(node) || isCollection(node)) {
       if (node.anchor !== undefined) {
         anchors.set(node.anchor, node);
       }
       if (isCollection(node)) {
-        waiting.push(...node.items.toReversed());
+        stack.push(...node.items.toReversed());
       }
     }
   }
@@ -89,21 +87,21 @@ export function aliasTargets(document: Document): ReadonlyMap<unknown, unknown> 
 export function valuesUnder(targets: ReadonlyMap<unknown, unknown>, node: unknown, key?: string): unknown[] {
   const found: unknown[] = [];
   const seen = new Set<unknown>();
-  const waiting = [node];
-  const resolved = (one: unknown): unknown => (isAlias(one) ? targets.get(one) : one);
-  for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+  const stack = [node];
+  const resolved = (candidate: unknown): unknown => (isAlias(candidate) ? targets.get(candidate) : candidate);
+  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
     const map = resolved(next);
     if (seen.has(map)) {
       continue;
     }
     seen.add(map);
     if (isSeq(map)) {
-      map.items.forEach((item) => waiting.push(item));
+      map.items.forEach((item) => stack.push(item));
     }
     for (const pair of isMap(map) ? map.items : []) {
       const name = isScalar(pair.key) ? pair.key.value : undefined;
       if (name === '<<' || isMergeKey(pair.key)) {
-        waiting.push(pair.value);
+        stack.push(pair.value);
       } else if (key === undefined || name === key) {
         found.push(resolved(pair.value));
       }

@@ -1,7 +1,7 @@
 import { LineCounter, parseAllDocuments, type Document, type ScalarTag } from 'yaml';
 
 import { DIAGNOSTICS_MAX, type Finding, type SourceLocation, type Report } from '../diagnostics.ts';
-import { withPlainBlanks } from '../text/plain-blanks.ts';
+import { normalizeSpaces } from '../text/plain-blanks.ts';
 import { adviceFor } from './syntax-advice.ts';
 import { TreeBuilder } from './tree-builder.ts';
 import type { Tree } from './tree.ts';
@@ -23,8 +23,8 @@ export class YamlText {
   readonly documents: readonly Document[];
   readonly #lines = new LineCounter();
 
-  constructor(written: string, file?: string) {
-    const text = withPlainBlanks(written);
+  constructor(source: string, file?: string) {
+    const text = normalizeSpaces(source);
     this.text = text;
     if (file !== undefined) {
       this.file = file;
