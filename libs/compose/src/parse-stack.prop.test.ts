@@ -6,7 +6,7 @@ import { testSize } from '@skep/kernel/testing';
 import { exportStack } from './export/export-stack.ts';
 import { stackOfOne } from './export/stack-of-one.ts';
 import { parseStack, type StackResult, type StackSpecs } from './parse-stack.ts';
-import { composeFileArbitrary } from './testing/some-file.ts';
+import { composeFileArbitrary } from './testing/compose-file-arbitrary.ts';
 import { decodeText } from './text/decode-text.ts';
 
 /*

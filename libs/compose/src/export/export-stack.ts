@@ -3,9 +3,9 @@ import { Document, visit } from 'yaml';
 import { defined, escapeControls } from '@skep/kernel';
 import { STACK_LABEL, type NetworkSpec, type ServiceSpec } from '@skep/model';
 
-import { keyInStack } from '../specs/stack-scope.ts';
+import { keyInStack } from '../specs/stack-context.ts';
 import { UNCHANGED } from '../stored-text.ts';
-import { hasUnicodeSpaces } from '../text/plain-blanks.ts';
+import { hasUnicodeSpaces } from '../text/unicode-spaces.ts';
 import { exportService } from './export-service.ts';
 import { ObjectKeys } from './object-keys.ts';
 import { withoutLabels } from './format.ts';

@@ -1,7 +1,7 @@
 import { STACK_IMAGES } from '../builtin-variables.ts';
 import type { ComposeFile, ComposeService } from '../shape/compose-file.ts';
 import { imageOf, isImageName } from './image-name.ts';
-import type { StackContext } from './stack-scope.ts';
+import type { StackContext } from './stack-context.ts';
 
 /** Maps the image names in a Compose file to built images: `shop-web` to `shop-web@sha256:...`. */
 export type BuiltImages = ReadonlyMap<string, string>;

@@ -10,7 +10,7 @@ import { toHostAccess } from './host-access.ts';
 import { toMounts } from './mounts.ts';
 import { payloadReferences } from './payloads.ts';
 import { toSecurity } from './security-options.ts';
-import { toRecord, type StackContext } from './stack-scope.ts';
+import { toRecord, type StackContext } from './stack-context.ts';
 import { toTuning } from './tuning.ts';
 
 export function toContainer(key: string, service: ComposeService, context: StackContext): ContainerSpec {

@@ -5,7 +5,7 @@ import { UNCHANGED } from '../stored-text.ts';
 import { readEnvFile } from '../files/env-files.ts';
 import { withLiteralBraces } from './literal-braces.ts';
 import { notSent } from './payloads.ts';
-import { toRecord, type StackContext } from './stack-scope.ts';
+import { toRecord, type StackContext } from './stack-context.ts';
 
 type EnvFileReference = NonNullable<ComposeService['env_file']>[number];
 

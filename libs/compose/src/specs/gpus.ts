@@ -4,7 +4,7 @@ import type { GpuRequest } from '@skep/model';
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
 import type { LongGpu } from '../shape/runtime-keys.ts';
-import type { StackContext } from './stack-scope.ts';
+import type { StackContext } from './stack-context.ts';
 
 type ComposeDevice = NonNullable<ComposeService['devices']>[number];
 

@@ -4,7 +4,7 @@ import type { ContainerHook, ContainerHooks } from '@skep/model';
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
 import { valuesOf } from './environment.ts';
-import type { StackContext } from './stack-scope.ts';
+import type { StackContext } from './stack-context.ts';
 
 type ComposeHook = NonNullable<ComposeService['post_start']>[number];
 

@@ -5,7 +5,7 @@ import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
 import { noEffect } from '../warnings.ts';
 import { cdiNameOf, toGpus } from './gpus.ts';
-import { lastOfEach, type StackContext } from './stack-scope.ts';
+import { lastOfEach, type StackContext } from './stack-context.ts';
 
 /** Returns the host access options of a container, or undefined if it has none. */
 export function toHostAccess(

@@ -1,7 +1,7 @@
 import type { DocumentPath, Report } from '../diagnostics.ts';
 import type { ComposeFile, ComposeService, LongVolume } from '../shape/compose-file.ts';
 import { targetOf } from './short-syntax.ts';
-import { lastOfEach } from './stack-scope.ts';
+import { lastOfEach } from './stack-context.ts';
 
 type Volume = string | LongVolume;
 

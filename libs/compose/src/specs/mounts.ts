@@ -3,8 +3,8 @@ import { STACK_LABEL, bindRecursion, type ImageMount, type Mount, type ServiceSp
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService, ComposeVolume, LongVolume } from '../shape/compose-file.ts';
-import { findDataDirectories, convertRelativeMount, type RelativeBind } from './beside.ts';
-import type { BundledFile } from './brought-files.ts';
+import { findDataDirectories, convertRelativeMount, type RelativeBind } from './relative-mounts.ts';
+import type { BundledFile } from './bundled-files.ts';
 import { isImageName } from './image-name.ts';
 import {
   accessOfShort,
@@ -15,7 +15,7 @@ import {
   targetOf,
   unknownOptions,
 } from './short-syntax.ts';
-import { declaredName, lastOfEach, toRecord, type StackContext } from './stack-scope.ts';
+import { declaredName, lastOfEach, toRecord, type StackContext } from './stack-context.ts';
 
 export interface ServiceMounts {
   readonly mounts: Mount[] | undefined;

@@ -12,7 +12,7 @@ import {
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeNetwork, ComposeService } from '../shape/compose-file.ts';
 import { noEffect } from '../warnings.ts';
-import { declaredName, toRecord, scopedName, type StackContext } from './stack-scope.ts';
+import { declaredName, toRecord, scopedName, type StackContext } from './stack-context.ts';
 
 const DEFAULT = 'default';
 

@@ -11,8 +11,8 @@ import type { DocumentPath } from '../diagnostics.ts';
 import { pathFrom } from '../files/stack-files.ts';
 import type { ComposePayload, ComposeService } from '../shape/compose-file.ts';
 import { UNCHANGED } from '../stored-text.ts';
-import type { BundledFile } from './brought-files.ts';
-import { declaredName, lastOfEach, toRecord, type StackContext } from './stack-scope.ts';
+import type { BundledFile } from './bundled-files.ts';
+import { declaredName, lastOfEach, toRecord, type StackContext } from './stack-context.ts';
 
 /** A secret or config that a stack creates or refers to. */
 export interface PayloadSpec {

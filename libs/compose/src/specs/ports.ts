@@ -4,7 +4,7 @@ import type { PortConfig } from '@skep/model';
 import type { DocumentPath, Report } from '../diagnostics.ts';
 import type { ComposeService, LongPort } from '../shape/compose-file.ts';
 import { parseShortPort, publishingOn } from './short-syntax.ts';
-import { lastOfEach, type StackContext } from './stack-scope.ts';
+import { lastOfEach, type StackContext } from './stack-context.ts';
 
 const PORT_MAX = 65_535;
 

@@ -5,7 +5,7 @@ import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
 import { decodeText } from '../text/decode-text.ts';
 import { notSent } from './payloads.ts';
-import type { StackContext } from './stack-scope.ts';
+import type { StackContext } from './stack-context.ts';
 
 type Privileges = NonNullable<ContainerSpec['privileges']>;
 type Confinement = Pick<HostAccess, 'appArmorProfile' | 'systemPaths'>;

@@ -18,7 +18,7 @@ import { toContainer } from './container.ts';
 import { toAttachments } from './networks.ts';
 import { toPorts } from './ports.ts';
 import { toResources } from './resources.ts';
-import { STACK_IMAGE_LABEL, toRecord, scopedName, type StackContext } from './stack-scope.ts';
+import { STACK_IMAGE_LABEL, toRecord, scopedName, type StackContext } from './stack-context.ts';
 
 /** Converts a Compose service to a service spec. Invalid settings are reported and omitted. */
 export function toServiceSpec(key: string, service: ComposeService, context: StackContext): ServiceSpec {

@@ -1,4 +1,4 @@
-import { substitute, variablesIn } from './template.ts';
+import { substitute, variablesIn } from './substitute.ts';
 
 export interface EnvFileOptions {
   /** Looks up the variables that values refer to. */

@@ -1,5 +1,5 @@
 import type { DocumentPath, Finding, Report } from '../diagnostics.ts';
-import { substitute, variablesIn } from '../text/template.ts';
+import { substitute, variablesIn } from '../text/substitute.ts';
 import { childOf, entriesOf, isExtension, isNull, type ScalarTree, type Tree } from './tree.ts';
 
 /** The names of the variables that a stack refers to. */

@@ -1,7 +1,7 @@
 import { LineCounter, parseAllDocuments, type Document, type ScalarTag } from 'yaml';
 
 import { DIAGNOSTICS_MAX, type Finding, type SourceLocation, type Report } from '../diagnostics.ts';
-import { normalizeSpaces } from '../text/plain-blanks.ts';
+import { normalizeSpaces } from '../text/unicode-spaces.ts';
 import { adviceFor } from './syntax-advice.ts';
 import { TreeBuilder } from './tree-builder.ts';
 import type { Tree } from './tree.ts';

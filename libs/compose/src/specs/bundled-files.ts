@@ -4,7 +4,7 @@ import { CONFIG_BYTES_MAX, SECRET_BYTES_MAX, STACK_LABEL, type FileTarget } from
 import { normalizePath } from '../files/stack-files.ts';
 import type { ListedFile } from '../files/listing.ts';
 import type { PayloadSpec } from './payloads.ts';
-import { scopedName, type StackContext } from './stack-scope.ts';
+import { scopedName, type StackContext } from './stack-context.ts';
 
 /** The label of a config or secret that was created from a mounted file: `mode:uid:gid:path`. */
 export const FILE_LABEL = 'skep.file';

@@ -2,7 +2,7 @@ import type { Report } from '../diagnostics.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
 import type { KeyValues } from '../shape/scalars.ts';
 import type { StackFiles } from '../files/stack-files.ts';
-import type { BundledFiles } from './brought-files.ts';
+import type { BundledFiles } from './bundled-files.ts';
 import type { BuiltImages } from './built-images.ts';
 import type { DataDirectories } from './data-directories.ts';
 import type { Relations } from './relations.ts';

@@ -1,4 +1,4 @@
-import { keyInStack, type StackContext } from './stack-scope.ts';
+import { keyInStack, type StackContext } from './stack-context.ts';
 
 /** For a single-service file, rejects other services and any network, secret or config that is not external. */
 export function checkSingleService({ service, stackName, file, report }: StackContext): void {

@@ -1,7 +1,7 @@
 import { hostRequirementsOf, type ServiceSpec } from '@skep/model';
 
 import { locationAt, type Tree } from '../tree/tree.ts';
-import { sourceOf } from './issue-places.ts';
+import { sourceOf } from './field-sources.ts';
 
 /** Source positions by `<service> <spec field>`, with field paths as in `HostRequirement.path`. */
 export type FieldPositions = ReadonlyMap<string, { readonly line: number; readonly column: number }>;

@@ -5,9 +5,9 @@ import { normalizePath } from '../files/stack-files.ts';
 import type { ListedFile } from '../files/listing.ts';
 import { HOME, STACK_FOLDER } from '../builtin-variables.ts';
 import { listNames } from '../warnings.ts';
-import { isPrivate, NOT_FOUND_REASON, type BundledFile } from './brought-files.ts';
+import { isPrivate, NOT_FOUND_REASON, type BundledFile } from './bundled-files.ts';
 import type { Writer } from './data-directories.ts';
-import type { StackContext } from './stack-scope.ts';
+import type { StackContext } from './stack-context.ts';
 
 interface RelativeMount extends Mount {
   readonly source: string;

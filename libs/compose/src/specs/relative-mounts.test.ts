@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { exportStack } from '../export/export-stack.ts';
 import { formatListing } from '../files/listing.ts';
 import { parseStack, type StackInput, type StackSpecs } from '../parse-stack.ts';
-import { FILE_LABEL } from './brought-files.ts';
+import { FILE_LABEL } from './bundled-files.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
