@@ -30,13 +30,13 @@ import {
   type AgentConfig,
   type CommandLine,
 } from './config.ts';
-import { getActivatedSockets, withInheritableSockets } from './supervise/socket-activation.ts';
-import { takeHostService } from './supervise/host-service.ts';
-import { isHostShuttingDown } from './supervise/host-shutdown.ts';
-import { releaseMemoryWhenIdle, processMemory } from './supervise/idle-memory.ts';
-import { rejectPendingConnections } from './supervise/reject-pending.ts';
+import { getActivatedSockets, withInheritableSockets } from './supervise/systemd/socket-activation.ts';
+import { takeHostService } from './supervise/systemd/host-service.ts';
+import { isHostShuttingDown } from './supervise/systemd/host-shutdown.ts';
+import { releaseMemoryWhenIdle, processMemory } from './supervise/heap/idle-memory.ts';
+import { rejectPendingConnections } from './supervise/systemd/reject-pending.ts';
 import { Swarmd } from './swarmd.ts';
-import { formatRecord, isProcessAlive, parseRecord, recordProcess } from './supervise/process-record.ts';
+import { formatRecord, isProcessAlive, parseRecord, recordProcess } from './supervise/host/process-record.ts';
 
 /** Shutdown deadline; containers keep running. During a host shutdown, systemd enforces the deadline instead. */
 const STOP_TIMEOUT_MS = 10_000;

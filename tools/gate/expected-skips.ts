@@ -18,8 +18,8 @@ const inVirtualMachine = { reason: 'needs a virtual machine: npm run soak -- vm'
 
 /** Every skip that is allowed. `npm test` installs docker and promtool, so only `npm run check` can lack them. */
 const RULES: readonly SkipRule[] = [
-  { file: 'agent/src/supervise/systemd.itest.ts', ...inVirtualMachine },
-  { file: 'agent/src/supervise/reboot.itest.ts', ...inVirtualMachine },
+  { file: 'agent/src/supervise/systemd/systemd.itest.ts', ...inVirtualMachine },
+  { file: 'agent/src/supervise/systemd/reboot.itest.ts', ...inVirtualMachine },
   { file: 'agent/src/volume/nfs.itest.ts', ...inVirtualMachine },
   { file: 'tests/packaging/machine.itest.ts', ...inVirtualMachine },
   { file: 'tests/packaging/servers.itest.ts', ...inVirtualMachine },

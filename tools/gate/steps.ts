@@ -300,7 +300,7 @@ function virtualMachineJobs(): readonly Job[] {
   const image = `${MACHINE_FOLDER}/skep-machine_${MACHINE_VERSION}_${architecture}.tar`;
   return [
     inGuest('vm-engine', []),
-    inGuest('vm-systemd', itests('agent/src/supervise', 'systemd', 'reboot')),
+    inGuest('vm-systemd', itests('agent/src/supervise/systemd', 'systemd', 'reboot')),
     command('vm', 'vm-machine-image', [...NODE, 'tools/package.mjs', ...packageArgs], common),
     { ...onHost('machine', { SKEP_MACHINE_IMAGE: image }), needs: ['vm-machine-image'] },
     onHost('servers', { SKEP_SERVERS: '1' }),

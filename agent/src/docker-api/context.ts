@@ -4,7 +4,7 @@ import type { ProxySettings } from '@skep/io/proxy';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NetworkApi, NetworkDetails } from '../network/api/network-api.ts';
-import type { NodeControl } from '../supervise/node-control.ts';
+import type { NodeControl } from '../supervise/membership/node-control.ts';
 import type { SwarmApi } from './swarm/swarm-api.ts';
 
 /** Version information reported by `/version` and `/info`. */

@@ -7,7 +7,7 @@ import { SwarmError } from '@skep/kernel';
 import type { ObservedCondition } from '@skep/model';
 import type { Logger } from 'pino';
 
-import type { NodeControl } from '../supervise/node-control.ts';
+import type { NodeControl } from '../supervise/membership/node-control.ts';
 import { sendError, sendProblem } from './problem.ts';
 import { proxyRequest, proxyUpgrade, rejectUpgrade } from './proxy.ts';
 import {

@@ -18,7 +18,7 @@ import {
 import { ImagePuller, type ImagePullerOptions } from './pull/image-puller.ts';
 import { dialManager, managerClient } from './rpc/manager-client.ts';
 import { NetworkFollower } from './network-follower.ts';
-import { portConflictParams } from './report/port-conflicts.ts';
+import { portConflictParams } from './report/node-conditions.ts';
 import { StatusReporter } from './report/status-reporter.ts';
 import { SessionClient } from './rpc/session-client.ts';
 import { TASK_ID_LABEL } from './task/task-container.ts';

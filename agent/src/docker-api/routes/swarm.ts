@@ -12,7 +12,7 @@ import {
 } from '@skep/docker-api';
 import { SwarmError, defined, isDeepEqual, replacingPatch } from '@skep/kernel';
 
-import type { SwarmInitOptions, SwarmJoinOptions } from '../../supervise/node-control.ts';
+import type { SwarmInitOptions, SwarmJoinOptions } from '../../supervise/membership/node-control.ts';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { Route } from '../http/router.ts';

@@ -15,7 +15,7 @@ import {
 import { isSwarmError, unwrap } from '@skep/kernel';
 
 import type { EngineEvent } from '../../engine/api/engine-api.ts';
-import type { NodeControlInfo } from '../../supervise/node-control.ts';
+import type { NodeControlInfo } from '../../supervise/membership/node-control.ts';
 import { callAt } from '../call-at.ts';
 import type { DockerApiContext } from '../context.ts';
 import { eventToJsonLine, matchesEvent } from '../convert/event-json.ts';

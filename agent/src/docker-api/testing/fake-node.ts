@@ -5,7 +5,7 @@ import type {
   NodeControlInfo,
   SwarmInitOptions,
   SwarmJoinOptions,
-} from '../../supervise/node-control.ts';
+} from '../../supervise/membership/node-control.ts';
 
 const INACTIVE: NodeControlInfo = {
   state: 'inactive',

@@ -1,6 +1,6 @@
 import koffi from 'koffi';
 
-import { unixAddress } from '../notify-socket.ts';
+import { unixAddress } from '../systemd/notify-socket.ts';
 
 const libc = koffi.load('libc.so.6');
 const socket = libc.func('int socket(int domain, int type, int protocol)');

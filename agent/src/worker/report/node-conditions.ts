@@ -3,6 +3,17 @@ import { isDeepStrictEqual } from 'node:util';
 import { sessionSupports, type ObservedCondition } from '@skep/model';
 import { type ConditionReport } from '@skep/wire';
 
+/** Keeps the list within the size limit of a condition's parameter. */
+const PORTS_MAX = 80;
+
+/**
+ * Returns the parameters of the `portConflict` condition for ports such as `tcp/8080`, or undefined if there are none.
+ */
+export function portConflictParams(held: ReadonlySet<string>): Record<string, string> | undefined {
+  const ports = [...held].map((key) => key.split('/').reverse().join('/')).sort();
+  return ports.length === 0 ? undefined : { ports: ports.slice(0, PORTS_MAX).join(', ') };
+}
+
 /** The conditions that this host observes. Reports them to the leader while there is a session. */
 export class NodeConditions {
   readonly #byKind = new Map<string, ObservedCondition>();

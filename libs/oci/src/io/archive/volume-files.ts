@@ -38,10 +38,10 @@ const NAME_BYTES_MAX = 255;
 
 /** Lists a directory. @throws SwarmError `not_found`, or `invalid_argument` if it is not a directory. */
 export function listDirectory(path: string, entriesMax: number): DirectoryListing {
-  const parentPath = absolute(path);
-  assertDirectory(mustStat(parentPath, path), parentPath);
+  const directoryPath = absolute(path);
+  assertDirectory(mustStat(directoryPath, path), directoryPath);
   const names: string[] = [];
-  const directory = opendirSync(parentPath);
+  const directory = opendirSync(directoryPath);
   let isCut = false;
   try {
     for (let entry = directory.readSync(); entry !== null; entry = directory.readSync()) {
@@ -55,7 +55,7 @@ export function listDirectory(path: string, entriesMax: number): DirectoryListin
     directory.closeSync();
   }
   const entries = names.sort().flatMap((name) => {
-    const target = posix.join(parentPath, name);
+    const target = posix.join(directoryPath, name);
     const stats = lstatSync(target, { throwIfNoEntry: false });
     return stats === undefined
       ? []
@@ -106,14 +106,14 @@ export async function replaceFile(path: string, source: Readable): Promise<void>
     assertFile(old, requested);
   }
   const target = old === undefined ? requested : realpathSync.native(requested);
-  const parentPath = posix.dirname(target);
-  const parent = mustStat(parentPath, parentPath);
-  assertDirectory(parent, parentPath);
+  const directoryPath = posix.dirname(target);
+  const parent = mustStat(directoryPath, directoryPath);
+  assertDirectory(parent, directoryPath);
   if (Buffer.byteLength(posix.basename(target)) > NAME_BYTES_MAX) {
     throw new SwarmError('invalid_argument', `a file name can have at most ${String(NAME_BYTES_MAX)} bytes`);
   }
   const owner = old ?? parent;
-  const temporary = posix.join(parentPath, `.${randomBytes(8).toString('hex')}.part`);
+  const temporary = posix.join(directoryPath, `.${randomBytes(8).toString('hex')}.part`);
   const fd = openSync(temporary, 'wx', 0o600);
   try {
     try {

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 
 import { expect, onTestFinished, test } from 'vitest';
 
-import { registryPool } from './registry-pool.ts';
+import { registryPool } from './registry-connection.ts';
 
 test('blocks loopback URLs unless the registry itself is on loopback', async () => {
   let connections = 0;

@@ -1,9 +1,9 @@
 import type { Readable } from 'node:stream';
-import type { HttpPool } from '@skep/io/http-pool';
+import { HttpPool } from '@skep/io/http-pool';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import { describeConnectionFailure } from '../../core/connection-failure.ts';
 import { RegistryAuthenticator, type Credentials, type TokenFetch } from './registry-auth.ts';
-import { isInsecureRegistry, registryHost, type RegistryConfig } from './registry-config.ts';
+import { isInsecureRegistry, registryHost, trustedCas, type RegistryConfig } from './registry-config.ts';
 import {
   DEFAULT_TIMEOUTS,
   RegistryRateLimits,
@@ -11,7 +11,21 @@ import {
   type RegistryTimeouts,
 } from './rate-limit.ts';
 import { discard, headerOf, toError, type RegistryResponse } from './registry-response.ts';
-import { registryPool } from './registry-pool.ts';
+import { guardLoopback } from './loopback-guard.ts';
+
+const CONNECTIONS_MAX = 8;
+
+/** Returns the connection pool for the registry or mirror at `host`, and for its storage and token services. */
+export function registryPool(host: string, config: RegistryConfig, isInsecure: boolean): HttpPool {
+  return HttpPool.remote({
+    connections: CONNECTIONS_MAX,
+    proxies: config.proxies ?? {},
+    ca: trustedCas(host, config),
+    proxyCa: (proxyHost) => trustedCas(proxyHost, config),
+    isInsecure,
+    checkHost: guardLoopback(host),
+  });
+}
 
 const REDIRECTS_MAX = 5;
 /** Idle timeout of a response body, after which the transfer is resumed. */

@@ -1,0 +1,13 @@
+import { readFileSync } from 'node:fs';
+
+import { expect, test } from 'vitest';
+
+import { EXPOSE_GC_FLAG, SEMI_SPACE_FLAG } from './heap-flags.ts';
+
+test.each(['bin/swarmd', 'npm/start.sh', 'systemd/skep.service'])(
+  'packaging/%s passes the heap flags, so swarmd does not re-execute',
+  (file) => {
+    const text = readFileSync(new URL(`../../../../packaging/${file}`, import.meta.url), 'utf8');
+    expect(text).toContain(` ${SEMI_SPACE_FLAG} ${EXPOSE_GC_FLAG} `);
+  },
+);

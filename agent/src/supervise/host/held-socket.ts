@@ -1,0 +1,124 @@
+import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import type { Server } from 'node:net';
+
+import { close } from '@skep/io/libc/file';
+import { pidfdGetfd, pidfdOpen } from '@skep/io/libc/process';
+
+import { reapLater, startProgram } from '../../process/posix-spawn.ts';
+import {
+  formatRecord,
+  isProcessAlive,
+  parseRecord,
+  recordProcess,
+  type ProcessRecord,
+} from './process-record.ts';
+
+/** The socket's descriptor in the holder process. */
+const HELD_FD = 3;
+
+/**
+ * A listening Unix socket that outlives its server, so that bind mounts of it in containers keep working. An idle
+ * holder process keeps it open, and the next server copies the descriptor from there. New connections wait in the
+ * backlog.
+ */
+export class HeldSocket {
+  readonly #path: string;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  get #recordPath(): string {
+    return `${this.#path}.holder`;
+  }
+
+  /** Listens on the previous server's socket, or on a new one. */
+  async listen(server: Server): Promise<void> {
+    const fd = this.#takeOver();
+    if (fd !== undefined) {
+      await startListening(server, { fd });
+      return;
+    }
+    this.release();
+    // Node.js unlinks the listen path when the server closes, so listen on a temporary path and rename it.
+    const temporaryPath = `${this.#path}.new`;
+    rmSync(temporaryPath, { force: true });
+    await startListening(server, { path: temporaryPath });
+    renameSync(temporaryPath, this.#path);
+    this.#startHolder(server);
+  }
+
+  /** Kills the holder and removes the socket. */
+  release(): void {
+    this.endHolder();
+    rmSync(this.#path, { force: true });
+  }
+
+  /** Kills the holder and keeps the socket, for example when systemd has taken it over. */
+  endHolder(): void {
+    const holder = this.#holder();
+    if (holder !== undefined) {
+      process.kill(holder.pid, 'SIGKILL');
+    }
+    rmSync(this.#recordPath, { force: true });
+  }
+
+  #holder(): ProcessRecord | undefined {
+    const record = parseRecord(this.#readRecord()[0]);
+    return record !== undefined && isProcessAlive(record) ? record : undefined;
+  }
+
+  /** Returns the holder's process record and the inode of its socket. */
+  #readRecord(): readonly [string, string] {
+    const [process = '', inode = ''] = existsSync(this.#recordPath)
+      ? readFileSync(this.#recordPath, 'utf8').split('\n')
+      : [];
+    return [process, inode];
+  }
+
+  get #inode(): string {
+    return String(statSync(this.#path, { throwIfNoEntry: false })?.ino);
+  }
+
+  #takeOver(): number | undefined {
+    const holder = this.#holder();
+    // An older version may have replaced the socket in the meantime.
+    if (holder === undefined || this.#readRecord()[1] !== this.#inode) {
+      return undefined;
+    }
+    const process = pidfdOpen(holder.pid, 0);
+    const fd = process < 0 ? -1 : pidfdGetfd(process, HELD_FD, 0);
+    if (process >= 0) {
+      close(process);
+    }
+    return fd < 0 ? undefined : fd;
+  }
+
+  #startHolder(server: Server): void {
+    const { fd } = (server as unknown as { readonly _handle: { readonly fd: number } })._handle;
+    const pid = startProgram({
+      command: 'sleep',
+      args: ['infinity'],
+      directory: '/',
+      isSessionLeader: true,
+      descriptors: new Map([[HELD_FD, fd]]),
+      environment: { PATH: process.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin' },
+    });
+    reapLater(pid);
+    writeFileSync(this.#recordPath, `${formatRecord(recordProcess(pid))}${this.#inode}\n`, { mode: 0o600 });
+  }
+}
+
+/** Starts listening and resolves when the server is ready. */
+export function startListening(
+  server: Server,
+  address: { readonly fd: number } | { readonly path: string },
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    server.once('error', reject);
+    server.listen(address, () => {
+      server.off('error', reject);
+      resolve();
+    });
+  });
+}

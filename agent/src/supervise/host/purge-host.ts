@@ -1,0 +1,19 @@
+import type { EngineApi } from '../../engine/api/engine-api.ts';
+import type { NetworkApi } from '../../network/api/network-api.ts';
+
+/** Removes every container, volume and network of this host. */
+export async function purgeHost({
+  engine,
+  networks,
+}: {
+  readonly engine: Pick<EngineApi, 'containers' | 'volumes'>;
+  readonly networks: Pick<NetworkApi, 'removeAll'>;
+}): Promise<void> {
+  const containers = await engine.containers.list({ all: true });
+  await Promise.all(
+    containers.map(({ id }) => engine.containers.remove(id, { force: true, removeVolumes: true })),
+  );
+  const volumes = await engine.volumes.list();
+  await Promise.all(volumes.map(({ name }) => engine.volumes.remove(name, { force: true })));
+  await networks.removeAll();
+}

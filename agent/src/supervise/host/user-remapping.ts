@@ -1,0 +1,65 @@
+import { existsSync, readFileSync } from 'node:fs';
+
+import { runSync } from '@skep/io/process';
+import { SwarmError, errorMessage } from '@skep/kernel';
+import type { IdMap } from '@skep/oci';
+
+import {
+  DEFAULT_REMAP_USER,
+  nextFreeRange,
+  resolveIdMap,
+  type AccountFiles,
+} from '../../engine/state/subordinate-ids.ts';
+import { ensureServiceUser } from './service-user.ts';
+
+/**
+ * Returns the ID map for `--userns-remap`. For `default`, creates the user and its subordinate IDs if needed, as Docker
+ * does.
+ * @throws SwarmError `invalid_argument` with the flag, the reason and a hint.
+ */
+export function readUserRemapping(flag: string): IdMap {
+  if (flag === 'default') {
+    ensureDefaultUser();
+  }
+  const resolved = resolveIdMap(flag, readAccountFiles());
+  if (!resolved.ok) {
+    throw resolved.error;
+  }
+  return resolved.value;
+}
+
+function readAccountFiles(): AccountFiles {
+  const read = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+  return {
+    passwd: read('/etc/passwd'),
+    group: read('/etc/group'),
+    subuid: read('/etc/subuid'),
+    subgid: read('/etc/subgid'),
+  };
+}
+
+/** Creates the default user and allocates a free subordinate ID range. usermod(8) locks the files. */
+function ensureDefaultUser(): void {
+  ensureServiceUser(DEFAULT_REMAP_USER, 'for --userns-remap default');
+  const files = readAccountFiles();
+  const { first, last } = nextFreeRange(files);
+  const range = `${String(first)}-${String(last)}`;
+  const has = (file: string): boolean =>
+    file.split('\n').some((line) => line.startsWith(`${DEFAULT_REMAP_USER}:`));
+  const flags = [
+    ...(has(files.subuid) ? [] : ['--add-subuids', range]),
+    ...(has(files.subgid) ? [] : ['--add-subgids', range]),
+  ];
+  if (flags.length === 0) {
+    return;
+  }
+  const { error } = runSync('usermod', [...flags, DEFAULT_REMAP_USER]);
+  if (error !== undefined) {
+    throw new SwarmError(
+      'failed_precondition',
+      `--userns-remap "default": failed to allocate subordinate IDs for ${DEFAULT_REMAP_USER} (${errorMessage(error)}): ` +
+        `add the line ${DEFAULT_REMAP_USER}:${String(first)}:${String(last - first + 1)} to /etc/subuid and /etc/subgid`,
+      { cause: error },
+    );
+  }
+}

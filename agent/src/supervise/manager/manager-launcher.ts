@@ -1,0 +1,240 @@
+import {
+  chownSync,
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import type { Logger } from 'pino';
+
+import { runChecked, spawn } from '@skep/io/process';
+import { SwarmError, defined, shellQuote } from '@skep/kernel';
+import { isDiskFull } from '@skep/oci';
+
+import { SEMI_SPACE_FLAG } from '../heap/heap-flags.ts';
+import { findExitReason } from './exit-reason.ts';
+import { recordProcess, type ProcessRecord } from '../host/process-record.ts';
+import type { ServiceUser } from '../host/service-user.ts';
+
+export interface ManagerCommand {
+  readonly program: string;
+  /** Returns the flags. `within` maps an installed file to its path in the manager's mount namespace. */
+  readonly flags: (within: (path: string) => string) => readonly string[];
+  readonly user: ServiceUser;
+  /** Settings that hold secrets. Every user of the host can read a process's arguments, but not its environment. */
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+/** Starts a manager process that outlives swarmd, and reads its log. */
+export interface ManagerLauncher {
+  launch(command: ManagerCommand): Promise<ProcessRecord>;
+  /** Returns the manager's last error or log line. */
+  lastWords(): Promise<string>;
+}
+
+const LOG_BYTES_MAX = 16 * 1024 * 1024;
+
+/**
+ * Launcher for hosts without systemd. Runs the manager in a new session, with the program bind-mounted read-only at a
+ * world-accessible path.
+ */
+export class DetachedLauncher implements ManagerLauncher {
+  readonly #mountPoint: string;
+  readonly #logFile: string;
+  readonly #log: Pick<Logger, 'error'>;
+
+  constructor(paths: { readonly runDir: string; readonly logFile: string }, log: Pick<Logger, 'error'>) {
+    this.#mountPoint = join(paths.runDir, 'program');
+    this.#logFile = paths.logFile;
+    this.#log = log;
+  }
+
+  launch({ program, flags, user, environment }: ManagerCommand): Promise<ProcessRecord> {
+    const mountPoint = this.#mountPoint;
+    mkdirSync(mountPoint, { recursive: true });
+    mkdirSync(dirname(this.#logFile), { recursive: true });
+    if (existsSync(this.#logFile) && statSync(this.#logFile).size > LOG_BYTES_MAX) {
+      renameSync(this.#logFile, `${this.#logFile}.1`);
+    }
+    const root = programRoot(program);
+    const script = [
+      'mount --bind "$1" "$2"',
+      'mount -o remount,bind,ro "$2"',
+      'shift 2',
+      `exec setpriv --reuid=${String(user.uid)} --regid=${String(user.gid)} --init-groups -- "$@"`,
+    ].join(' && ');
+    const within = (path: string): string =>
+      path.startsWith(`${root}/`) ? join(mountPoint, path.slice(root.length)) : path;
+    const log = openLog(this.#logFile);
+    const child = spawn(
+      'unshare',
+      [
+        ...['--mount', '--propagation', 'private', 'sh', '-c', script, 'skep-manager', root, mountPoint],
+        ...[within(process.execPath), within(program), ...flags(within)],
+      ],
+      {
+        stdio: ['ignore', log, log],
+        detached: true,
+        cwd: '/',
+        env: { ...managerEnvironment(), ...environment },
+      },
+    );
+    closeSync(log);
+    child.on('error', (error) => this.#log.error({ err: error }, 'failed to start the manager'));
+    child.unref();
+    return Promise.resolve(recordProcess(child.pid ?? 0));
+  }
+
+  lastWords(): Promise<string> {
+    return Promise.resolve(
+      findExitReason(existsSync(this.#logFile) ? readFileSync(this.#logFile, 'utf8') : ''),
+    );
+  }
+}
+
+/** On a disk without a free inode, the manager starts without a log. */
+function openLog(path: string): number {
+  try {
+    return openSync(path, 'a', 0o640);
+  } catch (error) {
+    if (!isDiskFull(error)) {
+      throw error;
+    }
+    return openSync('/dev/null', 'a');
+  }
+}
+
+/** Returns the installation root, given `<root>/apps/manager/dist/manager.mjs`. */
+function programRoot(program: string): string {
+  return dirname(dirname(dirname(dirname(program))));
+}
+
+type Inherited = 'TZ' | 'LANG' | 'SSL_CERT_FILE' | 'SSL_CERT_DIR' | 'NODE_EXTRA_CA_CERTS';
+
+/** Returns the minimal environment of the manager. */
+function managerEnvironment(): Record<string, string> {
+  const { PATH, TZ, LANG, SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS } = process.env;
+  return {
+    PATH: PATH ?? '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+    NODE_ENV: 'production',
+    NODE_OPTIONS: SEMI_SPACE_FLAG,
+    ...defined<Partial<Record<Inherited, string>>>({
+      TZ,
+      LANG,
+      SSL_CERT_FILE,
+      SSL_CERT_DIR,
+      NODE_EXTRA_CA_CERTS,
+    }),
+  };
+}
+
+const COMMAND_TIMEOUT_MS = 60_000;
+const SCRIPT_TIMEOUT_MS = 5_000;
+/** The script that the unit runs. It exists only while swarmd starts the unit. */
+const START_SCRIPT = '/run/skep/manager-start';
+
+/**
+ * Launcher for hosts with systemd. Runs the manager as a separate, unprivileged unit with its own limits and journal.
+ */
+export class UnitLauncher implements ManagerLauncher {
+  readonly #unit: string;
+  #failure: string | undefined;
+
+  constructor(unit: string) {
+    this.#unit = unit;
+  }
+
+  async launch({ program, flags, user, environment }: ManagerCommand): Promise<ProcessRecord> {
+    this.#failure = undefined;
+    try {
+      const runsAs = await this.#property('User');
+      if (runsAs !== user.name) {
+        throw new SwarmError(
+          'failed_precondition',
+          `${this.#unit} runs as ${runsAs === '' ? 'root' : runsAs}, but manager-user is ${user.name}: set User= with systemctl edit ${this.#unit}`,
+        );
+      }
+      const argv = [process.execPath, program, ...flags((path) => path)];
+      writeFileSync(START_SCRIPT, startScript(argv, { ...managerEnvironment(), ...environment }), {
+        mode: 0o640,
+      });
+      chownSync(START_SCRIPT, 0, user.gid);
+      // Restart, because a manager that swarmd has no record of may be running with other flags.
+      await run('systemctl', ['restart', this.#unit]);
+      const pid = Number(await this.#property('MainPID'));
+      await waitForProgram(pid);
+      return recordProcess(pid);
+    } catch (error) {
+      this.#failure = reasonOf(error);
+      return { pid: 0, startTicks: '' };
+    } finally {
+      // The flags apply to this start only: a manager must not bootstrap a cluster twice.
+      rmSync(START_SCRIPT, { force: true });
+    }
+  }
+
+  async lastWords(): Promise<string> {
+    return this.#failure ?? findExitReason(await this.#journal());
+  }
+
+  async #property(property: string): Promise<string> {
+    return (await run('systemctl', ['show', '--property', property, '--value', this.#unit])).trim();
+  }
+
+  async #journal(): Promise<string> {
+    try {
+      return await run('journalctl', [
+        '--unit',
+        this.#unit,
+        '--output',
+        'cat',
+        '--lines',
+        '60',
+        '--no-pager',
+      ]);
+    } catch (error) {
+      return `cannot read its journal: ${reasonOf(error)}`;
+    }
+  }
+}
+
+/** Waits until the shell has read its script and executed the program. */
+async function waitForProgram(pid: number): Promise<void> {
+  const deadlineMs = performance.now() + SCRIPT_TIMEOUT_MS;
+  while (processName(pid) === 'sh' && performance.now() < deadlineMs) {
+    await delay(2);
+  }
+}
+
+function processName(pid: number): string {
+  try {
+    return readFileSync(`/proc/${String(pid)}/comm`, 'utf8').trim();
+  } catch {
+    return '';
+  }
+}
+
+/** Returns a shell script that sets the environment and executes `argv`. */
+export function startScript(argv: readonly string[], environment: Readonly<Record<string, string>>): string {
+  const exports = Object.entries(environment).map(([name, value]) => `export ${name}=${shellQuote(value)}\n`);
+  return `${exports.join('')}exec ${argv.map(shellQuote).join(' ')}\n`;
+}
+
+function run(command: string, args: readonly string[]): Promise<string> {
+  return runChecked(command, args, { timeoutMs: COMMAND_TIMEOUT_MS });
+}
+
+/** Returns the stderr of a failed command, or else the error message. */
+function reasonOf(error: unknown): string {
+  const { stderr, message } = error as { readonly stderr?: string; readonly message: string };
+  const output = stderr?.trim() ?? '';
+  return output === '' ? message : output;
+}

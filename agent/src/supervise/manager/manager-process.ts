@@ -1,0 +1,352 @@
+import { chownSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import type { Logger } from 'pino';
+
+import { SwarmError, backoffMs } from '@skep/kernel';
+
+import { listenFor } from '../address/address.ts';
+import { findInaccessibleDirectory } from './directory-access.ts';
+import { installedBuild, readBuild, writeBuild, type ManagerBuild } from './manager-build.ts';
+import type { ManagerLauncher } from './manager-launcher.ts';
+import { formatRecord, isProcessAlive, parseRecord, type ProcessRecord } from '../host/process-record.ts';
+import type { ServiceUser } from '../host/service-user.ts';
+
+/** The startup mode of the manager. */
+export type ManagerOrigin =
+  | { readonly kind: 'bootstrap' }
+  /** From its existing state, as the only manager. */
+  | { readonly kind: 'force' }
+  /** From a backup that it receives on its socket. */
+  | { readonly kind: 'restore' }
+  | { readonly kind: 'join'; readonly managers: readonly string[] }
+  | { readonly kind: 'run' };
+
+export interface ManagerProcessOptions {
+  readonly dataRoot: string;
+  readonly runRoot: string;
+  readonly hostname: string;
+  readonly program: string;
+  /** The installed version. */
+  readonly version: string;
+  readonly launcher: ManagerLauncher;
+  readonly consoleDir: string | undefined;
+  readonly apiAddr: string;
+  readonly databaseUrl: string | undefined;
+  readonly hasDatabase: boolean;
+  readonly logLevel: string;
+  readonly user: ServiceUser;
+  readonly log: Logger;
+}
+
+export interface ManagerAddresses {
+  readonly advertiseAddr: string;
+  readonly listenAddr: string;
+}
+
+interface DesiredManager {
+  readonly place: ManagerAddresses;
+  origin: ManagerOrigin;
+}
+
+const ORIGIN_FLAGS: Readonly<Record<ManagerOrigin['kind'], readonly string[]>> = {
+  bootstrap: ['--bootstrap'],
+  force: ['--force-new-cluster'],
+  restore: ['--restore'],
+  join: [],
+  run: [],
+};
+
+const RESTART_DELAY_MIN_MS = 200;
+const RESTART_DELAY_MAX_MS = 10_000;
+/** After this uptime the manager counts as healthy, and the restart backoff resets. */
+const HEALTHY_AFTER_MS = 10_000;
+const STOP_GRACE_MS = 15_000;
+/** Startup counts as failed after this many consecutive early exits. */
+const FAILED_STARTS_MAX = 3;
+const WATCH_MS = 250;
+
+/**
+ * Supervises the manager process of this host. The process outlives swarmd, and the next swarmd adopts it through the
+ * PID file.
+ */
+export class ManagerProcess {
+  readonly #options: ManagerProcessOptions;
+  #desired: DesiredManager | undefined;
+  #loop: Promise<void> | undefined;
+  #record: ProcessRecord | undefined;
+  /** The launch in progress, which can be slow under systemd. */
+  #launching: Promise<ProcessRecord> | undefined;
+  /** Number of consecutive early exits. */
+  #failedStarts = 0;
+  #isReplaced = false;
+  #installed: ManagerBuild | undefined;
+
+  constructor(options: ManagerProcessOptions) {
+    this.#options = options;
+  }
+
+  get socketPath(): string {
+    return join(this.#runDir, 'manager.sock');
+  }
+
+  get #runDir(): string {
+    return join(this.#options.runRoot, 'manager');
+  }
+
+  /**
+   * Whether the manager is waiting for the unlock key. It creates a marker file, so the state survives a swarmd
+   * restart.
+   */
+  get isLocked(): boolean {
+    return existsSync(join(this.#runDir, 'locked'));
+  }
+
+  get #pidFile(): string {
+    return join(this.#runDir, 'manager.pid');
+  }
+
+  /** Outside the manager's directory, which the manager can write to. */
+  get #buildFile(): string {
+    return join(this.#options.runRoot, 'manager.build');
+  }
+
+  /** Undefined if no manager is running, or if an older swarmd started it. */
+  get runningBuild(): ManagerBuild | undefined {
+    return this.#record === undefined ? undefined : readBuild(this.#buildFile, this.#record);
+  }
+
+  /** Whether the running manager differs from the installed build. */
+  get isOutdated(): boolean {
+    const { program, version } = this.#options;
+    this.#installed ??= installedBuild(program, version);
+    return (
+      this.isWanted &&
+      this.#record !== undefined &&
+      isProcessAlive(this.#record) &&
+      this.runningBuild?.digest !== this.#installed.digest
+    );
+  }
+
+  /** Stops the running manager, which transfers leadership, and starts the installed one. */
+  async replace(readyTimeoutMs: number): Promise<void> {
+    const record = this.#record;
+    if (record !== undefined && this.isWanted) {
+      this.#isReplaced = true;
+      await this.#terminate(record);
+      await this.#waitForSuccessor(record);
+      await this.waitReady(readyTimeoutMs);
+    }
+  }
+
+  /** Waits until the exited process has been replaced. */
+  async #waitForSuccessor(record: ProcessRecord): Promise<void> {
+    while (this.isWanted && this.#record === record) {
+      await delay(25);
+    }
+  }
+
+  get isWanted(): boolean {
+    return this.#desired !== undefined;
+  }
+
+  /** Starts or adopts the manager, and restarts it whenever it exits. */
+  start(addresses: ManagerAddresses, origin: ManagerOrigin): void {
+    this.#desired = { place: addresses, origin };
+    this.#failedStarts = 0;
+    this.#loop ??= this.#supervise();
+  }
+
+  /** Makes later restarts resume from the state on disk. */
+  settled(): void {
+    if (this.#desired !== undefined) {
+      this.#desired.origin = { kind: 'run' };
+    }
+  }
+
+  /**
+   * Waits until the manager accepts connections on its socket.
+   * @throws SwarmError with the manager's last error: `failed_precondition` on a crash loop, `deadline_exceeded` on
+   * timeout.
+   */
+  async waitReady(timeoutMs: number): Promise<void> {
+    const deadlineMs = performance.now() + timeoutMs;
+    while (!(await acceptsConnections(this.socketPath))) {
+      await this.assertStarts();
+      if (performance.now() > deadlineMs) {
+        throw new SwarmError(
+          'deadline_exceeded',
+          `the manager did not start within ${String(timeoutMs / 1000)} s: ${await this.lastLogLine()}`,
+        );
+      }
+      await delay(50);
+    }
+  }
+
+  /** @throws SwarmError `failed_precondition` with the reason if the manager is in a crash loop. */
+  async assertStarts(): Promise<void> {
+    if (this.#failedStarts >= FAILED_STARTS_MAX) {
+      const { dataRoot, runRoot, user } = this.#options;
+      const inaccessible =
+        findInaccessibleDirectory(dataRoot, user) ?? findInaccessibleDirectory(runRoot, user);
+      const reason =
+        inaccessible === undefined
+          ? await this.lastLogLine()
+          : `user ${user.name} cannot access ${inaccessible}; run chmod o+x ${inaccessible}`;
+      throw new SwarmError('failed_precondition', `the manager cannot start: ${reason}`);
+    }
+  }
+
+  /** Returns the manager's last error or log line. */
+  lastLogLine(): Promise<string> {
+    return this.#options.launcher.lastWords();
+  }
+
+  /** Stops the manager and its supervision. */
+  async stop(): Promise<void> {
+    this.#desired = undefined;
+    const record = (await this.#launching) ?? this.#record ?? this.#adopt();
+    if (record !== undefined) {
+      await this.#terminate(record);
+    }
+    await this.#loop;
+    this.#loop = undefined;
+    rmSync(this.#pidFile, { force: true });
+    rmSync(this.socketPath, { force: true });
+  }
+
+  /**
+   * Stops supervising and leaves the manager running. Waits for a launch in progress, so that the next swarmd can adopt
+   * it.
+   */
+  async detach(): Promise<void> {
+    this.#desired = undefined;
+    await this.#launching;
+  }
+
+  async #terminate(record: ProcessRecord): Promise<void> {
+    const signal = (name: NodeJS.Signals): void => {
+      if (isProcessAlive(record)) {
+        process.kill(record.pid, name);
+      }
+    };
+    signal('SIGTERM');
+    const deadlineMs = performance.now() + STOP_GRACE_MS;
+    while (isProcessAlive(record)) {
+      if (performance.now() > deadlineMs) {
+        this.#options.log.warn({ pid: record.pid }, 'manager did not stop in time; killing it');
+        signal('SIGKILL');
+      }
+      await delay(25);
+    }
+  }
+
+  #adopt(): ProcessRecord | undefined {
+    const record = existsSync(this.#pidFile) ? parseRecord(readFileSync(this.#pidFile, 'utf8')) : undefined;
+    return record !== undefined && isProcessAlive(record) ? record : undefined;
+  }
+
+  async #supervise(): Promise<void> {
+    let delayMs = RESTART_DELAY_MIN_MS;
+    while (this.#desired !== undefined) {
+      const adopted = this.#adopt();
+      const startedMs = performance.now();
+      this.#record = adopted ?? (await this.#launch(this.#desired));
+      const { pid } = this.#record;
+      this.#options.log.info(
+        { pid, adopted: adopted !== undefined },
+        adopted === undefined ? 'manager started' : 'adopted the running manager',
+      );
+      while (isProcessAlive(this.#record) && (this.isWanted || !adopted)) {
+        await delay(WATCH_MS);
+        if (!this.isWanted) {
+          break;
+        }
+      }
+      if (!this.isWanted) {
+        return;
+      }
+      if (this.#isReplaced) {
+        this.#isReplaced = false;
+        this.#options.log.info({ pid }, 'manager stopped for an upgrade');
+        continue;
+      }
+      const ranMs = performance.now() - startedMs;
+      this.#failedStarts = ranMs > HEALTHY_AFTER_MS ? 0 : this.#failedStarts + 1;
+      delayMs =
+        ranMs > HEALTHY_AFTER_MS
+          ? RESTART_DELAY_MIN_MS
+          : backoffMs(1, { baseMs: delayMs, maxMs: RESTART_DELAY_MAX_MS });
+      this.#options.log.error(
+        { pid, ranMs: Math.round(ranMs), said: await this.lastLogLine() },
+        'manager exited; restarting it',
+      );
+      await delay(delayMs);
+    }
+  }
+
+  async #launch(desired: DesiredManager): Promise<ProcessRecord> {
+    this.#launching = this.#launchNow(desired);
+    try {
+      return await this.#launching;
+    } finally {
+      this.#launching = undefined;
+    }
+  }
+
+  async #launchNow({ place: addresses, origin }: DesiredManager): Promise<ProcessRecord> {
+    const { launcher, program, user, version, databaseUrl } = this.#options;
+    this.#createDirectories();
+    const record = await launcher.launch({
+      program,
+      user,
+      environment: databaseUrl === undefined ? {} : { DATABASE_URL: databaseUrl },
+      flags: (within) => this.#flags(addresses, origin, within),
+    });
+    writeFileSync(`${this.#pidFile}.new`, formatRecord(record));
+    renameSync(`${this.#pidFile}.new`, this.#pidFile);
+    // An upgrade may have replaced the program since swarmd started.
+    this.#installed = installedBuild(program, version);
+    writeBuild(this.#buildFile, this.#installed, record);
+    return record;
+  }
+
+  #flags(addresses: ManagerAddresses, origin: ManagerOrigin, within: (path: string) => string): string[] {
+    const { dataRoot, runRoot, hostname, apiAddr, consoleDir, hasDatabase, logLevel } = this.#options;
+    return [
+      `--data-root=${dataRoot}`,
+      `--run-root=${runRoot}`,
+      `--hostname=${hostname}`,
+      `--advertise-addr=${addresses.advertiseAddr}`,
+      `--listen-addr=${addresses.listenAddr}`,
+      `--api-addr=${listenFor(addresses.advertiseAddr, apiAddr)}`,
+      `--log-level=${logLevel}`,
+      ...(consoleDir === undefined ? [] : [`--console-dir=${within(consoleDir)}`]),
+      ...(hasDatabase ? [] : ['--no-database']),
+      ...ORIGIN_FLAGS[origin.kind],
+      ...(origin.kind === 'join' ? origin.managers.map((manager) => `--join=${manager}`) : []),
+    ];
+  }
+
+  #createDirectories(): void {
+    const { dataRoot, user } = this.#options;
+    for (const folder of [this.#runDir, join(dataRoot, 'raft'), join(dataRoot, 'postgres')]) {
+      mkdirSync(folder, { recursive: true, mode: 0o700 });
+      chownSync(folder, user.uid, user.gid);
+    }
+    rmSync(this.socketPath, { force: true });
+  }
+}
+
+function acceptsConnections(socketPath: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect(socketPath);
+    socket.once('connect', () => {
+      socket.destroy();
+      resolve(true);
+    });
+    socket.once('error', () => resolve(false));
+  });
+}

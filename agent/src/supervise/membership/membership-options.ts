@@ -1,0 +1,39 @@
+import type { Logger } from 'pino';
+
+import type { NodeRole } from '@skep/model';
+import type { ManagerAddress } from '@skep/wire';
+
+import type { IdentityStore, MembershipState } from '../../worker/state/identity-store.ts';
+import type { Welcome } from '../../worker/rpc/session-client.ts';
+import type { Worker } from '../../worker/worker.ts';
+import type { AnnouncementTargets } from '../address/address-announcer.ts';
+import type { ManagerProcess } from '../manager/manager-process.ts';
+
+/** Dependencies of `SwarmMembership`. */
+export interface MembershipOptions {
+  readonly identity: IdentityStore;
+  /** Undefined if no manager is installed. The host can then only be a worker. */
+  readonly manager: ManagerProcess | undefined;
+  /** Creates the worker. Called once each time the node becomes a cluster member. */
+  readonly newWorker: (callbacks: WorkerCallbacks) => Worker;
+  readonly dataRoot: string;
+  readonly raftDir: string;
+  readonly listenAddr: string;
+  readonly defaultAdvertiseAddr: string | undefined;
+  readonly defaultDataPathAddr: string | undefined;
+  readonly announcements: AnnouncementTargets;
+  readonly hostname: string;
+  /** Networks that this host is on, in CIDR form. */
+  readonly hostNetworks: () => readonly string[];
+  readonly log: Logger;
+}
+
+export interface WorkerCallbacks {
+  readonly state: () => MembershipState;
+  readonly welcomed: (welcome: Welcome) => void;
+  readonly managersChanged: (managers: readonly ManagerAddress[]) => void;
+  /** A manager has announced a new address. Returns whether it is used. */
+  readonly managerMoved: (manager: ManagerAddress) => boolean;
+  readonly roleWanted: (role: NodeRole) => void;
+  readonly removed: () => void;
+}

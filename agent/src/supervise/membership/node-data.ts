@@ -1,0 +1,51 @@
+import type { Logger } from 'pino';
+
+import { processTimers } from '@skep/io/timers';
+import type { ManagerAddress } from '@skep/wire';
+
+import type { Engine } from '../../engine/engine.ts';
+import { NodeImages, type NodeImagesOptions } from '../../images/node-images.ts';
+import { DataPathProbe } from '../../network/probe/data-path-probe.ts';
+import { ProbeSocket } from '../../network/probe/probe-socket.ts';
+import { NodeVolumes } from '../../volume/node-volumes.ts';
+import type { MembershipState } from '../../worker/state/identity-store.ts';
+import { announcementRoute } from '../address/address-announcer.ts';
+
+interface NodeDataOptions extends Pick<NodeImagesOptions, 'port' | 'bytesPerSecond' | 'identity'> {
+  readonly engine: Engine;
+  readonly state: () => Pick<MembershipState, 'nodeId' | 'advertiseAddr' | 'managers'>;
+  /** A manager has announced a new address. Returns whether it is used. */
+  readonly managerMoved: (manager: ManagerAddress) => boolean;
+  readonly log: Logger;
+}
+
+/** Creates the services of a cluster member that talk to other nodes. Images and volumes share one port. */
+export function newNodeData(options: NodeDataOptions): {
+  readonly images: NodeImages;
+  readonly volumes: NodeVolumes;
+  readonly dataPath: DataPathProbe;
+} {
+  const { engine, state, identity, log } = options;
+  const volumes: NodeVolumes = new NodeVolumes({
+    engine,
+    identity,
+    nodeId: () => state().nodeId,
+    port: () => images.listeningPort(),
+    timers: processTimers,
+    log: log.child({ component: 'volumes' }),
+  });
+  const images = new NodeImages({
+    ...options,
+    routes: [volumes.route, announcementRoute(options.managerMoved)],
+    timers: processTimers,
+    nowMs: () => Date.now(),
+    log: log.child({ component: 'images' }),
+  });
+  const dataPath = new DataPathProbe({
+    link: new ProbeSocket(),
+    timers: processTimers,
+    random: () => Math.random(),
+    log: log.child({ component: 'data-path' }),
+  });
+  return { images, volumes, dataPath };
+}

@@ -1,0 +1,51 @@
+import { readFileSync } from 'node:fs';
+
+import { observeCgroups } from '../../engine/runtime/cgroup-host.ts';
+import { getActivatedSockets } from './socket-activation.ts';
+import { planCgroupMoves, type CgroupMove } from './service-cgroup.ts';
+import { SystemdNotifier, isMainProcess } from './notifier.ts';
+
+/** The systemd features available to swarmd. All are empty if systemd did not start it. */
+export interface HostService {
+  readonly service: SystemdNotifier;
+  /** Descriptors of the activated sockets, by path. */
+  readonly sockets: ReadonlyMap<string, number>;
+  /** The manager's unit. If undefined, swarmd spawns the manager itself. */
+  readonly managerUnit: string | undefined;
+  /** Returns the cgroup moves for processes that must outlive the service. */
+  readonly exits: (cgroupParent: string) => readonly CgroupMove[];
+}
+
+/**
+ * Variables that child processes must not inherit. An OCI runtime would act on them and wait for its container to
+ * notify.
+ */
+const SYSTEMD_VARIABLES: readonly string[] = [
+  ...['NOTIFY_SOCKET', 'WATCHDOG_USEC', 'WATCHDOG_PID', 'SYSTEMD_EXEC_PID', 'INVOCATION_ID'],
+  ...['LISTEN_PID', 'LISTEN_FDS', 'LISTEN_FDNAMES', 'LISTEN_PIDFDID'],
+];
+
+/** Reads the systemd variables and removes them from the environment. */
+export function takeHostService(environment: Record<string, string | undefined>, pid: number): HostService {
+  const host = findHostService({ ...environment }, pid);
+  for (const name of SYSTEMD_VARIABLES) {
+    Reflect.deleteProperty(environment, name);
+  }
+  return host;
+}
+
+function findHostService(
+  environment: Readonly<Record<string, string | undefined>>,
+  pid: number,
+): HostService {
+  const isService = isMainProcess(environment, pid);
+  return {
+    service: SystemdNotifier.of(environment, pid),
+    sockets: getActivatedSockets(environment, pid),
+    managerUnit: isService ? environment['SKEP_MANAGER_UNIT'] : undefined,
+    exits: (cgroupParent) =>
+      isService
+        ? planCgroupMoves(observeCgroups(), readFileSync('/proc/self/cgroup', 'utf8'), cgroupParent)
+        : [],
+  };
+}

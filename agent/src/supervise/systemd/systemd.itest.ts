@@ -1,0 +1,139 @@
+import { execFileSync } from 'node:child_process';
+import { appendFileSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+
+import {
+  ADDRESS,
+  LIBRARY,
+  SETTINGS,
+  UNIT_FOLDER,
+  docker,
+  install,
+  journalOf,
+  installSkipReason,
+  property,
+  systemctl,
+  uninstall,
+  until,
+} from '../testing/installed-host.ts';
+
+const skipReason = installSkipReason();
+if (skipReason !== undefined) {
+  process.stderr.write(`systemd.itest.ts is not run: ${skipReason}\n`);
+}
+
+const pidOf = async (container: string): Promise<string> =>
+  docker('inspect', '--format', '{{.State.Pid}}', container);
+
+interface ProcessInfo {
+  readonly pid: string;
+  readonly parent: string;
+  readonly cgroup: string;
+}
+
+function processes(name: string): ProcessInfo[] {
+  return readdirSync('/proc')
+    .filter((each) => /^\d+$/.test(each))
+    .flatMap((pid) => {
+      try {
+        const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+        const [, parent = ''] = /^PPid:\s*(\d+)$/m.exec(status) ?? [];
+        const cgroup = readFileSync(`/proc/${pid}/cgroup`, 'utf8').trim();
+        return status.startsWith(`Name:\t${name}\n`) ? [{ pid, parent, cgroup }] : [];
+      } catch {
+        return [];
+      }
+    });
+}
+
+describe.skipIf(skipReason !== undefined)('under systemd', () => {
+  beforeAll(() => install('label: [from=file]\n'));
+  afterAll(uninstall);
+
+  test('reports readiness and status to systemd', async () => {
+    expect(await property('skep', 'ActiveState')).toBe('active');
+    await until('the status', async () =>
+      (await property('skep', 'StatusText')).startsWith('Running 0 containers'),
+    );
+    expect(await docker('info', '--format', '{{.Labels}}')).toContain('from=file');
+    expect(await journalOf('skep')).toContain('swarmd: swarmd is ready (version=');
+  });
+
+  test('keeps containers and their mounted socket across a restart and a kill', async () => {
+    await docker('run', '-d', '--name', 'lasting', 'busybox', 'sleep', '1000000');
+    await docker(
+      ...['run', '-d', '--name', 'client', '-v', '/run/skep/docker.sock:/docker.sock'],
+      ...['busybox', 'sleep', '1000000'],
+    );
+    const before = [await pidOf('lasting'), await pidOf('client')];
+    const inode = (): string =>
+      execFileSync('stat', ['-c', '%i', '/run/skep/docker.sock'], { encoding: 'utf8' });
+    const socket = inode();
+    await until('a cgroup of their own', () =>
+      processes('conmon').every(({ cgroup }) => cgroup === '0::/skep/monitors'),
+    );
+    expect(processes('conmon')).toHaveLength(2);
+    for (const end of [['restart'], ['kill'], ['kill', '--signal=KILL']]) {
+      const swarmd = await property('skep', 'MainPID');
+      await systemctl(...end, 'skep.service');
+      // The socket stays open, so an immediate request waits for the next swarmd.
+      expect([await pidOf('lasting'), await pidOf('client')], end.join(' ')).toEqual(before);
+      await until('the next swarmd', async () => !['0', swarmd].includes(await property('skep', 'MainPID')));
+      await until('its start', async () => (await property('skep', 'ActiveState')) === 'active');
+    }
+    expect(inode()).toBe(socket);
+    expect(await docker('exec', 'lasting', 'echo', 'alive')).toBe('alive');
+  });
+
+  test('runs the manager as an unprivileged unit, and restarts it only for a new build', async () => {
+    await docker('swarm', 'init', '--advertise-addr', ADDRESS);
+    expect(await property('skep-manager', 'ActiveState')).toBe('active');
+    const manager = await property('skep-manager', 'MainPID');
+    const database = (): string | undefined =>
+      processes('postgres').find(({ parent }) => parent === manager)?.pid;
+    await until('PostgreSQL', () => database() !== undefined);
+    const postgres = database();
+    expect(readFileSync(`/proc/${manager}/status`, 'utf8')).toMatch(/^CapEff:\s+0+$/m);
+    await systemctl('kill', 'skep.service');
+    await until('the swarm again', async () => (await docker('node', 'ls')).includes('Leader'));
+    expect(await property('skep-manager', 'MainPID')).toBe(manager);
+    expect(database()).toBe(postgres);
+    const journal = await journalOf('skep-manager');
+    expect(journal).toContain('manager: manager started');
+    expect(journal).toContain('raft: ');
+    expect(journal).not.toContain('{"level"');
+
+    appendFileSync(join(LIBRARY, 'apps/manager/dist/manager.mjs'), '// another build\n');
+    await systemctl('restart', 'skep.service');
+    await until(
+      'the new manager',
+      async () => ![manager, '0'].includes(await property('skep-manager', 'MainPID')),
+    );
+    await until('the swarm again', async () => (await docker('node', 'ls')).includes('Leader'));
+    expect(await journalOf('skep')).toContain('manager stopped for an upgrade');
+  });
+
+  test('restarts a hung swarmd through the watchdog', async () => {
+    mkdirSync(`${UNIT_FOLDER}/skep.service.d`, { recursive: true });
+    writeFileSync(`${UNIT_FOLDER}/skep.service.d/test.conf`, '[Service]\nWatchdogSec=15\n');
+    await systemctl('daemon-reload');
+    await systemctl('restart', 'skep.service');
+    const hung = await property('skep', 'MainPID');
+    await systemctl('kill', '--kill-whom=main', '--signal=STOP', 'skep.service');
+    await until('another swarmd', async () => !['0', hung].includes(await property('skep', 'MainPID')));
+    expect(await docker('exec', 'lasting', 'echo', 'alive')).toBe('alive');
+  });
+
+  test('exits with code 2 on invalid settings, and logs the reason to the journal', async () => {
+    const settings = readFileSync(SETTINGS, 'utf8');
+    writeFileSync(SETTINGS, 'listen-adr: x\n');
+    await systemctl('restart', 'skep.service').catch(() => '');
+    expect(await property('skep', 'ExecMainStatus')).toBe('2');
+    expect(await journalOf('skep')).toContain('did you mean listen-addr?');
+    writeFileSync(SETTINGS, settings);
+    await systemctl('start', 'skep.service');
+    expect(await docker('exec', 'lasting', 'echo', 'alive')).toBe('alive');
+  });
+});
