@@ -7,8 +7,8 @@ import { addClsactQdisc, setFilter } from '../kernel/filter-messages.ts';
 import { NetlinkSocket } from '../kernel/kernel-socket.ts';
 import { deviceIndexOf } from '../kernel/libc.ts';
 import { attachTcx } from '../kernel/program-places.ts';
-import { assemble, call, exit, set } from '../shortcut/bpf-code.ts';
-import { kernelFeatures } from '../shortcut/shortcut-programs.ts';
+import { assemble, call, exit, set } from '../fastpath/bpf-code.ts';
+import { kernelFeatures } from '../fastpath/shortcut-programs.ts';
 
 /**
  * Baseline for network benchmarks. Redirects every packet between a VXLAN device and the host end of a veth pair,

@@ -1,6 +1,6 @@
 import type { WireNetwork } from '@skep/wire';
 
-import { planUdpPorts, type UdpPorts } from '../flow/udp-ports.ts';
+import { planUdpPorts, type UdpPorts } from '../conntrack/udp-ports.ts';
 import { toKernelState } from '../kernel/kernel-object.ts';
 import type { KernelObject, KernelState } from '../kernel/kernel-object.ts';
 import { planNft, planNft6 } from '../nft/plan-nft.ts';

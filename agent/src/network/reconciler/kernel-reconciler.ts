@@ -15,7 +15,7 @@ import { NftTables } from './nft-tables.ts';
 import { ourTableFamilies } from '../nft/parse-nft.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
 import { CoalescingRunner } from './coalescing-runner.ts';
-import type { FastPath } from '../shortcut/shortcuts.ts';
+import type { FastPath } from '../fastpath/shortcuts.ts';
 import type { Naming } from '../state/naming.ts';
 
 export interface KernelReconcilerOptions {
