@@ -2,13 +2,13 @@ import { release } from 'node:os';
 
 import { SwarmError } from '@skep/kernel';
 
-import { loadProgram } from '../kernel/bpf.ts';
-import { addClsactQdisc, setFilter } from '../kernel/filter-messages.ts';
-import { NetlinkSocket } from '../kernel/kernel-socket.ts';
+import { loadProgram } from '../fastpath/bpf.ts';
+import { addClsactQdisc, setFilter } from '../fastpath/tc-messages.ts';
+import { NetlinkSocket } from '../kernel/netlink-socket.ts';
 import { deviceIndexOf } from '../kernel/libc.ts';
-import { attachTcx } from '../kernel/program-places.ts';
-import { assemble, call, exit, set } from '../fastpath/bpf-code.ts';
-import { kernelFeatures } from '../fastpath/shortcut-programs.ts';
+import { attachTcx } from '../fastpath/tcx.ts';
+import { assemble, call, exit, set } from '../fastpath/bpf-assembler.ts';
+import { kernelFeatures } from '../fastpath/programs.ts';
 
 /**
  * Baseline for network benchmarks. Redirects every packet between a VXLAN device and the host end of a veth pair,

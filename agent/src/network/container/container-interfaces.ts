@@ -6,7 +6,7 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import { containerRequests, plannedVethName, hostRequests, interfaceSysctls } from './interface-setup.ts';
 import type { InterfacePlan } from './interface-setup.ts';
 import type { VethLink } from '../kernel/kernel-object.ts';
-import { NetlinkSocket } from '../kernel/kernel-socket.ts';
+import { NetlinkSocket } from '../kernel/netlink-socket.ts';
 import { deviceIndexOf } from '../kernel/libc.ts';
 import { setSysctls } from '../kernel/namespace-setup.ts';
 import { addMacvlan, removeLink, renameLink } from '../kernel/netlink.ts';

@@ -3,7 +3,7 @@ import type { IpFamily } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { applyNft } from '../kernel/apply.ts';
-import type { NftEvent } from '../kernel/notices.ts';
+import type { NftEvent } from '../kernel/notifications.ts';
 import { observeNftJson } from '../kernel/observe.ts';
 import { nftTableOf } from '../nft/render-nft.ts';
 import type { NetworkPlan } from '../plan/plan.ts';

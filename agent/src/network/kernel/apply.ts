@@ -4,7 +4,7 @@ import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 
 import { runChild } from './child.ts';
 import { deviceOf } from './kernel-object.ts';
-import { NetlinkSocket } from './kernel-socket.ts';
+import { NetlinkSocket } from './netlink-socket.ts';
 import { deviceIndexOf } from './libc.ts';
 import type { KernelOp } from './reconcile.ts';
 import { renderOps } from './render-ip.ts';

@@ -8,7 +8,7 @@ import type { DnsSockets } from '../dns/dns-server.ts';
 import { EMBEDDED_DNS_ADDRESS } from '../dns/resolv-conf.ts';
 import { runChild } from './child.ts';
 import type { ChildResult } from './child.ts';
-import { NetlinkSocket } from './kernel-socket.ts';
+import { NetlinkSocket } from './netlink-socket.ts';
 import { closeFd, openSocket } from './libc.ts';
 import type { NetlinkRequest } from './netlink.ts';
 import { redirectPorts, type RedirectMode } from './port-redirect.ts';

@@ -6,8 +6,8 @@ import { applyKernelOps } from '../kernel/apply.ts';
 import type { FailedOp } from '../kernel/apply.ts';
 import { deviceOf } from '../kernel/kernel-object.ts';
 import type { KernelObject, KernelState } from '../kernel/kernel-object.ts';
-import { NetlinkMonitor } from '../kernel/kernel-watch.ts';
-import type { NetlinkEvents } from '../kernel/kernel-watch.ts';
+import { NetlinkMonitor } from '../kernel/netlink-monitor.ts';
+import type { NetlinkEvents } from '../kernel/netlink-monitor.ts';
 import { observeKernel } from '../kernel/observe.ts';
 import type { Observation } from '../kernel/observe.ts';
 import { applyOps, reconcile } from '../kernel/reconcile.ts';
@@ -15,7 +15,7 @@ import { NftTables } from './nft-tables.ts';
 import { ourTableFamilies } from '../nft/parse-nft.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
 import { CoalescingRunner } from './coalescing-runner.ts';
-import type { FastPath } from '../fastpath/shortcuts.ts';
+import type { FastPath } from '../fastpath/fast-path.ts';
 import type { Naming } from '../state/naming.ts';
 
 export interface KernelReconcilerOptions {

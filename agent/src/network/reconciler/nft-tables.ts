@@ -1,7 +1,7 @@
 import type { IpFamily } from '@skep/kernel';
 
 import { applyNft } from '../kernel/apply.ts';
-import type { NftEvent } from '../kernel/notices.ts';
+import type { NftEvent } from '../kernel/notifications.ts';
 import { observeNftTable } from '../kernel/observe.ts';
 import { nftTableOf, renderNftDelta, renderNftRemoval, renderNftTable } from '../nft/render-nft.ts';
 import type { NftModel } from '../nft/render-nft.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { addClsactQdisc, setFilter } from './filter-messages.ts';
+import { addClsactQdisc, setFilter } from './tc-messages.ts';
 
 test('encodes the clsact qdisc and a bpf filter', () => {
   const qdisc = addClsactQdisc(7);

@@ -1,6 +1,6 @@
 /** The rtnetlink(7) equivalent of `tc filter replace ... bpf direct-action`. */
-import { nested, text, uint32 } from './netlink.ts';
-import type { NetlinkRequest } from './netlink.ts';
+import { nested, text, uint32 } from '../kernel/netlink.ts';
+import type { NetlinkRequest } from '../kernel/netlink.ts';
 
 const MESSAGE = { newQueue: 36, newFilter: 44 } as const;
 const CREATE = 0x400;

@@ -15,8 +15,8 @@ import {
   set,
   store,
   subtract,
-} from './bpf-code.ts';
-import type { Line } from './bpf-code.ts';
+} from './bpf-assembler.ts';
+import type { Line } from './bpf-assembler.ts';
 
 const bytes = (...lines: readonly Line[]): string[] => assemble(lines).toString('hex').match(/.{16}/g) ?? [];
 

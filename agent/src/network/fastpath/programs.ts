@@ -3,7 +3,7 @@
  * packet that our rules have marked. `use` runs on ingress and redirects packets of recently learned flows, bypassing
  * routing, netfilter and conntrack. All other packets take the slow path.
  */
-import type { BpfMap } from '../kernel/bpf.ts';
+import type { BpfMap } from './bpf.ts';
 import type { FastPathAttachment } from '../kernel/kernel-object.ts';
 import { FAST_PATH_PRIORITY } from '../state/naming.ts';
 import {
@@ -21,8 +21,8 @@ import {
   set,
   store,
   subtract,
-} from './bpf-code.ts';
-import type { Line } from './bpf-code.ts';
+} from './bpf-assembler.ts';
+import type { Line } from './bpf-assembler.ts';
 
 /**
  * Lifetime of a learned flow. Then a packet takes the slow path, so rules, conntrack timeouts and routes still apply.

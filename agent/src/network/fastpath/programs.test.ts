@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { kernelFeatures } from './shortcut-programs.ts';
+import { kernelFeatures } from './programs.ts';
 
 test.each([
   ['5.10.0-32-amd64', false, false, false],

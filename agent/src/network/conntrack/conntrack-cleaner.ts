@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 
 import type { ClusterNetworkState } from '../state/state.ts';
 import type { Flow } from './conntrack-message.ts';
-import { deleteFlows } from './flow-cutter.ts';
+import { deleteFlows } from './delete-flows.ts';
 import { raiseHalfCloseTimeout } from './half-close.ts';
 import { flowTargets, isStale, staleBetween, type FlowTargets } from './stale-flows.ts';
 import { changedPorts, isMisrouted, type UdpPorts } from './udp-ports.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { decodeRemovals, decodeNftEvents } from './notices.ts';
+import { decodeRemovals, decodeNftEvents } from './notifications.ts';
 
 /** One message: length, type, flags, sequence, port, body. */
 function message(type: number, hex: string): Buffer {

@@ -1,6 +1,6 @@
 import { closeFd, openMonitorSocket, receiveNotification } from './libc.ts';
-import { FILTER_GROUPS, ROUTE_GROUPS, decodeRemovals, decodeNftEvents } from './notices.ts';
-import type { NftEvent } from './notices.ts';
+import { FILTER_GROUPS, ROUTE_GROUPS, decodeRemovals, decodeNftEvents } from './notifications.ts';
+import type { NftEvent } from './notifications.ts';
 
 const DATAGRAM_BYTES = 64 * 1024;
 
