@@ -140,7 +140,26 @@ const rooms = {
     'exec',
     'build',
   ],
-  'agent/src/network': ['address', 'state', 'dns', 'kernel', 'nft', 'flow'],
+  'agent/src/network': [
+    'address',
+    'state',
+    'api',
+    'dns',
+    'kernel',
+    'nft',
+    'conntrack',
+    'fastpath',
+    'macvlan',
+    'plan',
+    'firewall',
+    'probe',
+    'ports',
+    'reconciler',
+    'host',
+    'container',
+    'attachable',
+  ],
+  'agent/src/volume': ['local', 'sync', 'transfer'],
 };
 const folderOf = (name) => (name === 'agent' || name.includes('/') ? name : `libs/${name}`);
 const allFolders = [...Object.keys(mayImport), 'tests', 'tools'];

@@ -1,13 +1,30 @@
 import { networkInterfaces } from 'node:os';
 
 import type { Logger } from 'pino';
+import { readFileSync, writeFileSync } from 'node:fs';
 
 import type { ClusterNetworkState } from '../state/state.ts';
 import type { Flow } from './conntrack-message.ts';
 import { deleteFlows } from './delete-flows.ts';
-import { raiseHalfCloseTimeout } from './half-close.ts';
 import { flowTargets, isStale, staleBetween, type FlowTargets } from './stale-flows.ts';
 import { changedPorts, isMisrouted, type UdpPorts } from './udp-ports.ts';
+
+const CLOSE_WAIT_PATH = '/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_close_wait';
+const CLOSE_WAIT_SECONDS = 3600;
+
+/**
+ * By default conntrack forgets a half-closed TCP connection after 60 idle seconds, and a later response is no longer
+ * translated. Raises that timeout and never lowers it. The parameter exists only after the first NAT rule has loaded conntrack.
+ */
+function raiseHalfCloseTimeout(logger: Logger): void {
+  try {
+    if (Number(readFileSync(CLOSE_WAIT_PATH, 'utf8')) < CLOSE_WAIT_SECONDS) {
+      writeFileSync(CLOSE_WAIT_PATH, String(CLOSE_WAIT_SECONDS));
+    }
+  } catch (err) {
+    logger.warn({ err }, 'failed to raise the conntrack timeout of half-closed connections');
+  }
+}
 
 /** Deletes conntrack entries that lead to a task that has left, or that disagree with a published UDP port. */
 export class ConntrackCleaner {
