@@ -14,19 +14,19 @@ import type { EventRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { usePreferences } from '../../ui/browser/preferences.ts';
 
-/** The newest that are looked through for how rollouts ended. */
+/** Number of recent events searched for the outcomes of updates. */
 const EVENTS_ASKED = 500;
-/** Rollouts of others are never found among one's own, so it is not asked for ever. */
+/** Bounds the retries, because other users' updates never appear among this user's events. */
 const TRIES_MAX = 2;
 
-/** More than these at once are told in one sentence. */
+/** More simultaneous results are merged into one notification. */
 const TOLD_MAX = 4;
 
 interface Words extends Reader {
   readonly many: (numbers: { readonly count: number; readonly bad: number }) => string;
 }
 
-/** While the page is hidden, the browser says how one's own rollouts ended, if that is wanted. */
+/** Shows a browser notification when one of the user's updates ends while the tab is hidden, if enabled. */
 export function useRolloutNews(): void {
   const services = useRows('services');
   const { tellRollouts } = usePreferences();
@@ -49,13 +49,13 @@ export function useRolloutNews(): void {
 }
 
 interface Untold extends EndedRollout {
-  /** How often the history was asked for it. */
+  /** Number of history queries so far. */
   readonly tries: number;
 }
 
 let untold: readonly Untold[] = [];
 
-/** Asks when the history has had time to hear of it, and once for all that end by then: a stack has many services. */
+/** Queries after the history's write lag, and batches all updates that end by then, such as those of one stack. */
 function tellSoon(ended: readonly Untold[], words: Words): void {
   if (ended.length === 0) {
     return;
@@ -64,7 +64,7 @@ function tellSoon(ended: readonly Untold[], words: Words): void {
     setTimeout(() => {
       const due = untold;
       untold = [];
-      // What cannot be asked now is in the activity later.
+      // If the query fails, the events still appear in the activity drawer.
       void tell(due, words).catch(() => undefined);
     }, HISTORY_LAG_MS);
   }
@@ -102,7 +102,7 @@ async function tell(due: readonly Untold[], words: Words): Promise<void> {
   if (found.length === 0) {
     return;
   }
-  // The sentences come when there is one to say: this is on every page.
+  // Loaded on demand, because this hook is on every page.
   const { tellOrSay } = await import('../../live/say-event.ts');
   for (const event of found) {
     const { message, target } = tellOrSay(event, () => undefined, words);

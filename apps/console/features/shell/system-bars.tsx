@@ -22,7 +22,7 @@ interface Bar {
 
 const BARS_MAX = 2;
 
-/** Conditions of the whole console, at most two, there as long as they are true. */
+/** Shows up to two banners for conditions that affect the whole console. */
 export function SystemBars() {
   const bars = [useQuorumBar(), useConnectionBar(), useDatabaseBar(), useBuildBar()].filter(
     (bar) => bar !== undefined,
@@ -55,7 +55,7 @@ function useQuorumBar(): Bar | undefined {
   if (quorum) {
     return undefined;
   }
-  // The rows are as old as the loss: only the manager that answers knows whom it still hears.
+  // The store is frozen without quorum. Only the serving manager knows which peers it can reach.
   const reachable = managers.filter((manager) => manager.reachable).length;
   const missing = Math.floor(managers.length / 2) + 1 - reachable;
   return {
@@ -113,7 +113,7 @@ function useBuildBar(): Bar | undefined {
   const { welcome } = useConnection();
   const build = welcome?.build;
   const isOther = build !== undefined && build !== '' && build !== process.env['CONSOLE_BUILD'];
-  // A manager that does not know its console's build says its own version, which is no hash.
+  // A manager that does not know its console's build sends its version instead of a hash.
   return isOther && /^[0-9a-f]{12}$/.test(build)
     ? {
         key: 'build',

@@ -18,12 +18,12 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 interface DeployRevisionProps {
   readonly name: string;
   readonly revision: number;
-  /** What runs. The same revision is deployed again to undo what was changed since. */
+  /** The deployed revision. Deploying it again reverts drift. */
   readonly current: number;
   readonly onClose: () => void;
 }
 
-/** What deploying an earlier revision would do, and the button that does it. */
+/** Dialog that previews and deploys a stack revision. */
 export function DeployRevision({ name, revision, current, onClose }: DeployRevisionProps) {
   const t = useTranslations('revisions');
   const p = useTranslations('plan');

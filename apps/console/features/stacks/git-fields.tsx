@@ -10,13 +10,13 @@ import { PERIODS_MS, type GitForm } from './git-form.ts';
 interface GitFieldsProps {
   readonly form: GitForm;
   readonly onChange: (form: GitForm) => void;
-  /** What is wrong, by the name of the field in the request. */
+  /** Error messages by request field. */
   readonly errors: Readonly<Record<string, string>>;
-  /** Names of variables whose values are kept. */
+  /** Names of the variables that already have stored values. */
   readonly kept: readonly string[];
 }
 
-/** Where the compose files are, how to get them, and how often to look. */
+/** Form fields for the repository, credentials, Compose files and poll interval. */
 export function GitFields({ form, onChange, errors, kept }: GitFieldsProps) {
   const t = useTranslations('stackGit');
   const duration = useDuration();
@@ -24,7 +24,7 @@ export function GitFields({ form, onChange, errors, kept }: GitFieldsProps) {
   const change = (part: Partial<GitForm>) => {
     onChange({ ...form, ...part });
   };
-  // A period that was set by a command is kept too.
+  // Include an interval that was set through the CLI.
   const periods = [...new Set([...PERIODS_MS, form.pollIntervalMs])].sort((a, b) => a - b);
   const names = [...new Set([form.secret, ...secrets.map(({ spec }) => spec.name)])].filter(
     (name) => name !== '',

@@ -1,18 +1,18 @@
 import { parseEnvFile } from '@skep/compose/env-file';
 import type { BodyOf, StackGitView } from '@skep/contract';
 
-/** How a stack is to follow a repository, as it is typed. */
+/** Form state of a stack's Git sync. */
 export interface GitForm {
   readonly address: string;
-  /** A branch, a tag or a commit; empty: the server's own branch. */
+  /** A branch, tag or commit. Empty means the default branch. */
   readonly ref: string;
-  /** Compose files, one a line; empty: what compose looks for. */
+  /** Compose files, one per line. Empty means Compose's default file names. */
   readonly paths: string;
-  /** Name of a secret; empty: none. */
+  /** Name of a secret, or empty. */
   readonly secret: string;
-  /** 0: it does not look by itself. */
+  /** 0 disables polling. */
   readonly pollIntervalMs: number;
-  /** `NAME=value`, one a line. */
+  /** `NAME=value`, one per line. */
   readonly variables: string;
   readonly isPruning: boolean;
 }
@@ -27,7 +27,7 @@ export const PERIODS_MS = [
   1_440 * MINUTE_MS,
 ] as const;
 
-/** The form of a repository that is followed; of variables the values are not known, so that none are typed. */
+/** Returns the form state of a Git sync, or the defaults. Variable values are write-only, so they start empty. */
 export function gitFormOf(view: StackGitView | undefined): GitForm {
   return {
     address: view?.address ?? '',
@@ -50,7 +50,7 @@ function valuesOf(text: string): Record<string, string> {
   return Object.fromEntries(parseEnvFile(text, { valueOf: () => undefined }).values);
 }
 
-/** What decides which files are deployed, and as what. */
+/** Returns the fields that determine what is deployed. */
 export function sourceOf(form: GitForm): BodyOf<'planStackGit'> {
   const [ref, secret, paths] = [form.ref.trim(), form.secret, linesOf(form.paths)];
   const variables = valuesOf(form.variables);
@@ -71,7 +71,7 @@ export function toDeployBody(form: GitForm): BodyOf<'deployStackGit'> {
   };
 }
 
-/** Only what differs from what is set; `null` takes a value away. */
+/** Builds a patch of the changed fields. `null` clears a field. */
 export function toChange(form: GitForm, view: StackGitView): BodyOf<'updateStackGit'> {
   const [before, after] = [toDeployBody(gitFormOf(view)), toDeployBody(form)];
   const change = <K extends 'ref' | 'paths' | 'secret' | 'pollIntervalMs'>(key: K) =>

@@ -17,23 +17,23 @@ import { GitFields } from './git-fields.tsx';
 import { gitFormOf, sourceOf, toChange, toDeployBody, type GitForm } from './git-form.ts';
 
 interface GitSetupProps {
-  /** Of the stack; empty while it has none. */
+  /** Name of the stack. Empty until the user enters one. */
   readonly name: string;
-  /** What is set already, when that is to be changed. */
+  /** The existing configuration, when editing. */
   readonly view?: StackGitView;
-  /** Above the other fields: the name of a new stack. */
+  /** Shown above the other fields, for the name of a new stack. */
   readonly children?: ReactNode;
   readonly onCancel?: () => void;
   readonly onDone: () => void;
 }
 
-/** What a refusal says of single fields, and what is left to say of it. */
+/** Returns the field errors of an API error by top-level field. */
 function byField(error: unknown): Readonly<Record<string, string>> {
   const fields = error === undefined ? [] : (toProblem(error).errors ?? []);
   return Object.fromEntries(fields.map(({ path, message }) => [path.split(/[.[]/)[0] ?? '', message]));
 }
 
-/** Has a stack follow a git repository, or changes how it does. What is in the repository is planned before it is deployed. */
+/** Form that sets up or changes a stack's Git sync. A new source must be planned before it is deployed. */
 export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupProps) {
   const t = useTranslations('stackGit');
   const c = useTranslations('common');

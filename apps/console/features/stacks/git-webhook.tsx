@@ -16,12 +16,12 @@ import { useBlocked } from '../session/blocked.ts';
 
 interface GitWebhookProps {
   readonly name: string;
-  /** Of its address; absent while there is none. */
+  /** URL path of the webhook, if there is one. */
   readonly path: string | undefined;
   readonly onChanged: () => void;
 }
 
-/** Has the git server tell of new commits. The secret that proves it is shown when it is made, and never again. */
+/** Panel that manages the webhook for new commits. Its secret is shown only once, after creation. */
 export function GitWebhook({ name, path, onChanged }: GitWebhookProps) {
   const t = useTranslations('stackGit');
   const settled = useSettled();

@@ -37,7 +37,7 @@ const STARTER = `services:
       replicas: 2
 `;
 
-/** A stack from a text, new or changed, from a template, or from a git repository. */
+/** Page that creates a stack from YAML, a template or a Git repository, or edits an existing one. */
 export function NewStackScreen() {
   const t = useTranslations('stackEditor');
   const s = useTranslations('stacks');
@@ -77,9 +77,9 @@ export function NewStackScreen() {
 }
 
 interface TextProps {
-  /** The stack whose text is changed; empty for a new one. */
+  /** Name of the stack to edit. Empty for a new stack. */
   readonly from: string;
-  /** Begins with a text that makes what runs now, in place of the one it was deployed from. */
+  /** Starts from an export of the running services instead of the deployed Compose file. */
   readonly isRunning: boolean;
 }
 
@@ -90,7 +90,7 @@ function Text({ from, isRunning }: TextProps) {
   const cluster = useRows('cluster')[0];
   const current = useRows('stacks').find((stack) => stack.name === from);
   const [opened, setOpened] = useState<number>();
-  // A stack that was deployed object by object has no text but the one that can be made of it.
+  // A stack that was deployed object by object has no stored Compose file, so it is exported.
   const isMade = isRunning || current === undefined;
   const asked = useAsk<Partial<StackSourceView> & { readonly source: string }>(
     from === '' || cluster === undefined ? undefined : `${from} ${String(isMade)}`,

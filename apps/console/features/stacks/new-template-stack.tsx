@@ -10,7 +10,7 @@ import { LinkButton } from '../../ui/controls/button.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { TemplateStack } from './template-stack.tsx';
 
-/** Popular programs to choose from; the one chosen is in the address. */
+/** Shows the template gallery, or the template that the URL selects. */
 export function NewTemplateStack() {
   const t = useTranslations('templates');
   const locale = useLocale();

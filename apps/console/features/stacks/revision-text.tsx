@@ -20,7 +20,7 @@ interface RevisionTextProps {
   readonly current: number;
 }
 
-/** The text of a revision: what it has other than the one that runs, or all of it. */
+/** Shows a revision's Compose file, in full or as a diff against the deployed one. */
 export function RevisionText({ name, revision, current }: RevisionTextProps) {
   const t = useTranslations('revisions');
   const [view, setView] = useState<'changes' | 'text'>(revision === current ? 'text' : 'changes');
@@ -57,7 +57,7 @@ export function RevisionText({ name, revision, current }: RevisionTextProps) {
         <Changes from={running} to={shown} />
       ) : (
         <pre
-          // A long text scrolls, so the keyboard must reach it.
+          // The block scrolls, so it must be focusable.
           tabIndex={0}
           role="group"
           aria-label={t('textOf', { revision })}

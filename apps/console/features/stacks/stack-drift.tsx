@@ -20,14 +20,11 @@ const DeployRevision = lazy(() =>
 interface StackDriftProps {
   readonly name: string;
   readonly revision: number;
-  /** Changes when anything of the stack does. */
+  /** Cache key that changes with any service of the stack. */
   readonly state: string;
 }
 
-/**
- * In what a stack differs from its text. The manager knows: it is what deploying the same text again, down to the last
- * field, would change.
- */
+/** Banner that shows a stack's drift, which is the plan of redeploying its current revision with `reset`. */
 export function StackDrift({ name, revision, state }: StackDriftProps) {
   const t = useTranslations('stacks');
   const text = useProblemText();

@@ -23,10 +23,10 @@ import { StackVariables } from './stack-variables.tsx';
 import { useLiveNames } from './use-live-names.ts';
 import { useStackPlan, type StackDraft, type StackPlan } from './use-stack-plan.ts';
 
-/** Answers that are missing, without which there is no plan. */
+/** Required template parameters are missing, so there is no plan. */
 interface Wait {
   readonly text: string;
-  /** Somebody wants to deploy: shows what is missing. */
+  /** Called on a deploy attempt, to highlight the missing parameters. */
   readonly onTry: () => void;
 }
 
@@ -35,7 +35,7 @@ interface StackEditorProps {
   readonly onChange: (value: StackDraft) => void;
   readonly isNameFixed: boolean;
   readonly onDone: () => void;
-  /** What a template asks, and the variables that it asks for. */
+  /** A template's parameter form, and the variables that it sets. */
   readonly questions?: ReactNode;
   readonly answered?: readonly string[];
   readonly waitsFor?: Wait | undefined;
@@ -43,7 +43,7 @@ interface StackEditorProps {
 
 const NONE: readonly never[] = [];
 
-/** Deploys what the plan is of; `true` once this tab shows it. */
+/** Returns the mutation that deploys the planned stack. It resolves to `true` once the change is in the live store. */
 function useDeploy(value: StackDraft, plan: StackPlan) {
   const settled = useSettled();
   return useAction(async () => {
@@ -64,7 +64,7 @@ function useDeploy(value: StackDraft, plan: StackPlan) {
   });
 }
 
-/** The text as it is written, what is wrong with it where it stands, and the plan before anything is done. */
+/** Compose file editor with inline errors, beside the plan and the deploy button. */
 export function StackEditor(props: StackEditorProps) {
   const { value, onChange, isNameFixed, onDone, questions, answered = NONE, waitsFor } = props;
   const t = useTranslations('stackEditor');
@@ -90,7 +90,7 @@ export function StackEditor(props: StackEditorProps) {
       waitsFor.onTry();
       return;
     }
-    // What would happen is seen first.
+    // The user must see the plan first.
     if (plan.planned.isLoading) {
       return;
     }
@@ -116,7 +116,7 @@ export function StackEditor(props: StackEditorProps) {
       void open([...event.dataTransfer.files]);
     }
   };
-  // A template has a name, and begins with its questions.
+  // A template already has a name, so its parameters get the focus.
   const beginsWithName = !isNameFixed && questions === undefined;
   useEffect(() => {
     if (beginsWithName) {
@@ -218,7 +218,7 @@ interface PlannedProps {
   readonly onGo: (line: number, column: number) => void;
 }
 
-/** What the deploy would do, or what stands in its way. */
+/** Shows the plan or its blockers. */
 function Planned({ plan, hasName, waitsFor, onGo }: PlannedProps) {
   const t = useTranslations('stackEditor');
   const { planned, blockers, isTooLarge } = plan;

@@ -13,11 +13,11 @@ import type { StackFiles } from './use-stack-files.ts';
 
 interface StackFilesPanelProps {
   readonly files: StackFiles;
-  /** Paths of the text for which there is no file yet. */
+  /** Referenced paths that have no file yet. */
   readonly missing: readonly string[];
 }
 
-/** The files that the text speaks of: those that go with it, and those still to be chosen. */
+/** Panel that lists the files that the Compose file references, attached or missing. */
 export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
   const t = useTranslations('stackEditor');
   const { sent, refused, warnings } = files;

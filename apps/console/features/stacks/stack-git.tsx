@@ -26,7 +26,7 @@ import { GitWebhook } from './git-webhook.tsx';
 
 const GitSetup = lazy(() => import('./git-setup.tsx').then((module) => ({ default: module.GitSetup })));
 
-/** When somebody looks at the page, it tells of the manager's last look soon after. */
+/** Poll interval for the time of the manager's last sync. */
 const ASK_MS = 10_000;
 
 interface StackGitProps {
@@ -34,12 +34,12 @@ interface StackGitProps {
   readonly stack: StackRow | undefined;
 }
 
-/** The repository that a stack follows: how far it got, and what is in its way. */
+/** Tab that shows a stack's Git sync with its status and errors. */
 export function StackGit({ name, stack }: StackGitProps) {
   const t = useTranslations('stackGit');
   const blocked = useBlocked('stack.write');
   const [isChanging, setChanging] = useState(false);
-  // What the stream tells of the repository is asked for anew when it changes; the last look is not in the stream.
+  // Refetch when the stream reports a change. The stream does not carry the time of the last poll.
   const asked = usePolled(
     stack === undefined ? undefined : `${name} ${JSON.stringify([stack.revision, stack.git])}`,
     (signal) => call('getStackGit', { params: { stack: name }, signal }),

@@ -23,16 +23,16 @@ import { DeployRevision } from './deploy-revision.tsx';
 import { RevisionText } from './revision-text.tsx';
 
 const PAGE_SIZE = 50;
-/** The API gives no more at a time. */
+/** The API's maximum page size. */
 const SHOWN_MAX = 1_000;
 
 interface StackRevisionsProps {
   readonly name: string;
-  /** What runs; absent for a stack that no text was deployed for. */
+  /** The deployed revision. Undefined for a stack without a Compose file. */
   readonly current: number | undefined;
 }
 
-/** Who deployed which text, when and why; each can be read, compared with what runs, and gone back to. */
+/** Tab that lists a stack's revisions. Each can be viewed, compared with the deployed one or rolled back to. */
 export function StackRevisions({ name, current }: StackRevisionsProps) {
   const t = useTranslations('revisions');
   const { deps } = useConnection();
@@ -115,12 +115,12 @@ interface UnreadProps {
   readonly error: unknown;
   readonly isOff: boolean;
   readonly onRetry: () => void;
-  /** The revision before the present one. */
+  /** The previous revision. */
   readonly before: number | undefined;
   readonly onBack: (revision: number) => void;
 }
 
-/** The list is in the history database alone. The managers know the latest revisions, so that the way back stays open. */
+/** Shown without the history database. It still offers a rollback, because the managers store the latest revisions. */
 function Unread({ error, isOff, onRetry, before, onBack }: UnreadProps) {
   const t = useTranslations('revisions');
   const blocked = useBlocked('stack.write');

@@ -24,7 +24,7 @@ interface StackSourceProps {
   readonly services: readonly SummarisedService[];
 }
 
-/** The text as it was deployed beside one that makes what runs now, and in what they differ. */
+/** Tab that shows the deployed Compose file beside an export of the running services, and the drift. */
 export function StackSource({ name, revision, services }: StackSourceProps) {
   const t = useTranslations('stacks');
   const forbidden = useForbidden('stack.write');
@@ -83,14 +83,14 @@ export function StackSource({ name, revision, services }: StackSourceProps) {
 interface TextPanelProps {
   readonly title: string;
   readonly label: string;
-  /** Its name when it is saved. */
+  /** File name for the download. */
   readonly file: string;
   readonly asked: {
     readonly data: { readonly source: string } | undefined;
     readonly error: unknown;
     readonly reload: () => void;
   };
-  /** Where this text can be changed. */
+  /** URL of the editor for this text. */
   readonly edit?: string;
 }
 

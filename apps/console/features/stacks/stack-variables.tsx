@@ -11,15 +11,15 @@ type Values = Readonly<Record<string, string>>;
 
 interface StackVariablesProps {
   readonly texts: readonly string[];
-  /** Values that came with a file; what is typed here counts more. */
+  /** Values from `.env` files. Entered values take precedence. */
   readonly environment: Values;
   readonly values: Values;
-  /** Names that are asked for elsewhere. */
+  /** Variables that the template form sets. */
   readonly answered: readonly string[];
   readonly onChange: (values: Values) => void;
 }
 
-/** A value for each `${NAME}` of the texts. */
+/** Panel with an input for each `${NAME}` in the Compose files. */
 export function StackVariables({ texts, environment, values, answered, onChange }: StackVariablesProps) {
   const t = useTranslations('stackEditor');
   const variables = useMemo(

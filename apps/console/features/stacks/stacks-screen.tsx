@@ -26,16 +26,16 @@ import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 
 export interface StackLine {
   readonly name: string;
-  /** Absent for stacks that exist only as labels of services (deployed object by object). */
+  /** Undefined for a stack that exists only as service labels, because it was deployed object by object. */
   readonly stack: StackRow | undefined;
   readonly services: readonly SummarisedService[];
   readonly state: ViewState;
 }
 
-/** By the first service of each, or by its text when it has none. */
+/** Keyed by a stack's first service, or by its row if it has none. */
 const known = new WeakMap<SummarisedService | StackRow, StackLine>();
 
-/** The same object as before, as long as the stack and its services are: its row is not drawn again. */
+/** Returns the cached summary while the stack and its services are unchanged, so that its row does not re-render. */
 function lineOf(
   name: string,
   stack: StackRow | undefined,
@@ -57,7 +57,7 @@ function lineOf(
   return line;
 }
 
-/** Stacks by name: those with a text, and those that only labels tell of. */
+/** Returns all stacks sorted by name, including those that exist only as service labels. */
 export function useStacks(): readonly StackLine[] {
   const stacks = useRows('stacks');
   const services = useSummaries();
@@ -75,6 +75,7 @@ function barOf(line: StackLine) {
 
 const CHOSEN_BY = ['state'];
 
+/** Page that lists the stacks. */
 export function StacksScreen() {
   const t = useTranslations('stacks');
   const router = useRouter();

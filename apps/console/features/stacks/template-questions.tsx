@@ -13,14 +13,14 @@ import { Panel } from '../../ui/layout/panel.tsx';
 interface TemplateQuestionsProps {
   readonly questions: readonly TemplateParameter[];
   readonly values: Readonly<Record<string, string>>;
-  /** The stack runs already, and keeps its secrets. */
+  /** Whether the stack already exists and keeps its secrets. */
   readonly isThere: boolean;
-  /** Each goes to the first question without an answer; before the first one, none is called missing. */
+  /** Number of deploy attempts. Each focuses the first empty field. Errors are hidden before the first. */
   readonly tries: number;
   readonly onAnswer: (name: string, value: string) => void;
 }
 
-/** What a template needs to know. Keys that nobody has to know are not asked for. */
+/** Panel with a template's parameters. Generated secrets are not shown. */
 export function TemplateQuestions(props: TemplateQuestionsProps) {
   const { questions, values, isThere, tries, onAnswer } = props;
   const t = useTranslations('templates');

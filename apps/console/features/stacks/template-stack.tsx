@@ -24,7 +24,7 @@ type Values = Readonly<Record<string, string>>;
 const randomBytes = (count: number): Uint8Array => crypto.getRandomValues(new Uint8Array(count));
 const nothing = (): void => undefined;
 
-/** A template with its questions, its text and its plan. No draft is kept of it: there are secrets in its answers. */
+/** Stack editor for a template. It saves no draft, because the parameters contain secrets. */
 export function TemplateStack({ template }: { readonly template: Template }) {
   const t = useTranslations('templates');
   const locale = useLocale();
@@ -34,9 +34,9 @@ export function TemplateStack({ template }: { readonly template: Template }) {
   const [answers, setAnswers] = useState<Values>(() =>
     defaultValues(template, { node: undefined, randomBytes }),
   );
-  /** How often somebody wanted to deploy without an answer to every question. */
+  /** Number of deploy attempts with missing parameters. */
   const [tries, setTries] = useState(0);
-  // Another password would lock the stack out of its own data.
+  // A new password would lock an existing stack out of its data.
   const isThere = stacks.some(({ name }) => name === text.name.trim());
   const hasNode = template.questions.some(({ kind }) => kind === 'node');
   const made = template.questions.filter(isGenerated).map(({ name }) => name);

@@ -9,7 +9,7 @@ import { splitImage } from '../../live/rows.ts';
 const IMAGES_MAX = 200;
 const sorted = (names: readonly string[]): readonly string[] => [...new Set(names)].sort();
 
-/** What the cluster has now, for the proposals of the editor. */
+/** Returns the cluster's current object names for the editor's autocompletion. */
 export function useLiveNames(): LiveNames {
   const [services, nodes, networks] = [useRows('services'), useRows('nodes'), useRows('networks')];
   const [secrets, configs] = [useRows('secrets'), useRows('configs')];

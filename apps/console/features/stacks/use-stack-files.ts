@@ -17,28 +17,28 @@ import {
 
 type Values = Readonly<Record<string, string>>;
 
-/** What a text that was opened says of the stack. */
+/** An opened Compose file with its suggested stack name. */
 export interface OpenedText {
   readonly source: string;
   readonly name: string | undefined;
 }
 
 export interface StackFiles {
-  /** Values of the `.env` files that came along. */
+  /** Values from the attached `.env` files. */
   readonly environment: Values;
-  /** Files that the text speaks of, by the path it has for them. */
+  /** Referenced files, by their path in the Compose file. */
   readonly sent: Readonly<Record<string, GivenFile>>;
-  /** About values of those `.env` files that unset variables changed. */
+  /** Warnings about unset variables in the `.env` files. */
   readonly warnings: readonly string[];
-  /** Why a file was left out. */
+  /** Files that were rejected, with the reasons. */
   readonly refused: readonly Refusal[];
-  /** Another one whenever `sent` is another. */
+  /** Changes whenever `sent` changes. */
   readonly key: string;
-  /** As the API takes them. */
+  /** Returns the files in the API's format. */
   readonly toBody: () => Values;
-  /** Takes what was dropped or chosen; tells of a new text for the editor when there is a compose file among it. */
+  /** Adds dropped or selected files. Returns the editor's new text if they include a Compose file. */
   readonly open: (files: readonly File[]) => Promise<OpenedText | undefined>;
-  /** Gives what a path stands for. */
+  /** Attaches files for a referenced path. */
   readonly give: (path: string, chosen: readonly File[]) => Promise<void>;
   readonly remove: (path: string) => void;
 }
@@ -56,7 +56,7 @@ async function read(file: File): Promise<GivenFile | Refusal> {
   try {
     return { path: file.webkitRelativePath || name, bytes: new Uint8Array(await file.arrayBuffer()) };
   } catch {
-    // A folder, or a file that is gone.
+    // A directory, or a deleted file.
     return { name, why: 'unreadable' };
   }
 }
@@ -82,8 +82,8 @@ async function readEnvFiles(files: readonly GivenFile[]): Promise<{ values: Valu
 }
 
 /**
- * The files that go with a text. They stay in this page's memory: there may be secrets in them, which no draft keeps.
- * `asked`: all paths that the manager has asked for.
+ * Holds the files attached to a Compose file. They stay in memory and out of drafts, because they may contain secrets.
+ * `requested` has all paths that the manager has reported as missing.
  */
 export function useStackFiles(text: string, asked: readonly string[]): StackFiles {
   const [environment, setEnvironment] = useState<Values>({});

@@ -19,25 +19,25 @@ export interface StackDraft {
   readonly name: string;
   readonly source: string;
   readonly variables: Readonly<Record<string, string>>;
-  /** Why, for the history. */
+  /** Message for the revision history. */
   readonly message?: string;
 }
 
 export interface StackPlan {
   readonly planned: Asked<Plan>;
-  /** Of exactly what is on screen; undefined while that is being planned. */
+  /** The plan of the current input. Undefined while it is loading. */
   readonly current: Plan | undefined;
-  /** What stands in the way, by the plan or by a deploy that was refused. */
+  /** Errors from the plan or from a rejected deploy. */
   readonly blockers: readonly FieldProblem[];
   readonly remarks: readonly Remark[];
   readonly isTooLarge: boolean;
   readonly files: StackFiles;
-  /** Paths of the text for which no file came along. */
+  /** Referenced paths that have no attached file. */
   readonly missing: readonly string[];
-  /** The text, and the compose files it speaks of. */
+  /** The Compose file and those that it references. */
   readonly texts: readonly string[];
   readonly toBody: () => BodyOf<'planStack'>;
-  /** Keeps what a deploy was refused for, until the text changes. */
+  /** Records the errors of a rejected deploy until the text changes. */
   readonly refuse: (error: unknown) => void;
   readonly hasRefusal: boolean;
 }
@@ -53,18 +53,18 @@ export function remarksOf(
   );
 }
 
-/** What a refusal says of places in the text. */
+/** Returns the field errors of an API error. */
 function fieldProblems(error: unknown): readonly FieldProblem[] {
   return error === undefined ? NONE : (toProblem(error).errors ?? NONE);
 }
 
 interface PlanOptions {
   readonly isReset: boolean;
-  /** Answers are missing: a plan would complain of what nobody has been asked yet. */
+  /** Template parameters are missing, so a plan would report errors prematurely. */
   readonly isWaiting: boolean;
 }
 
-/** What deploying a draft would do, asked a moment after the last change, with the files that go with it. */
+/** Fetches the plan of a stack draft with its attached files, debounced. */
 export function useStackPlan(
   { name, source, variables }: StackDraft,
   { isReset, isWaiting }: PlanOptions,
@@ -83,7 +83,7 @@ export function useStackPlan(
   const toBody = () => ({
     ...{ source, variables: values },
     ...(isReset ? { reset: true } : {}),
-    // Without any, the stack keeps those it has.
+    // Without `files`, the stack keeps its stored files.
     ...(Object.keys(files.sent).length === 0 ? {} : { files: files.toBody() }),
   });
   const isTooLarge = useMemo(() => new TextEncoder().encode(source).length > SOURCE_BYTES_MAX, [source]);

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import { useExitMeaning } from '../../components/cluster/why.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 
-/** What is to be known beside an exit code: what it means, and that memory ran out where the reason does not say so. */
+/** Returns a function that explains a task's exit code, and reports an OOM kill if the reason does not. */
 export function useExitNotes(): (task: TaskRow) => readonly string[] {
   const t = useTranslations('task');
   const meaning = useExitMeaning();

@@ -19,7 +19,7 @@ const KEYS = [
   { label: '-', text: '-' },
 ] as const;
 
-/** The keys that a phone's keyboard lacks. `Ctrl` holds for the next letter. */
+/** Toolbar with the keys that a phone's keyboard lacks. `Ctrl` applies to the next letter. */
 export function KeyBar({ onKey }: { readonly onKey: (text: string) => void }) {
   const t = useTranslations('terminal');
   const isPhone = useIsPhone();

@@ -11,14 +11,14 @@ import { useRow } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 
 const LINES = 12;
-/** A host that was too busy, or a cluster without a leader, answers a little later. */
+/** Retry interval, for a busy host or a cluster without a leader. */
 const AGAIN_MS = 3_000;
 
 interface Ending {
   readonly lines: ResponseOf<'getLogs'>['lines'];
-  /** Why there are none, or why some may be missing; empty when nothing more is known. */
+  /** Why lines are missing. Empty if the cause is unknown. */
   readonly problem: string | undefined;
-  /** Asked too late: they went with the task. */
+  /** Whether the task was removed with its logs. */
   readonly isGone?: boolean;
 }
 
@@ -36,15 +36,15 @@ async function readEnding(taskId: string, signal: AbortSignal): Promise<Ending> 
   }
 }
 
-/** The last lines a task wrote before it ended: the cause mostly stands there. */
+/** Shows the last log lines of an ended task, which usually contain the cause. */
 export function LastLines({ task }: { readonly task: TaskRow }) {
-  // A task that was never started has written nothing. What another task wrote never stands in for this one's lines.
+  // A task that never started has no logs. The key ensures that another task's lines are never shown.
   return task.status.container?.containerId === undefined ? null : (
     <ReadLines key={`${task.id}/${task.status.state}`} taskId={task.id} />
   );
 }
 
-/** Asks until nothing is missing. */
+/** Fetches the lines, and retries until they are complete. */
 function ReadLines({ taskId }: { readonly taskId: string }) {
   const t = useTranslations('task');
   const isKept = useRow('tasks', taskId) !== undefined;

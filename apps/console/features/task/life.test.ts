@@ -5,7 +5,7 @@ import { lifeOf } from './life.ts';
 
 const NOW_MS = 100_000;
 
-/** A task on a node, made at 10 s. */
+/** Returns the lifecycle of a scheduled task that was created at 10 s. */
 function life(status: object, part: Partial<TaskRow> = {}) {
   const task = { createdAtMs: 10_000, nodeId: 'n1', status, ...part } as unknown as TaskRow;
   return lifeOf(task, NOW_MS);

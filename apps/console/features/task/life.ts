@@ -2,7 +2,7 @@ import { isEnded } from '@skep/reasons';
 
 import type { TaskRow } from '../../live/rows.ts';
 
-/** The steps of a task's life that people tell apart. */
+/** The lifecycle steps that the console shows. */
 export const STEPS = ['new', 'pending', 'assigned', 'preparing', 'starting', 'running'] as const;
 export type Step = (typeof STEPS)[number];
 
@@ -19,7 +19,7 @@ const STEP_OF: Readonly<Partial<Record<State, Step>>> = {
   running: 'running',
 };
 
-/** What the first part of a reason says of the step that failed. */
+/** The failed step, by the prefix of the reason code. */
 const FAILED_AT: Readonly<Record<string, Step>> = {
   sched: 'pending',
   image: 'preparing',
@@ -27,17 +27,17 @@ const FAILED_AT: Readonly<Record<string, Step>> = {
 };
 
 export interface Life {
-  /** Where it is, or how far it got before it ended. */
+  /** The current step, or the last one before the task ended. */
   readonly step: Step;
-  /** From its creation until it ran, or until it ended without. */
+  /** Time from creation until the task ran, or until it ended without running. */
   readonly untilRunningMs: number | undefined;
-  /** How long it ran, or has run by now. */
+  /** Run time so far. */
   readonly runningMs: number | undefined;
 }
 
 /**
- * How far a task got, and how long it took. Managers note when it was made, ran and ended, by one clock; of the steps between
- * only the last is known.
+ * Returns a task's step and durations. Managers record creation, start and end on one clock, but not the steps in
+ * between.
  */
 export function lifeOf(task: TaskRow, nowMs: number): Life {
   const { createdAtMs, startedAtMs, endedAtMs } = task;
@@ -53,7 +53,7 @@ function between(fromMs: number | undefined, toMs: number | undefined): number |
   return fromMs === undefined || toMs === undefined ? undefined : Math.max(0, toMs - fromMs);
 }
 
-/** How far a task got that has ended. */
+/** Returns the last step that an ended task reached. */
 function lastStepOf({ startedAtMs, status, nodeId }: TaskRow): Step {
   if (startedAtMs !== undefined || status.state === 'complete') {
     return 'running';

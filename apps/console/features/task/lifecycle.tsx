@@ -12,10 +12,7 @@ import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { FAMILY_FILL, FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { STEPS, lifeOf } from './life.ts';
 
-/**
- * The life of a task as a ribbon: what is behind it, where it stands, where it ended, and how long it ran. Phones name the
- * last only.
- */
+/** Shows a task's lifecycle as a progress bar with its run time. Phones label only the current step. */
 export function Lifecycle({ task, state }: { readonly task: TaskRow; readonly state: ViewState }) {
   const t = useTranslations('states.task');
   const label = useStateLabel();

@@ -13,7 +13,7 @@ import { CopyButton } from '../../ui/controls/copy.tsx';
 const LINES_MAX = 12;
 const NAMES_MAX = 4;
 
-/** A command to copy. */
+/** Shows a command with a copy button. */
 export function CommandLine({ command }: { readonly command: string }) {
   return (
     <p className="flex items-start gap-1">
@@ -25,16 +25,16 @@ export function CommandLine({ command }: { readonly command: string }) {
 
 interface PlacementProps {
   readonly task: TaskRow;
-  /** Shown already as the next step. */
+  /** The command that the page already shows as the next step. */
   readonly command: string | undefined;
 }
 
-/** Of a task that waits: what each node lacks, and the smallest change after which one would take it. */
+/** Shows why each node rejects a pending task, and the smallest change that would let it be scheduled. */
 export function Placement({ task, command }: PlacementProps) {
   const { labels } = useReasonTexts();
   const locale = useLocale();
   const key = task.status.state === 'pending' ? `${locale}/${task.id}/${String(task.version)}` : undefined;
-  // A manager that is older cannot explain: then the sentence above stands alone.
+  // Older managers cannot explain placement. Then only the headline is shown.
   const { data } = useAsk(key, (signal) => call('explainTask', { params: { task: task.id }, signal }));
   const { nodes = [], change } = (key === undefined ? undefined : data?.placement) ?? {};
   const groups = groupByLacks(nodes.map(({ name, reasons }) => ({ name, lacks: reasons })));

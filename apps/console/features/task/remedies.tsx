@@ -19,7 +19,7 @@ type Remedy =
   | 'logs'
   | 'versions';
 
-/** Where the cause of a reason is mended, the nearest first. */
+/** Where to fix each failure reason, most direct first. */
 const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
   'sched.constraint': ['placement', 'nodes'],
   'sched.resources': ['resources', 'nodes'],
@@ -37,7 +37,7 @@ const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
   'run.oom': ['resources', 'logs'],
   'run.health': ['health', 'logs'],
 };
-/** What ended by itself tells why in its log, and an earlier version may have run. */
+/** For other exits, the logs show the cause and an earlier revision may work. */
 const OTHERS: readonly Remedy[] = ['logs', 'versions'];
 
 function hrefOf(remedy: Remedy, { id, serviceName: name }: TaskRow): string {
@@ -85,7 +85,7 @@ function VolumeRemedies({
   );
 }
 
-/** One to three ways out, each to the place where it is done. */
+/** Shows up to three links to the pages where a task's failure can be fixed. */
 export function Remedies({ task }: { readonly task: TaskRow }) {
   const t = useTranslations('task');
   const { code = '', params = {} } = task.status.reason ?? {};

@@ -10,16 +10,13 @@ import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { Facts, Panel } from '../../ui/layout/panel.tsx';
 
-/**
- * The variables and mounts that a task was made with. Its service may have others by now, and has the rest of its
- * configuration on a page of its own.
- */
+/** Shows the environment and mounts that a task was created with, which can differ from its service's current spec. */
 export function TaskGiven({ task }: { readonly task: TaskRow }) {
   const t = useTranslations('task');
   const s = useTranslations('service.sections');
-  // They never change: a changed service gets new tasks.
+  // Fetched once, because a task's spec is immutable.
   const { data } = useAsk(task.id, (signal) => call('getTask', { params: { task: task.id }, signal }));
-  // The last answer stays until there is another: it may be of the attempt that was open before.
+  // While loading, the query still holds the previously shown task.
   const { env = [], mounts = [] } = (data?.id === task.id ? data.spec.container : undefined) ?? {};
   const toConfig = (
     <LinkButton tone="ghost" href={routes.service({ name: task.serviceName, tab: 'config' })}>

@@ -25,7 +25,7 @@ import { LoopCard, WhyCard } from './why-card.tsx';
 const TaskGiven = lazy(() => import('./task-given.tsx').then((module) => ({ default: module.TaskGiven })));
 const TaskProbes = lazy(() => import('./task-probes.tsx').then((module) => ({ default: module.TaskProbes })));
 
-/** What a task is at, why, where it runs and with what. */
+/** Tab that shows a task's state, failure reason, placement and spec. */
 export function TaskOverview({ task }: { readonly task: TaskRow }) {
   const t = useTranslations('task');
   const node = useRow('nodes', task.nodeId);
@@ -77,7 +77,7 @@ function Use({ task }: { readonly task: TaskRow }) {
 
 interface WhereProps {
   readonly task: TaskRow;
-  /** Whether the exit code stands above already, with what led to it. */
+  /** Whether the failure card above already shows the exit code. */
   readonly isExitTold: boolean;
 }
 
@@ -141,7 +141,7 @@ interface AttemptsProps {
   readonly slot: Slot | undefined;
 }
 
-/** Earlier and later attempts of the same slot. */
+/** Lists all tasks of the same slot. */
 function Attempts({ task, slot }: AttemptsProps) {
   const t = useTranslations('task');
   const why = useWhy();

@@ -13,16 +13,16 @@ import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 
 const PACE_MS = 10_000;
-/** Of a task that has ended nothing new comes. */
+/** An ended task gets no new probes. */
 const PACE_ENDED_MS = 600_000;
 
-/** Whether its node may have something to tell of health checks: not every task has one. */
+/** Whether the task has a container with a health check. */
 function isChecked({ status: { container, reason } }: TaskRow): boolean {
   const hasCheck = (container?.health ?? 'none') !== 'none' || reason?.code === 'run.health';
   return hasCheck && container?.containerId !== undefined;
 }
 
-/** The last health checks of a task with what they wrote, the newest first. Its node keeps them, and is asked. */
+/** Panel that lists a task's latest health checks with their output, newest first. Its node stores them. */
 export function TaskProbes({ task }: { readonly task: TaskRow }) {
   const t = useTranslations('task');
   const duration = useDuration();

@@ -34,6 +34,7 @@ const UsageCharts = lazy(() =>
 
 const TABS = ['overview', 'logs', 'metrics', 'shell'] as const;
 
+/** Detail page of a task. */
 export function TaskScreen() {
   const t = useTranslations('task');
   const search = useSearchParams();
@@ -136,14 +137,14 @@ function Known({ task, isGone, tab }: KnownProps) {
   );
 }
 
-/** The shell of a task that runs; for one that does not, the way to the one that runs in its place. */
+/** Shows a shell in a running task, or a link to the task that replaced it. */
 function ShellTab({ task, name }: { readonly task: TaskRow; readonly name: string }) {
   const t = useTranslations('terminal');
   const blocked = useBlocked('task.exec');
   const heir = useTasksOf('service', task.serviceId).find(
     (each) => each.slot === task.slot && each.id !== task.id && each.status.state === 'running',
   );
-  // A shell that is open stays on the page when its task ends: its last words are why.
+  // The terminal stays visible after the task ends, so that its last output can be read.
   const [wasRunning, setWasRunning] = useState(false);
   if (task.status.state === 'running' && !wasRunning) {
     setWasRunning(true);

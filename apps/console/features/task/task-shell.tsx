@@ -21,9 +21,9 @@ import { hasNone, useShell, type Docked } from './use-shell.ts';
 interface TaskShellProps {
   readonly target: ShellTarget;
   readonly name: string;
-  /** Why no shell can be opened now. */
+  /** Reason why no shell can be opened. */
   readonly blocked: string | undefined;
-  /** Of a shell in the dock, which outlives its page; one elsewhere ends when its page is left. */
+  /** Set for a shell in the dock, which survives navigation. Other shells end when their page is left. */
   readonly dock?: Docked;
 }
 
@@ -37,10 +37,10 @@ const PHASES = {
   lost: { glyph: 'unknown', family: 'warn' },
 } as const;
 
-/** Codes that are about the person, not the shell. */
+/** Error codes that concern the user rather than the shell. */
 const RIGHTS: ReadonlySet<string> = new Set(['unauthenticated', 'permission_denied', 'resource_exhausted']);
 
-/** A shell, or another command, inside a running task or another container, wherever it runs. */
+/** Terminal that runs a shell or a command in a task or container on any node. */
 export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
   const t = useTranslations('terminal');
   const terminal = useRef<TerminalHandle>(null);
@@ -54,7 +54,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
   const restart = () => {
     terminal.current?.clear();
     const line = command.trim();
-    // Without a shell nothing understands quotes; the words go to the program as they are.
+    // Without a shell there is no quoting, so the words are passed as arguments.
     const words = hasNoShell ? line.split(/\s+/) : ['/bin/sh', '-c', line];
     start(line === '' ? [] : words);
   };
@@ -71,7 +71,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
     />
   );
   const moveToDock = () => {
-    // A full dock takes nothing and says so; a shell that this page had let go for it would end.
+    // A full dock rejects the request, so do not detach the session, or it would end.
     const id = isFull(readDock(sessionStorage.getItem(DOCK_KEY))) ? undefined : leave();
     askDock({ kind: 'shell', ...target, name, ...(id === undefined ? {} : { session: id }) });
   };
@@ -144,11 +144,11 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
         onLeave={() => again.current?.focus()}
         onPasteLines={setPasted}
         onReady={() => {
-          // One that runs already is gone on with as soon as that can be: it waits for two minutes.
+          // Resume an existing session as early as possible, because it waits only two minutes.
           if (dock?.over === undefined && (blocked === undefined || dock?.session !== undefined)) {
             start([], dock?.session);
           }
-          // What was typed is for the shell that was asked for last, which is in sight.
+          // Buffered keystrokes belong to the most recently opened shell, which is in front.
           const isNew = dock?.isFront === true && dock.session === undefined && dock.over === undefined;
           const early = isNew ? takeForShell() : '';
           if (early !== '') {
@@ -176,7 +176,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
   );
 }
 
-/** Why it does not run, in the reader's language where the code is known. */
+/** Banner that shows why the shell failed, localized if the error code is known. */
 function Refusal({ state }: { readonly state: Extract<ShellState, { phase: 'refused' | 'stopped' }> }) {
   const t = useTranslations('terminal');
   const problemText = useProblemText();
@@ -203,7 +203,7 @@ interface PasteQuestionProps {
   readonly onClose: () => void;
 }
 
-/** Several lines, and a program that would run each as it arrives: shows them before they go. */
+/** Dialog that confirms a multi-line paste, because the program would run each line immediately. */
 function PasteQuestion({ text, onPaste, onClose }: PasteQuestionProps) {
   const t = useTranslations('terminal');
   return (

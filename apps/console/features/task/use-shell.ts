@@ -15,7 +15,7 @@ import { ExecSession, isShellOver, type ShellState } from '../../terminal/exec-s
 import type { TerminalHandle } from '../../terminal/terminal-view.tsx';
 
 export interface ShellHandle {
-  /** Something may run in it. */
+  /** Whether a process may still be running. */
   readonly isLive: () => boolean;
   readonly end: () => void;
 }
@@ -23,14 +23,14 @@ export interface ShellHandle {
 export interface Docked {
   readonly ref: Ref<ShellHandle>;
   readonly session: string | undefined;
-  /** Its tab is the one in sight. */
+  /** Whether its tab is the current one. */
   readonly isFront: boolean;
-  /** How it ended before the page was loaded; nothing is started then. */
+  /** Its final state from before the page was loaded. If set, nothing is started. */
   readonly over: ShellState | undefined;
   readonly onState: (state: ShellState, session: string | undefined) => void;
 }
 
-/** The image has no shell; the person names another program. */
+/** Whether the image has no shell, so that the user must enter a command. */
 export function hasNone(state: ShellState): boolean {
   return state.phase === 'refused' && state.code === 'no_shell';
 }
@@ -50,18 +50,18 @@ interface Place {
 
 interface Shell {
   readonly state: ShellState;
-  /** The image has none; its programs can still be named. */
+  /** Whether the image has no shell. Its programs can still be run directly. */
   readonly hasNoShell: boolean;
-  /** Runs a command, none for the shell, or goes on with one that runs. */
+  /** Runs a command (empty for the shell) or resumes a session. */
   readonly start: (words: readonly string[], resume?: string) => void;
   readonly type: (text: string) => void;
   readonly resize: (cols: number, rows: number) => void;
   readonly end: () => void;
-  /** Lets it run on for whoever comes back to it, by the id that is answered. */
+  /** Detaches from the session without ending it, and returns its id. */
   readonly leave: () => string | undefined;
 }
 
-/** The command that runs behind a terminal: one at a time. */
+/** Manages the exec session of a terminal, one at a time. */
 export function useShell({ target, dock, terminal }: Place): Shell {
   const session = useRef<ExecSession>(undefined);
   const [state, setState] = useState<ShellState>(dock?.over ?? { phase: 'connecting' });
@@ -94,7 +94,7 @@ export function useShell({ target, dock, terminal }: Place): Shell {
         command: words,
         size: view.size(),
         show: (bytes, done) => {
-          // The last words of a shell that another has followed are not for this screen.
+          // Drop late output from a replaced session.
           if (session.current === current) {
             terminal.current?.write(bytes, done);
           } else {
@@ -109,7 +109,7 @@ export function useShell({ target, dock, terminal }: Place): Shell {
         },
       });
       session.current = current;
-      // After a reload the page has the focus.
+      // Do not take the focus when resuming after a reload.
       if (resume === undefined) {
         view.focus();
       }

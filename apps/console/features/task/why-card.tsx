@@ -16,7 +16,7 @@ import { LastLines } from './last-lines.tsx';
 import { CommandLine, Placement } from './placement.tsx';
 import { Remedies, isVolumeReason } from './remedies.tsx';
 
-/** What to do about it, with the command that does it. */
+/** Shows the recommended action and its command. */
 function NextStep({ why }: { readonly why: Why }) {
   return (
     <div className="mt-1">
@@ -26,13 +26,13 @@ function NextStep({ why }: { readonly why: Why }) {
   );
 }
 
-/** What the program left behind: its exit code with its meaning, and its last lines. */
+/** Shows a task's exit code with its meaning, and its last log lines. */
 function Evidence({ task }: { readonly task: TaskRow }) {
   const t = useTranslations('task');
   const notes = useExitNotes()(task);
   const { container, reason } = task.status;
   const code = container?.exitCode;
-  // The headline of a plain exit names its code.
+  // The headline of a plain exit already has the code.
   const isCodeSaid = reason === undefined || reason.code === 'run.exit';
   return (
     <>
@@ -52,7 +52,7 @@ function Evidence({ task }: { readonly task: TaskRow }) {
   );
 }
 
-/** What to do and what there is to go by: below the headline of a task, or of the service that it keeps from running. */
+/** Shows the next step and the evidence below the headline of a failed task or its service. */
 export function WhyDetails({ task, why }: { readonly task: TaskRow; readonly why: Why }) {
   return (
     <>
@@ -65,7 +65,7 @@ export function WhyDetails({ task, why }: { readonly task: TaskRow; readonly why
   );
 }
 
-/** Headline, evidence, the next step, the last lines, and the raw words of the engine behind a disclosure. */
+/** Banner that explains a task's failure, with the engine's raw error in a disclosure. */
 export function WhyCard({ task, isBad }: { readonly task: TaskRow; readonly isBad: boolean }) {
   const t = useTranslations('task');
   const why = useTaskWhy()(task);
@@ -89,13 +89,13 @@ export function WhyCard({ task, isBad }: { readonly task: TaskRow; readonly isBa
 }
 
 interface LoopCardProps {
-  /** The newest attempt of the place. */
+  /** The slot's newest task. */
   readonly task: TaskRow;
-  /** The one before it, as far as it is kept. */
+  /** The previous task, if it is still retained. */
   readonly last: TaskRow | undefined;
 }
 
-/** Said of an attempt that runs, or waits, while its place is in a crash loop. */
+/** Banner for a running or pending task whose slot is in a crash loop. */
 export function LoopCard({ task, last }: LoopCardProps) {
   const t = useTranslations('task');
   const loopWhy = useLoopWhy();

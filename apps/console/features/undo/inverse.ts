@@ -1,4 +1,4 @@
-/** A change that somebody made, with what it changed and nothing else. */
+/** An applied change, with only the values that it affected. */
 export type Done =
   | { readonly kind: 'scale'; readonly id: string; readonly before: number; readonly after: number }
   | {
@@ -17,10 +17,10 @@ export type Done =
 
 export type Availability = 'active' | 'pause' | 'drain';
 
-/** By key; `null`: no such label. */
+/** Label values by key. `null` means that the label is absent. */
 export type LabelChange = Readonly<Record<string, string | null>>;
 
-/** What is there now. */
+/** The current cluster state. */
 export interface Now {
   readonly services: readonly {
     readonly id: string;
@@ -36,7 +36,9 @@ export interface Now {
   }[];
 }
 
-/** What takes a change back. `nothing` where the object is gone, or somebody changed the same since. */
+/**
+ * The operation that undoes a change. It is `nothing` if the object was removed or the same value was changed since.
+ */
 export type Inverse =
   | { readonly act: 'scale'; readonly id: string; readonly replicas: number }
   | { readonly act: 'availability'; readonly id: string; readonly availability: Availability }
@@ -47,7 +49,7 @@ export type Inverse =
 const GONE = { act: 'nothing', because: 'gone' } as const;
 const CHANGED = { act: 'nothing', because: 'changed' } as const;
 
-/** The inverse of a change, merged with what is there now: only what still is as the change left it goes back. */
+/** Returns the inverse of a change. It reverts only values that have not been changed since. */
 export function inverseOf(done: Done, { services, nodes }: Now): Inverse {
   const { id } = done;
   const service = services.find((each) => each.id === id);
@@ -84,7 +86,7 @@ export function inverseOf(done: Done, { services, nodes }: Now): Inverse {
   }
 }
 
-/** Each label by itself: one that a colleague changed since stays as they want it. */
+/** Reverts each label separately, and skips those that were changed since. */
 function labelsBack(
   { id, before, after }: Extract<Done, { readonly kind: 'labels' }>,
   now: Readonly<Record<string, string>>,

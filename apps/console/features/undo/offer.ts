@@ -1,13 +1,13 @@
 import type { Done } from './inverse.ts';
 
-/** A change that can be taken back for a moment, and what it is about. */
+/** A change that the user can undo for a short time. */
 export interface Offer {
   readonly done: Done;
-  /** Of the service or node, as people call it. */
+  /** Display name of the service or node. */
   readonly name: string;
 }
 
-/** An offer that stands. The number tells it from an earlier one of the very same change. */
+/** The number distinguishes repeated offers for the same change. */
 interface NumberedOffer extends Offer {
   readonly number: number;
 }
@@ -16,7 +16,7 @@ let current: NumberedOffer | undefined;
 let count = 0;
 const listeners = new Set<() => void>();
 
-/** Offers to take a change back, in the place of the one before. */
+/** Replaces the current undo offer. */
 export function offerUndo(offer: Offer | undefined): void {
   count += 1;
   current = offer && { ...offer, number: count };

@@ -14,12 +14,12 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 import { inverseOf, type Done, type Inverse } from './inverse.ts';
 import { currentOffer, offerUndo, subscribeOffers, type Offer } from './offer.ts';
 
-/** How long a change can be taken back from where it was made. Longer while the pointer or the focus is there. */
+/** How long the offer stays visible. Hover and focus pause the timer. */
 const OFFER_MS = 10_000;
 
 /**
- * Says what was just done, with the way back. One at a time, on every page. It takes no room itself and stands on what
- * follows it, so that nobody's terminal in the dock is covered.
+ * Toast that reports the last change with an undo button.
+ * It has no height and sits above the dock, so that it never covers a terminal.
  */
 export function UndoBar() {
   const offer = useSyncExternalStore(subscribeOffers, currentOffer, () => undefined);
@@ -34,7 +34,7 @@ export function UndoBar() {
   );
 }
 
-/** Made against the version that the inverse was made from: what somebody changes in this very moment stays too. */
+/** Applies the inverse with a version check, so that a concurrent change is not overwritten. */
 function apply(
   inverse: Exclude<Inverse, { readonly act: 'nothing' }>,
   query: { readonly version?: number },
@@ -128,7 +128,7 @@ function Offered({ offer }: { readonly offer: Offer }) {
   );
 }
 
-/** What was done, in a few words. */
+/** Returns a function that describes a change. */
 function useSaying(): (offer: Offer) => string {
   const t = useTranslations('undo');
   const texts: {

@@ -14,7 +14,7 @@ test('the copied size of a part is that of the contract', () => {
 test('a package goes in parts under its digest, from where the leader has it', async () => {
   const data = Buffer.alloc(2 * PART_BYTES + 5, 'skep');
   const digest = createHash('sha256').update(data).digest('hex');
-  // The first part is there from a try before.
+  // An earlier attempt uploaded the first part.
   let held = data.subarray(0, PART_BYTES);
   const offsets: number[] = [];
   const shares: number[] = [];

@@ -5,12 +5,12 @@ import { toBase64 } from '../../edit/files/base64.ts';
 
 export type UpgradePackage = NonNullable<ResponseOf<'uploadUpgradePackage'>['package']>;
 
-/** `UPLOAD_PART_BYTES` of the contract, whose module would bring its schemas along. */
+/** Equals `UPLOAD_PART_BYTES` of the contract, whose module would add the schemas to the bundle. */
 export const PART_BYTES = 2 * 1024 * 1024;
 
-/** Whether this page may compute digests: browsers let only pages of HTTPS and of this machine. */
+/** Whether Web Crypto is available. Browsers provide it only over HTTPS and on localhost. */
 export function canDigest(): boolean {
-  // Types say that it is always there.
+  // The types declare it as always present.
   return (globalThis.crypto as Partial<Crypto>).subtle !== undefined;
 }
 
@@ -20,8 +20,8 @@ async function digestOf(file: Blob): Promise<string> {
 }
 
 /**
- * Gives a package to the leader, part by part; what the leader has already is not sent again.
- * @throws ApiError when it is no package, or when it cannot be sent.
+ * Uploads a package to the leader in parts, and skips the parts that the leader already has.
+ * @throws ApiError if the file is not a package or the upload fails.
  */
 export async function sendPackage(
   file: Blob,

@@ -33,7 +33,7 @@ interface UpgradeDialogProps {
   readonly onBegun: () => void;
 }
 
-/** Packages go to the leader, which says what would happen; only then it can be begun. */
+/** Dialog that uploads packages to the leader, shows the plan and starts the upgrade. */
 export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
   const t = useTranslations('upgrade');
   const [sendings, setSendings] = useState<readonly Sending[]>([]);
@@ -111,7 +111,7 @@ export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
                 className="w-full text-sm text-muted file:mr-3 file:h-7 file:rounded-sm file:border file:border-control/70 file:bg-surface file:px-2.5 file:text-text"
                 onChange={(event) => {
                   const files = [...(event.target.files ?? [])];
-                  // They are listed below. A field that kept them would not tell when the same are chosen again.
+                  // Reset the input, or selecting the same files again would fire no change event.
                   event.target.value = '';
                   if (files.length > 0) {
                     void sending.run(files);
@@ -177,7 +177,7 @@ function Files({ sendings }: { readonly sendings: readonly Sending[] }) {
   );
 }
 
-/** Who gets what, in the order in which it happens; what stands in the way comes first. */
+/** Shows the blockers, then each node's target version in upgrade order. */
 function Plan({ plan: { nodes, missing, blockers } }: { readonly plan: UpgradePlanView }) {
   const t = useTranslations('upgrade');
   return (

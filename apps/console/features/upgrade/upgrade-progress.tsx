@@ -9,7 +9,7 @@ import { Banner } from '../../ui/layout/panel.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { stepState } from './upgrade-state.ts';
 
-/** How far an upgrade is; and when it has stopped: where, why, and the ways on. */
+/** Shows an upgrade's progress and, if it is paused, the failed node, the error and the options. */
 export function Progress({ upgrade }: { readonly upgrade: UpgradeView }) {
   const t = useTranslations('upgrade');
   const { nodes, packages, state, startedAtMs } = upgrade;
@@ -43,7 +43,7 @@ export function Progress({ upgrade }: { readonly upgrade: UpgradeView }) {
   );
 }
 
-/** What is being done just now. */
+/** Describes the current step. */
 function Busy({ upgrade: { nodes, state } }: { readonly upgrade: UpgradeView }) {
   const t = useTranslations('upgrade');
   const format = useFormatter();

@@ -29,7 +29,7 @@ const UpgradeDialog = lazy(() =>
   import('./upgrade-dialog.tsx').then((module) => ({ default: module.UpgradeDialog })),
 );
 
-/** The versions of all nodes, and the upgrade that is under way. */
+/** Page that shows the version of every node and the running upgrade. */
 export function UpgradeScreen() {
   const t = useTranslations('upgrade');
   const blocked = useBlocked('cluster.write');
@@ -134,7 +134,7 @@ export function UpgradeScreen() {
   );
 }
 
-/** Which versions there are, and what became of the last upgrade. */
+/** Shows the versions in use and the outcome of the last upgrade. */
 function Versions({ upgrade }: { readonly upgrade: UpgradeView | undefined }) {
   const t = useTranslations('upgrade');
   const format = useFormatter();

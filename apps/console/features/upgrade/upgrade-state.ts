@@ -14,14 +14,14 @@ const STEPS: Readonly<Record<UpgradeNode['step'], { readonly family: Family; rea
   done: { family: 'ok', glyph: 'complete' },
 };
 
-/** How far a node is with its upgrade. */
+/** Returns the display state of a node's upgrade step. */
 export function stepState({ step, failure }: Pick<UpgradeNode, 'step' | 'failure'>): ViewState {
   return failure === undefined
     ? { ...STEPS[step], label: `upgrade.${step}` }
     : { family: 'bad', glyph: 'failed', label: 'upgrade.failed' };
 }
 
-/** How far the whole is, in a word. */
+/** Returns the display state of an upgrade. */
 export function upgradeState(
   state: UpgradeView['state'],
   progress: { readonly done: number; readonly total: number },
@@ -40,11 +40,11 @@ export interface NodeLine {
   readonly name: string;
   readonly node: NodeRow | undefined;
   readonly version: string;
-  /** The version that it is to get. */
+  /** The target version, if it differs. */
   readonly wanted: string | undefined;
   readonly state: ViewState;
   readonly sinceMs: number | undefined;
-  /** Why the upgrade leaves it as it is. */
+  /** Why the upgrade skips the node. */
   readonly reason: string | undefined;
 }
 
@@ -52,10 +52,7 @@ function versionOf(node: NodeRow | undefined): string {
   return node?.description?.engine.version ?? '';
 }
 
-/**
- * Every node with its version: those of an upgrade that is under way first, in their order, with how far they are. One that is
- * over says nothing of nodes any more: they are as they are.
- */
+/** Returns every node with its version. Nodes of an active upgrade come first, in upgrade order, with their steps. */
 export function nodeLines(nodes: readonly NodeRow[], upgrade: UpgradeView | undefined): readonly NodeLine[] {
   const open = isOpen(upgrade) ? upgrade : undefined;
   const byId = new Map(nodes.map((node) => [node.id, node]));
@@ -92,7 +89,7 @@ export function nodeLines(nodes: readonly NodeRow[], upgrade: UpgradeView | unde
   return [...busy, ...others.toSorted((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }))];
 }
 
-/** How many nodes run which version, the most common first. */
+/** Counts the nodes per version, most common first. */
 export function versionsOf(nodes: readonly NodeRow[]): readonly {
   readonly version: string;
   readonly count: number;

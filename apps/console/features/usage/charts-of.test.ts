@@ -21,7 +21,7 @@ const history: UsageHistoryView = {
       target: { kind: 'service', id: 's1', name: 'web' },
     },
     { atMs: 2, action: 'task.oom', severity: 'error', message: 'killed', target: { kind: 'task', id: 't1' } },
-    // A manager of an earlier version does not say what it is about.
+    // Older managers send no target.
     { atMs: 3, action: 'node.down', severity: 'error', message: 'gone' },
   ],
 };

@@ -18,7 +18,7 @@ const CHARTS: readonly {
   { name: 'disk', unit: 'bytes', figures: ['diskUsedBytes'] },
 ];
 
-/** Worth a line only where there was any: most services are never held back. */
+/** Shown only if it is ever above zero, because most services are never throttled. */
 const RARE: UsageHistoryFigure = 'cpusThrottled';
 
 interface Labels {
@@ -27,7 +27,7 @@ interface Labels {
   readonly limit: string;
 }
 
-/** The charts that a history has figures for. */
+/** Returns the charts for which the history has data. */
 export function chartsOf(
   { series, reserved, limit, fromMs, stepMs }: UsageHistoryView,
   labels: Labels,
@@ -51,14 +51,14 @@ export function chartsOf(
 
 const ENDS: ReadonlySet<string> = new Set(['task.oom', 'task.failed', 'node.down']);
 
-/** With the signs that the console has for these things everywhere. `text`: what happened, in the reader's language. */
+/** Converts an event to a chart mark with the console's usual glyph. `text` is the localized description. */
 export function markOf({ atMs, action, severity, target }: UsageMark, text: string): ChartMark {
   const glyph = ENDS.has(action) ? '✕' : action === 'rollout.rolled-back' ? '↺' : '▲';
   const tone = severity === 'error' ? 'bad' : severity === 'warning' ? 'warn' : 'go';
   return { atMs, glyph, tone, text, href: hrefOf(target) };
 }
 
-/** Where there is more about it: the versions of a service, the task that ended, the node that was lost. */
+/** Returns the link to a service's revisions, a task or a node. */
 function hrefOf({ kind, id, name }: NonNullable<UsageMark['target']> = { kind: '' }): string | undefined {
   switch (kind) {
     case 'service':

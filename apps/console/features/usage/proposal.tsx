@@ -16,7 +16,7 @@ type Amount = (value: number) => ReactNode;
 const asCpus: Amount = (value) => <Cpus nanos={value * 1e9} />;
 const asBytes: Amount = (value) => <Bytes value={value} />;
 
-/** What the service should reserve instead, why, and the form with these values filled in. */
+/** Banner that recommends reservations and limits, and links to the edit form with these values. */
 export function Proposal({ name, proposal }: { readonly name: string; readonly proposal: UsageProposal }) {
   const t = useTranslations('usage');
   const { cpus, memoryBytes } = proposal;

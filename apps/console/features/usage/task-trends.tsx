@@ -12,10 +12,10 @@ import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 
-/** A new value comes every minute. */
+/** The history gains one sample per minute. */
 const PACE_MS = 60_000;
 
-/** The tasks of a service beside one another: which of them is not like the others? One alone has nothing beside it. */
+/** Panel that compares the usage of a service's tasks, to show outliers. Hidden for a single task. */
 export function TaskTrends({ service }: { readonly service: string }) {
   const t = useTranslations('usage');
   const { data } = usePolled(

@@ -22,10 +22,10 @@ import { Proposal } from './proposal.tsx';
 import { TaskTrends } from './task-trends.tsx';
 
 const RANGES = ['1h', '6h', '24h', '7d', '30d'] as const;
-/** Tasks are remembered for a day. */
+/** The retention of task history is one day. */
 const RANGES_OF_TASK = RANGES.slice(0, 3);
 type Range = (typeof RANGES)[number];
-/** When a new step can be expected. */
+/** Matches the resolution of each range. */
 const PACE_MS: Readonly<Record<Range, number>> = {
   '1h': 30_000,
   '6h': 300_000,
@@ -33,15 +33,15 @@ const PACE_MS: Readonly<Record<Range, number>> = {
   '7d': 1_800_000,
   '30d': 1_800_000,
 };
-/** No more than the narrowest chart has pixels. */
+/** At most the width of the narrowest chart in pixels. */
 const POINTS = 240;
 
 interface UsageChartsProps {
-  /** By id; nothing is the whole cluster. */
+  /** Object ids. Empty means the entire cluster. */
   readonly of: Pick<QueryOf<'getUsageHistory'>, 'node' | 'service' | 'task'>;
 }
 
-/** What was used over time; the time is in the address. */
+/** Shows charts of usage history. The time range is a URL parameter. */
 export function UsageCharts({ of }: UsageChartsProps) {
   const t = useTranslations('usage');
   const [wanted, setRange] = useQueryState('range', '1h');
@@ -84,7 +84,7 @@ export function UsageCharts({ of }: UsageChartsProps) {
 
 function Charts({ history, range }: { readonly history: UsageHistoryView; readonly range: Range }) {
   const t = useTranslations('usage');
-  // Drawn anew only for new figures: the words of the marks change with each node and each minute.
+  // Memoized separately from the marks, whose texts change with the nodes and every minute.
   const charts = useMemo(() => {
     const labels: Partial<Record<UsageHistoryFigure, string>> = {
       cpusUsed: t('used.cpu'),
@@ -132,7 +132,7 @@ function Charts({ history, range }: { readonly history: UsageHistoryView; readon
   );
 }
 
-/** What happened meanwhile, in the reader's language. */
+/** Returns the history's events as localized chart marks. */
 function useMarks({ annotations }: UsageHistoryView): readonly ChartMark[] {
   const nodeOf = useNodeOf();
   const reader = useReader();
@@ -142,7 +142,7 @@ function useMarks({ annotations }: UsageHistoryView): readonly ChartMark[] {
       return node === undefined ? undefined : nodeName(node);
     };
     return annotations.map((mark) => {
-      // Of a task that ended so there is nothing more to say than of any that failed.
+      // An OOM kill has the same message as any task failure.
       const action = mark.action === 'task.oom' ? 'task.failed' : mark.action;
       const event = { ...mark, action, target: mark.target ?? { kind: '' } };
       return markOf(mark, tellOrSay(event, nameOfNode, reader).message);

@@ -65,7 +65,7 @@ export function boundServices(placement: VolumePlacementView | undefined): reado
   return [...new Set(users.map(({ service }) => service))];
 }
 
-/** The other records with the name of a copy. */
+/** Returns the records of the same name on other nodes. */
 export function otherCopies(
   copy: VolumeCopy,
   placements: readonly VolumePlacementView[],

@@ -47,7 +47,7 @@ function verbsOf(copy: VolumeCopy, others: readonly VolumePlacementView[]): read
   return (Object.keys(offered) as CopyVerb[]).filter((verb) => offered[verb]);
 }
 
-/** The actions that apply to a copy. `placements` has at least all records of that name. */
+/** Returns the actions for a copy and their dialog. `placements` must include all records of that name. */
 export function useCopyActions(
   placements: readonly VolumePlacementView[],
   onDone: (verb: CopyVerb, copy: VolumeCopy) => void,

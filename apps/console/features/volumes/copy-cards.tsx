@@ -17,7 +17,7 @@ interface CopyCardsProps {
   readonly actionsOf: (copy: VolumeCopy) => readonly CopyAction[];
 }
 
-/** The copies of one name, side by side. */
+/** Shows the copies of one volume side by side. */
 export function CopyCards({ copies, actionsOf }: CopyCardsProps) {
   const t = useTranslations('storage');
   const v = useTranslations('volumes');

@@ -12,7 +12,7 @@ interface CellProps {
   readonly copy: VolumeCopy;
 }
 
-/** The node of a copy, with its state unless it is ready. */
+/** Shows a copy's node, with its state unless it is ready. */
 export function CopyNode({ copy: { node, nodeId, placement } }: CellProps) {
   const t = useTranslations('storage');
   const state = placement?.nodeState ?? 'ready';
@@ -32,7 +32,7 @@ export function CopyNode({ copy: { node, nodeId, placement } }: CellProps) {
   );
 }
 
-/** The services that are bound to a copy, and the other containers that mount it. */
+/** Lists the services that are bound to a copy, and the other containers that mount it. */
 export function CopyUsers({
   copy: { host, placement, nodeId },
   isWhole = false,

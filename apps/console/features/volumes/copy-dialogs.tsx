@@ -283,7 +283,7 @@ const DIALOGS = {
   forget: ForgetDialog,
 } as const;
 
-/** The dialog of one action on a copy. */
+/** Shows the dialog for an action on a copy. */
 export function CopyDialog({ verb, ...props }: CopyDialogProps & { readonly verb: CopyVerb }) {
   const Verb = DIALOGS[verb];
   return <Verb {...props} />;

@@ -4,7 +4,7 @@ import { isActive, usePlacements, useTransfers } from '../../api/use-volumes.ts'
 import { RecoveryBanner } from './recovery-notice.tsx';
 import { TransferList } from './transfer-list.tsx';
 
-/** The lost volumes of a node, and the transfers from or to it that are active or have failed. */
+/** Shows a node's lost volumes, and its active or failed transfers. */
 export function NodeVolumes({ nodeId }: { readonly nodeId: string }) {
   const placements = usePlacements({ node: nodeId });
   const transfers = useTransfers(placements.reload);

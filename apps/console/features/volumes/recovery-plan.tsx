@@ -29,7 +29,7 @@ interface RecoveryPlanProps {
   readonly onStarted: () => void;
 }
 
-/** The lost volumes with the result of a dry run, and the button that starts the restores. */
+/** Panel that lists the lost volumes with the result of a dry run, and starts the restores. */
 export function RecoveryPlan({ lost, node, onStarted }: RecoveryPlanProps) {
   const t = useTranslations('storage');
   const blocked = useBlocked('cluster.backup');

@@ -21,7 +21,7 @@ import { useCan } from '../session/session.tsx';
 import { RecoveryPlan } from './recovery-plan.tsx';
 import { TransferList } from './transfer-list.tsx';
 
-/** Guided recovery of a lost node or cluster: restore the volumes, restore the images, resume backups. */
+/** Page that guides the recovery of a lost node or cluster: restore volumes, restore images, resume backups. */
 export function RecoveryScreen() {
   const t = useTranslations('storage');
   const v = useTranslations('volumes');

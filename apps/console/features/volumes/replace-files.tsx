@@ -10,7 +10,7 @@ interface ReplaceFilesProps {
   readonly onReplace: () => void;
 }
 
-/** Names that are taken: what stands there now would be gone. */
+/** Dialog that confirms overwriting existing files. */
 export function ReplaceFiles({ names, onClose, onReplace }: ReplaceFilesProps) {
   const t = useTranslations('volumes');
   return (

@@ -58,7 +58,7 @@ export function Passphrase({ value, onChange }: PassphraseProps) {
   );
 }
 
-/** A command line with those of its flags that are set. */
+/** Appends the flags that are set to a command line. */
 export function withFlags(command: string, flags: Readonly<Record<string, string | boolean>>): string {
   const set = Object.entries(flags).filter(([, value]) => value !== '' && value !== false);
   return [

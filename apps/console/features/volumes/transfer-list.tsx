@@ -32,7 +32,7 @@ interface TransferListProps {
   readonly filter?: (transfer: VolumeTransferView) => boolean;
 }
 
-/** Active moves and restores, then the recent ones. Renders nothing when there are none. */
+/** Panel that lists active moves and restores, then recent ones. Hidden if there are none. */
 export function TransferList({ transfers, filter = () => true }: TransferListProps) {
   const t = useTranslations('storage');
   const [areAllShown, setAllShown] = useState(false);

@@ -22,7 +22,7 @@ test('a volume is told with the newest good backup that has it', () => {
 test('that the newest backup could not save it is told, though an older one has it', () => {
   const backups = [backup(9, { error: 'the node is down' }), backup(8, {})];
   expect(volumeBackup(volume, schedule, backups)).toMatchObject({ kind: 'failed', atMs: 9 });
-  // A node whose volumes could not be listed is told without a name.
+  // A node whose volumes could not be listed has an entry with an empty name.
   const unlisted = [backup(9, { name: '', error: 'the node is down' })];
   expect(volumeBackup(volume, schedule, unlisted)).toMatchObject({ kind: 'failed' });
 });

@@ -3,20 +3,20 @@ import type { ResponseOf, VolumeView } from '@skep/contract';
 type Schedule = ResponseOf<'getBackupSchedule'>['schedule'];
 type Backup = ResponseOf<'listBackups'>['items'][number];
 
-/** How a volume is kept safe. */
+/** The backup status of a volume. */
 export type VolumeBackup =
-  /** The newest backup that has it. */
+  /** The newest backup that contains it. */
   | { readonly kind: 'saved'; readonly atMs: number; readonly sizeBytes: number | undefined }
-  /** The newest backup was to have it, and has not. */
+  /** The newest backup failed to save it. */
   | { readonly kind: 'failed'; readonly atMs: number; readonly error: string }
-  /** Backups hold it from the next one on. */
+  /** The next backup will include it. */
   | { readonly kind: 'next'; readonly atMs: number }
-  /** Backups are made without it. */
+  /** The schedule excludes it. */
   | { readonly kind: 'left out' }
   | { readonly kind: 'no schedule' }
-  /** Its files are elsewhere, and safe or not there. */
+  /** Its data is on external storage, which backups do not cover. */
   | { readonly kind: 'elsewhere'; readonly place: string }
-  /** Without a name of its own no backup has it. */
+  /** Anonymous volumes are never backed up. */
   | { readonly kind: 'anonymous' };
 
 export function volumeBackup(

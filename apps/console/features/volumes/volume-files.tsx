@@ -26,7 +26,7 @@ const ReplaceFiles = lazy(() =>
 
 const ICONS = { file: FileText, folder: Folder, link: Link2, other: FileText } as const;
 
-/** What is in a volume, folder by folder: to look at, to take out, and to put in. */
+/** File browser for a volume, with download and upload. */
 export function VolumeFiles({ volume }: { readonly volume: VolumeView }) {
   const t = useTranslations('volumes');
   const forbidden = useForbidden('volume.read');
@@ -45,7 +45,7 @@ function Files({ volume }: { readonly volume: VolumeView }) {
   const asked = useAsk(`${nodeId}/${name}${path}`, (signal) =>
     call('listVolumeFiles', { params: { volume: name }, query: { node: nodeId, path }, signal }),
   );
-  // What was read of this folder stays while it is read anew; that of another one does not.
+  // Keep the listing during a reload of the same directory, but not when the path changes.
   const folder = asked.isLoading && asked.data?.path !== path ? undefined : asked.data;
   const [awaiting, setAwaiting] = useState<readonly File[]>([]);
   const [sent, setSent] = useState<string>();
@@ -77,7 +77,7 @@ function Files({ volume }: { readonly volume: VolumeView }) {
   const here = useRef<HTMLSpanElement>(null);
   const shownPath = useRef(path);
   useEffect(() => {
-    // What opened the folder went with the former one, and the focus with it.
+    // The button that opened the directory has unmounted, so restore the focus.
     if (shownPath.current !== path && document.activeElement === document.body) {
       here.current?.focus();
     }
@@ -197,7 +197,7 @@ interface PlaceProps {
   readonly onOpen: (path: string) => void;
 }
 
-/** A folder opens, a file is saved; what is neither can only be seen. */
+/** Shows a directory as a button, a file as a download link and anything else as text. */
 function FileName({ file, volume, path, onOpen }: PlaceProps & { readonly file: VolumeFileView }) {
   const Icon = ICONS[file.type];
   const here = joinPath(path, file.name);
@@ -238,7 +238,7 @@ function useColumns({ volume, path, onOpen }: PlaceProps): readonly Column<Volum
         key: 'name',
         header: t('name'),
         cell: (file) => <FileName file={file} volume={volume} path={path} onOpen={onOpen} />,
-        // Folders first, as everywhere.
+        // Directories first.
         sort: ({ type, name }) => `${type === 'folder' ? '0' : '1'} ${name}`,
       },
       {

@@ -1,9 +1,9 @@
-/** Paths inside a volume: they begin with a slash, and the root is one. */
+/** Joins an absolute directory path in a volume with a name. */
 export function joinPath(folder: string, name: string): string {
   return folder === '/' ? `/${name}` : `${folder}/${name}`;
 }
 
-/** The folders on the way to `path`, the root first. */
+/** Returns the breadcrumbs of a path, starting at the root. */
 export function trailOf(path: string): readonly { readonly name: string; readonly path: string }[] {
   const names = path.split('/').filter((name) => name !== '');
   return [
@@ -14,7 +14,7 @@ export function trailOf(path: string): readonly { readonly name: string; readonl
 
 const LETTERS = ['r', 'w', 'x'] as const;
 
-/** Permission bits as `ls` writes them. */
+/** Formats permission bits like `ls`. */
 export function modeText(mode: number): string {
   return [8, 7, 6, 5, 4, 3, 2, 1, 0]
     .map((bit, at) => (((mode >> bit) & 1) === 1 ? (LETTERS[at % 3] ?? '-') : '-'))

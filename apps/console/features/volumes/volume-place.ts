@@ -1,6 +1,8 @@
 import type { VolumeView } from '@skep/contract';
 
-/** Where the files of a volume are. Only who makes volumes knows that `local` is the driver that keeps them on the node. */
+/**
+ * Describes where a volume's data is stored. The driver name `local` means little to users, so `thisNode` replaces it.
+ */
 export function volumePlace(
   { mountedFrom, driver }: Pick<VolumeView, 'mountedFrom' | 'driver'>,
   thisNode: string,

@@ -68,7 +68,7 @@ function useCopies(name: string, node: string) {
   };
 }
 
-/** One copy of a volume with its files, or all copies of a name when the address has no node. */
+/** Detail page of one copy of a volume with its files, or of all copies if the URL names no node. */
 export function VolumeScreen() {
   const t = useTranslations('volumes');
   const s = useTranslations('storage');

@@ -8,11 +8,11 @@ import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
 
 interface VolumeSizeProps {
   readonly volume: VolumeView;
-  /** With the time at which it was counted. */
+  /** Also shows when the size was measured. */
   readonly isWhole?: boolean;
 }
 
-/** Counting reads every folder, so the size is that of the last time. */
+/** Shows the last measured size. It is not live, because measuring walks every directory. */
 export function VolumeSize({ volume: { sizeBytes, measuredAtMs }, isWhole = false }: VolumeSizeProps) {
   const t = useTranslations('volumes');
   if (sizeBytes === undefined) {

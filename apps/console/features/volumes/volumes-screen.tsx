@@ -56,7 +56,9 @@ function useFactsOf(): (copy: VolumeCopy) => Facts {
   );
 }
 
-/** The volumes and data directories of all nodes, including nodes that are down or removed. One row is one copy. */
+/**
+ * Page that lists the volumes and data directories of all nodes, including down and removed ones. Each row is one copy.
+ */
 export function VolumesScreen() {
   const t = useTranslations('volumes');
   const s = useTranslations('storage');
