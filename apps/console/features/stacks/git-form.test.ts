@@ -19,14 +19,14 @@ const VIEW: StackGitView = {
   isReplaced: false,
 };
 
-test('an empty form but for the address asks for what the manager does by itself, every five minutes', () => {
+test("a form with only an address uses the manager's defaults and polls every five minutes", () => {
   expect(toDeployBody({ ...gitFormOf(undefined), address: ' git@git.example:shop.git ' })).toEqual({
     address: 'git@git.example:shop.git',
     pollIntervalMs: 300_000,
   });
 });
 
-test('what is typed becomes the request', () => {
+test('converts the form fields to a request', () => {
   const form = {
     ...gitFormOf(undefined),
     address: 'https://git.example/shop.git',
@@ -43,7 +43,7 @@ test('what is typed becomes the request', () => {
   });
 });
 
-test('a change sends only what differs, and null for what is taken away', () => {
+test('an update sends only changed fields, and null for cleared ones', () => {
   const form = gitFormOf(VIEW);
   expect(toChange(form, VIEW)).toEqual({});
   expect(toChange({ ...form, ref: '', secret: '', pollIntervalMs: 0, isPruning: false }, VIEW)).toEqual({

@@ -11,7 +11,7 @@ function life(status: object, part: Partial<TaskRow> = {}) {
   return lifeOf(task, NOW_MS);
 }
 
-test('a task that runs tells how long it took to start, and how long it has run', () => {
+test('reports the startup time and the run time of a running task', () => {
   expect(life({ state: 'running' }, { startedAtMs: 12_000 })).toEqual({
     step: 'running',
     untilRunningMs: 2_000,
@@ -19,7 +19,7 @@ test('a task that runs tells how long it took to start, and how long it has run'
   });
 });
 
-test('one that has ended ran until its end, whatever the time is', () => {
+test("measures an ended task's run time up to its end", () => {
   expect(life({ state: 'failed' }, { startedAtMs: 12_000, endedAtMs: 15_000 })).toEqual({
     step: 'running',
     untilRunningMs: 2_000,
@@ -27,7 +27,7 @@ test('one that has ended ran until its end, whatever the time is', () => {
   });
 });
 
-test('what nobody noted is not made up', () => {
+test('reports no durations without timestamps', () => {
   const nothing = { untilRunningMs: undefined, runningMs: undefined };
   expect(life({ state: 'preparing' })).toEqual({ step: 'preparing', ...nothing });
   expect(life({ state: 'shutdown' })).toEqual({ step: 'preparing', ...nothing });
@@ -46,12 +46,12 @@ test.each([
     'starting',
   ],
   ['a job that was quick', { state: 'complete', container: { containerId: 'c', exitCode: 0 } }, 'running'],
-])('a task that ended before it ran names the step it got to: %s', (_what, status, step) => {
+])('reports the last step of a task that ended before it ran: %s', (_what, status, step) => {
   const ended = life(status, { endedAtMs: 11_500 });
   expect(ended).toEqual({ step, untilRunningMs: 1_500, runningMs: undefined });
 });
 
-test('one that found no node got no further than waiting for one', () => {
+test("an unscheduled task's last step is pending", () => {
   const task = { createdAtMs: 1, status: { state: 'shutdown' } } as unknown as TaskRow;
   expect(lifeOf(task, NOW_MS).step).toBe('pending');
 });

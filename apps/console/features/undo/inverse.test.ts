@@ -41,11 +41,11 @@ test.each<[string, Done, Now, Inverse]>([
   ['a resume whose update is through', resumed, now({ state: 'completed' }), changed],
   ['a scale of what is gone', { ...scaled, id: 'x' }, now({}), { act: 'nothing', because: 'gone' }],
   ['a drain of what is gone', { ...drained, id: 'x' }, now({}), { act: 'nothing', because: 'gone' }],
-])('%s is taken back only while it stands', (_what, done, present, inverse) => {
+])('undoes %s only if nothing has superseded it', (_what, done, present, inverse) => {
   expect(inverseOf(done, present)).toEqual(inverse);
 });
 
-test('labels go back one by one: those that a colleague changed since stay', () => {
+test('reverts labels individually and keeps those that were changed since', () => {
   const done: Done = {
     kind: 'labels',
     id: 'n1',

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { currentOffer, offerUndo } from './offer.ts';
 
-test('the same change made again is another offer', () => {
+test('repeating a change creates a new offer', () => {
   const offer = { name: 'web', done: { kind: 'scale', id: 'web', before: 2, after: 3 } } as const;
   offerUndo(offer);
   const first = currentOffer();

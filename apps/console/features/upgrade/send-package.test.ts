@@ -7,11 +7,11 @@ import { UPLOAD_PART_BYTES } from '@skep/contract';
 import type { CallOptions } from '../../api/call.ts';
 import { PART_BYTES, sendPackage } from './send-package.ts';
 
-test('the copied size of a part is that of the contract', () => {
+test("the part size equals the contract's", () => {
   expect(PART_BYTES).toBe(UPLOAD_PART_BYTES);
 });
 
-test('a package goes in parts under its digest, from where the leader has it', async () => {
+test("uploads a package in parts and resumes at the leader's offset", async () => {
   const data = Buffer.alloc(2 * PART_BYTES + 5, 'skep');
   const digest = createHash('sha256').update(data).digest('hex');
   // An earlier attempt uploaded the first part.

@@ -27,7 +27,7 @@ const step = (nodeId: string, part: object) => ({
 
 const nodes = [node('c', '1'), node('b', '2'), node('a', '1')];
 
-test('nodes of an upgrade come in its order with their steps; then those that it leaves as they are', () => {
+test("lists the upgrade's nodes in order with their steps, then the skipped nodes", () => {
   const running = upgrade({
     nodes: [step('b', { step: 'done' }), step('c', { failure: 'no room' })] as never,
     skipped: [{ nodeId: 'a', name: 'a', reason: 'it is down' }],
@@ -47,7 +47,7 @@ test('nodes of an upgrade come in its order with their steps; then those that it
   ]);
 });
 
-test('an upgrade that is over says nothing of the nodes any more', () => {
+test('a finished upgrade does not affect the node states', () => {
   const over = upgrade({ state: 'cancelled', nodes: [step('c', {})] as never });
   expect(nodeLines(nodes, over).map(({ id, state }) => [id, state.family])).toEqual([
     ['a', 'ok'],
@@ -56,7 +56,7 @@ test('an upgrade that is over says nothing of the nodes any more', () => {
   ]);
 });
 
-test('versions are counted, the most common first', () => {
+test('counts versions, most common first', () => {
   expect(versionsOf(nodes)).toEqual([
     { version: '1', count: 2 },
     { version: '2', count: 1 },

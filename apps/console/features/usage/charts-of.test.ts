@@ -31,7 +31,7 @@ const labels = {
   limit: 'limit',
 };
 
-test('a chart for what is known, with what is reserved beside it', () => {
+test('builds a chart for each available series, with the reservation as a bound', () => {
   const charts = chartsOf(history, labels);
   expect(charts.map(({ name }) => name)).toEqual(['cpu', 'network']);
   expect(charts[0]?.data.bounds).toEqual([{ label: 'reserved', value: 2 }]);
@@ -41,7 +41,7 @@ test('a chart for what is known, with what is reserved beside it', () => {
   expect(chartsOf({ ...history, series: {} }, labels)).toEqual([]);
 });
 
-test('what limits withhold is a line where there was any', () => {
+test('shows CPU throttling only if it occurred', () => {
   const keysWith = (max: (number | null)[]): string[] | undefined => {
     const series = { ...history.series, cpusThrottled: { avg: max, max } };
     return chartsOf({ ...history, series }, labels)[0]?.data.lines.map(({ key }) => key);
@@ -50,7 +50,7 @@ test('what limits withhold is a line where there was any', () => {
   expect(keysWith([null, 0.1])).toEqual(['cpusUsed', 'cpusThrottled']);
 });
 
-test('marks have the sign and the colour of what happened, and lead there', () => {
+test('gives each mark the glyph, color and link of its event', () => {
   expect(history.annotations.map((mark) => markOf(mark, mark.message))).toEqual([
     { atMs: 1, glyph: '↺', tone: 'warn', text: 'back', href: '/service?name=web&tab=versions' },
     { atMs: 2, glyph: '✕', tone: 'bad', text: 'killed', href: '/task?id=t1' },

@@ -14,12 +14,12 @@ const schedule = {
 const backup = (endedAtMs: number, saved: object, more: object = { rev: 5 }) =>
   ({ endedAtMs, volumes: [{ node: 'worker-1', name: 'data', ...saved }], ...more }) as never;
 
-test('a volume is told with the newest good backup that has it', () => {
+test('reports the newest valid backup that contains the volume', () => {
   const backups = [backup(9, {}, { error: 'damaged' }), backup(8, { sizeBytes: 3 }), backup(7, {})];
   expect(volumeBackup(volume, schedule, backups)).toEqual({ kind: 'saved', atMs: 8, sizeBytes: 3 });
 });
 
-test('that the newest backup could not save it is told, though an older one has it', () => {
+test('reports a failure in the newest backup even if an older one has the volume', () => {
   const backups = [backup(9, { error: 'the node is down' }), backup(8, {})];
   expect(volumeBackup(volume, schedule, backups)).toMatchObject({ kind: 'failed', atMs: 9 });
   // A node whose volumes could not be listed has an entry with an empty name.
@@ -34,6 +34,6 @@ test.each([
   ['left out', volume, { ...(schedule as object), volumes: undefined } as never],
   ['anonymous', { ...volume, isAnonymous: true }, schedule],
   ['elsewhere', { ...volume, mountedFrom: 'nfs :/share' }, schedule],
-])('%s', (kind, which, when) => {
+])('reports the status %s', (kind, which, when) => {
   expect(volumeBackup(which, when, []).kind).toBe(kind);
 });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { joinPath, modeText, trailOf } from './volume-paths.ts';
 
-test('each folder on the way can be gone back to', () => {
+test('builds a breadcrumb for each parent directory', () => {
   expect(trailOf('/')).toEqual([{ name: '/', path: '/' }]);
   expect(trailOf('/a/b c')).toEqual([
     { name: '/', path: '/' },
@@ -17,6 +17,6 @@ test.each([
   [0o750, 'rwxr-x---'],
   [0o4755, 'rwxr-xr-x'],
   [0, '---------'],
-])('%i is %s', (mode, text) => {
+])('formats the mode %i as %s', (mode, text) => {
   expect(modeText(mode)).toBe(text);
 });
