@@ -44,13 +44,13 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
   /** Applies a change immediately, or opens a preview if it affects placement. */
   const requestChange = useAction(async (input: LabelChange | string) => {
     // Loaded on demand, because only a label change needs the constraint parser.
-    const { affectsPlacement: isFelt, parseLabel: readLabel } = await import('./label-effect.ts');
-    const change = typeof input === 'string' ? readLabel(input) : input;
+    const { affectsPlacement, parseLabel } = await import('./label-effect.ts');
+    const change = typeof input === 'string' ? parseLabel(input) : input;
     if (change === undefined) {
       return;
     }
     action.clear();
-    if (isFelt(node, change, services)) {
+    if (affectsPlacement(node, change, services)) {
       setPendingChange(change);
     } else {
       await action.run(change);

@@ -11,7 +11,7 @@ import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { isOpen, stepState, upgradeState } from '../upgrade/upgrade-state.ts';
+import { isUpgradeActive, stepState, upgradeState } from '../upgrade/upgrade-state.ts';
 
 /** Shows the progress of a cluster upgrade, which concerns every user. */
 function UpgradeLine({ upgrade }: { readonly upgrade: UpgradeView }) {
@@ -46,12 +46,12 @@ export function Rollouts({ rollouts }: { readonly rollouts: readonly SummarisedS
   const t = useTranslations('overview');
   const s = useTranslations('services');
   const upgrade = useUpgrade().data?.upgrade;
-  if (rollouts.length === 0 && !isOpen(upgrade)) {
+  if (rollouts.length === 0 && !isUpgradeActive(upgrade)) {
     return <p className="px-4 py-6 text-muted">{t('noProgress')}</p>;
   }
   return (
     <ul className="divide-y divide-line/60">
-      {isOpen(upgrade) ? <UpgradeLine upgrade={upgrade} /> : null}
+      {isUpgradeActive(upgrade) ? <UpgradeLine upgrade={upgrade} /> : null}
       {rollouts.map(({ service, summary }) => (
         <li key={service.id} className="space-y-1.5 px-4 py-2.5">
           <div className="flex items-baseline justify-between gap-3">

@@ -10,7 +10,7 @@ import { ACTIVITY, unseenCount } from '../../live/activity.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
-import { useRolloutNews } from './rollout-news.ts';
+import { useRolloutNotifications } from './rollout-news.ts';
 
 const loadDrawer = () =>
   import('./activity-drawer.tsx').then((module) => ({ default: module.ActivityDrawer }));
@@ -32,7 +32,7 @@ export function ActivityBell({ barEntry }: ActivityBellProps) {
   const { data } = useEventRows({ limit: EVENTS_LIMIT, action: ACTIVITY, refreshMs: REFRESH_MS });
   const newest = data?.items[0]?.logIndex ?? 0;
   const isOpen = openedAt !== undefined;
-  useRolloutNews();
+  useRolloutNotifications();
   useEffect(() => {
     if (newest > 0 && (isOpen || seenIndex === 0) && newest !== seenIndex) {
       setPreferences({ seenIndex: newest });

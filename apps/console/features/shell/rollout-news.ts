@@ -15,19 +15,19 @@ import { routes } from '../../navigation/routes.ts';
 import { usePreferences } from '../../ui/browser/preferences.ts';
 
 /** Number of recent events searched for the outcomes of updates. */
-const EVENTS_ASKED = 500;
+const EVENTS_LIMIT = 500;
 /** Bounds the retries, because other users' updates never appear among this user's events. */
 const TRIES_MAX = 2;
 
 /** More simultaneous results are merged into one notification. */
-const TOLD_MAX = 4;
+const NOTIFICATIONS_MAX = 4;
 
-interface Words extends Reader {
+interface Formatters extends Reader {
   readonly many: (numbers: { readonly count: number; readonly bad: number }) => string;
 }
 
 /** Shows a browser notification when one of the user's updates ends while the tab is hidden, if enabled. */
-export function useRolloutNews(): void {
+export function useRolloutNotifications(): void {
   const services = useRows('services');
   const { tellRollouts } = usePreferences();
   const t = useTranslations('notifications');
@@ -40,7 +40,7 @@ export function useRolloutNews(): void {
     before.current = now;
     if (tellRollouts && document.hidden && typeof Notification !== 'undefined') {
       const time = (atMs: number) => format.dateTime(atMs, { timeStyle: 'short', hourCycle: 'h23' });
-      tellSoon(
+      scheduleNotify(
         ended.map((rollout) => ({ ...rollout, tries: 0 })),
         { texts, time, many: (numbers) => t('browserMany', numbers) },
       );
@@ -48,30 +48,30 @@ export function useRolloutNews(): void {
   }, [services, tellRollouts, t, texts, format]);
 }
 
-interface Untold extends EndedRollout {
+interface PendingRollout extends EndedRollout {
   /** Number of history queries so far. */
   readonly tries: number;
 }
 
-let untold: readonly Untold[] = [];
+let pending: readonly PendingRollout[] = [];
 
 /** Queries after the history's write lag, and batches all updates that end by then, such as those of one stack. */
-function tellSoon(ended: readonly Untold[], words: Words): void {
+function scheduleNotify(ended: readonly PendingRollout[], formatters: Formatters): void {
   if (ended.length === 0) {
     return;
   }
-  if (untold.length === 0) {
+  if (pending.length === 0) {
     setTimeout(() => {
-      const due = untold;
-      untold = [];
+      const due = pending;
+      pending = [];
       // If the query fails, the events still appear in the activity drawer.
-      void tell(due, words).catch(() => undefined);
+      void notify(due, formatters).catch(() => undefined);
     }, HISTORY_LAG_MS);
   }
-  untold = [...untold, ...ended];
+  pending = [...pending, ...ended];
 }
 
-async function tell(due: readonly Untold[], words: Words): Promise<void> {
+async function notify(due: readonly PendingRollout[], formatters: Formatters): Promise<void> {
   if (Notification.permission !== 'granted') {
     return;
   }
@@ -80,10 +80,10 @@ async function tell(due: readonly Untold[], words: Words): Promise<void> {
       action: 'rollout.',
       mine: true,
       sinceMs: Math.min(...due.map(({ startedAtMs }) => startedAtMs)),
-      limit: EVENTS_ASKED,
+      limit: EVENTS_LIMIT,
     },
   });
-  const missing: Untold[] = [];
+  const missing: PendingRollout[] = [];
   const found: EventRow[] = [];
   for (const rollout of due) {
     const event = endingOf(rollout, items);
@@ -93,10 +93,10 @@ async function tell(due: readonly Untold[], words: Words): Promise<void> {
       missing.push({ ...rollout, tries: rollout.tries + 1 });
     }
   }
-  tellSoon(missing, words);
-  if (found.length > TOLD_MAX) {
+  scheduleNotify(missing, formatters);
+  if (found.length > NOTIFICATIONS_MAX) {
     const bad = found.filter(({ severity }) => severity !== 'info').length;
-    show(words.many({ count: found.length, bad }), { tag: 'rollouts', path: routes.services() });
+    show(formatters.many({ count: found.length, bad }), { tag: 'rollouts', path: routes.services() });
     return;
   }
   if (found.length === 0) {
@@ -105,7 +105,7 @@ async function tell(due: readonly Untold[], words: Words): Promise<void> {
   // Loaded on demand, because this hook is on every page.
   const { tellOrSay } = await import('../../live/say-event.ts');
   for (const event of found) {
-    const { message, target } = tellOrSay(event, () => undefined, words);
+    const { message, target } = tellOrSay(event, () => undefined, formatters);
     const { id = '', name } = target;
     show(message, { tag: id, path: name === undefined ? routes.services() : routes.service({ name }) });
   }

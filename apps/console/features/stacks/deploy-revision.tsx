@@ -28,8 +28,8 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
   const t = useTranslations('revisions');
   const p = useTranslations('plan');
   const settled = useSettled();
-  const isAgain = revision === current;
-  const [isReset, setReset] = useState(isAgain);
+  const isRedeploy = revision === current;
+  const [isReset, setReset] = useState(isRedeploy);
   const [message, setMessage] = useState('');
   const isFromGit = useRows('stacks').find((stack) => stack.name === name)?.git !== undefined;
   const target = { revision, ...(isReset ? { reset: true } : {}) };
@@ -49,15 +49,17 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
     await settled(rev);
     return true;
   });
-  const verb = isAgain ? t('bringBack') : t('backTo', { revision });
-  const held = plan.error === undefined ? p('planning') : t('planFailed');
+  const confirmLabel = isRedeploy ? t('bringBack') : t('backTo', { revision });
+  const pendingReason = plan.error === undefined ? p('planning') : t('planFailed');
   return (
     <ConfirmDialog
       width="wide"
-      title={isAgain ? t('againTitle', { name }) : t('dialog', { name, revision })}
-      description={isAgain ? t('againText', { revision }) : t('dialogText')}
-      confirm={verb}
-      blocked={planned === undefined ? held : planned.blockers.length > 0 ? t('planFailed') : undefined}
+      title={isRedeploy ? t('againTitle', { name }) : t('dialog', { name, revision })}
+      description={isRedeploy ? t('againText', { revision }) : t('dialogText')}
+      confirm={confirmLabel}
+      blocked={
+        planned === undefined ? pendingReason : planned.blockers.length > 0 ? t('planFailed') : undefined
+      }
       busy={action.isBusy}
       onConfirm={() => {
         void action.run().then((isDone) => {
@@ -78,7 +80,7 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
           ) : null}
           {plan.data === undefined || plan.error !== undefined ? null : <PlanPanel plan={plan.data} />}
         </section>
-        {isAgain || !(planned?.actions.some(isDrifted) === true || isReset) ? null : (
+        {isRedeploy || !(planned?.actions.some(isDrifted) === true || isReset) ? null : (
           <Checkbox label={t('reset')} hint={t('resetHint')} checked={isReset} onChange={setReset} />
         )}
         <TextField

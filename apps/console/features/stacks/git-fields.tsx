@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import { useRows } from '../../live/live.tsx';
 import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/field.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
-import { PERIODS_MS, type GitForm } from './git-form.ts';
+import { POLL_INTERVALS_MS, type GitForm } from './git-form.ts';
 
 interface GitFieldsProps {
   readonly form: GitForm;
@@ -25,7 +25,7 @@ export function GitFields({ form, onChange, errors, kept }: GitFieldsProps) {
     onChange({ ...form, ...part });
   };
   // Include an interval that was set through the CLI.
-  const periods = [...new Set([...PERIODS_MS, form.pollIntervalMs])].sort((a, b) => a - b);
+  const intervals = [...new Set([...POLL_INTERVALS_MS, form.pollIntervalMs])].sort((a, b) => a - b);
   const names = [...new Set([form.secret, ...secrets.map(({ spec }) => spec.name)])].filter(
     (name) => name !== '',
   );
@@ -103,7 +103,7 @@ export function GitFields({ form, onChange, errors, kept }: GitFieldsProps) {
             value={form.pollIntervalMs}
             onChange={(event) => change({ pollIntervalMs: Number(event.target.value) })}
           >
-            {periods.map((each) => (
+            {intervals.map((each) => (
               <option key={each} value={each}>
                 {each === 0 ? t('never') : t('everyPeriod', { period: duration(each) })}
               </option>

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { StackGitView } from '@skep/contract';
 
-import { gitFormOf, toChange, toDeployBody } from './git-form.ts';
+import { gitFormOf, toPatch, toDeployBody } from './git-form.ts';
 
 const VIEW: StackGitView = {
   address: 'https://git.example/team/shop.git',
@@ -45,14 +45,14 @@ test('converts the form fields to a request', () => {
 
 test('an update sends only changed fields, and null for cleared ones', () => {
   const form = gitFormOf(VIEW);
-  expect(toChange(form, VIEW)).toEqual({});
-  expect(toChange({ ...form, ref: '', secret: '', pollIntervalMs: 0, isPruning: false }, VIEW)).toEqual({
+  expect(toPatch(form, VIEW)).toEqual({});
+  expect(toPatch({ ...form, ref: '', secret: '', pollIntervalMs: 0, isPruning: false }, VIEW)).toEqual({
     ref: null,
     secret: null,
     pollIntervalMs: null,
     prune: false,
   });
-  expect(toChange({ ...form, ref: 'v2', variables: 'TAG=2' }, VIEW)).toEqual({
+  expect(toPatch({ ...form, ref: 'v2', variables: 'TAG=2' }, VIEW)).toEqual({
     ref: 'v2',
     variables: { TAG: '2' },
   });

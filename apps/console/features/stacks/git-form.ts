@@ -18,7 +18,7 @@ export interface GitForm {
 }
 
 const MINUTE_MS = 60_000;
-export const PERIODS_MS = [
+export const POLL_INTERVALS_MS = [
   0,
   MINUTE_MS,
   5 * MINUTE_MS,
@@ -72,7 +72,7 @@ export function toDeployBody(form: GitForm): BodyOf<'deployStackGit'> {
 }
 
 /** Builds a patch of the changed fields. `null` clears a field. */
-export function toChange(form: GitForm, view: StackGitView): BodyOf<'updateStackGit'> {
+export function toPatch(form: GitForm, view: StackGitView): BodyOf<'updateStackGit'> {
   const [before, after] = [toDeployBody(gitFormOf(view)), toDeployBody(form)];
   const change = <K extends 'ref' | 'paths' | 'secret' | 'pollIntervalMs'>(key: K) =>
     JSON.stringify(before[key]) === JSON.stringify(after[key]) ? {} : { [key]: after[key] ?? null };

@@ -14,7 +14,7 @@ import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { GitFields } from './git-fields.tsx';
-import { gitFormOf, sourceOf, toChange, toDeployBody, type GitForm } from './git-form.ts';
+import { gitFormOf, sourceOf, toPatch, toDeployBody, type GitForm } from './git-form.ts';
 
 interface GitSetupProps {
   /** Name of the stack. Empty until the user enters one. */
@@ -41,23 +41,23 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
   const settled = useSettled();
   const blocked = useBlocked('stack.write');
   const [form, setForm] = useState<GitForm>(() => gitFormOf(view));
-  const [wanted, setWanted] = useState<string>();
+  const [requestedSource, setRequestedSource] = useState<string>();
   const source = JSON.stringify([name, sourceOf(form)]);
   const isSameSource = view !== undefined && source === JSON.stringify([name, sourceOf(gitFormOf(view))]);
-  const plan = useAsk<Plan>(wanted, (signal) =>
+  const plan = useAsk<Plan>(requestedSource, (signal) =>
     call('planStackGit', { params: { stack: name }, body: sourceOf(form), signal }),
   );
-  const planned = wanted === source ? answerOf(plan) : undefined;
+  const planned = requestedSource === source ? answerOf(plan) : undefined;
   const action = useAction(async () => {
     const params = { stack: name };
     const { rev } =
       view === undefined
         ? await call('deployStackGit', { params, body: toDeployBody(form) })
-        : await call('updateStackGit', { params, body: toChange(form, view) });
+        : await call('updateStackGit', { params, body: toPatch(form, view) });
     await settled(rev);
     onDone();
   });
-  const held = () => {
+  const blockedReason = () => {
     if (blocked !== undefined || isSameSource) {
       return blocked;
     }
@@ -67,7 +67,7 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
     return planned.blockers.length > 0 ? t('planFailed') : undefined;
   };
   const missing = name === '' ? t('nameFirst') : form.address.trim() === '' ? t('addressFirst') : undefined;
-  const error = wanted === source ? plan.error : undefined;
+  const error = requestedSource === source ? plan.error : undefined;
   const errors = { ...byField(error), ...byField(action.error) };
   return (
     <form
@@ -75,7 +75,7 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
       onSubmit={(event) => {
         event.preventDefault();
         if (missing === undefined && !isSameSource) {
-          setWanted(source);
+          setRequestedSource(source);
         }
       }}
     >
@@ -103,7 +103,12 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
                   {t('showPlan')}
                 </Button>
               )}
-              <Button tone="primary" busy={action.isBusy} blocked={held()} onClick={() => void action.run()}>
+              <Button
+                tone="primary"
+                busy={action.isBusy}
+                blocked={blockedReason()}
+                onClick={() => void action.run()}
+              >
                 {view === undefined ? t('follow') : t('save')}
               </Button>
               {onCancel === undefined ? null : <Button onClick={onCancel}>{c('cancel')}</Button>}

@@ -28,12 +28,12 @@ export function GitWebhook({ name, path, onChanged }: GitWebhookProps) {
   const blocked = useBlocked('stack.write');
   const [created, setCreated] = useState<ResponseOf<'updateStackGit'>['webhook']>();
   const action = useAction(async (webhook: boolean) => {
-    const { rev, webhook: made } = await call('updateStackGit', {
+    const { rev, webhook: newWebhook } = await call('updateStackGit', {
       params: { stack: name },
       body: { webhook },
     });
     await settled(rev);
-    setCreated(made);
+    setCreated(newWebhook);
     onChanged();
   });
   const address = created?.path ?? path;

@@ -43,8 +43,8 @@ export function NewStackScreen() {
   const s = useTranslations('stacks');
   const search = useSearchParams();
   const from = search.get('from') ?? '';
-  const asked = from === '' ? search.get('way') : null;
-  const way = asked === 'git' || asked === 'template' ? asked : 'yaml';
+  const methodParam = from === '' ? search.get('way') : null;
+  const method = methodParam === 'git' || methodParam === 'template' ? methodParam : 'yaml';
   const title = from === '' ? t('title') : t('editTitle', { name: from });
   return (
     <Page
@@ -57,7 +57,7 @@ export function NewStackScreen() {
         from === '' ? (
           <Tabs
             label={t('ways')}
-            current={way}
+            current={method}
             tabs={[
               { key: 'yaml', label: t('wayYaml'), href: routes.newStack() },
               { key: 'template', label: t('wayTemplate'), href: routes.newStack({ way: 'template' }) },
@@ -67,55 +67,57 @@ export function NewStackScreen() {
         ) : undefined
       }
     >
-      {way === 'yaml' ? (
-        <Text key={from} from={from} isRunning={search.get('text') === 'running'} />
+      {method === 'yaml' ? (
+        <YamlStack key={from} from={from} isRunning={search.get('text') === 'running'} />
       ) : (
-        <Suspense fallback={<Loading />}>{way === 'git' ? <NewGitStack /> : <NewTemplateStack />}</Suspense>
+        <Suspense fallback={<Loading />}>
+          {method === 'git' ? <NewGitStack /> : <NewTemplateStack />}
+        </Suspense>
       )}
     </Page>
   );
 }
 
-interface TextProps {
+interface YamlStackProps {
   /** Name of the stack to edit. Empty for a new stack. */
   readonly from: string;
   /** Starts from an export of the running services instead of the deployed Compose file. */
   readonly isRunning: boolean;
 }
 
-function Text({ from, isRunning }: TextProps) {
+function YamlStack({ from, isRunning }: YamlStackProps) {
   const t = useTranslations('stackEditor');
   const s = useTranslations('stacks');
   const me = useMe();
   const cluster = useRows('cluster')[0];
   const current = useRows('stacks').find((stack) => stack.name === from);
-  const [opened, setOpened] = useState<number>();
+  const [openedRevision, setOpenedRevision] = useState<number>();
   // A stack that was deployed object by object has no stored Compose file, so it is exported.
-  const isMade = isRunning || current === undefined;
-  const asked = useAsk<Partial<StackSourceView> & { readonly source: string }>(
-    from === '' || cluster === undefined ? undefined : `${from} ${String(isMade)}`,
+  const isExported = isRunning || current === undefined;
+  const query = useAsk<Partial<StackSourceView> & { readonly source: string }>(
+    from === '' || cluster === undefined ? undefined : `${from} ${String(isExported)}`,
     (signal) => {
       const options = { params: { stack: from }, signal };
-      return isMade ? call('exportStack', options) : call('getStackSource', options);
+      return isExported ? call('exportStack', options) : call('getStackSource', options);
     },
   );
   const base = useMemo<StackDraft | undefined>(() => {
     if (from === '') {
       return { name: '', source: STARTER, variables: {} };
     }
-    return asked.data === undefined
+    return query.data === undefined
       ? undefined
-      : { name: from, source: asked.data.source, variables: asked.data.variables ?? {} };
-  }, [from, asked.data]);
-  if (opened === undefined && asked.data !== undefined && current !== undefined) {
-    setOpened(asked.data.revision ?? current.revision);
+      : { name: from, source: query.data.source, variables: query.data.variables ?? {} };
+  }, [from, query.data]);
+  if (openedRevision === undefined && query.data !== undefined && current !== undefined) {
+    setOpenedRevision(query.data.revision ?? current.revision);
   }
   const draft = useDraft<StackDraft>(
     `${cluster?.id ?? ''}/${me?.name ?? ''}/stack/${from}${isRunning ? '/running' : ''}`,
     cluster === undefined ? undefined : base,
   );
-  if (asked.error !== undefined && asked.data === undefined) {
-    return <ErrorState title={s('sourceFailed')} error={asked.error} onRetry={asked.reload} />;
+  if (query.error !== undefined && query.data === undefined) {
+    return <ErrorState title={s('sourceFailed')} error={query.error} onRetry={query.reload} />;
   }
   return (
     <>
@@ -123,7 +125,7 @@ function Text({ from, isRunning }: TextProps) {
         {draft.restoredAtMs === undefined ? null : (
           <RestoredDraft savedAtMs={draft.restoredAtMs} onDiscard={draft.discard} />
         )}
-        {current !== undefined && opened !== undefined && current.revision > opened ? (
+        {current !== undefined && openedRevision !== undefined && current.revision > openedRevision ? (
           <Banner tone="warn" role="status">
             {t('meanwhile', { name: personName(current.deployedBy), revision: current.revision })}
           </Banner>

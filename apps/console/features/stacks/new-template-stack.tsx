@@ -14,8 +14,8 @@ import { TemplateStack } from './template-stack.tsx';
 export function NewTemplateStack() {
   const t = useTranslations('templates');
   const locale = useLocale();
-  const chosen = useSearchParams().get('template');
-  const template = TEMPLATES.find(({ name }) => name === chosen);
+  const selected = useSearchParams().get('template');
+  const template = TEMPLATES.find(({ name }) => name === selected);
   if (template !== undefined) {
     return <TemplateStack key={template.name} template={template} />;
   }

@@ -24,16 +24,16 @@ interface RevisionTextProps {
 export function RevisionText({ name, revision, current }: RevisionTextProps) {
   const t = useTranslations('revisions');
   const [view, setView] = useState<'changes' | 'text'>(revision === current ? 'text' : 'changes');
-  const asked = useAsk(`${name} ${String(revision)} ${String(current)}`, (signal) =>
+  const query = useAsk(`${name} ${String(revision)} ${String(current)}`, (signal) =>
     Promise.all(
       [revision, current].map((each) =>
         call('getStackSource', { params: { stack: name }, query: { revision: each }, signal }),
       ),
     ),
   );
-  const [shown, running] = answerOf(asked) ?? [];
+  const [shown, running] = answerOf(query) ?? [];
   if (shown === undefined || running === undefined) {
-    return asked.error === undefined ? <Loading rows={3} /> : <InlineProblem error={asked.error} />;
+    return query.error === undefined ? <Loading rows={3} /> : <InlineProblem error={query.error} />;
   }
   return (
     <div className="mt-2 space-y-2">

@@ -27,19 +27,19 @@ interface StackDriftProps {
 /** Banner that shows a stack's drift, which is the plan of redeploying its current revision with `reset`. */
 export function StackDrift({ name, revision, state }: StackDriftProps) {
   const t = useTranslations('stacks');
-  const text = useProblemText();
+  const problemText = useProblemText();
   const blocked = useBlocked('stack.write');
   const [isOpen, setOpen] = useState(false);
   const plan = useAsk<Plan>(`${name} ${String(revision)} ${state}`, (signal) =>
     call('planStack', { params: { stack: name }, body: { revision, reset: true }, signal }),
   );
   const [blocker] = plan.data?.blockers ?? [];
-  const why = plan.error === undefined ? blocker?.message : text(toProblem(plan.error));
-  if (why !== undefined) {
+  const errorMessage = plan.error === undefined ? blocker?.message : problemText(toProblem(plan.error));
+  if (errorMessage !== undefined) {
     return (
       <Banner tone="off" role="status">
         <p className="font-semibold">{t('notCompared')}</p>
-        <p className="break-words text-muted">{why}</p>
+        <p className="break-words text-muted">{errorMessage}</p>
       </Banner>
     );
   }

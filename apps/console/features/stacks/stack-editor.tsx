@@ -24,7 +24,7 @@ import { useLiveNames } from './use-live-names.ts';
 import { useStackPlan, type StackDraft, type StackPlan } from './use-stack-plan.ts';
 
 /** Required template parameters are missing, so there is no plan. */
-interface Wait {
+interface MissingInput {
   readonly text: string;
   /** Called on a deploy attempt, to highlight the missing parameters. */
   readonly onTry: () => void;
@@ -38,7 +38,7 @@ interface StackEditorProps {
   /** A template's parameter form, and the variables that it sets. */
   readonly questions?: ReactNode;
   readonly answered?: readonly string[];
-  readonly waitsFor?: Wait | undefined;
+  readonly waitsFor?: MissingInput | undefined;
 }
 
 const NONE: readonly never[] = [];
@@ -73,7 +73,7 @@ export function StackEditor(props: StackEditorProps) {
   const blocked = useBlocked('stack.write');
   const editor = useRef<YamlEditorHandle>(null);
   const nameInput = useRef<HTMLInputElement>(null);
-  const [isChecked, setChecked] = useState(false);
+  const [isSubmitted, setSubmitted] = useState(false);
   const [isReset, setReset] = useState(false);
   const names = useLiveNames();
   const plan = useStackPlan(value, { isReset, isWaiting: waitsFor !== undefined });
@@ -81,7 +81,7 @@ export function StackEditor(props: StackEditorProps) {
   const action = useDeploy(value, plan);
   const goTo = (line: number, column: number) => editor.current?.goTo(line, column);
   const apply = async () => {
-    setChecked(true);
+    setSubmitted(true);
     if (!hasName) {
       nameInput.current?.focus();
       return;
@@ -104,8 +104,8 @@ export function StackEditor(props: StackEditorProps) {
       router.push(routes.stack({ name: value.name.trim() }));
     }
   };
-  const open = async (chosen: readonly File[]) => {
-    const text = chosen.length === 0 ? undefined : await plan.files.open(chosen);
+  const open = async (files: readonly File[]) => {
+    const text = files.length === 0 ? undefined : await plan.files.open(files);
     if (text !== undefined) {
       onChange({ ...value, source: text.source, name: value.name === '' ? (text.name ?? '') : value.name });
     }
@@ -117,12 +117,12 @@ export function StackEditor(props: StackEditorProps) {
     }
   };
   // A template already has a name, so its parameters get the focus.
-  const beginsWithName = !isNameFixed && questions === undefined;
+  const focusesName = !isNameFixed && questions === undefined;
   useEffect(() => {
-    if (beginsWithName) {
+    if (focusesName) {
       nameInput.current?.focus();
     }
-  }, [beginsWithName]);
+  }, [focusesName]);
   return (
     <div className="grid min-h-0 flex-1 items-start gap-4 px-4 pt-3 pb-4 sm:px-6 lg:grid-cols-[minmax(0,3fr)_minmax(320px,2fr)]">
       <div
@@ -134,7 +134,7 @@ export function StackEditor(props: StackEditorProps) {
       >
         <TextField
           label={t('name')}
-          error={isChecked && !hasName ? t('nameMissing') : undefined}
+          error={isSubmitted && !hasName ? t('nameMissing') : undefined}
           hint={isNameFixed ? undefined : t('nameHint')}
           ref={nameInput}
           mono
@@ -183,7 +183,7 @@ export function StackEditor(props: StackEditorProps) {
         />
         <Panel title={t('plan')}>
           <div className="space-y-3">
-            <Planned plan={plan} hasName={hasName} waitsFor={waitsFor} onGo={goTo} />
+            <PlanResult plan={plan} hasName={hasName} waitsFor={waitsFor} onGo={goTo} />
             {isReset || plan.planned.data?.actions.some(isDrifted) === true ? (
               <Checkbox label={r('reset')} hint={r('resetHint')} checked={isReset} onChange={setReset} />
             ) : null}
@@ -211,15 +211,15 @@ export function StackEditor(props: StackEditorProps) {
   );
 }
 
-interface PlannedProps {
+interface PlanResultProps {
   readonly plan: StackPlan;
   readonly hasName: boolean;
-  readonly waitsFor: Wait | undefined;
+  readonly waitsFor: MissingInput | undefined;
   readonly onGo: (line: number, column: number) => void;
 }
 
 /** Shows the plan or its blockers. */
-function Planned({ plan, hasName, waitsFor, onGo }: PlannedProps) {
+function PlanResult({ plan, hasName, waitsFor, onGo }: PlanResultProps) {
   const t = useTranslations('stackEditor');
   const { planned, blockers, isTooLarge } = plan;
   const isClear = blockers.length === 0;

@@ -21,8 +21,8 @@ interface StackFilesPanelProps {
 export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
   const t = useTranslations('stackEditor');
   const { sent, refused, warnings } = files;
-  const wanted = stillMissing(missing, Object.keys(sent));
-  if (Object.keys(sent).length + wanted.length + refused.length + warnings.length === 0) {
+  const unresolved = stillMissing(missing, Object.keys(sent));
+  if (Object.keys(sent).length + unresolved.length + refused.length + warnings.length === 0) {
     return null;
   }
   return (
@@ -43,7 +43,7 @@ export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
             </IconButton>
           </li>
         ))}
-        {wanted.map((path) => (
+        {unresolved.map((path) => (
           <li key={path} className="flex items-center gap-2">
             <FileQuestionMark
               size={14}
@@ -55,7 +55,9 @@ export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
             <Button
               aria-label={t('chooseFor', { path })}
               onClick={() => {
-                void pickFiles({ isSeveral: path.endsWith('/') }).then((chosen) => files.give(path, chosen));
+                void pickFiles({ isSeveral: path.endsWith('/') }).then((selected) =>
+                  files.give(path, selected),
+                );
               }}
             >
               {t('choose')}
@@ -77,7 +79,7 @@ export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
           </li>
         ))}
       </ul>
-      {wanted.length === 0 ? null : <p className="mt-2 text-xs text-muted">{t('filesHint')}</p>}
+      {unresolved.length === 0 ? null : <p className="mt-2 text-xs text-muted">{t('filesHint')}</p>}
     </Panel>
   );
 }

@@ -27,7 +27,7 @@ import { GitWebhook } from './git-webhook.tsx';
 const GitSetup = lazy(() => import('./git-setup.tsx').then((module) => ({ default: module.GitSetup })));
 
 /** Poll interval for the time of the manager's last sync. */
-const ASK_MS = 10_000;
+const POLL_INTERVAL_MS = 10_000;
 
 interface StackGitProps {
   readonly name: string;
@@ -40,16 +40,16 @@ export function StackGit({ name, stack }: StackGitProps) {
   const blocked = useBlocked('stack.write');
   const [isChanging, setChanging] = useState(false);
   // Refetch when the stream reports a change. The stream does not carry the time of the last poll.
-  const asked = usePolled(
+  const query = usePolled(
     stack === undefined ? undefined : `${name} ${JSON.stringify([stack.revision, stack.git])}`,
     (signal) => call('getStackGit', { params: { stack: name }, signal }),
-    () => ASK_MS,
+    () => POLL_INTERVAL_MS,
   );
-  const view = asked.data?.git ?? undefined;
+  const view = query.data?.git ?? undefined;
   if (isChanging) {
     const close = () => {
       setChanging(false);
-      asked.reload();
+      query.reload();
     };
     return (
       <Suspense fallback={<Loading />}>
@@ -57,8 +57,8 @@ export function StackGit({ name, stack }: StackGitProps) {
       </Suspense>
     );
   }
-  if (stack !== undefined && asked.data === undefined) {
-    return <Pending query={asked} errorTitle={t('failed')} />;
+  if (stack !== undefined && query.data === undefined) {
+    return <Pending query={query} errorTitle={t('failed')} />;
   }
   if (view === undefined) {
     return (
@@ -78,26 +78,28 @@ export function StackGit({ name, stack }: StackGitProps) {
       </Empty>
     );
   }
-  return <Followed name={name} view={view} onChange={() => setChanging(true)} onReload={asked.reload} />;
+  return (
+    <GitSyncDetails name={name} view={view} onChange={() => setChanging(true)} onReload={query.reload} />
+  );
 }
 
-interface FollowedProps {
+interface GitSyncDetailsProps {
   readonly name: string;
   readonly view: StackGitView;
   readonly onChange: () => void;
   readonly onReload: () => void;
 }
 
-function Followed({ name, view, onChange, onReload }: FollowedProps) {
+function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps) {
   const t = useTranslations('stackGit');
   const settled = useSettled();
   const blocked = useBlocked('stack.write');
-  const look = useAction(async () => {
+  const syncMutation = useAction(async () => {
     const { rev } = await call('syncStackGit', { params: { stack: name } });
     await settled(rev);
     onReload();
   });
-  const trust = useAction(async () => {
+  const trustMutation = useAction(async () => {
     const { rev } = await call('updateStackGit', { params: { stack: name }, body: { forgetHostKey: true } });
     await settled(rev);
     onReload();
@@ -126,16 +128,16 @@ function Followed({ name, view, onChange, onReload }: FollowedProps) {
         </Banner>
       )}
       {view.isReplaced ? <Banner tone="warn">{t('replaced')}</Banner> : null}
-      <InlineProblem error={look.error} />
+      <InlineProblem error={syncMutation.error} />
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <Panel
           title={t('repository')}
           actions={
             <Button
               icon={<RefreshCw size={14} strokeWidth={1.75} />}
-              busy={look.isBusy}
+              busy={syncMutation.isBusy}
               blocked={blocked}
-              onClick={() => void look.run()}
+              onClick={() => void syncMutation.run()}
             >
               {t('look')}
             </Button>
@@ -163,10 +165,10 @@ function Followed({ name, view, onChange, onReload }: FollowedProps) {
                 ))}
               </ul>
               <p className="my-2 text-xs text-muted">{t('hostKeysText')}</p>
-              <Button busy={trust.isBusy} blocked={blocked} onClick={() => void trust.run()}>
+              <Button busy={trustMutation.isBusy} blocked={blocked} onClick={() => void trustMutation.run()}>
                 {t('trust')}
               </Button>
-              <InlineProblem error={trust.error} />
+              <InlineProblem error={trustMutation.error} />
             </Panel>
           )}
         </div>

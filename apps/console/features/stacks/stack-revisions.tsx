@@ -37,10 +37,10 @@ export function StackRevisions({ name, current }: StackRevisionsProps) {
   const t = useTranslations('revisions');
   const { deps } = useConnection();
   const [limit, setLimit] = useState(PAGE_SIZE);
-  const [wanted, setWanted] = useState<number>();
+  const [rollbackTarget, setRollbackTarget] = useState<number>();
   const [opened, setOpened] = useQueryState('revision');
   const isWritten = useWritten(current);
-  const asked = useAsk(
+  const query = useAsk(
     current === undefined ? undefined : [name, current, limit, deps.db, isWritten].join(' '),
     (signal) => call('listStackRevisions', { params: { stack: name }, query: { limit }, signal }),
   );
@@ -48,33 +48,33 @@ export function StackRevisions({ name, current }: StackRevisionsProps) {
     return <Empty title={t('none')}>{t('noneText')}</Empty>;
   }
   const dialog =
-    wanted === undefined ? null : (
+    rollbackTarget === undefined ? null : (
       <DeployRevision
         name={name}
-        revision={wanted}
+        revision={rollbackTarget}
         current={current}
         onClose={() => {
-          setWanted(undefined);
+          setRollbackTarget(undefined);
         }}
       />
     );
-  if (asked.data === undefined) {
-    return asked.error === undefined ? (
+  if (query.data === undefined) {
+    return query.error === undefined ? (
       <Loading />
     ) : (
       <>
-        <Unread
-          error={asked.error}
+        <HistoryUnavailable
+          error={query.error}
           isOff={deps.db === 'off'}
-          onRetry={asked.reload}
+          onRetry={query.reload}
           before={current > 1 ? current - 1 : undefined}
-          onBack={setWanted}
+          onBack={setRollbackTarget}
         />
         {dialog}
       </>
     );
   }
-  const { items, next } = asked.data;
+  const { items, next } = query.data;
   return (
     <>
       <ol aria-label={t('title')} className="divide-y divide-line/60 border-b border-line bg-surface">
@@ -88,7 +88,7 @@ export function StackRevisions({ name, current }: StackRevisionsProps) {
               setOpened(isOpen ? String(revision.revision) : '');
             }}
             onBack={() => {
-              setWanted(revision.revision);
+              setRollbackTarget(revision.revision);
             }}
           />
         ))}
@@ -97,7 +97,7 @@ export function StackRevisions({ name, current }: StackRevisionsProps) {
       {next === undefined || limit >= SHOWN_MAX ? null : (
         <p className="px-4 py-3 sm:px-6">
           <Button
-            busy={asked.isLoading}
+            busy={query.isLoading}
             onClick={() => {
               setLimit(Math.min(SHOWN_MAX, limit * 4));
             }}
@@ -111,7 +111,7 @@ export function StackRevisions({ name, current }: StackRevisionsProps) {
   );
 }
 
-interface UnreadProps {
+interface HistoryUnavailableProps {
   readonly error: unknown;
   readonly isOff: boolean;
   readonly onRetry: () => void;
@@ -121,11 +121,11 @@ interface UnreadProps {
 }
 
 /** Shown without the history database. It still offers a rollback, because the managers store the latest revisions. */
-function Unread({ error, isOff, onRetry, before, onBack }: UnreadProps) {
+function HistoryUnavailable({ error, isOff, onRetry, before, onBack }: HistoryUnavailableProps) {
   const t = useTranslations('revisions');
   const blocked = useBlocked('stack.write');
   const problem = toProblem(error);
-  const back =
+  const rollbackButton =
     before === undefined ? null : (
       <Button
         icon={<History size={14} strokeWidth={1.75} />}
@@ -139,7 +139,7 @@ function Unread({ error, isOff, onRetry, before, onBack }: UnreadProps) {
     );
   if (isOff) {
     return (
-      <Empty title={t('off')} action={back}>
+      <Empty title={t('off')} action={rollbackButton}>
         {t('offText')}
       </Empty>
     );
@@ -151,7 +151,7 @@ function Unread({ error, isOff, onRetry, before, onBack }: UnreadProps) {
         role="status"
         actions={
           <>
-            {back}
+            {rollbackButton}
             <Button onClick={onRetry}>{t('askAgain')}</Button>
           </>
         }

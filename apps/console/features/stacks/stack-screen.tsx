@@ -23,7 +23,7 @@ import { Panel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { useStacks, type StackLine } from './stacks-screen.tsx';
+import { useStacks, type StackSummary } from './stacks-screen.tsx';
 
 const StackGit = lazy(() => import('./stack-git.tsx').then((module) => ({ default: module.StackGit })));
 const StackRevisions = lazy(() =>
@@ -55,10 +55,10 @@ export function StackScreen() {
       />
     );
   }
-  return <Known line={line} tab={TABS.find((key) => key === search.get('tab')) ?? 'services'} />;
+  return <StackPage line={line} tab={TABS.find((key) => key === search.get('tab')) ?? 'services'} />;
 }
 
-function Known({ line, tab }: { readonly line: StackLine; readonly tab: TabKey }) {
+function StackPage({ line, tab }: { readonly line: StackSummary; readonly tab: TabKey }) {
   const t = useTranslations('stacks');
   const c = useTranslations('common');
   const shell = useTranslations('shell');
@@ -136,7 +136,7 @@ function Known({ line, tab }: { readonly line: StackLine; readonly tab: TabKey }
   );
 }
 
-function Services({ line }: { readonly line: StackLine }) {
+function Services({ line }: { readonly line: StackSummary }) {
   const t = useTranslations('stacks');
   const networks = useRows('networks').filter((network) => stackOf(network.spec.labels) === line.name);
   return (

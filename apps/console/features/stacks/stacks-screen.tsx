@@ -24,7 +24,7 @@ import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 
-export interface StackLine {
+export interface StackSummary {
   readonly name: string;
   /** Undefined for a stack that exists only as service labels, because it was deployed object by object. */
   readonly stack: StackRow | undefined;
@@ -33,16 +33,16 @@ export interface StackLine {
 }
 
 /** Keyed by a stack's first service, or by its row if it has none. */
-const known = new WeakMap<SummarisedService | StackRow, StackLine>();
+const cache = new WeakMap<SummarisedService | StackRow, StackSummary>();
 
 /** Returns the cached summary while the stack and its services are unchanged, so that its row does not re-render. */
-function lineOf(
+function summaryOf(
   name: string,
   stack: StackRow | undefined,
   services: readonly SummarisedService[],
-): StackLine {
+): StackSummary {
   const key = services[0] ?? stack;
-  const last = key === undefined ? undefined : known.get(key);
+  const last = key === undefined ? undefined : cache.get(key);
   const isSame =
     last?.stack === stack &&
     last?.services.length === services.length &&
@@ -52,28 +52,28 @@ function lineOf(
   }
   const line = { name, stack, services, state: stackState(services.map(({ summary }) => summary.state)) };
   if (key !== undefined) {
-    known.set(key, line);
+    cache.set(key, line);
   }
   return line;
 }
 
 /** Returns all stacks sorted by name, including those that exist only as service labels. */
-export function useStacks(): readonly StackLine[] {
+export function useStacks(): readonly StackSummary[] {
   const stacks = useRows('stacks');
   const services = useSummaries();
   return useMemo(() => {
     const byName = new Map(stacks.map((stack) => [stack.name, stack]));
     const byStack = Map.groupBy(services, ({ summary }) => summary.stack);
     const names = new Set([...byName.keys(), ...byStack.keys()].filter((name) => name !== undefined));
-    return [...names].sort().map((name) => lineOf(name, byName.get(name), byStack.get(name) ?? []));
+    return [...names].sort().map((name) => summaryOf(name, byName.get(name), byStack.get(name) ?? []));
   }, [stacks, services]);
 }
 
-function barOf(line: StackLine) {
+function barOf(line: StackSummary) {
   return line.services.flatMap(({ summary }) => summary.bar);
 }
 
-const CHOSEN_BY = ['state'];
+const FACETS = ['state'];
 
 /** Page that lists the stacks. */
 export function StacksScreen() {
@@ -84,14 +84,14 @@ export function StacksScreen() {
   const columns = useColumns();
   const label = useStateLabel();
   const factsOf = useCallback(
-    ({ name, state, services }: StackLine): Facts => ({
+    ({ name, state, services }: StackSummary): Facts => ({
       name,
       state: stateFacts(state, label(state)),
       service: services.map(({ service }) => service.spec.name),
     }),
     [label],
   );
-  const list = useFiltered(all, factsOf, CHOSEN_BY);
+  const list = useFiltered(all, factsOf, FACETS);
   useKeys({ n: () => router.push(routes.newStack()) });
   return (
     <Page
@@ -144,7 +144,7 @@ export function StacksScreen() {
   );
 }
 
-function useColumns(): readonly Column<StackLine>[] {
+function useColumns(): readonly Column<StackSummary>[] {
   const t = useTranslations('stacks');
   const s = useTranslations('services');
   return useMemo(

@@ -25,7 +25,7 @@ export function TemplateQuestions(props: TemplateQuestionsProps) {
   const { questions, values, isThere, tries, onAnswer } = props;
   const t = useTranslations('templates');
   const locale = useLocale();
-  const asked = questions.filter(
+  const visible = questions.filter(
     (question) => question.kind !== 'secret' && !(isThere && isGenerated(question)),
   );
   const hosts = useRows('nodes').flatMap(({ description }) => description?.hostname ?? []);
@@ -34,13 +34,13 @@ export function TemplateQuestions(props: TemplateQuestionsProps) {
     const fields = [
       ...(list.current?.querySelectorAll<HTMLInputElement | HTMLSelectElement>('input, select') ?? []),
     ];
-    const open = tries === 0 ? undefined : fields.find(({ value }) => value.trim() === '');
-    (open ?? fields[0])?.focus();
+    const firstEmpty = tries === 0 ? undefined : fields.find(({ value }) => value.trim() === '');
+    (firstEmpty ?? fields[0])?.focus();
   }, [tries]);
   return (
     <Panel title={t('questions')}>
       <div ref={list} className="space-y-3">
-        {asked.map(({ name, kind, ask, example }) => {
+        {visible.map(({ name, kind, ask, example }) => {
           const value = values[name] ?? '';
           return (
             <Field

@@ -22,14 +22,14 @@ import { TemplateQuestions } from './template-questions.tsx';
 type Values = Readonly<Record<string, string>>;
 
 const randomBytes = (count: number): Uint8Array => crypto.getRandomValues(new Uint8Array(count));
-const nothing = (): void => undefined;
+const noop = (): void => undefined;
 
 /** Stack editor for a template. It saves no draft, because the parameters contain secrets. */
 export function TemplateStack({ template }: { readonly template: Template }) {
   const t = useTranslations('templates');
   const locale = useLocale();
   const stacks = useRows('stacks');
-  const home = defaultDataNode(useRows('nodes'));
+  const dataNode = defaultDataNode(useRows('nodes'));
   const [text, setText] = useState({ name: template.name, source: template.source });
   const [answers, setAnswers] = useState<Values>(() =>
     defaultValues(template, { node: undefined, randomBytes }),
@@ -37,13 +37,13 @@ export function TemplateStack({ template }: { readonly template: Template }) {
   /** Number of deploy attempts with missing parameters. */
   const [tries, setTries] = useState(0);
   // A new password would lock an existing stack out of its data.
-  const isThere = stacks.some(({ name }) => name === text.name.trim());
+  const exists = stacks.some(({ name }) => name === text.name.trim());
   const hasNode = template.questions.some(({ kind }) => kind === 'node');
-  const made = template.questions.filter(isGenerated).map(({ name }) => name);
+  const generated = template.questions.filter(isGenerated).map(({ name }) => name);
   const variables: Values = {
-    ...(hasNode && home !== undefined ? { NODE: home } : {}),
+    ...(hasNode && dataNode !== undefined ? { NODE: dataNode } : {}),
     ...answers,
-    ...(isThere ? Object.fromEntries(made.map((name) => [name, UNCHANGED_SECRET])) : {}),
+    ...(exists ? Object.fromEntries(generated.map((name) => [name, UNCHANGED_SECRET])) : {}),
   };
   return (
     <>
@@ -52,7 +52,7 @@ export function TemplateStack({ template }: { readonly template: Template }) {
           <p className="min-w-0 flex-1 basis-72">{template.about[locale]}</p>
           <LinkButton href={routes.newStack({ way: 'template' })}>{t('others')}</LinkButton>
         </div>
-        {isThere ? <Banner tone="warn">{t('isThere', { name: text.name.trim() })}</Banner> : null}
+        {exists ? <Banner tone="warn">{t('isThere', { name: text.name.trim() })}</Banner> : null}
       </div>
       <StackEditor
         value={{ ...text, variables }}
@@ -67,11 +67,14 @@ export function TemplateStack({ template }: { readonly template: Template }) {
                 },
               }
         }
-        onDone={nothing}
+        onDone={noop}
         onChange={({ variables: next, ...rest }) => {
           setText(rest);
           if (next !== variables) {
-            setAnswers({ ...next, ...Object.fromEntries(made.map((name) => [name, answers[name] ?? ''])) });
+            setAnswers({
+              ...next,
+              ...Object.fromEntries(generated.map((name) => [name, answers[name] ?? ''])),
+            });
           }
         }}
         answered={template.questions.map(({ name }) => name)}
@@ -79,7 +82,7 @@ export function TemplateStack({ template }: { readonly template: Template }) {
           <TemplateQuestions
             questions={template.questions}
             values={variables}
-            isThere={isThere}
+            isThere={exists}
             tries={tries}
             onAnswer={(name, value) => {
               setAnswers({ ...answers, [name]: value });

@@ -31,7 +31,7 @@ export interface StackFiles {
   /** Warnings about unset variables in the `.env` files. */
   readonly warnings: readonly string[];
   /** Files that were rejected, with the reasons. */
-  readonly refused: readonly Refusal[];
+  readonly refused: readonly RejectedFile[];
   /** Changes whenever `sent` changes. */
   readonly key: string;
   /** Returns the files in the API's format. */
@@ -43,12 +43,12 @@ export interface StackFiles {
   readonly remove: (path: string) => void;
 }
 
-export interface Refusal {
+export interface RejectedFile {
   readonly name: string;
   readonly why: 'tooLarge' | 'noText' | 'unreadable';
 }
 
-async function read(file: File): Promise<GivenFile | Refusal> {
+async function read(file: File): Promise<GivenFile | RejectedFile> {
   const { name } = file;
   if (file.size > FILE_BYTES_MAX) {
     return { name, why: 'tooLarge' };
@@ -61,8 +61,8 @@ async function read(file: File): Promise<GivenFile | Refusal> {
   }
 }
 
-const isRefusal = (file: GivenFile | Refusal): file is Refusal => 'why' in file;
-const isFile = (file: GivenFile | Refusal): file is GivenFile => !isRefusal(file);
+const isRejected = (file: GivenFile | RejectedFile): file is RejectedFile => 'why' in file;
+const isFile = (file: GivenFile | RejectedFile): file is GivenFile => !isRejected(file);
 
 async function readEnvFiles(files: readonly GivenFile[]): Promise<{ values: Values; warnings: string[] }> {
   if (files.length === 0) {
@@ -85,52 +85,52 @@ async function readEnvFiles(files: readonly GivenFile[]): Promise<{ values: Valu
  * Holds the files attached to a Compose file. They stay in memory and out of drafts, because they may contain secrets.
  * `requested` has all paths that the manager has reported as missing.
  */
-export function useStackFiles(text: string, asked: readonly string[]): StackFiles {
+export function useStackFiles(text: string, requested: readonly string[]): StackFiles {
   const [environment, setEnvironment] = useState<Values>({});
   const [given, setGiven] = useState<readonly GivenFile[]>([]);
   const [chosen, setChosen] = useState<Readonly<Record<string, GivenFile>>>({});
-  const [refused, setRefused] = useState<readonly Refusal[]>([]);
+  const [rejected, setRejected] = useState<readonly RejectedFile[]>([]);
   const [warnings, setWarnings] = useState<readonly string[]>([]);
-  const [turn, setTurn] = useState(0);
+  const [version, setVersion] = useState(0);
   const sent = useMemo(() => {
-    const all = Object.entries({ ...Object.fromEntries(placeFiles(asked, given)), ...chosen });
+    const all = Object.entries({ ...Object.fromEntries(placeFiles(requested, given)), ...chosen });
     const texts = [text, ...all.map(([path, file]) => (/\.ya?ml$/i.test(path) ? (textOf(file) ?? '') : ''))];
     return Object.fromEntries(all.filter(([path]) => isSpokenOf(path, texts)));
-  }, [asked, given, chosen, text]);
+  }, [requested, given, chosen, text]);
 
   const open = async (files: readonly File[]) => {
     const results = await Promise.all(files.map(read));
     const { layers, environments, others } = sortFiles(results.filter(isFile), text);
     const garbled = [...layers, ...environments].filter((file) => textOf(file) === undefined);
-    setRefused([
-      ...results.filter(isRefusal),
+    setRejected([
+      ...results.filter(isRejected),
       ...garbled.map(({ path }) => ({ name: path, why: 'noText' }) as const),
     ]);
     const { values, warnings: found } = await readEnvFiles(environments);
     setWarnings((old) => (environments.length === 0 ? old : found));
     setEnvironment((old) => ({ ...old, ...values }));
-    const kept = [...others, ...environments];
-    setGiven((old) => [...kept, ...old.filter(({ path }) => !kept.some((file) => file.path === path))]);
-    setTurn((old) => old + 1);
+    const added = [...others, ...environments];
+    setGiven((old) => [...added, ...old.filter(({ path }) => !added.some((file) => file.path === path))]);
+    setVersion((old) => old + 1);
     const readable = layers.filter((file) => !garbled.includes(file));
     const [first] = readable;
     return first === undefined ? undefined : { source: joinLayers(readable), name: suggestedName(first) };
   };
-  const give = async (path: string, files: readonly File[]) => {
+  const attach = async (path: string, files: readonly File[]) => {
     const results = await Promise.all(files.map(read));
-    setRefused(results.filter(isRefusal));
+    setRejected(results.filter(isRejected));
     setChosen((old) => ({ ...old, ...Object.fromEntries(placeChosen(path, results.filter(isFile))) }));
-    setTurn((old) => old + 1);
+    setVersion((old) => old + 1);
   };
   const remove = (path: string) => {
     setGiven((old) => old.filter((file) => file !== sent[path]));
     setChosen(({ [path]: _gone, ...rest }) => rest);
-    setTurn((old) => old + 1);
+    setVersion((old) => old + 1);
   };
   const toBody = () =>
     Object.fromEntries(Object.entries(sent).map(([path, { bytes }]) => [path, toBase64(bytes)]));
   return {
-    ...{ environment, sent, refused, warnings, toBody, open, give, remove },
-    key: `${String(turn)} ${Object.keys(sent).join(' ')}`,
+    ...{ environment, sent, refused: rejected, warnings, toBody, open, give: attach, remove },
+    key: `${String(version)} ${Object.keys(sent).join(' ')}`,
   };
 }

@@ -12,7 +12,7 @@ import type { Remark } from '../../edit/yaml/code-mirror.ts';
 import { toProblem } from '../../ui/status/problem.tsx';
 import { useStackFiles, type StackFiles } from './use-stack-files.ts';
 
-const PLAN_AFTER_MS = 600;
+const PLAN_DEBOUNCE_MS = 600;
 const NONE: readonly never[] = [];
 
 export interface StackDraft {
@@ -69,12 +69,12 @@ export function useStackPlan(
   { name, source, variables }: StackDraft,
   { isReset, isWaiting }: PlanOptions,
 ): StackPlan {
-  const [asked, setAsked] = useState<readonly string[]>(NONE);
-  const [refusal, setRefusal] = useState<{
+  const [requested, setRequested] = useState<readonly string[]>(NONE);
+  const [deployError, setDeployError] = useState<{
     readonly source: string;
     readonly problems: readonly FieldProblem[];
   }>();
-  const files = useStackFiles(source, asked);
+  const files = useStackFiles(source, requested);
   const texts = useMemo(() => {
     const composed = Object.entries(files.sent).filter(([path]) => /\.ya?ml$/i.test(path));
     return [source, ...composed.map(([, file]) => textOf(file) ?? '')];
@@ -88,34 +88,34 @@ export function useStackPlan(
   });
   const isTooLarge = useMemo(() => new TextEncoder().encode(source).length > SOURCE_BYTES_MAX, [source]);
   const isPlannable = source.trim() !== '' && !isTooLarge && name.trim() !== '' && !isWaiting;
-  const planned = usePlanned<Plan>(
+  const query = usePlanned<Plan>(
     isPlannable ? JSON.stringify([name, source, values, isReset, files.key]) : undefined,
     (signal) => call('planStack', { params: { stack: name.trim() }, body: toBody(), signal }),
-    PLAN_AFTER_MS,
+    PLAN_DEBOUNCE_MS,
   );
-  const current = planned.isLoading ? undefined : planned.data;
-  const missing = planned.data?.missingFiles ?? NONE;
-  if (missing.some((path) => !asked.includes(path))) {
-    setAsked([...new Set([...asked, ...missing])]);
+  const current = query.isLoading ? undefined : query.data;
+  const missing = query.data?.missingFiles ?? NONE;
+  if (missing.some((path) => !requested.includes(path))) {
+    setRequested([...new Set([...requested, ...missing])]);
   }
-  const told = refusal?.source === source ? refusal.problems : NONE;
+  const deployProblems = deployError?.source === source ? deployError.problems : NONE;
   const blockers = useMemo(
-    () => [...(planned.data?.blockers ?? NONE), ...fieldProblems(planned.error), ...told],
-    [planned.data, planned.error, told],
+    () => [...(query.data?.blockers ?? NONE), ...fieldProblems(query.error), ...deployProblems],
+    [query.data, query.error, deployProblems],
   );
   const remarks = useMemo(
-    () => [...remarksOf(blockers, 'error'), ...remarksOf(planned.data?.warnings ?? NONE, 'warning')],
-    [blockers, planned.data],
+    () => [...remarksOf(blockers, 'error'), ...remarksOf(query.data?.warnings ?? NONE, 'warning')],
+    [blockers, query.data],
   );
-  const refuse = useCallback(
+  const recordError = useCallback(
     (error: unknown) => {
-      setRefusal({ source, problems: fieldProblems(error) });
+      setDeployError({ source, problems: fieldProblems(error) });
     },
     [source],
   );
-  const hasRefusal = told.length > 0;
+  const hasDeployError = deployProblems.length > 0;
   return {
-    ...{ planned, current, blockers, remarks, isTooLarge },
-    ...{ files, missing, texts, toBody, refuse, hasRefusal },
+    ...{ planned: query, current, blockers, remarks, isTooLarge },
+    ...{ files, missing, texts, toBody, refuse: recordError, hasRefusal: hasDeployError },
   };
 }

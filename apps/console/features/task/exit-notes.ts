@@ -10,8 +10,8 @@ export function useExitNotes(): (task: TaskRow) => readonly string[] {
   const t = useTranslations('task');
   const meaning = useExitMeaning();
   return ({ status: { container, reason } }) => {
-    const meant = container?.exitCode === undefined ? undefined : meaning(container.exitCode);
-    const isMemoryUnsaid = container?.oomKilled === true && reason?.code !== 'run.oom';
-    return [meant, isMemoryUnsaid ? t('outOfMemory') : undefined].filter((note) => note !== undefined);
+    const explanation = container?.exitCode === undefined ? undefined : meaning(container.exitCode);
+    const isOomUnreported = container?.oomKilled === true && reason?.code !== 'run.oom';
+    return [explanation, isOomUnreported ? t('outOfMemory') : undefined].filter((note) => note !== undefined);
   };
 }

@@ -12,9 +12,9 @@ import type { TaskRow } from '../../live/rows.ts';
 
 const LINES = 12;
 /** Retry interval, for a busy host or a cluster without a leader. */
-const AGAIN_MS = 3_000;
+const RETRY_INTERVAL_MS = 3_000;
 
-interface Ending {
+interface LogTail {
   readonly lines: ResponseOf<'getLogs'>['lines'];
   /** Why lines are missing. Empty if the cause is unknown. */
   readonly problem: string | undefined;
@@ -22,9 +22,9 @@ interface Ending {
   readonly isGone?: boolean;
 }
 
-const GONE: Ending = { lines: [], problem: undefined, isGone: true };
+const GONE: LogTail = { lines: [], problem: undefined, isGone: true };
 
-async function readEnding(taskId: string, signal: AbortSignal): Promise<Ending> {
+async function fetchLogTail(taskId: string, signal: AbortSignal): Promise<LogTail> {
   try {
     const { tasks, lines } = await call('getLogs', {
       query: { task: [taskId], previous: true, tail: LINES },
@@ -47,28 +47,28 @@ export function LastLines({ task }: { readonly task: TaskRow }) {
 /** Fetches the lines, and retries until they are complete. */
 function ReadLines({ taskId }: { readonly taskId: string }) {
   const t = useTranslations('task');
-  const isKept = useRow('tasks', taskId) !== undefined;
-  const { data: ending, reload } = useAsk(taskId, (signal) =>
-    isKept ? readEnding(taskId, signal) : Promise.resolve(GONE),
+  const exists = useRow('tasks', taskId) !== undefined;
+  const { data: tail, reload } = useAsk(taskId, (signal) =>
+    exists ? fetchLogTail(taskId, signal) : Promise.resolve(GONE),
   );
-  const isPartial = ending?.problem !== undefined;
+  const isPartial = tail?.problem !== undefined;
   useEffect(() => {
     if (!isPartial) {
       return undefined;
     }
-    const timer = setInterval(reload, AGAIN_MS);
+    const timer = setInterval(reload, RETRY_INTERVAL_MS);
     return () => {
       clearInterval(timer);
     };
   }, [isPartial, reload]);
-  if (ending === undefined) {
+  if (tail === undefined) {
     return null;
   }
-  const { lines, problem, isGone } = ending;
+  const { lines, problem, isGone } = tail;
   if (lines.length === 0) {
-    const why = problem === '' ? t('noLines') : t('noLinesWhy', { why: problem ?? '' });
+    const problemMessage = problem === '' ? t('noLines') : t('noLinesWhy', { why: problem ?? '' });
     const none = isGone === true ? t('linesGone') : t('silent');
-    return <p className="mt-2 text-xs text-muted">{problem === undefined ? none : why}</p>;
+    return <p className="mt-2 text-xs text-muted">{problem === undefined ? none : problemMessage}</p>;
   }
   return (
     <figure className="mt-2">

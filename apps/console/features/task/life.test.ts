@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest';
 
 import type { TaskRow } from '../../live/rows.ts';
-import { lifeOf } from './life.ts';
+import { lifecycleOf } from './life.ts';
 
 const NOW_MS = 100_000;
 
 /** Returns the lifecycle of a scheduled task that was created at 10 s. */
-function life(status: object, part: Partial<TaskRow> = {}) {
+function lifecycle(status: object, part: Partial<TaskRow> = {}) {
   const task = { createdAtMs: 10_000, nodeId: 'n1', status, ...part } as unknown as TaskRow;
-  return lifeOf(task, NOW_MS);
+  return lifecycleOf(task, NOW_MS);
 }
 
 test('reports the startup time and the run time of a running task', () => {
-  expect(life({ state: 'running' }, { startedAtMs: 12_000 })).toEqual({
+  expect(lifecycle({ state: 'running' }, { startedAtMs: 12_000 })).toEqual({
     step: 'running',
     untilRunningMs: 2_000,
     runningMs: 88_000,
@@ -20,7 +20,7 @@ test('reports the startup time and the run time of a running task', () => {
 });
 
 test("measures an ended task's run time up to its end", () => {
-  expect(life({ state: 'failed' }, { startedAtMs: 12_000, endedAtMs: 15_000 })).toEqual({
+  expect(lifecycle({ state: 'failed' }, { startedAtMs: 12_000, endedAtMs: 15_000 })).toEqual({
     step: 'running',
     untilRunningMs: 2_000,
     runningMs: 3_000,
@@ -29,8 +29,8 @@ test("measures an ended task's run time up to its end", () => {
 
 test('reports no durations without timestamps', () => {
   const nothing = { untilRunningMs: undefined, runningMs: undefined };
-  expect(life({ state: 'preparing' })).toEqual({ step: 'preparing', ...nothing });
-  expect(life({ state: 'shutdown' })).toEqual({ step: 'preparing', ...nothing });
+  expect(lifecycle({ state: 'preparing' })).toEqual({ step: 'preparing', ...nothing });
+  expect(lifecycle({ state: 'shutdown' })).toEqual({ step: 'preparing', ...nothing });
 });
 
 test.each([
@@ -47,11 +47,11 @@ test.each([
   ],
   ['a job that was quick', { state: 'complete', container: { containerId: 'c', exitCode: 0 } }, 'running'],
 ])('reports the last step of a task that ended before it ran: %s', (_what, status, step) => {
-  const ended = life(status, { endedAtMs: 11_500 });
+  const ended = lifecycle(status, { endedAtMs: 11_500 });
   expect(ended).toEqual({ step, untilRunningMs: 1_500, runningMs: undefined });
 });
 
 test("an unscheduled task's last step is pending", () => {
   const task = { createdAtMs: 1, status: { state: 'shutdown' } } as unknown as TaskRow;
-  expect(lifeOf(task, NOW_MS).step).toBe('pending');
+  expect(lifecycleOf(task, NOW_MS).step).toBe('pending');
 });

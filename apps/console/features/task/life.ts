@@ -26,7 +26,7 @@ const FAILED_AT: Readonly<Record<string, Step>> = {
   start: 'starting',
 };
 
-export interface Life {
+export interface TaskLifecycle {
   /** The current step, or the last one before the task ended. */
   readonly step: Step;
   /** Time from creation until the task ran, or until it ended without running. */
@@ -39,7 +39,7 @@ export interface Life {
  * Returns a task's step and durations. Managers record creation, start and end on one clock, but not the steps in
  * between.
  */
-export function lifeOf(task: TaskRow, nowMs: number): Life {
+export function lifecycleOf(task: TaskRow, nowMs: number): TaskLifecycle {
   const { createdAtMs, startedAtMs, endedAtMs } = task;
   const hasEnded = isEnded(task);
   return {
@@ -59,9 +59,9 @@ function lastStepOf({ startedAtMs, status, nodeId }: TaskRow): Step {
     return 'running';
   }
   const [kind = ''] = status.reason?.code.split('.') ?? [];
-  const known = FAILED_AT[kind];
-  if (known !== undefined) {
-    return known;
+  const failedStep = FAILED_AT[kind];
+  if (failedStep !== undefined) {
+    return failedStep;
   }
   if (status.container?.containerId !== undefined) {
     return 'starting';

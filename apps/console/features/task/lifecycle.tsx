@@ -10,7 +10,7 @@ import type { TaskRow } from '../../live/rows.ts';
 import { Clock, RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { FAMILY_FILL, FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { STEPS, lifeOf } from './life.ts';
+import { STEPS, lifecycleOf } from './life.ts';
 
 /** Shows a task's lifecycle as a progress bar with its run time. Phones label only the current step. */
 export function Lifecycle({ task, state }: { readonly task: TaskRow; readonly state: ViewState }) {
@@ -18,38 +18,38 @@ export function Lifecycle({ task, state }: { readonly task: TaskRow; readonly st
   const label = useStateLabel();
   const l = useTranslations('task');
   const duration = useDuration();
-  const { step: reached, untilRunningMs, runningMs } = lifeOf(task, useNow(1_000));
+  const { step: reached, untilRunningMs, runningMs } = lifecycleOf(task, useNow(1_000));
   const at = STEPS.indexOf(reached);
-  const isOver = isEnded(task);
+  const hasEnded = isEnded(task);
   return (
     <div>
       <ol className="relative flex overflow-x-auto" aria-label={l('life')}>
         {STEPS.map((step, index) => {
-          const isPast = index < at || (index === at && isOver && state.family !== 'bad');
-          const isHere = index === at && !isOver;
-          const isEnd = index === at && isOver && state.family === 'bad';
+          const isPast = index < at || (index === at && hasEnded && state.family !== 'bad');
+          const isCurrent = index === at && !hasEnded;
+          const isEnd = index === at && hasEnded && state.family === 'bad';
           return (
             <li
               key={step}
-              aria-current={isHere ? 'step' : undefined}
-              className={clsx('min-w-20 flex-1', isHere ? 'max-sm:min-w-max' : 'max-sm:min-w-0')}
+              aria-current={isCurrent ? 'step' : undefined}
+              className={clsx('min-w-20 flex-1', isCurrent ? 'max-sm:min-w-max' : 'max-sm:min-w-0')}
             >
               <span
                 aria-hidden="true"
                 className={clsx(
                   'block h-1.5 border-r-2 border-surface',
-                  isEnd ? 'bg-bad' : isHere ? FAMILY_FILL[state.family] : isPast ? 'bg-ok/60' : 'bg-line',
+                  isEnd ? 'bg-bad' : isCurrent ? FAMILY_FILL[state.family] : isPast ? 'bg-ok/60' : 'bg-line',
                 )}
               />
               <span
                 className={clsx(
                   'mt-1.5 flex items-center gap-1.5 text-xs',
-                  isHere
+                  isCurrent
                     ? clsx('font-semibold', FAMILY_TEXT[state.family])
                     : clsx('max-sm:sr-only', !isPast && !isEnd && 'text-muted'),
                 )}
               >
-                {isHere ? <StateGlyph glyph={state.glyph} family={state.family} size={10} /> : null}
+                {isCurrent ? <StateGlyph glyph={state.glyph} family={state.family} size={10} /> : null}
                 {t(step)}
                 {step !== 'running' || runningMs === undefined ? null : (
                   <span className="font-normal text-muted figures">{duration(runningMs)}</span>
@@ -58,7 +58,7 @@ export function Lifecycle({ task, state }: { readonly task: TaskRow; readonly st
             </li>
           );
         })}
-        {isOver ? (
+        {hasEnded ? (
           <li aria-current="step" className="min-w-24 flex-1 max-sm:min-w-max">
             <span aria-hidden="true" className={clsx('block h-1.5', FAMILY_FILL[state.family])} />
             <span

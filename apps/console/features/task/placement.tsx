@@ -42,7 +42,7 @@ export function Placement({ task, command }: PlacementProps) {
     return null;
   }
   const more = (count: number) => labels.more.replace('{count}', String(count));
-  const unsaid = groups.slice(LINES_MAX).flatMap((group) => group.nodes).length;
+  const hiddenCount = groups.slice(LINES_MAX).flatMap((group) => group.nodes).length;
   return (
     <div className="mt-2 space-y-2">
       {change === undefined || change === command ? null : (
@@ -70,7 +70,7 @@ export function Placement({ task, command }: PlacementProps) {
           ))}
         </tbody>
       </table>
-      {unsaid === 0 ? null : <p className="text-xs text-muted">{more(unsaid)}</p>}
+      {hiddenCount === 0 ? null : <p className="text-xs text-muted">{more(hiddenCount)}</p>}
     </div>
   );
 }

@@ -38,7 +38,7 @@ const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
   'run.health': ['health', 'logs'],
 };
 /** For other exits, the logs show the cause and an earlier revision may work. */
-const OTHERS: readonly Remedy[] = ['logs', 'versions'];
+const DEFAULT_REMEDIES: readonly Remedy[] = ['logs', 'versions'];
 
 function hrefOf(remedy: Remedy, { id, serviceName: name }: TaskRow): string {
   switch (remedy) {
@@ -92,7 +92,7 @@ export function Remedies({ task }: { readonly task: TaskRow }) {
   if (isVolumeReason(code)) {
     return <VolumeRemedies code={code} params={params} />;
   }
-  const remedies = REMEDIES[code] ?? OTHERS;
+  const remedies = REMEDIES[code] ?? DEFAULT_REMEDIES;
   return (
     <>
       <CredentialsLink task={task} />

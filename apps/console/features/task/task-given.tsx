@@ -11,7 +11,7 @@ import { LinkButton } from '../../ui/controls/button.tsx';
 import { Facts, Panel } from '../../ui/layout/panel.tsx';
 
 /** Shows the environment and mounts that a task was created with, which can differ from its service's current spec. */
-export function TaskGiven({ task }: { readonly task: TaskRow }) {
+export function TaskSpec({ task }: { readonly task: TaskRow }) {
   const t = useTranslations('task');
   const s = useTranslations('service.sections');
   // Fetched once, because a task's spec is immutable.

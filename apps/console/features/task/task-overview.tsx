@@ -22,7 +22,7 @@ import { useExitNotes } from './exit-notes.ts';
 import { Lifecycle } from './lifecycle.tsx';
 import { LoopCard, WhyCard } from './why-card.tsx';
 
-const TaskGiven = lazy(() => import('./task-given.tsx').then((module) => ({ default: module.TaskGiven })));
+const TaskSpec = lazy(() => import('./task-given.tsx').then((module) => ({ default: module.TaskSpec })));
 const TaskProbes = lazy(() => import('./task-probes.tsx').then((module) => ({ default: module.TaskProbes })));
 
 /** Tab that shows a task's state, failure reason, placement and spec. */
@@ -32,8 +32,8 @@ export function TaskOverview({ task }: { readonly task: TaskRow }) {
   const stateOf = useTaskState();
   const state = taskState(task, node);
   const slot = useSlot(task);
-  const isTroubled = state.family === 'bad' || (state.family === 'wait' && task.status.reason !== undefined);
-  const isExplained = isTroubled || task.status.state === 'complete';
+  const hasProblem = state.family === 'bad' || (state.family === 'wait' && task.status.reason !== undefined);
+  const isExplained = hasProblem || task.status.state === 'complete';
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
       <Panel title={t('life')}>
@@ -43,11 +43,11 @@ export function TaskOverview({ task }: { readonly task: TaskRow }) {
       {!isEnded(task) && slot?.current?.id === task.id ? (
         <LoopCard task={task} last={slot.history.find((attempt) => isEnded(attempt))} />
       ) : null}
-      {task.status.state === 'running' ? <Use task={task} /> : null}
+      {task.status.state === 'running' ? <TaskUsage task={task} /> : null}
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <div className="min-w-0 space-y-4">
           <Panel title={t('where')}>
-            <Where task={task} isExitTold={isExplained} />
+            <TaskFacts task={task} isExitTold={isExplained} />
           </Panel>
           <Suspense>
             <TaskProbes task={task} />
@@ -58,7 +58,7 @@ export function TaskOverview({ task }: { readonly task: TaskRow }) {
             <Attempts task={task} slot={slot} />
           </Panel>
           <Suspense>
-            <TaskGiven task={task} />
+            <TaskSpec task={task} />
           </Suspense>
         </div>
       </div>
@@ -66,22 +66,22 @@ export function TaskOverview({ task }: { readonly task: TaskRow }) {
   );
 }
 
-function Use({ task }: { readonly task: TaskRow }) {
+function TaskUsage({ task }: { readonly task: TaskRow }) {
   const usage = useTaskUsage('id', task.id);
-  const use = usage.of(task.id)?.usage;
+  const sample = usage.of(task.id)?.usage;
   const service = useRow('services', task.serviceId);
-  return usage.isAsked && use === undefined ? null : (
-    <ContainerGauges use={use} resources={service?.spec.task.resources} />
+  return usage.isAsked && sample === undefined ? null : (
+    <ContainerGauges use={sample} resources={service?.spec.task.resources} />
   );
 }
 
-interface WhereProps {
+interface TaskFactsProps {
   readonly task: TaskRow;
   /** Whether the failure card above already shows the exit code. */
   readonly isExitTold: boolean;
 }
 
-function Where({ task, isExitTold }: WhereProps) {
+function TaskFacts({ task, isExitTold }: TaskFactsProps) {
   const t = useTranslations('task');
   const exitNotes = useExitNotes();
   const node = useRow('nodes', task.nodeId);

@@ -12,12 +12,12 @@ import { Panel } from '../../ui/layout/panel.tsx';
 import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 
-const PACE_MS = 10_000;
+const POLL_INTERVAL_MS = 10_000;
 /** An ended task gets no new probes. */
-const PACE_ENDED_MS = 600_000;
+const ENDED_POLL_INTERVAL_MS = 600_000;
 
 /** Whether the task has a container with a health check. */
-function isChecked({ status: { container, reason } }: TaskRow): boolean {
+function hasHealthCheck({ status: { container, reason } }: TaskRow): boolean {
   const hasCheck = (container?.health ?? 'none') !== 'none' || reason?.code === 'run.health';
   return hasCheck && container?.containerId !== undefined;
 }
@@ -27,11 +27,11 @@ export function TaskProbes({ task }: { readonly task: TaskRow }) {
   const t = useTranslations('task');
   const duration = useDuration();
   const text = useProblemText();
-  const key = isChecked(task) ? task.id : undefined;
+  const key = hasHealthCheck(task) ? task.id : undefined;
   const { data, error } = usePolled(
     key,
     (signal) => call('getTaskProbes', { params: { task: task.id }, signal }),
-    () => (isEnded(task) ? PACE_ENDED_MS : PACE_MS),
+    () => (isEnded(task) ? ENDED_POLL_INTERVAL_MS : POLL_INTERVAL_MS),
   );
   if (key === undefined || (data === undefined && error === undefined)) {
     return null;

@@ -55,7 +55,7 @@ export function TaskScreen() {
     );
   }
   return (
-    <Known
+    <TaskPage
       task={task}
       isGone={found === undefined}
       tab={TABS.find((key) => key === search.get('tab')) ?? 'overview'}
@@ -63,13 +63,13 @@ export function TaskScreen() {
   );
 }
 
-interface KnownProps {
+interface TaskPageProps {
   readonly task: TaskRow;
   readonly isGone: boolean;
   readonly tab: (typeof TABS)[number];
 }
 
-function Known({ task, isGone, tab }: KnownProps) {
+function TaskPage({ task, isGone, tab }: TaskPageProps) {
   const t = useTranslations('task');
   const s = useTranslations('services');
   const node = useRow('nodes', task.nodeId);
@@ -141,7 +141,7 @@ function Known({ task, isGone, tab }: KnownProps) {
 function ShellTab({ task, name }: { readonly task: TaskRow; readonly name: string }) {
   const t = useTranslations('terminal');
   const blocked = useBlocked('task.exec');
-  const heir = useTasksOf('service', task.serviceId).find(
+  const replacement = useTasksOf('service', task.serviceId).find(
     (each) => each.slot === task.slot && each.id !== task.id && each.status.state === 'running',
   );
   // The terminal stays visible after the task ends, so that its last output can be read.
@@ -154,8 +154,8 @@ function ShellTab({ task, name }: { readonly task: TaskRow; readonly name: strin
       <Empty
         title={t('needsRunning')}
         action={
-          heir === undefined ? null : (
-            <LinkButton href={routes.task({ id: heir.id, tab: 'shell' })}>{t('otherTask')}</LinkButton>
+          replacement === undefined ? null : (
+            <LinkButton href={routes.task({ id: replacement.id, tab: 'shell' })}>{t('otherTask')}</LinkButton>
           )
         }
       >

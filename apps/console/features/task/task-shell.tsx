@@ -16,7 +16,7 @@ import { Banner } from '../../ui/layout/panel.tsx';
 import { useProblemText } from '../../ui/status/problem.tsx';
 import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { KeyBar } from './key-bar.tsx';
-import { hasNone, useShell, type Docked } from './use-shell.ts';
+import { isShellMissing, useShell, type Docked } from './use-shell.ts';
 
 interface TaskShellProps {
   readonly target: ShellTarget;
@@ -38,31 +38,35 @@ const PHASES = {
 } as const;
 
 /** Error codes that concern the user rather than the shell. */
-const RIGHTS: ReadonlySet<string> = new Set(['unauthenticated', 'permission_denied', 'resource_exhausted']);
+const ACCESS_ERROR_CODES: ReadonlySet<string> = new Set([
+  'unauthenticated',
+  'permission_denied',
+  'resource_exhausted',
+]);
 
 /** Terminal that runs a shell or a command in a task or container on any node. */
 export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
   const t = useTranslations('terminal');
   const terminal = useRef<TerminalHandle>(null);
-  const again = useRef<HTMLButtonElement>(null);
+  const restartButton = useRef<HTMLButtonElement>(null);
   const [command, setCommand] = useState('');
   const [pasted, setPasted] = useState<string>();
   const { state, hasNoShell, start, type, resize, end, leave } = useShell({ target, dock, terminal });
   const { glyph, family } = PHASES[state.phase];
   const isOver = isShellOver(state);
-  const asksForCommand = hasNone(state);
+  const needsCommand = isShellMissing(state);
   const restart = () => {
     terminal.current?.clear();
     const line = command.trim();
     // Without a shell there is no quoting, so the words are passed as arguments.
-    const words = hasNoShell ? line.split(/\s+/) : ['/bin/sh', '-c', line];
-    start(line === '' ? [] : words);
+    const args = hasNoShell ? line.split(/\s+/) : ['/bin/sh', '-c', line];
+    start(line === '' ? [] : args);
   };
   const commandField = (
     <TextInput
       mono
       aria-label={t('command')}
-      placeholder={asksForCommand ? undefined : t('commandHint')}
+      placeholder={needsCommand ? undefined : t('commandHint')}
       className="max-w-72 max-sm:max-w-none"
       value={command}
       onChange={(event) => {
@@ -94,9 +98,9 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
           })}
         </span>
         <span className="flex-1" />
-        {asksForCommand ? null : commandField}
+        {needsCommand ? null : commandField}
         <Button
-          ref={again}
+          ref={restartButton}
           type="submit"
           blocked={blocked}
           tone={isOver ? 'primary' : 'plain'}
@@ -115,7 +119,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
           </Button>
         ) : null}
       </form>
-      {asksForCommand ? (
+      {needsCommand ? (
         <form
           className="mx-4 mt-3 space-y-2 rounded-md border border-line bg-surface p-4 sm:mx-6"
           onSubmit={(event) => {
@@ -133,15 +137,15 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
           </span>
         </form>
       ) : null}
-      {!asksForCommand && (state.phase === 'refused' || state.phase === 'stopped') ? (
-        <Refusal state={state} />
+      {!needsCommand && (state.phase === 'refused' || state.phase === 'stopped') ? (
+        <ShellError state={state} />
       ) : null}
       <TerminalView
         ref={terminal}
         label={t('input', { name })}
         onData={type}
         onResize={resize}
-        onLeave={() => again.current?.focus()}
+        onLeave={() => restartButton.current?.focus()}
         onPasteLines={setPasted}
         onReady={() => {
           // Resume an existing session as early as possible, because it waits only two minutes.
@@ -150,9 +154,9 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
           }
           // Buffered keystrokes belong to the most recently opened shell, which is in front.
           const isNew = dock?.isFront === true && dock.session === undefined && dock.over === undefined;
-          const early = isNew ? takeForShell() : '';
-          if (early !== '') {
-            type(early);
+          const buffered = isNew ? takeForShell() : '';
+          if (buffered !== '') {
+            type(buffered);
           }
         }}
       />
@@ -164,7 +168,7 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
       />
       <p className="border-t border-line px-4 py-1.5 text-xs text-muted max-sm:hidden sm:px-6">{t('hint')}</p>
       {pasted === undefined ? null : (
-        <PasteQuestion
+        <PasteDialog
           text={pasted}
           onPaste={() => terminal.current?.paste(pasted)}
           onClose={() => {
@@ -177,34 +181,34 @@ export function TaskShell({ target, name, blocked, dock }: TaskShellProps) {
 }
 
 /** Banner that shows why the shell failed, localized if the error code is known. */
-function Refusal({ state }: { readonly state: Extract<ShellState, { phase: 'refused' | 'stopped' }> }) {
+function ShellError({ state }: { readonly state: Extract<ShellState, { phase: 'refused' | 'stopped' }> }) {
   const t = useTranslations('terminal');
   const problemText = useProblemText();
   const { code, message, phase } = state;
   const texts: Readonly<Record<string, string>> = { taken: t('taken'), not_found: t('gone') };
-  const isAboutPerson = RIGHTS.has(code);
+  const isAccessError = ACCESS_ERROR_CODES.has(code);
   return (
     <div className="px-4 pt-3 sm:px-6">
       <Banner tone="bad" role="alert">
         <p className="font-semibold break-words">
-          {isAboutPerson
+          {isAccessError
             ? problemText({ code, detail: message, title: '', status: 0 })
             : (texts[code] ?? message)}
         </p>
-        {phase === 'stopped' || isAboutPerson ? null : <p className="text-muted">{t('refusedHint')}</p>}
+        {phase === 'stopped' || isAccessError ? null : <p className="text-muted">{t('refusedHint')}</p>}
       </Banner>
     </div>
   );
 }
 
-interface PasteQuestionProps {
+interface PasteDialogProps {
   readonly text: string;
   readonly onPaste: () => void;
   readonly onClose: () => void;
 }
 
 /** Dialog that confirms a multi-line paste, because the program would run each line immediately. */
-function PasteQuestion({ text, onPaste, onClose }: PasteQuestionProps) {
+function PasteDialog({ text, onPaste, onClose }: PasteDialogProps) {
   const t = useTranslations('terminal');
   return (
     <ConfirmDialog

@@ -31,7 +31,7 @@ export interface Docked {
 }
 
 /** Whether the image has no shell, so that the user must enter a command. */
-export function hasNone(state: ShellState): boolean {
+export function isShellMissing(state: ShellState): boolean {
   return state.phase === 'refused' && state.code === 'no_shell';
 }
 
@@ -42,7 +42,7 @@ function after(delayMs: number, run: () => void): () => void {
   };
 }
 
-interface Place {
+interface ShellOptions {
   readonly target: ShellTarget;
   readonly dock: Docked | undefined;
   readonly terminal: RefObject<TerminalHandle | null>;
@@ -53,7 +53,7 @@ interface Shell {
   /** Whether the image has no shell. Its programs can still be run directly. */
   readonly hasNoShell: boolean;
   /** Runs a command (empty for the shell) or resumes a session. */
-  readonly start: (words: readonly string[], resume?: string) => void;
+  readonly start: (args: readonly string[], resume?: string) => void;
   readonly type: (text: string) => void;
   readonly resize: (cols: number, rows: number) => void;
   readonly end: () => void;
@@ -62,36 +62,36 @@ interface Shell {
 }
 
 /** Manages the exec session of a terminal, one at a time. */
-export function useShell({ target, dock, terminal }: Place): Shell {
+export function useShell({ target, dock, terminal }: ShellOptions): Shell {
   const session = useRef<ExecSession>(undefined);
   const [state, setState] = useState<ShellState>(dock?.over ?? { phase: 'connecting' });
-  const [hasNoShell, setNoShell] = useState(hasNone(state));
+  const [hasNoShell, setNoShell] = useState(isShellMissing(state));
   const latest = useRef({ target, dock });
   useEffect(() => {
     latest.current = { target, dock };
   });
-  const take = useCallback((): ExecSession | undefined => {
+  const takeSession = useCallback((): ExecSession | undefined => {
     const last = session.current;
     session.current = undefined;
     return last;
   }, []);
   const start = useCallback(
-    (words: readonly string[], resume?: string) => {
-      take()?.end();
+    (args: readonly string[], resume?: string) => {
+      takeSession()?.end();
       const view = terminal.current;
       if (view === null) {
         return;
       }
-      const become = (next: ShellState, id: string | undefined) => {
+      const transition = (next: ShellState, id: string | undefined) => {
         setState(next);
         latest.current.dock?.onState(next, id);
       };
-      become({ phase: 'connecting' }, resume);
+      transition({ phase: 'connecting' }, resume);
       const current = new ExecSession({
         connect: (handlers) => connectExec(latest.current.target, handlers),
         resume,
         after,
-        command: words,
+        command: args,
         size: view.size(),
         show: (bytes, done) => {
           // Drop late output from a replaced session.
@@ -103,8 +103,8 @@ export function useShell({ target, dock, terminal }: Place): Shell {
         },
         onState: (next) => {
           if (session.current === current) {
-            become(next, current.id);
-            setNoShell((before) => before || hasNone(next));
+            transition(next, current.id);
+            setNoShell((before) => before || isShellMissing(next));
           }
         },
       });
@@ -114,23 +114,24 @@ export function useShell({ target, dock, terminal }: Place): Shell {
         view.focus();
       }
     },
-    [take, terminal],
+    [takeSession, terminal],
   );
   useEffect(
     () => () => {
-      const last = take();
+      const last = takeSession();
       if (latest.current.dock === undefined) {
         last?.end();
       } else {
         last?.leave();
       }
     },
-    [take],
+    [takeSession],
   );
-  useImperativeHandle(dock?.ref, () => ({ isLive: () => !isShellOver(state), end: () => take()?.end() }), [
-    state,
-    take,
-  ]);
+  useImperativeHandle(
+    dock?.ref,
+    () => ({ isLive: () => !isShellOver(state), end: () => takeSession()?.end() }),
+    [state, takeSession],
+  );
   return {
     state,
     hasNoShell,
@@ -139,7 +140,7 @@ export function useShell({ target, dock, terminal }: Place): Shell {
     resize: (cols, rows) => session.current?.resize(cols, rows),
     end: () => session.current?.end(),
     leave: () => {
-      const moved = take();
+      const moved = takeSession();
       moved?.leave();
       setState({ phase: 'stopped', code: 'taken', message: '' });
       return moved?.id;

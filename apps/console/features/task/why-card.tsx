@@ -33,10 +33,10 @@ function Evidence({ task }: { readonly task: TaskRow }) {
   const { container, reason } = task.status;
   const code = container?.exitCode;
   // The headline of a plain exit already has the code.
-  const isCodeSaid = reason === undefined || reason.code === 'run.exit';
+  const isCodeShown = reason === undefined || reason.code === 'run.exit';
   return (
     <>
-      {code === undefined || (isCodeSaid && notes.length === 0) ? null : (
+      {code === undefined || (isCodeShown && notes.length === 0) ? null : (
         <p className="figures">
           {t('exitCode', { code: String(code) })}
           {notes.map((note) => (

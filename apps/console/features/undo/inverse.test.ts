@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 
-import { inverseOf, type Done, type Inverse, type Now } from './inverse.ts';
+import { inverseOf, type AppliedChange, type Inverse, type CurrentState } from './inverse.ts';
 
 function now(changes: {
   readonly replicas?: number;
   readonly state?: string;
   readonly availability?: 'active' | 'pause' | 'drain';
   readonly labels?: Readonly<Record<string, string>>;
-}): Now {
+}): CurrentState {
   const { replicas = 5, state = 'updating', availability = 'drain', labels = {} } = changes;
   return {
     services: [
@@ -18,13 +18,13 @@ function now(changes: {
   };
 }
 
-const scaled: Done = { kind: 'scale', id: 'web', before: 3, after: 5 };
-const drained: Done = { kind: 'availability', id: 'n1', before: 'active', after: 'drain' };
-const paused: Done = { kind: 'rollout', id: 'web', verb: 'pause' };
-const resumed: Done = { kind: 'rollout', id: 'web', verb: 'resume' };
+const scaled: AppliedChange = { kind: 'scale', id: 'web', before: 3, after: 5 };
+const drained: AppliedChange = { kind: 'availability', id: 'n1', before: 'active', after: 'drain' };
+const paused: AppliedChange = { kind: 'rollout', id: 'web', verb: 'pause' };
+const resumed: AppliedChange = { kind: 'rollout', id: 'web', verb: 'resume' };
 const changed = { act: 'nothing', because: 'changed' } as const;
 
-test.each<[string, Done, Now, Inverse]>([
+test.each<[string, AppliedChange, CurrentState, Inverse]>([
   ['a scale', scaled, now({}), { act: 'scale', id: 'web', replicas: 3 }],
   ['a scale that a colleague changed', scaled, now({ replicas: 9 }), changed],
   ['a drain', drained, now({}), { act: 'availability', id: 'n1', availability: 'active' }],
@@ -46,7 +46,7 @@ test.each<[string, Done, Now, Inverse]>([
 });
 
 test('reverts labels individually and keeps those that were changed since', () => {
-  const done: Done = {
+  const done: AppliedChange = {
     kind: 'labels',
     id: 'n1',
     before: { zone: 'east', rack: null, disk: 'ssd' },

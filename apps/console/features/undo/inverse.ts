@@ -1,5 +1,5 @@
 /** An applied change, with only the values that it affected. */
-export type Done =
+export type AppliedChange =
   | { readonly kind: 'scale'; readonly id: string; readonly before: number; readonly after: number }
   | {
       readonly kind: 'availability';
@@ -21,7 +21,7 @@ export type Availability = 'active' | 'pause' | 'drain';
 export type LabelChange = Readonly<Record<string, string | null>>;
 
 /** The current cluster state. */
-export interface Now {
+export interface CurrentState {
   readonly services: readonly {
     readonly id: string;
     readonly spec: { readonly mode: { readonly type: string; readonly replicas?: number } };
@@ -50,17 +50,17 @@ const GONE = { act: 'nothing', because: 'gone' } as const;
 const CHANGED = { act: 'nothing', because: 'changed' } as const;
 
 /** Returns the inverse of a change. It reverts only values that have not been changed since. */
-export function inverseOf(done: Done, { services, nodes }: Now): Inverse {
-  const { id } = done;
+export function inverseOf(change: AppliedChange, { services, nodes }: CurrentState): Inverse {
+  const { id } = change;
   const service = services.find((each) => each.id === id);
   const node = nodes.find((each) => each.id === id);
-  switch (done.kind) {
+  switch (change.kind) {
     case 'scale':
       if (service === undefined) {
         return GONE;
       }
-      return service.spec.mode.replicas === done.after
-        ? { act: 'scale', id, replicas: done.before }
+      return service.spec.mode.replicas === change.after
+        ? { act: 'scale', id, replicas: change.before }
         : CHANGED;
     case 'rollout': {
       if (service === undefined) {
@@ -68,31 +68,31 @@ export function inverseOf(done: Done, { services, nodes }: Now): Inverse {
       }
       const state = service.updateStatus?.state;
       const isPaused = state === 'paused' || state === 'rollback_paused';
-      const isMoving = state === 'updating' || state === 'rollback_started';
-      if (done.verb === 'pause') {
+      const isRunning = state === 'updating' || state === 'rollback_started';
+      if (change.verb === 'pause') {
         return isPaused ? { act: 'rollout', id, verb: 'resume' } : CHANGED;
       }
-      return isMoving ? { act: 'rollout', id, verb: 'pause' } : CHANGED;
+      return isRunning ? { act: 'rollout', id, verb: 'pause' } : CHANGED;
     }
     case 'availability':
       if (node === undefined) {
         return GONE;
       }
-      return node.spec.availability === done.after
-        ? { act: 'availability', id, availability: done.before }
+      return node.spec.availability === change.after
+        ? { act: 'availability', id, availability: change.before }
         : CHANGED;
     case 'labels':
-      return node === undefined ? GONE : labelsBack(done, node.spec.labels ?? {});
+      return node === undefined ? GONE : revertLabels(change, node.spec.labels ?? {});
   }
 }
 
 /** Reverts each label separately, and skips those that were changed since. */
-function labelsBack(
-  { id, before, after }: Extract<Done, { readonly kind: 'labels' }>,
-  now: Readonly<Record<string, string>>,
+function revertLabels(
+  { id, before, after }: Extract<AppliedChange, { readonly kind: 'labels' }>,
+  current: Readonly<Record<string, string>>,
 ): Inverse {
   const labels = Object.fromEntries(
-    Object.entries(before).filter(([key]) => (now[key] ?? null) === (after[key] ?? null)),
+    Object.entries(before).filter(([key]) => (current[key] ?? null) === (after[key] ?? null)),
   );
   return Object.keys(labels).length === 0 ? CHANGED : { act: 'labels', id, labels };
 }

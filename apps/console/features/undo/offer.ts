@@ -1,14 +1,14 @@
-import type { Done } from './inverse.ts';
+import type { AppliedChange } from './inverse.ts';
 
 /** A change that the user can undo for a short time. */
-export interface Offer {
-  readonly done: Done;
+export interface UndoOffer {
+  readonly done: AppliedChange;
   /** Display name of the service or node. */
   readonly name: string;
 }
 
 /** The number distinguishes repeated offers for the same change. */
-interface NumberedOffer extends Offer {
+interface NumberedOffer extends UndoOffer {
   readonly number: number;
 }
 
@@ -17,7 +17,7 @@ let count = 0;
 const listeners = new Set<() => void>();
 
 /** Replaces the current undo offer. */
-export function offerUndo(offer: Offer | undefined): void {
+export function offerUndo(offer: UndoOffer | undefined): void {
   count += 1;
   current = offer && { ...offer, number: count };
   listeners.forEach((listener) => {

@@ -11,8 +11,8 @@ import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { inverseOf, type Done, type Inverse } from './inverse.ts';
-import { currentOffer, offerUndo, subscribeOffers, type Offer } from './offer.ts';
+import { inverseOf, type AppliedChange, type Inverse } from './inverse.ts';
+import { currentOffer, offerUndo, subscribeOffers, type UndoOffer } from './offer.ts';
 
 /** How long the offer stays visible. Hover and focus pause the timer. */
 const OFFER_MS = 10_000;
@@ -27,7 +27,7 @@ export function UndoBar() {
     <div role="status" className="pointer-events-none relative z-20 h-0 shrink-0">
       {offer === undefined ? null : (
         <div className="absolute inset-x-0 bottom-4 flex justify-center">
-          <Offered key={offer.number} offer={offer} />
+          <UndoToast key={offer.number} offer={offer} />
         </div>
       )}
     </div>
@@ -53,7 +53,7 @@ function apply(
   }
 }
 
-function Offered({ offer }: { readonly offer: Offer }) {
+function UndoToast({ offer }: { readonly offer: UndoOffer }) {
   const t = useTranslations('undo');
   const c = useTranslations('common');
   const services = useRows('services');
@@ -61,7 +61,7 @@ function Offered({ offer }: { readonly offer: Offer }) {
   const settled = useSettled();
   const [isHeld, setHeld] = useState(false);
   const [outcome, setOutcome] = useState<'undone' | 'gone' | 'changed'>();
-  const say = useSaying();
+  const describe = useDescribeChange();
   const action = useAction(async () => {
     const inverse = inverseOf(offer.done, { services, nodes });
     if (inverse.act === 'nothing') {
@@ -73,9 +73,9 @@ function Offered({ offer }: { readonly offer: Offer }) {
     await settled(rev);
     setOutcome('undone');
   });
-  const isKept = isHeld || action.isBusy || action.error !== undefined;
+  const isPaused = isHeld || action.isBusy || action.error !== undefined;
   useEffect(() => {
-    if (isKept) {
+    if (isPaused) {
       return undefined;
     }
     const timer = setTimeout(() => {
@@ -84,7 +84,7 @@ function Offered({ offer }: { readonly offer: Offer }) {
     return () => {
       clearTimeout(timer);
     };
-  }, [isKept, outcome]);
+  }, [isPaused, outcome]);
   const undo = () => {
     if (outcome === undefined && !action.isBusy) {
       void action.run();
@@ -108,7 +108,7 @@ function Offered({ offer }: { readonly offer: Offer }) {
       }}
     >
       <span className="min-w-0 break-words">
-        {outcome === undefined ? say(offer) : t(outcome, { name: offer.name })}
+        {outcome === undefined ? describe(offer) : t(outcome, { name: offer.name })}
       </span>
       <InlineProblem error={action.error} />
       {outcome === undefined ? (
@@ -129,10 +129,13 @@ function Offered({ offer }: { readonly offer: Offer }) {
 }
 
 /** Returns a function that describes a change. */
-function useSaying(): (offer: Offer) => string {
+function useDescribeChange(): (offer: UndoOffer) => string {
   const t = useTranslations('undo');
   const texts: {
-    readonly [K in Done['kind']]: (done: Extract<Done, { readonly kind: K }>, name: string) => string;
+    readonly [K in AppliedChange['kind']]: (
+      done: Extract<AppliedChange, { readonly kind: K }>,
+      name: string,
+    ) => string;
   } = {
     scale: ({ before, after }, name) => t('scaled', { name, before, after }),
     availability: ({ after }, name) => t(`availability.${after}`, { name }),
@@ -140,7 +143,7 @@ function useSaying(): (offer: Offer) => string {
     rollout: ({ verb }, name) => t(`rollout.${verb}`, { name }),
   };
   return ({ done, name }) => {
-    const text = texts[done.kind] as (done: Done, name: string) => string;
+    const text = texts[done.kind] as (done: AppliedChange, name: string) => string;
     return text(done, name);
   };
 }

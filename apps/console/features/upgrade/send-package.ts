@@ -23,21 +23,21 @@ async function digestOf(file: Blob): Promise<string> {
  * Uploads a package to the leader in parts, and skips the parts that the leader already has.
  * @throws ApiError if the file is not a package or the upload fails.
  */
-export async function sendPackage(
+export async function uploadPackage(
   file: Blob,
-  onSent: (share: number) => void,
+  onProgress: (share: number) => void,
   send: typeof call<'uploadUpgradePackage'> = call,
 ): Promise<UpgradePackage> {
   const digest = await digestOf(file);
   for (let offset = 0; ;) {
-    onSent(offset / file.size);
+    onProgress(offset / file.size);
     const part = new Uint8Array(await file.slice(offset, offset + PART_BYTES).arrayBuffer());
-    const { receivedBytes, package: whole } = await send('uploadUpgradePackage', {
+    const { receivedBytes, package: uploaded } = await send('uploadUpgradePackage', {
       params: { digest },
       body: { sizeBytes: file.size, offset, data: toBase64(part) },
     });
-    if (whole !== undefined) {
-      return whole;
+    if (uploaded !== undefined) {
+      return uploaded;
     }
     offset = receivedBytes;
   }

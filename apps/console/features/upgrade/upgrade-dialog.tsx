@@ -14,9 +14,9 @@ import { Bytes } from '../../ui/format/quantity.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { canDigest, sendPackage, type UpgradePackage } from './send-package.ts';
+import { canDigest, uploadPackage, type UpgradePackage } from './send-package.ts';
 
-interface Sending {
+interface Upload {
   readonly file: File;
   readonly share: number;
   readonly package?: UpgradePackage;
@@ -36,37 +36,37 @@ interface UpgradeDialogProps {
 /** Dialog that uploads packages to the leader, shows the plan and starts the upgrade. */
 export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
   const t = useTranslations('upgrade');
-  const [sendings, setSendings] = useState<readonly Sending[]>([]);
+  const [uploads, setUploads] = useState<readonly Upload[]>([]);
   const [plan, setPlan] = useState<UpgradePlanView>();
   const [options, setOptions] = useState<Options>({ parallel: 1, monitorSeconds: 10, skipMissing: false });
-  const isGone = useRef(false);
+  const isUnmounted = useRef(false);
   useEffect(() => {
-    isGone.current = false;
+    isUnmounted.current = false;
     return () => {
-      isGone.current = true;
+      isUnmounted.current = true;
     };
   }, []);
-  const digests = sendings.flatMap((each) => (each.package === undefined ? [] : [each.package.digest]));
-  const sending = useAction(async (files: readonly File[]) => {
+  const digests = uploads.flatMap((each) => (each.package === undefined ? [] : [each.package.digest]));
+  const uploadMutation = useAction(async (files: readonly File[]) => {
     setPlan(undefined);
-    setSendings(files.map((file) => ({ file, share: 0 })));
+    setUploads(files.map((file) => ({ file, share: 0 })));
     const packages: UpgradePackage[] = [];
     for (const file of files) {
-      const change = (part: Partial<Sending>) => {
-        if (isGone.current) {
+      const change = (part: Partial<Upload>) => {
+        if (isUnmounted.current) {
           throw new DOMException('the dialog was closed', 'AbortError');
         }
-        setSendings((old) => old.map((each) => (each.file === file ? { ...each, ...part } : each)));
+        setUploads((old) => old.map((each) => (each.file === file ? { ...each, ...part } : each)));
       };
-      const whole = await sendPackage(file, (share) => {
+      const uploaded = await uploadPackage(file, (share) => {
         change({ share });
       });
-      change({ share: 1, package: whole });
-      packages.push(whole);
+      change({ share: 1, package: uploaded });
+      packages.push(uploaded);
     }
     setPlan(await call('planUpgrade', { body: { packages: packages.map(({ digest }) => digest) } }));
   });
-  const beginning = useAction(async () => {
+  const startMutation = useAction(async () => {
     await call('beginUpgrade', {
       body: {
         packages: digests,
@@ -89,13 +89,13 @@ export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
   return (
     <ConfirmDialog
       width="wide"
-      isModal={sending.isBusy}
+      isModal={uploadMutation.isBusy}
       title={t('begin')}
       description={t('beginText')}
       confirm={plan === undefined ? t('begin') : t('start', { count })}
       blocked={blocked}
-      busy={beginning.isBusy}
-      onConfirm={() => void beginning.run()}
+      busy={startMutation.isBusy}
+      onConfirm={() => void startMutation.run()}
       onClose={onClose}
     >
       <div className="space-y-5">
@@ -114,7 +114,7 @@ export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
                   // Reset the input, or selecting the same files again would fire no change event.
                   event.target.value = '';
                   if (files.length > 0) {
-                    void sending.run(files);
+                    void uploadMutation.run(files);
                   }
                 }}
               />
@@ -123,8 +123,8 @@ export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
         ) : (
           <Banner tone="warn">{t('needsHttps')}</Banner>
         )}
-        <Files sendings={sendings} />
-        <InlineProblem error={sending.error} />
+        <Files sendings={uploads} />
+        <InlineProblem error={uploadMutation.error} />
         {plan === undefined ? null : (
           <>
             <Plan plan={plan} />
@@ -136,38 +136,38 @@ export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
                 onChange={(skipMissing) => setOptions({ ...options, skipMissing })}
               />
             )}
-            <Pace options={options} onChange={setOptions} />
+            <RolloutOptions options={options} onChange={setOptions} />
           </>
         )}
-        <InlineProblem error={beginning.error} />
+        <InlineProblem error={startMutation.error} />
       </div>
     </ConfirmDialog>
   );
 }
 
-function Files({ sendings }: { readonly sendings: readonly Sending[] }) {
+function Files({ sendings: uploads }: { readonly sendings: readonly Upload[] }) {
   const t = useTranslations('upgrade');
   const format = useFormatter();
-  return sendings.length === 0 ? null : (
+  return uploads.length === 0 ? null : (
     <ul className="divide-y divide-line/60 rounded-sm border border-line bg-bg">
-      {sendings.map(({ file, share, package: whole }) => {
+      {uploads.map(({ file, share, package: uploaded }) => {
         const percent = format.number(share, { style: 'percent', maximumFractionDigits: 0 });
         return (
           <li key={file.name} className="px-3 py-2">
             <p className="flex items-baseline justify-between gap-3">
               <code className="min-w-0 truncate">{file.name}</code>
               <span className="shrink-0 text-muted">
-                {whole === undefined ? (
+                {uploaded === undefined ? (
                   <span role="status" className="figures">
                     {t('sent', { percent })}
                   </span>
                 ) : (
-                  t('isPackage', { version: whole.version, architecture: whole.architecture })
+                  t('isPackage', { version: uploaded.version, architecture: uploaded.architecture })
                 )}{' '}
                 · <Bytes value={file.size} />
               </span>
             </p>
-            {whole === undefined ? (
+            {uploaded === undefined ? (
               <ShareBar isProgress share={share} label={t('sent', { percent })} className="mt-1.5 h-1.5" />
             ) : null}
           </li>
@@ -217,12 +217,12 @@ function Plan({ plan: { nodes, missing, blockers } }: { readonly plan: UpgradePl
   );
 }
 
-interface PaceProps {
+interface RolloutOptionsProps {
   readonly options: Options;
   readonly onChange: (options: Options) => void;
 }
 
-function Pace({ options, onChange }: PaceProps) {
+function RolloutOptions({ options, onChange }: RolloutOptionsProps) {
   const t = useTranslations('upgrade');
   return (
     <div className="grid gap-4 sm:grid-cols-2">

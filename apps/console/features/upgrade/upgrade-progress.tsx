@@ -10,7 +10,7 @@ import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { stepState } from './upgrade-state.ts';
 
 /** Shows an upgrade's progress and, if it is paused, the failed node, the error and the options. */
-export function Progress({ upgrade }: { readonly upgrade: UpgradeView }) {
+export function UpgradeProgress({ upgrade }: { readonly upgrade: UpgradeView }) {
   const t = useTranslations('upgrade');
   const { nodes, packages, state, startedAtMs } = upgrade;
   const done = nodes.filter(({ step }) => step === 'done').length;
@@ -36,15 +36,15 @@ export function Progress({ upgrade }: { readonly upgrade: UpgradeView }) {
           label={label}
           className="my-2.5"
         />
-        <Busy upgrade={upgrade} />
+        <CurrentStep upgrade={upgrade} />
       </div>
-      {state === 'paused' ? <Stopped upgrade={upgrade} /> : null}
+      {state === 'paused' ? <PausedBanner upgrade={upgrade} /> : null}
     </section>
   );
 }
 
 /** Describes the current step. */
-function Busy({ upgrade: { nodes, state } }: { readonly upgrade: UpgradeView }) {
+function CurrentStep({ upgrade: { nodes, state } }: { readonly upgrade: UpgradeView }) {
   const t = useTranslations('upgrade');
   const format = useFormatter();
   const preparing = nodes.filter(({ step }) => step === 'waiting' || step === 'fetching').length;
@@ -65,7 +65,7 @@ function Busy({ upgrade: { nodes, state } }: { readonly upgrade: UpgradeView }) 
   );
 }
 
-function Stopped({ upgrade: { nodes } }: { readonly upgrade: UpgradeView }) {
+function PausedBanner({ upgrade: { nodes } }: { readonly upgrade: UpgradeView }) {
   const t = useTranslations('upgrade');
   const hasBegun = nodes.some(({ step }) => step === 'installing' || step === 'watching' || step === 'done');
   return (

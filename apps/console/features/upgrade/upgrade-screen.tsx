@@ -22,8 +22,8 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { RoleName } from '../nodes/node-actions.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { Progress } from './upgrade-progress.tsx';
-import { isOpen, nodeLines, versionsOf, type NodeLine } from './upgrade-state.ts';
+import { UpgradeProgress } from './upgrade-progress.tsx';
+import { isUpgradeActive, nodeLines, versionsOf, type NodeLine } from './upgrade-state.ts';
 
 const UpgradeDialog = lazy(() =>
   import('./upgrade-dialog.tsx').then((module) => ({ default: module.UpgradeDialog })),
@@ -37,13 +37,13 @@ export function UpgradeScreen() {
   const nodes = useRows('nodes');
   const { data, error, reload } = useUpgrade();
   const upgrade = data?.upgrade;
-  const [isBeginning, setBeginning] = useState(false);
-  const resuming = useAction(async () => {
+  const [isStarting, setStarting] = useState(false);
+  const resumeMutation = useAction(async () => {
     await call('resumeUpgrade');
     reload();
   });
   const lines = useMemo(() => nodeLines(nodes, upgrade), [nodes, upgrade]);
-  const columns = useColumns(isOpen(upgrade));
+  const columns = useColumns(isUpgradeActive(upgrade));
   const cancellation = useConfirmation(() => ({
     title: t('cancel'),
     text: t('cancelText'),
@@ -68,7 +68,7 @@ export function UpgradeScreen() {
       page="upgrade"
       actions={
         <>
-          {isOpen(upgrade) ? (
+          {isUpgradeActive(upgrade) ? (
             <Button tone="danger" blocked={blocked} onClick={() => cancellation.open()}>
               {t('cancel')}
             </Button>
@@ -78,7 +78,7 @@ export function UpgradeScreen() {
               tone={isPaused ? 'plain' : 'primary'}
               icon={<CircleFadingArrowUp size={16} strokeWidth={1.75} />}
               blocked={blocked}
-              onClick={() => setBeginning(true)}
+              onClick={() => setStarting(true)}
             >
               {isPaused ? t('otherPackages') : t('begin')}
             </Button>
@@ -88,8 +88,8 @@ export function UpgradeScreen() {
               tone="primary"
               icon={<Play size={14} strokeWidth={1.75} />}
               blocked={blocked}
-              busy={resuming.isBusy}
-              onClick={() => void resuming.run()}
+              busy={resumeMutation.isBusy}
+              onClick={() => void resumeMutation.run()}
             >
               {t('resume')}
             </Button>
@@ -102,8 +102,8 @@ export function UpgradeScreen() {
       ) : null}
       <div className="space-y-4 py-4">
         <div className="space-y-4 px-4 sm:px-6">
-          <InlineProblem error={resuming.error} />
-          {isOpen(upgrade) ? <Progress upgrade={upgrade} /> : <Versions upgrade={upgrade} />}
+          <InlineProblem error={resumeMutation.error} />
+          {isUpgradeActive(upgrade) ? <UpgradeProgress upgrade={upgrade} /> : <Versions upgrade={upgrade} />}
         </div>
         <DataTable
           label={t('nodes')}
@@ -119,11 +119,11 @@ export function UpgradeScreen() {
         />
       </div>
       <Suspense>
-        {isBeginning ? (
+        {isStarting ? (
           <UpgradeDialog
-            onClose={() => setBeginning(false)}
+            onClose={() => setStarting(false)}
             onBegun={() => {
-              setBeginning(false);
+              setStarting(false);
               reload();
             }}
           />
@@ -143,7 +143,7 @@ function Versions({ upgrade }: { readonly upgrade: UpgradeView | undefined }) {
   if (first === undefined) {
     return null;
   }
-  const wanted = upgrade?.packages[0]?.version;
+  const targetVersion = upgrade?.packages[0]?.version;
   return (
     <div>
       <h2 className="text-md font-semibold">
@@ -153,11 +153,11 @@ function Versions({ upgrade }: { readonly upgrade: UpgradeView | undefined }) {
               list: format.list(versions.map(({ version, count }) => t('versionCount', { version, count }))),
             })}
       </h2>
-      {upgrade === undefined || wanted === undefined ? (
+      {upgrade === undefined || targetVersion === undefined ? (
         <p className="text-muted">{t('text')}</p>
       ) : (
         <p className="text-muted">
-          {t(upgrade.state === 'cancelled' ? 'lastCancelled' : 'lastDone', { version: wanted })}{' '}
+          {t(upgrade.state === 'cancelled' ? 'lastCancelled' : 'lastDone', { version: targetVersion })}{' '}
           <RelTime atMs={upgrade.updatedAtMs} />
         </p>
       )}

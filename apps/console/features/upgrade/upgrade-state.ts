@@ -31,7 +31,7 @@ export function upgradeState(
     : { family: 'go', glyph: 'updating', label: 'upgrade.running', params: progress };
 }
 
-export function isOpen(upgrade: UpgradeView | undefined): upgrade is UpgradeView {
+export function isUpgradeActive(upgrade: UpgradeView | undefined): upgrade is UpgradeView {
   return upgrade?.state === 'running' || upgrade?.state === 'paused';
 }
 
@@ -54,9 +54,9 @@ function versionOf(node: NodeRow | undefined): string {
 
 /** Returns every node with its version. Nodes of an active upgrade come first, in upgrade order, with their steps. */
 export function nodeLines(nodes: readonly NodeRow[], upgrade: UpgradeView | undefined): readonly NodeLine[] {
-  const open = isOpen(upgrade) ? upgrade : undefined;
+  const active = isUpgradeActive(upgrade) ? upgrade : undefined;
   const byId = new Map(nodes.map((node) => [node.id, node]));
-  const busy = (open?.nodes ?? []).map((each): NodeLine => {
+  const busy = (active?.nodes ?? []).map((each): NodeLine => {
     const node = byId.get(each.nodeId);
     const version = versionOf(node) || each.version;
     return {
@@ -71,7 +71,7 @@ export function nodeLines(nodes: readonly NodeRow[], upgrade: UpgradeView | unde
     };
   });
   const isBusy = new Set(busy.map(({ id }) => id));
-  const leftOut = new Map((open?.skipped ?? []).map((each) => [each.nodeId, each.reason]));
+  const skipped = new Map((active?.skipped ?? []).map((each) => [each.nodeId, each.reason]));
   const others = nodes
     .filter(({ id }) => !isBusy.has(id))
     .map((node): NodeLine => ({
@@ -80,11 +80,11 @@ export function nodeLines(nodes: readonly NodeRow[], upgrade: UpgradeView | unde
       node,
       version: versionOf(node),
       wanted: undefined,
-      state: leftOut.has(node.id)
+      state: skipped.has(node.id)
         ? { family: 'off', glyph: 'stopped', label: 'upgrade.leftOut' }
         : nodeState(node),
       sinceMs: undefined,
-      reason: leftOut.get(node.id),
+      reason: skipped.get(node.id),
     }));
   return [...busy, ...others.toSorted((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }))];
 }

@@ -4,12 +4,12 @@ import type { UsageHistoryView } from '@skep/contract';
 
 import { chartsOf, markOf } from './charts-of.ts';
 
-const known = { avg: [1], max: [2] };
+const samples = { avg: [1], max: [2] };
 const history: UsageHistoryView = {
   target: { kind: 'service', id: 'web', name: 'web' },
   fromMs: 0,
   stepMs: 60_000,
-  series: { cpusUsed: known, sentBytesPerSecond: known },
+  series: { cpusUsed: samples, sentBytesPerSecond: samples },
   reserved: { cpus: 2, memoryBytes: 5 },
   limit: {},
   annotations: [
@@ -36,7 +36,7 @@ test('builds a chart for each available series, with the reservation as a bound'
   expect(charts.map(({ name }) => name)).toEqual(['cpu', 'network']);
   expect(charts[0]?.data.bounds).toEqual([{ label: 'reserved', value: 2 }]);
   expect(charts[1]?.data.lines).toEqual([
-    { key: 'sentBytesPerSecond', label: 'sentBytesPerSecond', ...known },
+    { key: 'sentBytesPerSecond', label: 'sentBytesPerSecond', ...samples },
   ]);
   expect(chartsOf({ ...history, series: {} }, labels)).toEqual([]);
 });

@@ -19,7 +19,7 @@ const CHARTS: readonly {
 ];
 
 /** Shown only if it is ever above zero, because most services are never throttled. */
-const RARE: UsageHistoryFigure = 'cpusThrottled';
+const HIDDEN_IF_ZERO: UsageHistoryFigure = 'cpusThrottled';
 
 interface Labels {
   readonly figure: (figure: UsageHistoryFigure) => string;
@@ -34,9 +34,10 @@ export function chartsOf(
 ): readonly { readonly name: ChartName; readonly data: ChartData }[] {
   return CHARTS.flatMap(({ name, unit, figures, amount }) => {
     const lines = figures.flatMap((key) => {
-      const known = series[key];
-      const isShown = key !== RARE || known?.max.some((value) => value !== null && value > 0) === true;
-      return known === undefined || !isShown ? [] : [{ key, label: labels.figure(key), ...known }];
+      const samples = series[key];
+      const isShown =
+        key !== HIDDEN_IF_ZERO || samples?.max.some((value) => value !== null && value > 0) === true;
+      return samples === undefined || !isShown ? [] : [{ key, label: labels.figure(key), ...samples }];
     });
     const bounds =
       amount === undefined
@@ -49,11 +50,11 @@ export function chartsOf(
   });
 }
 
-const ENDS: ReadonlySet<string> = new Set(['task.oom', 'task.failed', 'node.down']);
+const FAILURE_ACTIONS: ReadonlySet<string> = new Set(['task.oom', 'task.failed', 'node.down']);
 
 /** Converts an event to a chart mark with the console's usual glyph. `text` is the localized description. */
 export function markOf({ atMs, action, severity, target }: UsageMark, text: string): ChartMark {
-  const glyph = ENDS.has(action) ? '✕' : action === 'rollout.rolled-back' ? '↺' : '▲';
+  const glyph = FAILURE_ACTIONS.has(action) ? '✕' : action === 'rollout.rolled-back' ? '↺' : '▲';
   const tone = severity === 'error' ? 'bad' : severity === 'warning' ? 'warn' : 'go';
   return { atMs, glyph, tone, text, href: hrefOf(target) };
 }

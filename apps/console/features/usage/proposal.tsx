@@ -17,7 +17,13 @@ const asCpus: Amount = (value) => <Cpus nanos={value * 1e9} />;
 const asBytes: Amount = (value) => <Bytes value={value} />;
 
 /** Banner that recommends reservations and limits, and links to the edit form with these values. */
-export function Proposal({ name, proposal }: { readonly name: string; readonly proposal: UsageProposal }) {
+export function Recommendation({
+  name,
+  proposal,
+}: {
+  readonly name: string;
+  readonly proposal: UsageProposal;
+}) {
   const t = useTranslations('usage');
   const { cpus, memoryBytes } = proposal;
   const cpuValue = (value: number | undefined) => cpusText(value === undefined ? undefined : value * 1e9);

@@ -13,7 +13,7 @@ import { EntityLink } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 
 /** The history gains one sample per minute. */
-const PACE_MS = 60_000;
+const POLL_INTERVAL_MS = 60_000;
 
 /** Panel that compares the usage of a service's tasks, to show outliers. Hidden for a single task. */
 export function TaskTrends({ service }: { readonly service: string }) {
@@ -21,7 +21,7 @@ export function TaskTrends({ service }: { readonly service: string }) {
   const { data } = usePolled(
     `tasks ${service}`,
     (signal) => call('listUsageTrends', { query: { of: 'tasks', service }, signal }),
-    () => PACE_MS,
+    () => POLL_INTERVAL_MS,
   );
   const items = data?.items ?? [];
   if (items.length < 2) {

@@ -18,15 +18,15 @@ import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
 import { Empty, Pending } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { chartsOf, markOf } from './charts-of.ts';
-import { Proposal } from './proposal.tsx';
+import { Recommendation } from './proposal.tsx';
 import { TaskTrends } from './task-trends.tsx';
 
 const RANGES = ['1h', '6h', '24h', '7d', '30d'] as const;
 /** The retention of task history is one day. */
-const RANGES_OF_TASK = RANGES.slice(0, 3);
+const TASK_RANGES = RANGES.slice(0, 3);
 type Range = (typeof RANGES)[number];
 /** Matches the resolution of each range. */
-const PACE_MS: Readonly<Record<Range, number>> = {
+const POLL_INTERVALS_MS: Readonly<Record<Range, number>> = {
   '1h': 30_000,
   '6h': 300_000,
   '24h': 300_000,
@@ -44,13 +44,13 @@ interface UsageChartsProps {
 /** Shows charts of usage history. The time range is a URL parameter. */
 export function UsageCharts({ of }: UsageChartsProps) {
   const t = useTranslations('usage');
-  const [wanted, setRange] = useQueryState('range', '1h');
-  const ranges = of.task === undefined ? RANGES : RANGES_OF_TASK;
-  const range = ranges.find((each) => each === wanted) ?? '1h';
+  const [rangeParam, setRange] = useQueryState('range', '1h');
+  const ranges = of.task === undefined ? RANGES : TASK_RANGES;
+  const range = ranges.find((each) => each === rangeParam) ?? '1h';
   const { data, error, reload } = usePolled(
     `${JSON.stringify(of)} ${range}`,
     (signal) => call('getUsageHistory', { query: { ...of, range, points: POINTS }, signal }),
-    () => PACE_MS[range],
+    () => POLL_INTERVALS_MS[range],
   );
   const names = {
     '1h': t('range1h'),
@@ -114,7 +114,7 @@ function Charts({ history, range }: { readonly history: UsageHistoryView; readon
   return (
     <>
       {history.recommendation === undefined ? null : (
-        <Proposal name={history.target.name} proposal={history.recommendation} />
+        <Recommendation name={history.target.name} proposal={history.recommendation} />
       )}
       {charts.length === 0 ? <Empty title={t('noHistory')}>{t('noHistoryText')}</Empty> : null}
       <div className="grid items-start gap-4 lg:grid-cols-2">

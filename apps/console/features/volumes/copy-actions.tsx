@@ -8,14 +8,14 @@ import type { VolumePlacementView } from '@skep/contract';
 import { Button } from '../../ui/controls/button.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isForgettable, isNodeLocal, isNodeLost, otherCopies, type VolumeCopy } from './copies.ts';
-import type { CopyVerb } from './copy-dialogs.tsx';
+import type { CopyActionKind } from './copy-dialogs.tsx';
 
 const CopyDialog = lazy(() =>
   import('./copy-dialogs.tsx').then((module) => ({ default: module.CopyDialog })),
 );
 
 export interface CopyAction {
-  readonly key: CopyVerb;
+  readonly key: CopyActionKind;
   readonly label: string;
   readonly tone: 'plain' | 'danger';
   readonly blocked: string | undefined;
@@ -28,7 +28,10 @@ interface CopyActions {
   readonly dialog: ReactNode;
 }
 
-function verbsOf(copy: VolumeCopy, others: readonly VolumePlacementView[]): readonly CopyVerb[] {
+function availableActions(
+  copy: VolumeCopy,
+  others: readonly VolumePlacementView[],
+): readonly CopyActionKind[] {
   const { placement } = copy;
   const isLocal = isNodeLocal(placement);
   const isReachable = isLocal && !isNodeLost(placement);
@@ -37,27 +40,27 @@ function verbsOf(copy: VolumeCopy, others: readonly VolumePlacementView[]): read
   const isAlternative = others.some(
     ({ state }) => placement?.state !== 'bound' || state === 'bound' || state === 'lost',
   );
-  const offered: Readonly<Record<CopyVerb, boolean>> = {
+  const offered: Readonly<Record<CopyActionKind, boolean>> = {
     move: isReachable && isVolume && !isStale,
     use: isReachable && (isStale || isAlternative),
     restore: isLocal && isVolume,
     remove: !isForgettable(copy),
     forget: isForgettable(copy),
   };
-  return (Object.keys(offered) as CopyVerb[]).filter((verb) => offered[verb]);
+  return (Object.keys(offered) as CopyActionKind[]).filter((verb) => offered[verb]);
 }
 
 /** Returns the actions for a copy and their dialog. `placements` must include all records of that name. */
 export function useCopyActions(
   placements: readonly VolumePlacementView[],
-  onDone: (verb: CopyVerb, copy: VolumeCopy) => void,
+  onDone: (verb: CopyActionKind, copy: VolumeCopy) => void,
 ): CopyActions {
   const t = useTranslations('storage');
   const v = useTranslations('volumes');
   const write = useBlocked('volume.write');
   const backup = useBlocked('cluster.backup');
-  const [open, setOpen] = useState<{ readonly verb: CopyVerb; readonly copy: VolumeCopy }>();
-  const obstacle = (verb: CopyVerb, { host, placement }: VolumeCopy) => {
+  const [open, setOpen] = useState<{ readonly verb: CopyActionKind; readonly copy: VolumeCopy }>();
+  const blockedReason = (verb: CopyActionKind, { host, placement }: VolumeCopy) => {
     if (placement?.transferId !== undefined) {
       return t('inTransfer');
     }
@@ -67,11 +70,11 @@ export function useCopyActions(
   };
   return {
     actionsOf: (copy) =>
-      verbsOf(copy, otherCopies(copy, placements)).map((verb) => ({
+      availableActions(copy, otherCopies(copy, placements)).map((verb) => ({
         key: verb,
         label: t(`verbs.${verb}`),
         tone: verb === 'remove' || verb === 'forget' ? 'danger' : 'plain',
-        blocked: (verb === 'restore' ? backup : write) ?? obstacle(verb, copy),
+        blocked: (verb === 'restore' ? backup : write) ?? blockedReason(verb, copy),
         onSelect: () => setOpen({ verb, copy }),
       })),
     dialog:

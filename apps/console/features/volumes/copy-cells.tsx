@@ -35,13 +35,13 @@ export function CopyNode({ copy: { node, nodeId, placement } }: CellProps) {
 /** Lists the services that are bound to a copy, and the other containers that mount it. */
 export function CopyUsers({
   copy: { host, placement, nodeId },
-  isWhole = false,
+  isWhole: isExpanded = false,
 }: CellProps & { readonly isWhole?: boolean }) {
   const t = useTranslations('storage');
   const services = new Map(placement?.users.map(({ service, serviceId }) => [service, serviceId]));
   const containers = (host?.usedBy ?? []).filter(({ serviceName = '' }) => !services.has(serviceName));
   return (
-    <span className={isWhole ? 'flex flex-wrap gap-x-3' : 'flex gap-2 overflow-hidden whitespace-nowrap'}>
+    <span className={isExpanded ? 'flex flex-wrap gap-x-3' : 'flex gap-2 overflow-hidden whitespace-nowrap'}>
       {[...services].map(([name, id]) =>
         id === undefined ? (
           <span key={name} className="text-muted">
@@ -54,7 +54,7 @@ export function CopyUsers({
         ),
       )}
       {services.size > 0 && containers.length === 0 ? null : (
-        <HostUsers users={containers.map((user) => ({ ...user, nodeId }))} isWhole={isWhole} unused="–" />
+        <HostUsers users={containers.map((user) => ({ ...user, nodeId }))} isWhole={isExpanded} unused="–" />
       )}
     </span>
   );

@@ -26,7 +26,7 @@ import {
 } from './copies.ts';
 import { Passphrase, TargetNode, withFlags } from './transfer-fields.tsx';
 
-export type CopyVerb = 'move' | 'use' | 'restore' | 'remove' | 'forget';
+export type CopyActionKind = 'move' | 'use' | 'restore' | 'remove' | 'forget';
 
 interface CopyDialogProps {
   readonly copy: VolumeCopy;
@@ -115,8 +115,8 @@ function UseDialog(props: CopyDialogProps) {
       .filter(({ serviceId, slot }) => serviceId !== undefined && slot > 0)
       .map(({ service, slot }) => [`${service}.${String(slot)}`, { service, slot }]),
   );
-  const [chosen, setChosen] = useState('');
-  const user = slots.get(chosen);
+  const [selected, setSelected] = useState('');
+  const user = slots.get(selected);
   return (
     <CopyActionDialog
       {...props}
@@ -135,10 +135,10 @@ function UseDialog(props: CopyDialogProps) {
       {slots.size === 0 ? null : (
         <Choice
           label={t('bind')}
-          value={chosen}
+          value={selected}
           values={['', ...slots.keys()]}
           name={(value) => (value === '' ? t('allServices') : value)}
-          onChange={setChosen}
+          onChange={setSelected}
         />
       )}
     </CopyActionDialog>
@@ -153,11 +153,11 @@ function RestoreDialog(props: CopyDialogProps) {
   const { copy, others } = props;
   const backups = useAsk('backups', (signal) => call('listBackups', { signal }));
   const points = restorePoints(copy, others, backups.data?.items ?? []);
-  const [chosen, setChosen] = useState('');
+  const [selected, setSelected] = useState('');
   const [to, setTo] = useState('');
   const [replace, setReplace] = useState(false);
   const [passphrase, setPassphrase] = useState('');
-  const point = points.find((each) => pointKey(each) === chosen) ?? points[0];
+  const point = points.find((each) => pointKey(each) === selected) ?? points[0];
   const labels = new Map(
     points.map((each) => [
       pointKey(each),
@@ -192,7 +192,7 @@ function RestoreDialog(props: CopyDialogProps) {
             value={pointKey(point)}
             values={[...labels.keys()]}
             name={(key) => labels.get(key) ?? key}
-            onChange={setChosen}
+            onChange={setSelected}
           />
           <TargetNode value={to} onChange={setTo} />
           <Passphrase value={passphrase} onChange={setPassphrase} />
@@ -284,7 +284,7 @@ const DIALOGS = {
 } as const;
 
 /** Shows the dialog for an action on a copy. */
-export function CopyDialog({ verb, ...props }: CopyDialogProps & { readonly verb: CopyVerb }) {
-  const Verb = DIALOGS[verb];
-  return <Verb {...props} />;
+export function CopyDialog({ verb, ...props }: CopyDialogProps & { readonly verb: CopyActionKind }) {
+  const Component = DIALOGS[verb];
+  return <Component {...props} />;
 }

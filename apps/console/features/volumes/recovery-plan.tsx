@@ -49,7 +49,7 @@ export function RecoveryPlan({ lost, node, onStarted }: RecoveryPlanProps) {
     (signal) => call('recoverVolumes', { body: { ...body, dryRun: true }, signal }),
   );
   const plan = answerOf(dryRun);
-  const starting = useAction(async () => {
+  const startMutation = useAction(async () => {
     await call('recoverVolumes', { body: { ...body, ...(passphrase === '' ? {} : { passphrase }) } });
     onStarted();
   });
@@ -73,12 +73,12 @@ export function RecoveryPlan({ lost, node, onStarted }: RecoveryPlanProps) {
               {warning}
             </Banner>
           ))}
-          <InlineProblem error={starting.error ?? dryRun.error} />
+          <InlineProblem error={startMutation.error ?? dryRun.error} />
           <Button
             tone="primary"
-            busy={starting.isBusy || dryRun.isLoading}
+            busy={startMutation.isBusy || dryRun.isLoading}
             blocked={blocked ?? (count === 0 && !dryRun.isLoading ? t('nothingToRestore') : undefined)}
-            onClick={() => void starting.run()}
+            onClick={() => void startMutation.run()}
           >
             {t('restoreCount', { count })}
           </Button>

@@ -76,7 +76,7 @@ function TransferLine({ transfer, onCancelled }: TransferLineProps) {
   const c = useTranslations('common');
   const blocked = useBlocked('volume.write');
   const { id, volumes, from, to, phase, services, error, isCancelRequested = false } = transfer;
-  const cancelling = useAction(async () => {
+  const cancelMutation = useAction(async () => {
     await call('cancelVolumeTransfer', { params: { transfer: id } });
     onCancelled();
   });
@@ -105,8 +105,8 @@ function TransferLine({ transfer, onCancelled }: TransferLineProps) {
         {isRunning ? (
           <Button
             blocked={blocked ?? (phase === 'switching' ? t('tooLate') : undefined)}
-            busy={cancelling.isBusy || isCancelRequested}
-            onClick={() => void cancelling.run()}
+            busy={cancelMutation.isBusy || isCancelRequested}
+            onClick={() => void cancelMutation.run()}
           >
             {isCancelRequested ? t('cancelling') : c('cancel')}
           </Button>
@@ -118,7 +118,7 @@ function TransferLine({ transfer, onCancelled }: TransferLineProps) {
           {isRunning ? t('retrying', { error }) : error}
         </p>
       )}
-      <InlineProblem error={cancelling.error} />
+      <InlineProblem error={cancelMutation.error} />
     </li>
   );
 }

@@ -16,7 +16,7 @@ import { volumeBackup } from './volume-backup.ts';
 export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<typeof volumeBackup>[0] }) {
   const t = useTranslations('volumes');
   const forbidden = useForbidden('cluster.read');
-  const asked = useAsk(forbidden === undefined ? 'backups' : undefined, async (signal) => {
+  const query = useAsk(forbidden === undefined ? 'backups' : undefined, async (signal) => {
     const [{ schedule }, { items }] = await Promise.all([
       call('getBackupSchedule', { signal }),
       call('listBackups', { signal }),
@@ -26,14 +26,14 @@ export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<type
   if (forbidden !== undefined) {
     return <p className="text-muted">{forbidden}</p>;
   }
-  if (asked.data === undefined) {
-    return asked.error === undefined ? (
+  if (query.data === undefined) {
+    return query.error === undefined ? (
       <p className="skeleton h-5 w-56" />
     ) : (
-      <InlineProblem error={asked.error} />
+      <InlineProblem error={query.error} />
     );
   }
-  const backup = volumeBackup(volume, asked.data.schedule, asked.data.items);
+  const backup = volumeBackup(volume, query.data.schedule, query.data.items);
   const toBackups = <EntityLink href={routes.backups()}>{t('toBackups')}</EntityLink>;
   switch (backup.kind) {
     case 'saved':

@@ -11,8 +11,8 @@ const schedule = {
   setAtMs: 1,
   nextAtMs: 99,
 } as never;
-const backup = (endedAtMs: number, saved: object, more: object = { rev: 5 }) =>
-  ({ endedAtMs, volumes: [{ node: 'worker-1', name: 'data', ...saved }], ...more }) as never;
+const backup = (endedAtMs: number, saved: object, overrides: object = { rev: 5 }) =>
+  ({ endedAtMs, volumes: [{ node: 'worker-1', name: 'data', ...saved }], ...overrides }) as never;
 
 test('reports the newest valid backup that contains the volume', () => {
   const backups = [backup(9, {}, { error: 'damaged' }), backup(8, { sizeBytes: 3 }), backup(7, {})];
@@ -34,6 +34,6 @@ test.each([
   ['left out', volume, { ...(schedule as object), volumes: undefined } as never],
   ['anonymous', { ...volume, isAnonymous: true }, schedule],
   ['elsewhere', { ...volume, mountedFrom: 'nfs :/share' }, schedule],
-])('reports the status %s', (kind, which, when) => {
-  expect(volumeBackup(which, when, []).kind).toBe(kind);
+])('reports the status %s', (kind, target, backupSchedule) => {
+  expect(volumeBackup(target, backupSchedule, []).kind).toBe(kind);
 });

@@ -18,7 +18,7 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { Allowed } from '../session/allowed.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
-import { joinPath, modeText, trailOf } from './volume-paths.ts';
+import { joinPath, formatMode, breadcrumbsOf } from './volume-paths.ts';
 
 const ReplaceFiles = lazy(() =>
   import('./replace-files.tsx').then((module) => ({ default: module.ReplaceFiles })),
@@ -42,18 +42,18 @@ function Files({ volume }: { readonly volume: VolumeView }) {
   const { name, nodeId } = volume;
   const [path, setPath] = useQueryState('path', '/');
   const blocked = useBlocked('volume.write');
-  const asked = useAsk(`${nodeId}/${name}${path}`, (signal) =>
+  const query = useAsk(`${nodeId}/${name}${path}`, (signal) =>
     call('listVolumeFiles', { params: { volume: name }, query: { node: nodeId, path }, signal }),
   );
   // Keep the listing during a reload of the same directory, but not when the path changes.
-  const folder = asked.isLoading && asked.data?.path !== path ? undefined : asked.data;
-  const [awaiting, setAwaiting] = useState<readonly File[]>([]);
-  const [sent, setSent] = useState<string>();
+  const folder = query.isLoading && query.data?.path !== path ? undefined : query.data;
+  const [pendingFiles, setPendingFiles] = useState<readonly File[]>([]);
+  const [uploadingName, setUploadingName] = useState<string>();
   const upload = useAction(async (files: readonly File[]) => {
-    setAwaiting([]);
+    setPendingFiles([]);
     try {
       for (const file of files) {
-        setSent(file.name);
+        setUploadingName(file.name);
         await call('uploadVolumeFile', {
           params: { volume: name },
           query: { node: nodeId, path: joinPath(path, file.name) },
@@ -61,25 +61,25 @@ function Files({ volume }: { readonly volume: VolumeView }) {
         });
       }
     } finally {
-      setSent(undefined);
-      asked.reload();
+      setUploadingName(undefined);
+      query.reload();
     }
   });
   const choose = async () => {
     const files = await pickFiles({ isSeveral: true });
     if (files.some((file) => folder?.items.some((item) => item.name === file.name))) {
-      setAwaiting(files);
+      setPendingFiles(files);
     } else if (files.length > 0) {
       await upload.run(files);
     }
   };
   const columns = useColumns({ volume, path, onOpen: setPath });
-  const here = useRef<HTMLSpanElement>(null);
+  const currentCrumb = useRef<HTMLSpanElement>(null);
   const shownPath = useRef(path);
   useEffect(() => {
     // The button that opened the directory has unmounted, so restore the focus.
     if (shownPath.current !== path && document.activeElement === document.body) {
-      here.current?.focus();
+      currentCrumb.current?.focus();
     }
     shownPath.current = path;
   }, [path]);
@@ -88,11 +88,11 @@ function Files({ volume }: { readonly volume: VolumeView }) {
       isFlush
       title={
         <span className="flex flex-wrap items-center gap-x-1 whitespace-normal">
-          {trailOf(path).map((step, at, all) => (
+          {breadcrumbsOf(path).map((step, at, all) => (
             <span key={step.path} className="inline-flex items-center gap-1">
               {at > 1 ? <span className="text-muted">/</span> : null}
               {at === all.length - 1 ? (
-                <span ref={here} tabIndex={-1} aria-current="page" className="break-all">
+                <span ref={currentCrumb} tabIndex={-1} aria-current="page" className="break-all">
                   {at === 0 ? t('content') : step.name}
                 </span>
               ) : (
@@ -126,9 +126,9 @@ function Files({ volume }: { readonly volume: VolumeView }) {
         </>
       }
     >
-      {sent === undefined ? null : (
+      {uploadingName === undefined ? null : (
         <p role="status" className="px-4 py-2 text-muted">
-          {t('uploading', { name: sent })}
+          {t('uploading', { name: uploadingName })}
         </p>
       )}
       {upload.error === undefined ? null : (
@@ -136,8 +136,8 @@ function Files({ volume }: { readonly volume: VolumeView }) {
           <InlineProblem error={upload.error} />
         </div>
       )}
-      {asked.error !== undefined || folder === undefined ? (
-        <Pending query={asked} errorTitle={t('unread')} rows={4} />
+      {query.error !== undefined || folder === undefined ? (
+        <Pending query={query} errorTitle={t('unread')} rows={4} />
       ) : folder.items.length === 0 ? (
         <p className="px-4 py-6 text-muted">{t('emptyFolder')}</p>
       ) : (
@@ -162,14 +162,14 @@ function Files({ volume }: { readonly volume: VolumeView }) {
           />
         </>
       )}
-      {awaiting.length === 0 ? null : (
+      {pendingFiles.length === 0 ? null : (
         <Suspense>
           <ReplaceFiles
-            names={awaiting
+            names={pendingFiles
               .map((file) => file.name)
               .filter((each) => folder?.items.some((item) => item.name === each))}
-            onClose={() => setAwaiting([])}
-            onReplace={() => void upload.run(awaiting)}
+            onClose={() => setPendingFiles([])}
+            onReplace={() => void upload.run(pendingFiles)}
           />
         </Suspense>
       )}
@@ -191,22 +191,22 @@ function DownloadLink({ href, label }: { readonly href: string; readonly label: 
   );
 }
 
-interface PlaceProps {
+interface DirectoryProps {
   readonly volume: VolumeView;
   readonly path: string;
   readonly onOpen: (path: string) => void;
 }
 
 /** Shows a directory as a button, a file as a download link and anything else as text. */
-function FileName({ file, volume, path, onOpen }: PlaceProps & { readonly file: VolumeFileView }) {
+function FileName({ file, volume, path, onOpen }: DirectoryProps & { readonly file: VolumeFileView }) {
   const Icon = ICONS[file.type];
-  const here = joinPath(path, file.name);
+  const filePath = joinPath(path, file.name);
   const link = 'min-w-0 truncate rounded-sm text-left font-medium hover:text-accent hover:underline';
   return (
     <span className="flex min-w-0 items-center gap-2">
       <Icon size={14} strokeWidth={1.75} aria-hidden="true" className="shrink-0 text-muted" />
       {file.type === 'folder' ? (
-        <button type="button" className={link} onClick={() => onOpen(here)}>
+        <button type="button" className={link} onClick={() => onOpen(filePath)}>
           {file.name}
         </button>
       ) : file.type === 'file' ? (
@@ -215,7 +215,7 @@ function FileName({ file, volume, path, onOpen }: PlaceProps & { readonly file: 
           className={link}
           href={linkTo('downloadVolumeFile', {
             params: { volume: volume.name },
-            query: { node: volume.nodeId, path: here },
+            query: { node: volume.nodeId, path: filePath },
           })}
         >
           {file.name}
@@ -230,7 +230,7 @@ function FileName({ file, volume, path, onOpen }: PlaceProps & { readonly file: 
   );
 }
 
-function useColumns({ volume, path, onOpen }: PlaceProps): readonly Column<VolumeFileView>[] {
+function useColumns({ volume, path, onOpen }: DirectoryProps): readonly Column<VolumeFileView>[] {
   const t = useTranslations('volumes');
   return useMemo(
     () => [
@@ -254,7 +254,7 @@ function useColumns({ volume, path, onOpen }: PlaceProps): readonly Column<Volum
         header: t('mode'),
         width: '110px',
         hideBelow: 'md',
-        cell: ({ mode }) => <code className="text-muted">{modeText(mode)}</code>,
+        cell: ({ mode }) => <code className="text-muted">{formatMode(mode)}</code>,
       },
       {
         key: 'owner',

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 
-import { joinPath, modeText, trailOf } from './volume-paths.ts';
+import { joinPath, formatMode, breadcrumbsOf } from './volume-paths.ts';
 
 test('builds a breadcrumb for each parent directory', () => {
-  expect(trailOf('/')).toEqual([{ name: '/', path: '/' }]);
-  expect(trailOf('/a/b c')).toEqual([
+  expect(breadcrumbsOf('/')).toEqual([{ name: '/', path: '/' }]);
+  expect(breadcrumbsOf('/a/b c')).toEqual([
     { name: '/', path: '/' },
     { name: 'a', path: '/a' },
     { name: 'b c', path: '/a/b c' },
@@ -18,5 +18,5 @@ test.each([
   [0o4755, 'rwxr-xr-x'],
   [0, '---------'],
 ])('formats the mode %i as %s', (mode, text) => {
-  expect(modeText(mode)).toBe(text);
+  expect(formatMode(mode)).toBe(text);
 });

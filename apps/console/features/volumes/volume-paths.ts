@@ -4,7 +4,7 @@ export function joinPath(folder: string, name: string): string {
 }
 
 /** Returns the breadcrumbs of a path, starting at the root. */
-export function trailOf(path: string): readonly { readonly name: string; readonly path: string }[] {
+export function breadcrumbsOf(path: string): readonly { readonly name: string; readonly path: string }[] {
   const names = path.split('/').filter((name) => name !== '');
   return [
     { name: '/', path: '/' },
@@ -15,7 +15,7 @@ export function trailOf(path: string): readonly { readonly name: string; readonl
 const LETTERS = ['r', 'w', 'x'] as const;
 
 /** Formats permission bits like `ls`. */
-export function modeText(mode: number): string {
+export function formatMode(mode: number): string {
   return [8, 7, 6, 5, 4, 3, 2, 1, 0]
     .map((bit, at) => (((mode >> bit) & 1) === 1 ? (LETTERS[at % 3] ?? '-') : '-'))
     .join('');

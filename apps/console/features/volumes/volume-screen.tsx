@@ -25,7 +25,7 @@ import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
 import { TransferList } from './transfer-list.tsx';
 import { VolumeBackupFacts } from './volume-backup-facts.tsx';
 import { VolumeFiles } from './volume-files.tsx';
-import { volumePlace } from './volume-place.ts';
+import { volumeLocation } from './volume-place.ts';
 import { VolumeSize } from './volume-size.tsx';
 
 /** Polls the copies of one name. `node` is queried even if the store has no record there, as for an anonymous volume. */
@@ -122,9 +122,9 @@ export function VolumeScreen() {
         {copy === undefined ? (
           below
         ) : (
-          <Known copy={copy} isGone={found === undefined && isComplete}>
+          <CopyDetails copy={copy} isGone={found === undefined && isComplete}>
             {below}
-          </Known>
+          </CopyDetails>
         )}
       </div>
       {dialog}
@@ -153,13 +153,13 @@ function NoCopy({ isComplete, isLoading, error, onRetry }: NoCopyProps) {
   ) : null;
 }
 
-interface KnownProps {
+interface CopyDetailsProps {
   readonly copy: VolumeCopy;
   readonly isGone: boolean;
   readonly children: ReactNode;
 }
 
-function Known({ copy, isGone, children }: KnownProps) {
+function CopyDetails({ copy, isGone, children }: CopyDetailsProps) {
   const t = useTranslations('volumes');
   const s = useTranslations('storage');
   const { name, node, nodeId, host, placement } = copy;
@@ -215,7 +215,7 @@ function CopyFacts({ copy }: { readonly copy: VolumeCopy }) {
           <Fact name={t('size')}>
             <VolumeSize volume={host} isWhole />
           </Fact>
-          <Fact name={t('storedOn')}>{volumePlace(host, t('thisNode'))}</Fact>
+          <Fact name={t('storedOn')}>{volumeLocation(host, t('thisNode'))}</Fact>
           <Fact name={t('created')}>
             <RelTime atMs={host.createdAtMs} />
           </Fact>

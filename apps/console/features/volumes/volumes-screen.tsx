@@ -27,10 +27,10 @@ import { useCopyActions } from './copy-actions.tsx';
 import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
 import { RecoveryBanner } from './recovery-notice.tsx';
 import { TransferList } from './transfer-list.tsx';
-import { volumePlace } from './volume-place.ts';
+import { volumeLocation } from './volume-place.ts';
 import { VolumeSize } from './volume-size.tsx';
 
-const CHOSEN_BY = ['node'];
+const FACETS = ['node'];
 
 const hrefOf = ({ name, nodeId }: VolumeCopy) => routes.volume({ name, node: nodeId });
 
@@ -79,7 +79,7 @@ export function VolumesScreen() {
     reload();
     transfers.reload();
   });
-  const measuring = useAction(async () => {
+  const measureMutation = useAction(async () => {
     await call('listVolumes', { query: { measure: true } });
     reloadHosts();
   });
@@ -87,9 +87,9 @@ export function VolumesScreen() {
     () => mergeCopies(hosts.data?.items ?? [], placements.data?.items ?? []),
     [hosts.data, placements.data],
   );
-  const list = useFiltered(copies, useFactsOf(), CHOSEN_BY);
+  const list = useFiltered(copies, useFactsOf(), FACETS);
   const columns = useColumns();
-  const verbs = (copy: VolumeCopy) => (
+  const rowActions = (copy: VolumeCopy) => (
     <Menu
       trigger={
         <IconButton label={s('actionsOf', { name: copy.name, node: copy.node })}>
@@ -106,7 +106,11 @@ export function VolumesScreen() {
       title={t('title')}
       actions={
         <>
-          <Button icon={<Ruler size={14} />} busy={measuring.isBusy} onClick={() => void measuring.run()}>
+          <Button
+            icon={<Ruler size={14} />}
+            busy={measureMutation.isBusy}
+            onClick={() => void measureMutation.run()}
+          >
             {t('measure')}
           </Button>
           <PruneButton kind="volume" onDone={reload} />
@@ -114,7 +118,7 @@ export function VolumesScreen() {
       }
     >
       <div className="space-y-3 px-4 pb-3 empty:hidden sm:px-6">
-        <InlineProblem error={measuring.error ?? placements.error} />
+        <InlineProblem error={measureMutation.error ?? placements.error} />
         <RecoveryBanner placements={placements.data} />
         <TransferList transfers={transfers} />
       </div>
@@ -138,7 +142,7 @@ export function VolumesScreen() {
           rowHref={hrefOf}
           initialSort="name"
           isDim={(copy) => copyStateName(copy) === 'unused'}
-          verbs={verbs}
+          verbs={rowActions}
           card={(copy) => (
             <div className="flex items-start gap-2">
               <div className="min-w-0 flex-1 space-y-0.5">
@@ -154,7 +158,7 @@ export function VolumesScreen() {
                   <CopyUsers copy={copy} />
                 </p>
               </div>
-              {verbs(copy)}
+              {rowActions(copy)}
             </div>
           )}
         />
@@ -168,12 +172,12 @@ function useColumns(): readonly Column<VolumeCopy>[] {
   const t = useTranslations('volumes');
   const s = useTranslations('storage');
   return useMemo(() => {
-    const placeOf = ({ host, placement }: VolumeCopy) =>
+    const locationOf = ({ host, placement }: VolumeCopy) =>
       placement?.type === 'directory'
         ? s('directory')
         : host === undefined
           ? ''
-          : volumePlace(host, t('thisNode'));
+          : volumeLocation(host, t('thisNode'));
     return [
       {
         key: 'state',
@@ -231,8 +235,8 @@ function useColumns(): readonly Column<VolumeCopy>[] {
         header: t('storedOn'),
         width: '160px',
         hideBelow: 'xl',
-        cell: (copy) => <span className="text-muted">{placeOf(copy)}</span>,
-        sort: placeOf,
+        cell: (copy) => <span className="text-muted">{locationOf(copy)}</span>,
+        sort: locationOf,
       },
     ];
   }, [t, s]);
