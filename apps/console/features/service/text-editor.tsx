@@ -18,8 +18,8 @@ import { Button } from '../../ui/controls/button.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { useLiveNames } from '../stacks/use-live-names.ts';
-import { remarksOf } from '../stacks/use-stack-plan.ts';
+import { useLiveNames } from '../stacks/editor/use-live-names.ts';
+import { remarksOf } from '../stacks/editor/use-stack-plan.ts';
 
 const PLAN_DEBOUNCE_MS = 600;
 

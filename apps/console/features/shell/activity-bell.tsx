@@ -10,7 +10,7 @@ import { ACTIVITY, unseenCount } from '../../live/activity.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { useKeys } from '../../ui/keyboard/keyboard.ts';
-import { useRolloutNotifications } from './rollout-news.ts';
+import { useRolloutNotifications } from './use-rollout-notifications.ts';
 
 const loadDrawer = () =>
   import('./activity-drawer.tsx').then((module) => ({ default: module.ActivityDrawer }));

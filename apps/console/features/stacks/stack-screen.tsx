@@ -25,7 +25,7 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useStacks, type StackSummary } from './stacks-screen.tsx';
 
-const StackGit = lazy(() => import('./stack-git.tsx').then((module) => ({ default: module.StackGit })));
+const StackGit = lazy(() => import('./git/stack-git.tsx').then((module) => ({ default: module.StackGit })));
 const StackRevisions = lazy(() =>
   import('./stack-revisions.tsx').then((module) => ({ default: module.StackRevisions })),
 );

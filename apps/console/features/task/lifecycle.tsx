@@ -10,7 +10,7 @@ import type { TaskRow } from '../../live/rows.ts';
 import { Clock, RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { FAMILY_FILL, FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { STEPS, lifecycleOf } from './life.ts';
+import { STEPS, lifecycleOf } from './lifecycle-steps.ts';
 
 /** Shows a task's lifecycle as a progress bar with its run time. Phones label only the current step. */
 export function Lifecycle({ task, state }: { readonly task: TaskRow; readonly state: ViewState }) {

@@ -22,7 +22,7 @@ import { useExitNotes } from './exit-notes.ts';
 import { Lifecycle } from './lifecycle.tsx';
 import { LoopCard, WhyCard } from './why-card.tsx';
 
-const TaskSpec = lazy(() => import('./task-given.tsx').then((module) => ({ default: module.TaskSpec })));
+const TaskSpec = lazy(() => import('./task-spec.tsx').then((module) => ({ default: module.TaskSpec })));
 const TaskProbes = lazy(() => import('./task-probes.tsx').then((module) => ({ default: module.TaskProbes })));
 
 /** Tab that shows a task's state, failure reason, placement and spec. */

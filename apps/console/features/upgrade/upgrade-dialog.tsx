@@ -14,7 +14,7 @@ import { Bytes } from '../../ui/format/quantity.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { canDigest, uploadPackage, type UpgradePackage } from './send-package.ts';
+import { canDigest, uploadPackage, type UpgradePackage } from './upload-package.ts';
 
 interface Upload {
   readonly file: File;

@@ -17,8 +17,8 @@ import { Chart } from '../../ui/charts/chart.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
 import { Empty, Pending } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { chartsOf, markOf } from './charts-of.ts';
-import { Recommendation } from './proposal.tsx';
+import { chartsOf, markOf } from './chart-data.ts';
+import { Recommendation } from './recommendation.tsx';
 import { TaskTrends } from './task-trends.tsx';
 
 const RANGES = ['1h', '6h', '24h', '7d', '30d'] as const;

@@ -24,8 +24,8 @@ import { CopyCards } from './copy-cards.tsx';
 import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
 import { TransferList } from './transfer-list.tsx';
 import { VolumeBackupFacts } from './volume-backup-facts.tsx';
-import { VolumeFiles } from './volume-files.tsx';
-import { volumeLocation } from './volume-place.ts';
+import { VolumeFiles } from './files/volume-files.tsx';
+import { volumeLocation } from './volume-location.ts';
 import { VolumeSize } from './volume-size.tsx';
 
 /** Polls the copies of one name. `node` is queried even if the store has no record there, as for an anonymous volume. */

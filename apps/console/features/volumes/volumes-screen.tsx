@@ -27,7 +27,7 @@ import { useCopyActions } from './copy-actions.tsx';
 import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
 import { RecoveryBanner } from './recovery-notice.tsx';
 import { TransferList } from './transfer-list.tsx';
-import { volumeLocation } from './volume-place.ts';
+import { volumeLocation } from './volume-location.ts';
 import { VolumeSize } from './volume-size.tsx';
 
 const FACETS = ['node'];

@@ -1,4 +1,4 @@
-import { NewStackScreen } from '../../../../features/stacks/new-stack-screen.tsx';
+import { NewStackScreen } from '../../../../features/stacks/editor/new-stack-screen.tsx';
 
 export default function NewStackPage() {
   return <NewStackScreen />;

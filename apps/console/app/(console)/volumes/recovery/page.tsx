@@ -1,4 +1,4 @@
-import { RecoveryScreen } from '../../../../features/volumes/recovery-screen.tsx';
+import { RecoveryScreen } from '../../../../features/volumes/recovery/recovery-screen.tsx';
 
 export default function RecoveryPage() {
   return <RecoveryScreen />;

@@ -4,8 +4,8 @@ import { useRouter } from 'next/navigation';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { routes } from '../../navigation/routes.ts';
-import { TextField } from '../../ui/controls/field.tsx';
+import { routes } from '../../../navigation/routes.ts';
+import { TextField } from '../../../ui/controls/field.tsx';
 import { GitSetup } from './git-setup.tsx';
 
 /** Form that creates a stack from a Git repository. */

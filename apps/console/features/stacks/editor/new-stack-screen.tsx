@@ -6,22 +6,22 @@ import { useTranslations } from 'use-intl';
 
 import type { StackSourceView } from '@skep/contract';
 
-import { call } from '../../api/call.ts';
-import { useAsk } from '../../api/use-call.ts';
-import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
-import { useDraft } from '../../edit/drafts/use-draft.ts';
-import { useRows } from '../../live/live.tsx';
-import { personName } from '../../live/person-name.ts';
-import { routes } from '../../navigation/routes.ts';
-import { Page, Tabs } from '../../ui/layout/page.tsx';
-import { Banner } from '../../ui/layout/panel.tsx';
-import { ErrorState, Loading } from '../../ui/layout/states.tsx';
-import { useMe } from '../session/session.tsx';
+import { call } from '../../../api/call.ts';
+import { useAsk } from '../../../api/use-call.ts';
+import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
+import { useDraft } from '../../../edit/drafts/use-draft.ts';
+import { useRows } from '../../../live/live.tsx';
+import { personName } from '../../../live/person-name.ts';
+import { routes } from '../../../navigation/routes.ts';
+import { Page, Tabs } from '../../../ui/layout/page.tsx';
+import { Banner } from '../../../ui/layout/panel.tsx';
+import { ErrorState, Loading } from '../../../ui/layout/states.tsx';
+import { useMe } from '../../session/session.tsx';
 import { StackEditor } from './stack-editor.tsx';
 import type { StackDraft } from './use-stack-plan.ts';
 
 const NewGitStack = lazy(() =>
-  import('./new-git-stack.tsx').then((module) => ({ default: module.NewGitStack })),
+  import('../git/new-git-stack.tsx').then((module) => ({ default: module.NewGitStack })),
 );
 
 const NewTemplateStack = lazy(() =>

@@ -5,10 +5,10 @@ import { useLocale, useTranslations } from 'use-intl';
 
 import { isGenerated, type TemplateParameter } from '@skep/templates';
 
-import { useRows } from '../../live/live.tsx';
-import { CopyButton } from '../../ui/controls/copy.tsx';
-import { Field, Select, TextInput } from '../../ui/controls/field.tsx';
-import { Panel } from '../../ui/layout/panel.tsx';
+import { useRows } from '../../../live/live.tsx';
+import { CopyButton } from '../../../ui/controls/copy.tsx';
+import { Field, Select, TextInput } from '../../../ui/controls/field.tsx';
+import { Panel } from '../../../ui/layout/panel.tsx';
 
 interface TemplateQuestionsProps {
   readonly questions: readonly TemplateParameter[];

@@ -2,9 +2,9 @@
 
 import { useMemo } from 'react';
 
-import type { LiveNames } from '../../edit/yaml/live-names.ts';
-import { useRows } from '../../live/live.tsx';
-import { splitImage } from '../../live/rows.ts';
+import type { LiveNames } from '../../../edit/yaml/live-names.ts';
+import { useRows } from '../../../live/live.tsx';
+import { splitImage } from '../../../live/rows.ts';
 
 const IMAGES_MAX = 200;
 const sorted = (names: readonly string[]): readonly string[] => [...new Set(names)].sort();

@@ -4,12 +4,12 @@ import { useCallback, useMemo, useState } from 'react';
 
 import type { BodyOf, FieldProblem, Plan } from '@skep/contract';
 
-import { call } from '../../api/call.ts';
-import type { Asked } from '../../api/use-call.ts';
-import { usePlanned } from '../../api/use-planned.ts';
-import { SOURCE_BYTES_MAX, textOf, usedVariables } from '../../edit/files/stack-files.ts';
-import type { Remark } from '../../edit/yaml/code-mirror.ts';
-import { toProblem } from '../../ui/status/problem.tsx';
+import { call } from '../../../api/call.ts';
+import type { Asked } from '../../../api/use-call.ts';
+import { usePlanned } from '../../../api/use-planned.ts';
+import { SOURCE_BYTES_MAX, textOf, usedVariables } from '../../../edit/files/stack-files.ts';
+import type { Remark } from '../../../edit/yaml/code-mirror.ts';
+import { toProblem } from '../../../ui/status/problem.tsx';
 import { useStackFiles, type StackFiles } from './use-stack-files.ts';
 
 const PLAN_DEBOUNCE_MS = 600;

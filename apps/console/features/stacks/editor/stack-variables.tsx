@@ -3,9 +3,9 @@
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { variablesOf } from '../../edit/files/variables.ts';
-import { Field, TextInput } from '../../ui/controls/field.tsx';
-import { Panel } from '../../ui/layout/panel.tsx';
+import { variablesOf } from '../../../edit/files/variables.ts';
+import { Field, TextInput } from '../../../ui/controls/field.tsx';
+import { Panel } from '../../../ui/layout/panel.tsx';
 
 type Values = Readonly<Record<string, string>>;
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { volumeLocation } from './volume-place.ts';
+import { volumeLocation } from './volume-location.ts';
 
 test.each<[Parameters<typeof volumeLocation>[0], string]>([
   [{ driver: 'local' }, 'this node'],

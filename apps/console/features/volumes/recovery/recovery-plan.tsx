@@ -5,20 +5,20 @@ import { useTranslations } from 'use-intl';
 
 import type { ResponseOf, VolumePlacementView } from '@skep/contract';
 
-import { call } from '../../api/call.ts';
-import { answerOf, useAction, useAsk } from '../../api/use-call.ts';
-import { useRows } from '../../live/live.tsx';
-import { routes } from '../../navigation/routes.ts';
-import { AsCommand } from '../../ui/controls/as-command.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { Banner, Panel } from '../../ui/layout/panel.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
-import { useBlocked } from '../session/blocked.ts';
-import { copyKey } from './copies.ts';
-import { CopyNode, CopyUsers } from './copy-cells.tsx';
-import { Passphrase, TargetNode, withFlags } from './transfer-fields.tsx';
+import { call } from '../../../api/call.ts';
+import { answerOf, useAction, useAsk } from '../../../api/use-call.ts';
+import { useRows } from '../../../live/live.tsx';
+import { routes } from '../../../navigation/routes.ts';
+import { AsCommand } from '../../../ui/controls/as-command.tsx';
+import { Button } from '../../../ui/controls/button.tsx';
+import { RelTime } from '../../../ui/format/quantity.tsx';
+import { EntityLink } from '../../../ui/layout/page.tsx';
+import { Banner, Panel } from '../../../ui/layout/panel.tsx';
+import { InlineProblem } from '../../../ui/status/problem.tsx';
+import { useBlocked } from '../../session/blocked.ts';
+import { copyKey } from '../copies.ts';
+import { CopyNode, CopyUsers } from '../copy-cells.tsx';
+import { Passphrase, TargetNode, withFlags } from '../transfer-fields.tsx';
 
 type Plan = ResponseOf<'recoverVolumes'>;
 

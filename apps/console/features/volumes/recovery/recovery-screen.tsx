@@ -3,23 +3,23 @@
 import { useSearchParams } from 'next/navigation';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
-import { useBackupJob } from '../../api/use-backup-job.ts';
-import { useAsk } from '../../api/use-call.ts';
-import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
-import { routes } from '../../navigation/routes.ts';
-import { Button, LinkButton } from '../../ui/controls/button.tsx';
-import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
-import { Page } from '../../ui/layout/page.tsx';
-import { Banner, Panel } from '../../ui/layout/panel.tsx';
-import { Pending } from '../../ui/layout/states.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
-import { BackupJobStatus } from '../backups/backup-job-status.tsx';
-import { useBlocked } from '../session/blocked.ts';
-import { useCan } from '../session/session.tsx';
+import { call } from '../../../api/call.ts';
+import { useBackupJob } from '../../../api/use-backup-job.ts';
+import { useAsk } from '../../../api/use-call.ts';
+import { usePlacements, useTransfers } from '../../../api/use-volumes.ts';
+import { routes } from '../../../navigation/routes.ts';
+import { Button, LinkButton } from '../../../ui/controls/button.tsx';
+import { useConfirmation } from '../../../ui/dialogs/use-confirmation.tsx';
+import { RelTime } from '../../../ui/format/quantity.tsx';
+import { Page } from '../../../ui/layout/page.tsx';
+import { Banner, Panel } from '../../../ui/layout/panel.tsx';
+import { Pending } from '../../../ui/layout/states.tsx';
+import { InlineProblem } from '../../../ui/status/problem.tsx';
+import { BackupJobStatus } from '../../backups/backup-job-status.tsx';
+import { useBlocked } from '../../session/blocked.ts';
+import { useCan } from '../../session/session.tsx';
 import { RecoveryPlan } from './recovery-plan.tsx';
-import { TransferList } from './transfer-list.tsx';
+import { TransferList } from '../transfer-list.tsx';
 
 /** Page that guides the recovery of a lost node or cluster: restore volumes, restore images, resume backups. */
 export function RecoveryScreen() {

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { UPLOAD_PART_BYTES } from '@skep/contract';
 
 import type { CallOptions } from '../../api/call.ts';
-import { PART_BYTES, uploadPackage } from './send-package.ts';
+import { PART_BYTES, uploadPackage } from './upload-package.ts';
 
 test("the part size equals the contract's", () => {
   expect(PART_BYTES).toBe(UPLOAD_PART_BYTES);

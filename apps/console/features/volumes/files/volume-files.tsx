@@ -6,18 +6,18 @@ import { useTranslations } from 'use-intl';
 
 import type { VolumeFileView, VolumeView } from '@skep/contract';
 
-import { call, linkTo } from '../../api/call.ts';
-import { useAction, useAsk } from '../../api/use-call.ts';
-import { pickFiles } from '../../ui/browser/pick-files.ts';
-import { useQueryState } from '../../ui/browser/query-state.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { Bytes, MutedTime } from '../../ui/format/quantity.tsx';
-import { Banner, Panel } from '../../ui/layout/panel.tsx';
-import { Pending } from '../../ui/layout/states.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
-import { DataTable, type Column } from '../../ui/table/data-table.tsx';
-import { Allowed } from '../session/allowed.tsx';
-import { useBlocked, useForbidden } from '../session/blocked.ts';
+import { call, linkTo } from '../../../api/call.ts';
+import { useAction, useAsk } from '../../../api/use-call.ts';
+import { pickFiles } from '../../../ui/browser/pick-files.ts';
+import { useQueryState } from '../../../ui/browser/query-state.ts';
+import { Button } from '../../../ui/controls/button.tsx';
+import { Bytes, MutedTime } from '../../../ui/format/quantity.tsx';
+import { Banner, Panel } from '../../../ui/layout/panel.tsx';
+import { Pending } from '../../../ui/layout/states.tsx';
+import { InlineProblem } from '../../../ui/status/problem.tsx';
+import { DataTable, type Column } from '../../../ui/table/data-table.tsx';
+import { Allowed } from '../../session/allowed.tsx';
+import { useBlocked, useForbidden } from '../../session/blocked.ts';
 import { joinPath, formatMode, breadcrumbsOf } from './volume-paths.ts';
 
 const ReplaceFiles = lazy(() =>

@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { ConfirmDialog } from '../../../ui/dialogs/action-dialog.tsx';
 
 interface ReplaceFilesProps {
   readonly names: readonly string[];

@@ -2,9 +2,9 @@
 
 import { useTranslations } from 'use-intl';
 
-import { useRows } from '../../live/live.tsx';
-import { Checkbox, Field, Select, TextArea, TextField } from '../../ui/controls/field.tsx';
-import { useDuration } from '../../ui/format/quantity.tsx';
+import { useRows } from '../../../live/live.tsx';
+import { Checkbox, Field, Select, TextArea, TextField } from '../../../ui/controls/field.tsx';
+import { useDuration } from '../../../ui/format/quantity.tsx';
 import { POLL_INTERVALS_MS, type GitForm } from './git-form.ts';
 
 interface GitFieldsProps {

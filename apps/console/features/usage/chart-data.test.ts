@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { UsageHistoryView } from '@skep/contract';
 
-import { chartsOf, markOf } from './charts-of.ts';
+import { chartsOf, markOf } from './chart-data.ts';
 
 const samples = { avg: [1], max: [2] };
 const history: UsageHistoryView = {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import type { TaskRow } from '../../live/rows.ts';
-import { lifecycleOf } from './life.ts';
+import { lifecycleOf } from './lifecycle-steps.ts';
 
 const NOW_MS = 100_000;
 

@@ -12,10 +12,10 @@ import {
   type Template,
 } from '@skep/templates';
 
-import { useRows } from '../../live/live.tsx';
-import { routes } from '../../navigation/routes.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
-import { Banner } from '../../ui/layout/panel.tsx';
+import { useRows } from '../../../live/live.tsx';
+import { routes } from '../../../navigation/routes.ts';
+import { LinkButton } from '../../../ui/controls/button.tsx';
+import { Banner } from '../../../ui/layout/panel.tsx';
 import { StackEditor } from './stack-editor.tsx';
 import { TemplateQuestions } from './template-questions.tsx';
 

@@ -6,22 +6,22 @@ import { useTranslations } from 'use-intl';
 
 import type { StackGitView } from '@skep/contract';
 
-import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
-import { usePolled } from '../../api/use-polled.ts';
-import { useSettled } from '../../live/live.tsx';
-import { personName } from '../../live/person-name.ts';
-import type { StackRow } from '../../live/rows.ts';
-import { routes } from '../../navigation/routes.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { CopyButton } from '../../ui/controls/copy.tsx';
-import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
-import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
-import { EntityLink } from '../../ui/layout/page.tsx';
-import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
-import { Empty, Loading, Pending } from '../../ui/layout/states.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
-import { useBlocked } from '../session/blocked.ts';
+import { call } from '../../../api/call.ts';
+import { useAction } from '../../../api/use-call.ts';
+import { usePolled } from '../../../api/use-polled.ts';
+import { useSettled } from '../../../live/live.tsx';
+import { personName } from '../../../live/person-name.ts';
+import type { StackRow } from '../../../live/rows.ts';
+import { routes } from '../../../navigation/routes.ts';
+import { Button } from '../../../ui/controls/button.tsx';
+import { CopyButton } from '../../../ui/controls/copy.tsx';
+import { useConfirmation } from '../../../ui/dialogs/use-confirmation.tsx';
+import { RelTime, useDuration } from '../../../ui/format/quantity.tsx';
+import { EntityLink } from '../../../ui/layout/page.tsx';
+import { Banner, Fact, Facts, Panel } from '../../../ui/layout/panel.tsx';
+import { Empty, Loading, Pending } from '../../../ui/layout/states.tsx';
+import { InlineProblem } from '../../../ui/status/problem.tsx';
+import { useBlocked } from '../../session/blocked.ts';
 import { GitWebhook } from './git-webhook.tsx';
 
 const GitSetup = lazy(() => import('./git-setup.tsx').then((module) => ({ default: module.GitSetup })));

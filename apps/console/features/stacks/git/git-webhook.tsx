@@ -5,14 +5,14 @@ import { useTranslations } from 'use-intl';
 
 import type { ResponseOf } from '@skep/contract';
 
-import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
-import { useSettled } from '../../live/live.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { CopyField } from '../../ui/controls/copy.tsx';
-import { Banner, Panel } from '../../ui/layout/panel.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
-import { useBlocked } from '../session/blocked.ts';
+import { call } from '../../../api/call.ts';
+import { useAction } from '../../../api/use-call.ts';
+import { useSettled } from '../../../live/live.tsx';
+import { Button } from '../../../ui/controls/button.tsx';
+import { CopyField } from '../../../ui/controls/copy.tsx';
+import { Banner, Panel } from '../../../ui/layout/panel.tsx';
+import { InlineProblem } from '../../../ui/status/problem.tsx';
+import { useBlocked } from '../../session/blocked.ts';
 
 interface GitWebhookProps {
   readonly name: string;

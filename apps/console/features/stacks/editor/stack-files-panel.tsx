@@ -3,12 +3,12 @@
 import { FileCheck, FileQuestionMark, X } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
-import { stillMissing } from '../../edit/files/stack-files.ts';
-import { pickFiles } from '../../ui/browser/pick-files.ts';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
-import { Bytes } from '../../ui/format/quantity.tsx';
-import { Panel } from '../../ui/layout/panel.tsx';
-import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { stillMissing } from '../../../edit/files/stack-files.ts';
+import { pickFiles } from '../../../ui/browser/pick-files.ts';
+import { Button, IconButton } from '../../../ui/controls/button.tsx';
+import { Bytes } from '../../../ui/format/quantity.tsx';
+import { Panel } from '../../../ui/layout/panel.tsx';
+import { StateGlyph } from '../../../ui/status/state-glyph.tsx';
 import type { StackFiles } from './use-stack-files.ts';
 
 interface StackFilesPanelProps {

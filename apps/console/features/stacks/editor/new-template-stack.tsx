@@ -5,9 +5,9 @@ import { useLocale, useTranslations } from 'use-intl';
 
 import { TEMPLATES } from '@skep/templates';
 
-import { routes } from '../../navigation/routes.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
-import { Panel } from '../../ui/layout/panel.tsx';
+import { routes } from '../../../navigation/routes.ts';
+import { LinkButton } from '../../../ui/controls/button.tsx';
+import { Panel } from '../../../ui/layout/panel.tsx';
 import { TemplateStack } from './template-stack.tsx';
 
 /** Shows the template gallery, or the template that the URL selects. */

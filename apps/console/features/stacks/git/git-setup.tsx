@@ -5,14 +5,14 @@ import { useTranslations } from 'use-intl';
 
 import type { Plan, StackGitView } from '@skep/contract';
 
-import { call } from '../../api/call.ts';
-import { answerOf, useAction, useAsk } from '../../api/use-call.ts';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
-import { useSettled } from '../../live/live.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { Panel } from '../../ui/layout/panel.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
-import { useBlocked } from '../session/blocked.ts';
+import { call } from '../../../api/call.ts';
+import { answerOf, useAction, useAsk } from '../../../api/use-call.ts';
+import { PlanPanel } from '../../../components/changes/plan-panel.tsx';
+import { useSettled } from '../../../live/live.tsx';
+import { Button } from '../../../ui/controls/button.tsx';
+import { Panel } from '../../../ui/layout/panel.tsx';
+import { InlineProblem, toProblem } from '../../../ui/status/problem.tsx';
+import { useBlocked } from '../../session/blocked.ts';
 import { GitFields } from './git-fields.tsx';
 import { gitFormOf, sourceOf, toPatch, toDeployBody, type GitForm } from './git-form.ts';
 

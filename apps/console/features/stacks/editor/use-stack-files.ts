@@ -2,7 +2,7 @@
 
 import { useMemo, useState } from 'react';
 
-import { toBase64 } from '../../edit/files/base64.ts';
+import { toBase64 } from '../../../edit/files/base64.ts';
 import {
   FILE_BYTES_MAX,
   isSpokenOf,
@@ -13,7 +13,7 @@ import {
   suggestedName,
   textOf,
   type GivenFile,
-} from '../../edit/files/stack-files.ts';
+} from '../../../edit/files/stack-files.ts';
 
 type Values = Readonly<Record<string, string>>;
 
