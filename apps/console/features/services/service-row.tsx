@@ -32,9 +32,7 @@ import { TasksStepper } from './scale/scale-stepper.tsx';
 import { useServiceDialog } from './service-actions.tsx';
 import { runningTask, useServiceShell } from './service-shell.ts';
 
-const ScaleNote = lazy(() =>
-  import('./scale/scale-note.tsx').then((module) => ({ default: module.ScaleNote })),
-);
+const ScaleNote = lazy(() => import('./scale-note.tsx').then((module) => ({ default: module.ScaleNote })));
 
 /** Shows the action buttons and menu of a service row. */
 export const RowActions = memo(function RowActions({ row }: { readonly row: SummarisedService }) {

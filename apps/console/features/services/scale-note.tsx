@@ -2,13 +2,13 @@
 
 import { useTranslations } from 'use-intl';
 
-import type { ServiceRow } from '../../../live/rows.ts';
-import { AsCommand } from '../../../ui/controls/as-command.tsx';
-import { Button } from '../../../ui/controls/button.tsx';
-import { InlineProblem } from '../../../ui/status/problem.tsx';
-import { useBlocked } from '../../session/blocked.ts';
-import { PlanSection, usePlan } from '../plan-section.tsx';
-import { useScaleSteps, useScaling } from './scale-context.tsx';
+import type { ServiceRow } from '../../live/rows.ts';
+import { AsCommand } from '../../ui/controls/as-command.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import { PlanSection, usePlan } from './plan-section.tsx';
+import { useScaleSteps, useScaling } from './scale/scale-context.tsx';
 
 /** Moves the focus to the row, or to its first step button on a phone, before the note unmounts. */
 function focusRow(id: string): void {
