@@ -6,16 +6,12 @@ export interface ApiVersion {
   readonly minor: number;
 }
 
-/**
- * The newest version served. Clients that know newer ones negotiate down to it, because `/_ping` tells it in the
- * `Api-Version` header.
- */
+/** The newest supported version. Newer clients negotiate down to it through the `Api-Version` header of `/_ping`. */
 export const API_VERSION_MAX: ApiVersion = { major: 1, minor: 51 };
 
-/** The oldest version served. Docker 29 raised its own floor to 1.44 and broke many clients; ours stays low. */
+/** The oldest supported version. It stays low, because Docker 29 broke many clients by raising its minimum to 1.44. */
 export const API_VERSION_MIN: ApiVersion = { major: 1, minor: 24 };
 
-/** `1.51` */
 export function formatApiVersion(version: ApiVersion): string {
   return `${String(version.major)}.${String(version.minor)}`;
 }
@@ -30,7 +26,7 @@ export function isAtLeast(version: ApiVersion, minor: number): boolean {
   return compareApiVersions(version, { major: 1, minor }) >= 0;
 }
 
-/** The version and the rest of a request path; without a version prefix the newest one holds. */
+/** A request path, split into the API version and the rest. Without a prefix, the version is the newest. */
 export interface VersionedPath {
   readonly version: ApiVersion;
   readonly path: string;
@@ -39,8 +35,8 @@ export interface VersionedPath {
 const VERSION_PREFIX = /^\/v(\d{1,4})\.(\d{1,4})(\/.*)?$/;
 
 /**
- * Splits `/v1.44/info` into version and `/info`.
- * Fails with Docker's own sentences when the version is outside {@link API_VERSION_MIN} to {@link API_VERSION_MAX}.
+ * Splits `/v1.44/info` into the version and `/info`. Fails with Docker's messages if the version is outside {@link
+ * API_VERSION_MIN} to {@link API_VERSION_MAX}.
  */
 export function parseVersionedPath(path: string): Result<VersionedPath> {
   const match = VERSION_PREFIX.exec(path);

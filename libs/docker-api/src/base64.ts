@@ -3,7 +3,7 @@ import { SwarmError } from '@skep/kernel';
 const BASE_64 = /^(?:[A-Za-z0-9+/_-]{4})*(?:[A-Za-z0-9+/_-]{2}(?:==)?|[A-Za-z0-9+/_-]{3}=?)?$/;
 
 /**
- * Decodes base 64 in the standard or the URL alphabet, with or without padding.
+ * Decodes standard or URL-safe base64, with or without padding.
  * @throws SwarmError `invalid_argument` that names `field`.
  */
 export function decodeBase64(text: string, field: string): Uint8Array {
@@ -28,7 +28,7 @@ export function decodeBase64(text: string, field: string): Uint8Array {
   return bytes;
 }
 
-/** Standard base 64 with padding. */
+/** Encodes bytes as standard base64 with padding. */
 export function encodeBase64(bytes: Uint8Array): string {
   const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
   const parts: string[] = [];

@@ -11,7 +11,7 @@ import { DockerPayloadSpec, payloadFromDocker } from './payload.ts';
 import { DockerServiceSpec, serviceSpecFromDocker, serviceSpecToDocker } from './service.ts';
 import { DockerSwarmInit, DockerSwarmSpec } from './swarm.ts';
 
-/** Names that lead deep into the schemas, and some that lead nowhere. */
+/** Field names that reach deep into the schemas, and some unknown ones. */
 const key = fc.constantFrom(
   ...[
     'Name',

@@ -11,6 +11,6 @@ test('compact drops what is undefined at any depth, and no label whatever its na
   );
   expect(Object.keys(whole)).toEqual(['spec', 'list', 'none']);
   expect(Object.keys(whole.spec)).toEqual(['labels']);
-  // Made once: what has nothing to drop is not copied.
+  // A value without undefined properties is not copied.
   expect(whole.list).toBe(list);
 });

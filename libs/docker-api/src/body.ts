@@ -5,9 +5,8 @@ import type { z } from 'zod';
 import { readAsGo } from './go-json.ts';
 
 /**
- * Checks the JSON of a request body against `schema`; properties that the schema does not name are ignored, as
- * Docker does.
- * @throws SwarmError `invalid_argument` that names each bad field.
+ * Validates a request body against `schema`. Unknown properties are ignored, as in Docker.
+ * @throws SwarmError `invalid_argument` that names each invalid field.
  */
 export function parseBody<S extends z.ZodType>(schema: S, json: unknown): z.infer<S> {
   const result = schema.safeParse(readAsGo(schema, json), PLAIN_LIMITS);
@@ -23,14 +22,14 @@ export function parseBody<S extends z.ZodType>(schema: S, json: unknown): z.infe
   throw new SwarmError('invalid_argument', `invalid request body: ${text}`, { fields });
 }
 
-/** Without the properties that are undefined, at any depth; null and byte arrays stay as they are. */
+/** Removes undefined properties at any depth. Null and byte arrays are preserved. */
 export function compact<T>(value: T): T {
   return dropUndefined(value) as T;
 }
 
 /**
- * What has nothing to drop is answered as it is: the parts of an object were compacted before the whole is. So are maps
- * whose keys people choose, `__proto__` among them.
+ * Returns the same object if nothing changes. That avoids copying parts that are already compact, and preserves maps
+ * with user-defined keys such as `__proto__`.
  */
 function dropUndefined(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) {
@@ -53,7 +52,7 @@ function dropUndefined(value: unknown): unknown {
   return isWhole ? value : kept;
 }
 
-/** `value`, or undefined for what Go leaves out by `omitempty`: empty text, 0, false, an empty list or map. */
+/** Returns undefined for a value that Go's `omitempty` omits: an empty string, 0, false, or an empty list or map. */
 export function orOmit<T>(value: T): Exclude<T, ''> | undefined {
   const isEmpty =
     value === '' ||

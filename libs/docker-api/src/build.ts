@@ -20,10 +20,10 @@ const Ulimits = z.array(
 
 const RegistryConfig = z.record(z.string(), DockerAuthConfig);
 
-/** Key of Docker Hub in the credentials that clients send. */
+/** The keys under which clients send Docker Hub credentials. */
 const HUB_KEYS: readonly string[] = ['https://index.docker.io/v1/', 'index.docker.io', 'docker.io'];
 
-/** A step's result in the build cache, in `GET /system/df`. */
+/** A build cache record in `GET /system/df`. */
 export interface DockerBuildCache {
   readonly ID: string;
   /** Before API 1.42. */
@@ -42,7 +42,7 @@ export interface DockerBuildCache {
 
 export const BUILD_CACHE_TYPES = { step: 'regular', mount: 'exec.cachemount', context: 'source.local' };
 
-/** What the engine knows of one record of the build cache. */
+/** The engine's description of one build cache record. */
 export interface BuildCacheFacts {
   readonly id: string;
   readonly kind: keyof typeof BUILD_CACHE_TYPES;
@@ -73,7 +73,7 @@ export function buildCacheToDocker(record: BuildCacheFacts, hasParents: boolean)
   });
 }
 
-/** The query parameters `buildargs` and `labels`: a JSON object of strings. An argument that is null has no value. */
+/** Parses the query parameter `buildargs` or `labels`: a JSON object of strings. Null values are omitted. */
 export function parseStringMap(text: string | undefined, name: string): Record<string, string> {
   const values = parseBody(StringMap, parseJson(text, name, {}));
   return Object.fromEntries(
@@ -81,12 +81,12 @@ export function parseStringMap(text: string | undefined, name: string): Record<s
   );
 }
 
-/** A query parameter that is a list of texts as JSON (`cachefrom`); null and absent are empty. */
+/** Parses a query parameter with a JSON list of strings, such as `cachefrom`. Null and absent mean empty. */
 export function parseStringList(text: string | undefined, name: string): readonly string[] {
   return parseBody(StringList, parseJson(text, name, [])) ?? [];
 }
 
-/** The query parameter `ulimits`. */
+/** Parses the query parameter `ulimits`. */
 export function parseBuildUlimits(
   text: string | undefined,
 ): readonly { readonly name: string; readonly soft: number; readonly hard: number }[] {
@@ -98,8 +98,8 @@ export function parseBuildUlimits(
 }
 
 /**
- * Decodes the header `X-Registry-Config`: credentials by registry, for base images. Answers a look-up by registry host.
- * @throws SwarmError `invalid_argument`; the text itself is never repeated.
+ * Decodes the `X-Registry-Config` header, which has the credentials for base images. Returns a lookup by registry host.
+ * @throws SwarmError `invalid_argument`. The message never quotes the header.
  */
 export function parseRegistryConfig(
   header: string | undefined,

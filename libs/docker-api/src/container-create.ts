@@ -9,7 +9,7 @@ const Strings = z.array(z.string());
 const StringMap = z.record(z.string(), z.string());
 const EmptyObjects = z.record(z.string(), z.object({}).nullable());
 
-/** Go's `StrSlice`: a list, or one string that stands for a list of one. */
+/** Go's `StrSlice`: a list, or a single string for a list of one. */
 const StringSlice = z.union([Strings, z.string().transform((text) => [text])]);
 
 /** `Config` of a container, and of an image. */
@@ -30,7 +30,7 @@ const configShape = {
   Image: z.string().optional(),
   Volumes: EmptyObjects.optional(),
   WorkingDir: z.string().optional(),
-  /** An empty list takes the entrypoint of the image away. */
+  /** An empty list clears the image's entrypoint. */
   Entrypoint: pointer(StringSlice),
   NetworkDisabled: z.boolean().optional(),
   MacAddress: z.string().optional(),
@@ -43,7 +43,7 @@ const configShape = {
 
 const PortBinding = z.object({
   HostIp: z.string().optional(),
-  /** Docker takes text; some clients send the number. */
+  /** A string in Docker's API, but some clients send a number. */
   HostPort: z.union([z.string(), z.number().transform(String)]).optional(),
 });
 
@@ -59,7 +59,7 @@ const DeviceMapping = z.object({
   CgroupPermissions: z.string().optional(),
 });
 
-/** What `--gpus` and `--device vendor.com/class=name` become. */
+/** The form of `--gpus` and `--device vendor.com/class=name`. */
 const DeviceRequest = z.object({
   Driver: z.string().optional(),
   /** -1: all. */
@@ -73,7 +73,7 @@ const ThrottleDevice = z.object({
   Rate: Uint64.default(0),
 });
 
-/** Limits; also what `POST /containers/{id}/update` takes. */
+/** Resource limits, which `POST /containers/{id}/update` also accepts. */
 const resourcesShape = {
   CpuShares: Int64.optional(),
   Memory: Int64.optional(),
@@ -159,7 +159,7 @@ export const DockerHostConfig = z.object({
 });
 export type DockerHostConfig = z.infer<typeof DockerHostConfig>;
 
-/** How a container is to join one network. */
+/** The requested settings of a container on one network. */
 export const DockerEndpointConfig = z.object({
   IPAMConfig: z
     .object({

@@ -2,7 +2,7 @@ import { MASKED_PATHS, READONLY_PATHS } from '@skep/model';
 
 import type { DockerContainerCreate, DockerHostConfig } from './container-create.ts';
 
-/** One mount as lists and inspect show it. */
+/** A mount in list and inspect responses. */
 export interface DockerMountPoint {
   readonly Type: string;
   readonly Name?: string;
@@ -22,7 +22,7 @@ export interface DockerPort {
   readonly Type: string;
 }
 
-/** A container's place on one network. */
+/** A container's endpoint on one network. */
 export interface DockerEndpointSettings {
   readonly IPAMConfig: {
     readonly IPv4Address?: string | undefined;
@@ -65,7 +65,7 @@ export interface DockerContainerSummary {
   readonly Mounts: readonly DockerMountPoint[];
 }
 
-/** `PortMap`: where each port is published; null for a port that is only exposed. */
+/** `PortMap`: the host bindings of each port; null for a port that is only exposed. */
 export type DockerPortMap = Readonly<
   Record<string, readonly { readonly HostIp: string; readonly HostPort: string }[] | null>
 >;
@@ -94,7 +94,7 @@ export interface DockerContainerState {
   };
 }
 
-/** Answer of `GET /containers/{id}/json`. */
+/** Response of `GET /containers/{id}/json`. */
 export interface DockerContainerInspect {
   readonly Id: string;
   readonly Created: string;
@@ -144,15 +144,15 @@ export interface DockerNetworkSettings {
   readonly Networks: Readonly<Record<string, DockerEndpointSettings>>;
 }
 
-/** `Config` in answers: what Go always writes is there, absent lists and maps are null. */
+/** `Config` in responses. Fields without `omitempty` are always present, and absent lists and maps are null. */
 export type DockerContainerConfigJson = Readonly<Record<keyof typeof CONFIG_DEFAULTS, unknown>> &
   Omit<DockerContainerCreate, keyof typeof CONFIG_DEFAULTS | 'HostConfig' | 'NetworkingConfig'>;
 
-/** `HostConfig` in answers. */
+/** `HostConfig` in responses. */
 export type DockerHostConfigJson = Readonly<Record<keyof typeof HOST_CONFIG_DEFAULTS, unknown>> &
   Omit<DockerHostConfig, keyof typeof HOST_CONFIG_DEFAULTS>;
 
-/** What Docker answers in `Config` for fields that were not given. */
+/** The values that Docker returns in `Config` for unspecified fields. */
 export const CONFIG_DEFAULTS = {
   Hostname: '',
   Domainname: '',
@@ -173,7 +173,7 @@ export const CONFIG_DEFAULTS = {
   Labels: {},
 } as const;
 
-/** What Docker answers in `HostConfig` for fields that were not given. */
+/** The values that Docker returns in `HostConfig` for unspecified fields. */
 export const HOST_CONFIG_DEFAULTS = {
   Binds: null,
   ContainerIDFile: '',

@@ -73,7 +73,7 @@ export const DockerContainerSpec = z.object({
 });
 export type DockerContainerSpec = z.infer<typeof DockerContainerSpec>;
 
-/** What clients write themselves when nobody gives a mode: all may read. */
+/** The default mode of Docker clients: world-readable. */
 const DEFAULT_FILE_MODE = 0o444;
 
 function fileTargetFromDocker(file: DockerFileTarget): FileTarget {
@@ -123,7 +123,7 @@ function configFromDocker(reference: DockerConfigReference): ConfigReference {
   };
 }
 
-/** @throws SwarmError when the spec asks for something that is malformed or not supported. */
+/** @throws SwarmError if the spec is malformed or uses an unsupported feature. */
 export function containerSpecFromDocker(spec: DockerContainerSpec): ContainerSpec {
   return compact<ContainerSpec>({
     image: spec.Image ?? '',

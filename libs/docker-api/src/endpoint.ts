@@ -20,7 +20,7 @@ export const DockerEndpointSpec = z.object({
 });
 export type DockerEndpointSpec = z.infer<typeof DockerEndpointSpec>;
 
-/** Docker's `Endpoint`: what the allocator gave a service. */
+/** Docker's `Endpoint`: the allocated ports and VIPs of a service. */
 export interface DockerEndpoint {
   readonly Spec: DockerEndpointSpec;
   readonly Ports?: readonly DockerPortConfig[] | undefined;
@@ -65,7 +65,7 @@ export function endpointSpecToDocker(spec: EndpointSpec): DockerEndpointSpec {
   });
 }
 
-/** A service without networks and ports has nothing allocated: Docker then answers an empty `Spec`. */
+/** A service without networks and ports has no allocation. Docker then returns an empty `Spec`. */
 export function endpointToDocker(
   endpoint: ServiceEndpoint | undefined,
   spec: EndpointSpec | undefined,

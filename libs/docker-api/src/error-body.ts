@@ -1,17 +1,16 @@
 import { ERROR_MAPPINGS, errorMessage, isSwarmError } from '@skep/kernel';
 
-/** Body of every refused request. */
+/** The body of every error response. */
 export interface ErrorBody {
   readonly message: string;
 }
 
-/** Status and body of the answer to a request that was refused. */
 export interface ErrorAnswer {
   readonly status: number;
   readonly body: ErrorBody;
 }
 
-/** Docker's sentences about the swarm; clients compare them word by word. */
+/** Docker's swarm error messages. Clients compare them verbatim. */
 export const SWARM_SENTENCES = {
   notInSwarm: 'This node is not part of a swarm',
   alreadyInSwarm:
@@ -19,7 +18,7 @@ export const SWARM_SENTENCES = {
   notManager:
     "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. " +
     'Please run this command on a manager node or promote the current node to a manager.',
-  /** What Docker answers to a manager's command on a node outside any swarm. */
+  /** The error for a manager command on a node that is not in a swarm. */
   noSwarmYet:
     'This node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to connect this node ' +
     'to swarm and try again.',
@@ -30,8 +29,8 @@ export const SWARM_SENTENCES = {
 } as const;
 
 /**
- * What a client sees of `error`. The status is Docker's for the error's code, unless `details.dockerStatus` names
- * another one. Anything that is not a `SwarmError` is a fault of ours: 500.
+ * Converts an error to a response. The status is Docker's for the error code, unless `details.dockerStatus` overrides
+ * it. Any error other than a `SwarmError` is a bug, and has status 500.
  */
 export function answerForError(error: unknown): ErrorAnswer {
   if (!isSwarmError(error)) {

@@ -8,7 +8,7 @@ import { parseExactJson, writeExactJson } from './exact-json.ts';
 import { DockerContainerCreate } from './container-create.ts';
 import { DockerServiceSpec, serviceSpecFromDocker, serviceSpecToDocker } from './service.ts';
 
-/** A service as a client sends it and gets it back, through the model. */
+/** Round-trips a service from the client's JSON through the stored model. */
 function throughModel(text: string): string {
   const spec = serviceSpecFromDocker(parseBody(DockerServiceSpec, parseExactJson(text)));
   const stored = ServiceSpec.parse(JSON.parse(JSON.stringify(spec)));

@@ -1,4 +1,4 @@
-/** What the engine tells a reviver of a primitive beside its value, and the way to write digits as they are (ES2026). */
+/** The ES2026 JSON extensions: the source text of a primitive in a reviver, and `JSON.rawJSON`. */
 interface ExactJson {
   parse(
     text: string,
@@ -13,7 +13,7 @@ const HAS_LONG_INTEGER = /[:[,]\s*-?\d{16}/;
 const INT64_MAX = 2n ** 63n - 1n;
 const UINT64_MAX = 2n ** 64n - 1n;
 
-/** Parses JSON; integers that no JavaScript number holds come out as `bigint`. @throws SyntaxError. */
+/** Parses JSON, returning unsafe integers as `bigint`. @throws SyntaxError. */
 export function parseExactJson(text: string): unknown {
   if (!HAS_LONG_INTEGER.test(text)) {
     return JSON.parse(text);
@@ -28,13 +28,13 @@ export function parseExactJson(text: string): unknown {
   );
 }
 
-/** Writes JSON with all digits of large integers, which `JSON.stringify` rounds. */
+/** Serializes JSON with all digits of large integers, which `JSON.stringify` rounds. */
 export function writeExactJson(value: unknown): string {
   const text = withoutBigints(value);
   return text !== undefined && !HAS_LONG_INTEGER.test(text) ? text : withAllDigits(value);
 }
 
-/** The quick way; undefined when there is a `bigint` in it. */
+/** The fast path. Returns undefined if the value contains a `bigint`. */
 function withoutBigints(value: unknown): string | undefined {
   try {
     return JSON.stringify(value);
@@ -57,12 +57,15 @@ function withAllDigits(value: unknown): string {
   });
 }
 
-/** The largest integers of Go are rounded up by a number; they come back as they were. */
+/** A double rounds the maximum int64 and uint64 up by one. This restores them. */
 function withinGo(value: bigint): bigint {
   return value === INT64_MAX + 1n ? INT64_MAX : value === UINT64_MAX + 1n ? UINT64_MAX : value;
 }
 
-/** A `bigint` of the JSON as a number, when Go has an integer that large; else as it is, for the schema to refuse. */
+/**
+ * Converts a `bigint` to a number if it fits a Go integer. Otherwise returns it unchanged, so that the schema rejects
+ * it.
+ */
 export function toNumber(value: bigint): number | bigint {
   return value >= -INT64_MAX - 1n && value <= UINT64_MAX ? Number(value) : value;
 }

@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-/** Filters of a list request: each key with its values. */
+/** The filters of a list request, as values by key. */
 export type Filters = ReadonlyMap<string, readonly string[]>;
 
 const EMPTY: Filters = new Map();
@@ -64,15 +64,15 @@ export function matchesExactly(filters: Filters, key: string, value: string): bo
   return wanted === undefined || wanted.length === 0 || wanted.includes(value);
 }
 
-/** Whether the filter is absent, or `value` begins with one of its values. */
+/** Whether the filter is absent, or `value` starts with one of its values. */
 export function matchesPrefix(filters: Filters, key: string, value: string): boolean {
   const wanted = filters.get(key);
   return wanted === undefined || wanted.length === 0 || wanted.some((prefix) => value.startsWith(prefix));
 }
 
 /**
- * Whether the filter is absent, or one of its values is found in one of `values`. Values of the filter are regular
- * expressions, as Docker takes them for names; one that is no valid expression is compared as text.
+ * Whether the filter is absent, or one of its values matches one of `values`. As in Docker's name filters, the values
+ * are regular expressions. An invalid expression is matched as a substring.
  */
 export function matchesPattern(filters: Filters, key: string, values: readonly string[]): boolean {
   const wanted = filters.get(key);
@@ -82,7 +82,7 @@ export function matchesPattern(filters: Filters, key: string, values: readonly s
   return wanted.some((pattern) => values.some((value) => isFound(pattern, value)));
 }
 
-/** Longest pattern that is tried as a regular expression; also a bound on what backtracking can cost. */
+/** Maximum length of a regular expression, which also bounds the cost of backtracking. */
 const PATTERN_LENGTH_MAX = 256;
 
 function isFound(pattern: string, value: string): boolean {
@@ -99,7 +99,7 @@ function isFound(pattern: string, value: string): boolean {
   }
 }
 
-/** Whether every `label` filter (`key` or `key=value`) holds, as Docker does: all of them, not one of them. */
+/** Whether all `label` filters (`key` or `key=value`) match. As in Docker, they are combined with AND. */
 export function matchesLabels(
   filters: Filters,
   labels: Readonly<Record<string, string>> | undefined,
@@ -108,7 +108,7 @@ export function matchesLabels(
   return (filters.get(key) ?? []).every((wanted) => hasLabel(labels ?? {}, wanted));
 }
 
-/** Whether no `label!` filter holds (prune requests). */
+/** Whether no `label!` filter matches. Used by prune requests. */
 export function lacksLabels(filters: Filters, labels: Readonly<Record<string, string>> | undefined): boolean {
   return !(filters.get('label!') ?? []).some((unwanted) => hasLabel(labels ?? {}, unwanted));
 }
@@ -121,7 +121,7 @@ function hasLabel(labels: Readonly<Record<string, string>>, wanted: string): boo
   return labels[wanted.slice(0, split)] === wanted.slice(split + 1);
 }
 
-/** The boolean of a filter such as `dangling=true`; undefined when it is absent. */
+/** Parses a boolean filter such as `dangling=true`. Returns undefined if it is absent. */
 export function booleanFilter(filters: Filters, key: string): boolean | undefined {
   const values = filters.get(key);
   if (values === undefined || values.length === 0) {

@@ -1,6 +1,6 @@
 /**
- * Docker's framing of two output streams over one connection: each frame is a byte for the stream, three zero bytes,
- * the length as a 32-bit big-endian number, and that many bytes. Streams with a terminal are not framed.
+ * Docker's stream multiplexing (stdcopy). Each frame has a stream byte, three zero bytes, a 32-bit big-endian length
+ * and the payload. TTY streams are not framed.
  */
 export const FRAME_HEADER_BYTES = 8;
 
@@ -8,7 +8,6 @@ export const STREAM_NUMBERS = { stdin: 0, stdout: 1, stderr: 2, systemerr: 3 } a
 
 export type StreamName = keyof typeof STREAM_NUMBERS;
 
-/** Header of a frame whose payload has `payloadBytes` bytes. */
 export function frameHeader(stream: StreamName, payloadBytes: number): Uint8Array {
   const header = new Uint8Array(FRAME_HEADER_BYTES);
   header[0] = STREAM_NUMBERS[stream];
@@ -16,7 +15,7 @@ export function frameHeader(stream: StreamName, payloadBytes: number): Uint8Arra
   return header;
 }
 
-/** Header and payload in one piece. */
+/** Returns the header and the payload in one buffer. */
 export function encodeFrame(stream: StreamName, payload: Uint8Array): Uint8Array {
   const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.length);
   frame.set(frameHeader(stream, payload.length));
@@ -24,17 +23,16 @@ export function encodeFrame(stream: StreamName, payload: Uint8Array): Uint8Array
   return frame;
 }
 
-/** A frame taken apart. */
 export interface Frame {
   readonly stream: StreamName;
   readonly payload: Uint8Array;
 }
 
-/** Takes framed bytes in pieces of any size and gives whole frames back. */
+/** Incremental decoder of multiplexed frames. */
 export class FrameDecoder {
   #pending: Uint8Array = new Uint8Array();
 
-  /** Adds bytes; answers the frames that are complete by now. */
+  /** Returns the frames that `bytes` completes. */
   push(bytes: Uint8Array): Frame[] {
     const joined = new Uint8Array(this.#pending.length + bytes.length);
     joined.set(this.#pending);

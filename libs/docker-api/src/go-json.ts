@@ -2,10 +2,7 @@ import type { z } from 'zod';
 
 import { toNumber } from './exact-json.ts';
 
-/**
- * What a zod schema tells of itself, as far as it matters here. zod's own types for this are per class; the fields are
- * those of `schema.def` (zod 4).
- */
+/** The relevant fields of `schema.def` (zod 4). zod's own types for them differ per schema class. */
 interface SchemaFacts {
   readonly type: string;
   readonly shape?: Readonly<Record<string, z.ZodType>>;
@@ -16,21 +13,21 @@ interface SchemaFacts {
   readonly in?: z.ZodType;
 }
 
-/** Go's kinds of values, each with a zero of its own. */
+/** The kinds of Go values, each with its own zero value. */
 type Kind = 'array' | 'record' | 'object' | 'number' | 'boolean' | 'string';
 
-/** Lists go first: text where a list may stand is a list of one, not nothing. */
+/** Arrays come first: where a list is allowed, an empty string is a list of one instead of a zero value. */
 const KINDS: readonly Kind[] = ['array', 'record', 'object', 'number', 'boolean', 'string'];
 
 /** Property names of an object schema by their lower-case form. */
 const namesBySchema = new WeakMap<object, ReadonlyMap<string, string>>();
 
-/** Fields whose zero says something else than their absence. */
+/** The fields whose zero value differs from absence. */
 const pointers = new WeakSet<z.ZodType>();
 
 /**
- * A field that is a pointer in Docker's Go types (`*uint64`, `*bool`), or a list where nil and empty differ: its zero is
- * a value like any other, and only null means that it was not given.
+ * Marks a field that is a pointer in Docker's Go types (`*uint64`, `*bool`), or a slice where nil and empty differ. Its
+ * zero value is preserved, and only null means absent.
  */
 export function pointer<S extends z.ZodType>(schema: S): z.ZodOptional<S> {
   const field = schema.optional();
@@ -53,10 +50,9 @@ function namesOf(shape: Readonly<Record<string, z.ZodType>>): ReadonlyMap<string
 }
 
 /**
- * Reads JSON as Go's `encoding/json` would read it into the type that `schema` stands for. Names of properties are
- * matched without regard to case (docker-py sends `replicated`). Null, the zero of a field's type (0, false, empty text,
- * an empty list or map) and absence are one thing: all come out as absent, except in a {@link pointer} field. In lists
- * and maps null is the zero of their elements, where those have one.
+ * Normalizes JSON as Go's `encoding/json` would decode it into the type that `schema` describes. Property names are
+ * case-insensitive (docker-py sends `replicated`). Null and zero values (0, false, an empty string, list or map) become
+ * absent, except in a {@link pointer} field. In lists and maps, null becomes the element's zero value, if it has one.
  */
 export function readAsGo(schema: z.ZodType | undefined, value: unknown): unknown {
   if (value === null) {
@@ -89,7 +85,7 @@ function readObject(shape: Readonly<Record<string, z.ZodType>>, value: object): 
     const field = Object.hasOwn(shape, name) ? shape[name] : undefined;
     const isExact = name === key;
     if (!isAbsent(field, item) && (isExact || !Object.hasOwn(value, name))) {
-      // Assigned by definition: a key such as __proto__ is data here.
+      // defineProperty keeps a key such as __proto__ an ordinary property.
       Object.defineProperty(kept, name, {
         value: readAsGo(field, item),
         enumerable: true,
@@ -108,7 +104,7 @@ function isAbsent(field: z.ZodType | undefined, value: unknown): boolean {
   return field !== undefined && !pointers.has(field) && isZero(kindOf(field), value);
 }
 
-/** Objects have no zero here: in Docker's types they are pointers where an empty one could be told from none. */
+/** Objects have no zero value here: Docker's types use pointers wherever an empty struct differs from none. */
 function isZero(kind: Kind | undefined, value: unknown): boolean {
   switch (kind) {
     case 'string':
@@ -127,7 +123,7 @@ function isZero(kind: Kind | undefined, value: unknown): boolean {
   }
 }
 
-/** What null stands for as a whole body, in a list or in a map; null itself where the schema takes it. */
+/** Returns the value of null as a body, list item or map value. It stays null if the schema accepts that. */
 function zeroOf(schema: z.ZodType): unknown {
   if (schema.safeParse(null).success) {
     return null;
@@ -153,7 +149,7 @@ function kindOf(schema: z.ZodType): Kind | undefined {
   return KINDS.find((kind) => unwrap(schema, kind) !== undefined);
 }
 
-/** The schema of the wanted kind beneath optional, nullable, piped and alternative ones. */
+/** Finds the schema of the given kind inside optional, nullable, pipe and union wrappers. */
 function unwrap(schema: z.ZodType, wanted: Kind | 'bigint'): SchemaFacts | undefined {
   const facts = factsOf(schema);
   if (facts.type === wanted || (facts.type === 'enum' && wanted === 'string')) {

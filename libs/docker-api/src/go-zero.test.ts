@@ -7,7 +7,7 @@ import * as api from './index.ts';
 
 const ABSENT = Symbol('absent');
 
-/** A field of a request schema: where it is, and a body around a value of it. */
+/** A field of a request schema, with a function that builds a body around a value for it. */
 interface Field {
   readonly path: string;
   readonly zero: unknown;
@@ -36,7 +36,7 @@ function bare(schema: z.ZodType): Facts {
   return facts.innerType === undefined ? facts : bare(facts.innerType);
 }
 
-/** Every field beneath a schema, through objects, lists and maps. */
+/** Lists all fields of a schema, recursing into objects, lists and maps. */
 function fieldsOf(schema: z.ZodType, path: string, bodyWith: Field['bodyWith']): Field[] {
   const facts = bare(schema);
   const down = (inner: z.ZodType, name: string, wrap: (value: unknown) => unknown): Field[] =>
@@ -58,7 +58,7 @@ function fieldsOf(schema: z.ZodType, path: string, bodyWith: Field['bodyWith']):
   });
 }
 
-/** Every request body of the API: whatever schema the package offers. */
+/** All request schemas that the package exports. */
 const SCHEMAS = Object.entries<unknown>(api).flatMap(([name, schema]): [string, z.ZodType][] =>
   schema instanceof z.ZodType ? [[name, schema]] : [],
 );
@@ -73,7 +73,7 @@ const TOLD_APART = [
   /\.(PidsLimit|MaskedPaths|ReadonlyPaths|TaskHistoryRetentionLimit|KeepOldSnapshots|EnableIPv4|EnableIPv6)$/,
   /\.RestartPolicy\.(Delay|MaxAttempts|Window)$/,
   /\.SwapBytes$/,
-  // A plain number in Go; but who leaves it out wants a file that can be read.
+  // A plain number in Go, but a client that omits it expects a readable file.
   /\.File\.Mode$/,
 ];
 

@@ -14,12 +14,12 @@ export interface DockerImageSummary {
   readonly VirtualSize?: number;
 }
 
-/** Answer of `GET /images/{name}/json`. */
+/** Response of `GET /images/{name}/json`. */
 export interface DockerImageInspect {
   readonly Id: string;
   readonly RepoTags: readonly string[];
   readonly RepoDigests: readonly string[];
-  /** The manifest that this host has; only for who asks for `manifests`. */
+  /** The local manifest. Present only if the request sets `manifests`. */
   readonly Descriptor?: { readonly digest: string };
   readonly Parent: string;
   readonly Comment: string;
@@ -27,9 +27,9 @@ export interface DockerImageInspect {
   readonly DockerVersion: string;
   readonly Author: string;
   readonly Config: DockerImageConfig;
-  /** Id of a container of the image's build; only for API versions before 1.45. */
+  /** The ID of a build container. Only for API versions before 1.45. */
   readonly Container?: string;
-  /** Of the container that the last step of the image's build ran in. */
+  /** The config of the container that ran the last build step. */
   readonly ContainerConfig: DockerImageConfig;
   readonly Architecture: string;
   readonly Variant?: string;
@@ -68,5 +68,5 @@ export interface DockerImageHistory {
   readonly Comment: string;
 }
 
-/** One element of the answer to `DELETE /images/{name}`. */
+/** One element of the response to `DELETE /images/{name}`. */
 export type DockerImageDeletion = { readonly Untagged: string } | { readonly Deleted: string };

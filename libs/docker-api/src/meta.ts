@@ -2,7 +2,7 @@ import type { ObjectMeta } from '@skep/model';
 
 import { formatTimeMs } from './timestamps.ts';
 
-/** What every swarm object carries. `Version.Index` is the optimistic lock that updates send back. */
+/** The metadata of every swarm object. Updates send `Version.Index` back for optimistic locking. */
 export interface DockerMeta {
   readonly Version: { readonly Index?: number };
   readonly CreatedAt: string;

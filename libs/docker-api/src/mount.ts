@@ -42,8 +42,8 @@ export const DockerMount = z.object({
 export type DockerMount = z.infer<typeof DockerMount>;
 
 /**
- * What `bind-recursive=writable` and `bind-recursive=readonly` say of what is mounted below a read-only directory.
- * @throws SwarmError for both at once.
+ * Returns the submount mode for `bind-recursive=writable` or `bind-recursive=readonly`.
+ * @throws SwarmError if both are set.
  */
 export function submountsOf({
   ReadOnlyNonRecursive: isShallow = false,
@@ -62,9 +62,9 @@ export function submountsOf({
 }
 
 /**
- * A mount of a service.
- * @throws SwarmError `unimplemented` for mount types other than bind, volume and tmpfs; `invalid_argument` for options
- *   that exclude each other.
+ * Converts a mount of a service.
+ * @throws SwarmError `unimplemented` for types other than bind, volume and tmpfs; `invalid_argument` for conflicting
+ * options.
  */
 export function mountFromDocker(mount: DockerMount): Mount {
   const type = mount.Type === undefined || mount.Type === '' ? 'bind' : mount.Type;

@@ -79,7 +79,7 @@ export interface DockerNetworkContainer {
   readonly IPv6Address: string;
 }
 
-/** A network in answers of `/networks`, local or of the swarm. */
+/** A local or swarm network in responses of `/networks`. */
 export interface DockerNetwork {
   readonly Name: string;
   readonly Id: string;
@@ -112,10 +112,10 @@ export interface DockerSwarmNetwork extends DockerMeta {
   readonly IPAMOptions: Readonly<Record<string, unknown>>;
 }
 
-/** Driver option under which Docker shows the VXLAN numbers of an overlay network. */
+/** The driver option in which Docker reports the VNIs of an overlay network. */
 const VXLAN_OPTION = 'com.docker.network.driver.overlay.vxlanid_list';
 
-/** @throws SwarmError when the network asks for something that the swarm's networks cannot be. */
+/** @throws SwarmError if the request uses a feature that swarm networks do not support. */
 export function networkSpecFromDocker(create: DockerNetworkCreate): NetworkSpec {
   if (create.ConfigOnly === true || create.ConfigFrom?.Network) {
     throw new SwarmError('unimplemented', 'configuration-only networks are not supported with swarm scope');
@@ -157,7 +157,7 @@ export function networkSpecFromDocker(create: DockerNetworkCreate): NetworkSpec 
   });
 }
 
-/** A network of the swarm in the shape of `/networks`. */
+/** Converts a swarm network to the format of `/networks`. */
 export function networkToDocker(network: Network): DockerNetwork {
   const { spec } = network;
   const vxlan: Record<string, string> =
@@ -198,7 +198,7 @@ function ipamConfigs(network: Network): DockerIpamConfig[] {
   );
 }
 
-/** A network of the swarm in the shape that tasks carry. */
+/** Converts a swarm network to the format that is embedded in tasks. */
 export function swarmNetworkToDocker(network: Network): DockerSwarmNetwork {
   const { spec } = network;
   return compact<DockerSwarmNetwork>({

@@ -15,14 +15,14 @@ export const DockerNodeSpec = z.object({
 });
 export type DockerNodeSpec = z.infer<typeof DockerNodeSpec>;
 
-/** The cluster's certificate authority as Docker shows it; the two issuer fields are DER in base 64. */
+/** The cluster's CA in Docker's format. The two issuer fields are base64-encoded DER. */
 export interface DockerTlsInfo {
   readonly TrustRoot?: string | undefined;
   readonly CertIssuerSubject?: string | undefined;
   readonly CertIssuerPublicKey?: string | undefined;
 }
 
-/** Answer of `GET /nodes/{id}`. */
+/** Response of `GET /nodes/{id}`. */
 export interface DockerNode extends DockerMeta {
   readonly ID: string;
   readonly Spec: DockerNodeSpec;
@@ -55,7 +55,7 @@ export interface DockerNode extends DockerMeta {
     | undefined;
 }
 
-/** @throws SwarmError `invalid_argument` with Docker's sentence for an unknown role or availability. */
+/** @throws SwarmError `invalid_argument` with Docker's message for an unknown role or availability. */
 export function nodeSpecFromDocker(spec: DockerNodeSpec): NodeSpec {
   const role = spec.Role?.toLowerCase() ?? '';
   if (role !== 'worker' && role !== 'manager') {
@@ -90,7 +90,7 @@ function descriptionToDocker(node: Node, tls: DockerTlsInfo): DockerNode['Descri
   };
 }
 
-/** Nodes tell their architecture as `uname -m` writes it, not as Go does. */
+/** Docker reports a node's architecture as `uname -m` does, not by its Go name. */
 function dockerArchitecture(architecture: string | undefined): string | undefined {
   const names: Readonly<Record<string, string>> = { amd64: 'x86_64', arm64: 'aarch64' };
   return architecture === undefined ? undefined : orOmit(names[architecture] ?? architecture);

@@ -6,7 +6,7 @@ import { compact } from './body.ts';
 import { metaToDocker, type DockerMeta } from './meta.ts';
 import { DockerDriver } from './task-spec.ts';
 
-/** Body of create and update of secrets and configs. `Data` is base 64. */
+/** The create and update body of secrets and configs. `Data` is base64. */
 export const DockerPayloadSpec = z.object({
   Name: z.string().optional(),
   Labels: z.record(z.string(), z.string()).optional(),
@@ -16,13 +16,12 @@ export const DockerPayloadSpec = z.object({
 });
 export type DockerPayloadSpec = z.infer<typeof DockerPayloadSpec>;
 
-/** Answer of `GET /secrets/{id}` (never with data) and `GET /configs/{id}`. */
+/** Response of `GET /secrets/{id}` (never with data) and `GET /configs/{id}`. */
 export interface DockerPayload extends DockerMeta {
   readonly ID: string;
   readonly Spec: DockerPayloadSpec;
 }
 
-/** A secret or config to be made: name, labels and bytes. */
 export interface PayloadToCreate {
   readonly name: string;
   readonly labels?: Readonly<Record<string, string>>;
@@ -31,8 +30,8 @@ export interface PayloadToCreate {
 }
 
 /**
- * A secret or config to be created.
- * @throws SwarmError when the data is no base 64, or a driver is asked for that nobody has.
+ * Converts the create request of a secret or config.
+ * @throws SwarmError if the data is not base64, or the template driver is unknown.
  */
 export function payloadFromDocker(spec: DockerPayloadSpec, kind: 'secret' | 'config'): PayloadToCreate {
   const templating = spec.Templating?.Name || undefined;
@@ -49,7 +48,7 @@ export function payloadFromDocker(spec: DockerPayloadSpec, kind: 'secret' | 'con
   );
 }
 
-/** What both kinds have in common; `data` is given for configs only. */
+/** The common fields of secrets and configs. `data` is set only for configs. */
 export interface PayloadObject {
   readonly id: string;
   readonly version: number;

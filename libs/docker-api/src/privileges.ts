@@ -21,7 +21,7 @@ export const DockerPrivileges = z.object({
   Seccomp: z
     .object({
       Mode: z.enum(['', 'default', 'unconfined', 'custom']).optional(),
-      /** Base 64. */
+      /** Base64. */
       Profile: z.string().optional(),
     })
     .optional(),
@@ -78,14 +78,14 @@ export function privilegesToDocker(privileges: Privileges): DockerPrivileges {
   };
 }
 
-/** Docker's clients send a seccomp profile in base 64. The cluster stores its JSON. */
+/** Docker clients send a seccomp profile as base64. The cluster stores its JSON. */
 function profileFromDocker(profile: string | undefined): string | undefined {
   return profile === undefined || profile.includes('{')
     ? profile
     : new TextDecoder().decode(decodeBase64(profile, 'Privileges.Seccomp.Profile'));
 }
 
-/** Versions before 0.3.0 stored the base 64 text, which is returned unchanged. */
+/** Versions before 0.3.0 stored the base64 text, which is returned unchanged. */
 function profileToDocker(profile: string | undefined): string | undefined {
   return profile === undefined || /^(?:[A-Za-z0-9+/=]{4})*$/.test(profile)
     ? profile

@@ -1,6 +1,6 @@
 import { defined } from '@skep/kernel';
 
-/** One line of the JSON stream that pull, push and load answer with. */
+/** One line of the JSON stream that pull, push and load return. */
 export interface ProgressMessage {
   readonly status?: string;
   readonly id?: string;
@@ -12,7 +12,7 @@ export interface ProgressMessage {
   readonly errorDetail?: { readonly code?: number; readonly message: string };
 }
 
-/** What a transfer tells of one of its parts. `id` is empty for a line about the whole. */
+/** The progress of one part of a transfer, such as a layer. An empty `id` refers to the entire transfer. */
 export interface TransferStep {
   readonly id: string;
   readonly status: string;
@@ -22,7 +22,7 @@ export interface TransferStep {
 
 const BAR_WIDTH = 50;
 
-/** The message for one step of a transfer; with byte counts it carries Docker's bar for terminals too. */
+/** Returns the message for a step. With byte counts, it includes Docker's progress bar. */
 export function progressMessage(step: TransferStep): ProgressMessage {
   if (step.currentBytes === undefined) {
     return { status: step.status, progressDetail: {}, ...(step.id === '' ? {} : { id: step.id }) };
@@ -36,7 +36,10 @@ export function progressMessage(step: TransferStep): ProgressMessage {
   };
 }
 
-/** The message that ends a stream which failed after its headers were sent; `code` is that of a command which failed. */
+/**
+ * Returns the final message of a stream that failed after its headers were sent. `code` is the exit code of a failed
+ * command.
+ */
 export function errorMessageLine(message: string, code?: number): ProgressMessage {
   return { errorDetail: defined({ code, message }), error: message };
 }
@@ -52,7 +55,7 @@ export function progressBar(currentBytes: number, totalBytes: number | undefined
   return `[${bar}]  ${formatDecimalSize(currentBytes)}/${formatDecimalSize(totalBytes)}`;
 }
 
-/** Sizes as Docker's progress writes them: decimal units, four significant digits (`1.234MB`). */
+/** Formats a size as Docker's progress output does: decimal units and four significant digits (`1.234MB`). */
 export function formatDecimalSize(bytes: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
   let value = bytes;

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { parseBody } from './body.ts';
 import { decodeBase64 } from './base64.ts';
 
-/** What a client says of itself to a registry: body of `POST /auth`, and header `X-Registry-Auth` in base 64. */
+/** Registry credentials: the body of `POST /auth`, and base64-encoded the `X-Registry-Auth` header. */
 export const DockerAuthConfig = z.object({
   username: z.string().optional(),
   password: z.string().optional(),
@@ -17,9 +17,9 @@ export const DockerAuthConfig = z.object({
 export type DockerAuthConfig = z.infer<typeof DockerAuthConfig>;
 
 /**
- * Decodes the header `X-Registry-Auth`. Undefined when it is absent, empty, or carries no credentials: clients send
- * an empty object for anonymous access.
- * @throws SwarmError `invalid_argument` when it is not base 64 of JSON. The text itself is never repeated.
+ * Decodes the `X-Registry-Auth` header. Returns undefined if it is absent, empty or has no credentials: clients send an
+ * empty object for anonymous access.
+ * @throws SwarmError `invalid_argument` if it is not base64-encoded JSON. The message never quotes the header.
  */
 export function parseRegistryAuth(header: string | undefined): DockerAuthConfig | undefined {
   if (header === undefined || header === '') {

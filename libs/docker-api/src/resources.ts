@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { compact, orOmit } from './body.ts';
 import { pointer } from './go-json.ts';
 
-/** Docker's two ways to write a generic resource: a count, or the name of one piece. */
+/** A generic resource in Docker's two forms: named or discrete. */
 export const DockerGenericResource = z.object({
   NamedResourceSpec: z.object({ Kind: z.string().optional(), Value: z.string().optional() }).optional(),
   DiscreteResourceSpec: z.object({ Kind: z.string().optional(), Value: z.number().optional() }).optional(),
@@ -54,7 +54,7 @@ export function genericResourceToDocker({ kind, value }: GenericResource): Docke
     : { NamedResourceSpec: { Kind: kind, Value: value } };
 }
 
-/** Swap settings came with API 1.52, which is not served: they are ignored, as an older Docker does. */
+/** Ignores the swap settings, as an older Docker does. They were added in API 1.52, which is not supported. */
 export function resourcesFromDocker(resources: DockerResources): ResourceRequirements {
   const { Limits: limits, Reservations: reservations } = resources;
   return compact<ResourceRequirements>({

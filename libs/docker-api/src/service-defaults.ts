@@ -7,8 +7,8 @@ import {
 } from '@skep/model';
 
 /**
- * A spec with Swarm's defaults filled in where it says nothing, for `GET /services/{id}?insertDefaults=true`.
- * The stored spec stays as the user wrote it.
+ * Fills in swarmkit's defaults, for `GET /services/{id}?insertDefaults=true`. The stored spec stays as the user wrote
+ * it.
  */
 export function withServiceDefaults(spec: ServiceSpec): ServiceSpec {
   const { task } = spec;

@@ -46,12 +46,12 @@ export const DockerServiceSpec = z.object({
   UpdateConfig: DockerUpdateConfig.optional(),
   RollbackConfig: DockerUpdateConfig.optional(),
   EndpointSpec: DockerEndpointSpec.optional(),
-  /** Where networks stood before API 1.25; used when the task template has none. */
+  /** The location of networks before API 1.25. Used if the task template has none. */
   Networks: z.array(DockerNetworkAttachmentConfig).optional(),
 });
 export type DockerServiceSpec = z.infer<typeof DockerServiceSpec>;
 
-/** Answer of `GET /services/{id}`. */
+/** Response of `GET /services/{id}`. */
 export interface DockerService extends DockerMeta {
   readonly ID: string;
   readonly Spec: DockerServiceSpec;
@@ -62,7 +62,7 @@ export interface DockerService extends DockerMeta {
   readonly JobStatus?: { readonly JobIteration: { readonly Index?: number } } | undefined;
 }
 
-/** Counts of tasks; present only when a list asks for `status=true`. */
+/** Task counts. Present only in a list with `status=true`. */
 export interface DockerServiceStatus {
   readonly RunningTasks: number;
   readonly DesiredTasks: number;
@@ -109,9 +109,9 @@ function modeToDocker(mode: ServiceMode): DockerServiceMode {
 }
 
 /**
- * A service spec as the cluster keeps it. Replicas are made explicit (1 when the client sends none), as Docker does:
- * older clients fail on their absence.
- * @throws SwarmError when the spec is malformed or asks for something not supported; the message names it.
+ * Converts a service spec to the stored model. As in Docker, the replica count is made explicit (default 1), because
+ * older clients fail without it.
+ * @throws SwarmError if the spec is malformed or uses an unsupported feature.
  */
 export function serviceSpecFromDocker(spec: DockerServiceSpec): ServiceSpec {
   const task = taskSpecFromDocker(spec.TaskTemplate ?? {});

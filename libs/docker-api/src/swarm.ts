@@ -65,7 +65,7 @@ export type DockerSwarmJoin = z.infer<typeof DockerSwarmJoin>;
 
 export const DockerSwarmUnlock = z.object({ UnlockKey: z.string().optional() });
 
-/** The cluster as a manager tells it, without its secrets. */
+/** The cluster object as a manager reports it, without its secrets. */
 export interface ClusterFacts {
   readonly id: string;
   readonly version: number;
@@ -109,7 +109,7 @@ export function swarmSpecToDocker(spec: ClusterSpec, caForceRotate?: number): Do
   };
 }
 
-/** The cluster's settings after an init with `given`: what is absent or zero in it stays at its default. */
+/** Applies the spec of an init request. Absent and zero values keep their defaults. */
 export function mergeSwarmSpec(current: ClusterSpec, given: DockerSwarmSpec): ClusterSpec {
   return compact<ClusterSpec>({
     name: given.Name ?? current.name,
@@ -128,9 +128,9 @@ export function mergeSwarmSpec(current: ClusterSpec, given: DockerSwarmSpec): Cl
 }
 
 /**
- * The cluster's settings after an update, which names all of them: labels and auto-lock that are absent are taken away.
- * Numbers that must not be zero stay as they are.
- * @throws SwarmError `unimplemented` for a rotation of the CA.
+ * Applies an update, which is a full spec: absent labels and autolock are cleared. Absent numbers that must not be zero
+ * are unchanged.
+ * @throws SwarmError `unimplemented` for a CA rotation.
  */
 export function updateSwarmSpec(
   current: ClusterSpec,

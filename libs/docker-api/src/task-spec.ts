@@ -20,7 +20,7 @@ const StringMap = z.record(z.string(), z.string());
 export const DockerDriver = z.object({ Name: z.string().optional(), Options: StringMap.optional() });
 export type DockerDriver = z.infer<typeof DockerDriver>;
 
-/** How a service's tasks join a network. */
+/** A network attachment of a service's tasks. */
 export const DockerNetworkAttachmentConfig = z.object({
   Target: z.string().optional(),
   Aliases: Strings.optional(),
@@ -60,7 +60,7 @@ export const DockerTaskSpec = z.object({
   Placement: DockerPlacement.optional(),
   Networks: z.array(DockerNetworkAttachmentConfig).optional(),
   LogDriver: DockerDriver.optional(),
-  /** A uint64 that some clients set to the clock's nanoseconds. */
+  /** A uint64. Some clients set it to the current time in nanoseconds. */
   ForceUpdate: z.union([z.number().int(), z.bigint().nonnegative()]).optional(),
   Runtime: z.string().optional(),
 });
@@ -131,7 +131,7 @@ function placementToDocker(placement: Placement): DockerPlacement {
   });
 }
 
-/** @throws SwarmError when the spec is not one of a container, or asks for something not supported. */
+/** @throws SwarmError if the runtime is not `container`, or the spec uses an unsupported feature. */
 export function taskSpecFromDocker(spec: DockerTaskSpec): TaskSpec {
   const runtime = orOmit(spec.Runtime) ?? 'container';
   if (runtime === 'plugin') {
@@ -157,7 +157,7 @@ export function taskSpecFromDocker(spec: DockerTaskSpec): TaskSpec {
   });
 }
 
-/** Docker writes `Runtime` in the template of a service and leaves it out in tasks. */
+/** Docker includes `Runtime` in a service's task template, and omits it in tasks. */
 export function taskSpecToDocker(spec: TaskSpec, where: 'service' | 'task'): DockerTaskSpec {
   return compact<DockerTaskSpec>({
     ContainerSpec: containerSpecToDocker(spec.container),

@@ -8,7 +8,7 @@ import { genericResourceToDocker, type DockerGenericResource } from './resources
 import { taskSpecToDocker, type DockerTaskSpec } from './task-spec.ts';
 import { formatTimeMs } from './timestamps.ts';
 
-/** Answer of `GET /tasks/{id}`. */
+/** Response of `GET /tasks/{id}`. */
 export interface DockerTask extends DockerMeta {
   readonly ID: string;
   readonly Labels: Readonly<Record<string, string>>;
@@ -40,7 +40,7 @@ export interface DockerNetworkAttachment {
   readonly Addresses?: readonly string[] | undefined;
 }
 
-/** `networkOf` finds the networks that the task names; one that is gone shows with its id only. */
+/** `networkOf` looks up the task's networks. A removed network appears with only its ID. */
 export function taskToDocker(task: Task, networkOf: (id: string) => Network | undefined): DockerTask {
   return compact<DockerTask>({
     ID: task.id,
@@ -67,7 +67,7 @@ export function taskToDocker(task: Task, networkOf: (id: string) => Network | un
   });
 }
 
-/** Docker counts the places of a job from 0, those of other services from 1; a progress bar waits for place 0. */
+/** Docker numbers job slots from 0 and other slots from 1. The CLI's progress bar waits for slot 0. */
 function slotToDocker({ slot, jobIteration }: Task): number {
   return jobIteration === undefined ? slot : Math.max(0, slot - 1);
 }

@@ -1,11 +1,11 @@
 import { fail, ok, type Result } from '@skep/kernel';
 
-/** How Go writes a time that was never set. */
+/** Go's zero `time.Time`. */
 export const ZERO_TIME = '0001-01-01T00:00:00Z';
 
 const DAY_MS = 86_400_000;
 
-/** Year, month and day of a day counted from 1970-01-01 (H. Hinnant, "chrono-compatible low-level date algorithms"). */
+/** Converts days since 1970-01-01 to a date (H. Hinnant, "chrono-compatible low-level date algorithms"). */
 function civilOfDay(day: number): { readonly year: number; readonly month: number; readonly date: number } {
   const shifted = day + 719_468;
   const era = Math.floor(shifted / 146_097);
@@ -27,7 +27,7 @@ function civilOfDay(day: number): { readonly year: number; readonly month: numbe
   };
 }
 
-/** The reverse of {@link civilOfDay}. */
+/** The inverse of {@link civilOfDay}. */
 function dayOfCivil(year: number, month: number, date: number): number {
   const shiftedYear = month <= 2 ? year - 1 : year;
   const era = Math.floor(shiftedYear / 400);
@@ -41,7 +41,7 @@ function pad(value: number, width: number): string {
   return String(value).padStart(width, '0');
 }
 
-/** Date and time of day in UTC without fraction and zone: `2026-01-02T03:04:05`. */
+/** Formats Unix seconds in UTC, without fraction and zone: `2026-01-02T03:04:05`. */
 function formatSeconds(seconds: number): string {
   const day = Math.floor(seconds / 86_400);
   const rest = seconds - day * 86_400;
@@ -50,7 +50,7 @@ function formatSeconds(seconds: number): string {
   return `${pad(year, 4)}-${pad(month, 2)}-${pad(date, 2)}T${time.join(':')}`;
 }
 
-/** RFC 3339 in UTC with milliseconds; `ZERO_TIME` for 0 and for an absent time. */
+/** Formats RFC 3339 in UTC with milliseconds. Returns `ZERO_TIME` for 0 or undefined. */
 export function formatTimeMs(timeMs: number | undefined): string {
   if (timeMs === undefined || timeMs === 0) {
     return ZERO_TIME;
@@ -59,7 +59,7 @@ export function formatTimeMs(timeMs: number | undefined): string {
   return `${formatSeconds(seconds)}.${pad(Math.floor(timeMs - seconds * 1000), 3)}Z`;
 }
 
-/** RFC 3339 with nanoseconds (`2026-01-02T03:04:05.000000006Z`) of a decimal count of nanoseconds since the epoch. */
+/** Formats a decimal string of nanoseconds since the epoch as RFC 3339: `2026-01-02T03:04:05.000000006Z`. */
 export function formatTimeNs(timeNs: string): string {
   const digits = timeNs.padStart(10, '0');
   return `${formatSeconds(Number(digits.slice(0, -9)))}.${digits.slice(-9)}Z`;
@@ -69,9 +69,8 @@ const RFC_3339 =
   /^(\d{4})-(\d{2})-(\d{2})(?:T(\d{2}):(\d{2})(?::(\d{2})(\.\d{1,9})?)?)?(Z|[+-]\d{2}:\d{2})?$/;
 
 /**
- * Parses the times that log and event requests carry: Unix seconds with an optional fraction (`1700000000.25`) or
- * RFC 3339, also without seconds, time of day or zone (then UTC). The result is in milliseconds since the epoch and
- * may be fractional.
+ * Parses a time in a log or event request: Unix seconds with an optional fraction (`1700000000.25`), or RFC 3339, where
+ * seconds, time of day and zone (default UTC) are optional. Returns possibly fractional milliseconds since the epoch.
  */
 export function parseRequestTimeMs(text: string): Result<number> {
   if (/^-?\d{1,15}(\.\d{1,9})?$/.test(text)) {

@@ -20,8 +20,8 @@ export const DockerUpdateConfig = z.object({
 export type DockerUpdateConfig = z.infer<typeof DockerUpdateConfig>;
 
 /**
- * Absent numbers are Go's zeros here: a config without `Parallelism` replaces all tasks at once. Only a spec without
- * any config takes Swarm's default of one at a time.
+ * Absent numbers are Go's zero values: a config without `Parallelism` replaces all tasks at once. swarmkit's default of
+ * one at a time applies only to a spec without any config.
  */
 export function updateConfigFromDocker(config: DockerUpdateConfig): UpdateConfig {
   return compact<UpdateConfig>({

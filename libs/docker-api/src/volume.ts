@@ -12,7 +12,7 @@ export const DockerVolumeCreate = z.object({
 });
 export type DockerVolumeCreate = z.infer<typeof DockerVolumeCreate>;
 
-/** A volume in answers. */
+/** A volume in responses. */
 export interface DockerVolume {
   readonly Name: string;
   readonly Driver: string;
