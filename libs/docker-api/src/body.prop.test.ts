@@ -76,7 +76,7 @@ const readers: [string, (value: unknown) => unknown][] = [
   ),
 ];
 
-test.each(readers)('any JSON as a %s is read, or refused with a reason', (_, read) => {
+test.each(readers)('any JSON as a %s is parsed, or rejected with a message', (_, read) => {
   fc.assert(
     fc.property(json, (value) => {
       try {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { compact } from './body.ts';
 
-test('compact drops what is undefined at any depth, and no label whatever its name', () => {
+test('compact drops undefined at any depth, and keeps labels of any name', () => {
   const labels: unknown = JSON.parse('{"__proto__":"a","b":""}');
   const list = [{ a: 1 }];
   const whole = compact({ spec: { labels, gone: undefined }, list, none: null, gone: undefined });

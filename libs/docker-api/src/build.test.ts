@@ -6,7 +6,7 @@ import { buildCacheToDocker, parseBuildUlimits, parseRegistryConfig, parseString
 const encode = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url');
 
 describe('query parameters of a build', () => {
-  test('arguments and labels', () => {
+  test('parses build arguments and labels', () => {
     expect(parseStringMap('{"A":"1","B":null}', 'buildargs')).toEqual({ A: '1' });
     expect(parseStringMap(undefined, 'labels')).toEqual({});
     expect(parseStringMap('null', 'labels')).toEqual({});
@@ -14,7 +14,7 @@ describe('query parameters of a build', () => {
     expect(() => parseStringMap('{"A":1}', 'buildargs')).toThrow('invalid request body');
   });
 
-  test('any map of strings comes back', () => {
+  test('any map of strings round-trips', () => {
     fc.assert(
       fc.property(
         fc.dictionary(
@@ -28,7 +28,7 @@ describe('query parameters of a build', () => {
     );
   });
 
-  test('limits', () => {
+  test('parses ulimits', () => {
     expect(parseBuildUlimits('[{"Name":"nofile","Soft":1,"Hard":2}]')).toEqual([
       { name: 'nofile', soft: 1, hard: 2 },
     ]);
@@ -36,7 +36,7 @@ describe('query parameters of a build', () => {
   });
 });
 
-test('credentials are found by registry, Docker Hub under each of its names', () => {
+test("looks up credentials by registry, including Docker Hub's aliases", () => {
   const find = parseRegistryConfig(
     encode({
       'https://index.docker.io/v1/': { username: 'hub' },
@@ -49,13 +49,13 @@ test('credentials are found by registry, Docker Hub under each of its names', ()
   expect(parseRegistryConfig(undefined)('docker.io')).toBeUndefined();
 });
 
-test('a broken header is refused without being repeated', () => {
+test('rejects a malformed header without quoting it', () => {
   for (const header of ['%%%', encode([1]), Buffer.from('secret{').toString('base64')]) {
     expect(() => parseRegistryConfig(header)).toThrow(/^(?!.*secret).*$/);
   }
 });
 
-test('a record of the cache names its parent as the version of the API wants it', () => {
+test('a cache record has Parent or Parents, depending on the API version', () => {
   const record = {
     ...{ id: 'a', parent: 'b', description: 'RUN true', isInUse: false, isShared: true, sizeBytes: 3 },
     ...{ kind: 'step' as const, createdAtMs: 1000, lastUsedAtMs: 2000, usageCount: 2 },

@@ -12,6 +12,6 @@ test.each([
   [new SwarmError('failed_precondition', 'no', { details: { dockerStatus: 409 } }), 409],
   [new SwarmError('failed_precondition', 'no', { details: { dockerStatus: 42 } }), 400],
   [new Error('bug'), 500],
-])('%s answers %d', (error, status) => {
+])('%s has the status %d', (error, status) => {
   expect(answerForError(error)).toEqual({ status, body: { message: error.message } });
 });

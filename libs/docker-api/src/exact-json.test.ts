@@ -15,8 +15,8 @@ function throughModel(text: string): string {
   return writeExactJson(serviceSpecToDocker(stored));
 }
 
-describe('integers of 64 bits', () => {
-  test('any counter of forced updates comes back digit for digit', () => {
+describe('64-bit integers', () => {
+  test('any ForceUpdate counter round-trips exactly', () => {
     fc.assert(
       fc.property(fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }), (count) => {
         const body = `{"Name":"x","TaskTemplate":{"ContainerSpec":{"Image":"i"},"ForceUpdate":${String(count)}}}`;
@@ -36,17 +36,17 @@ describe('integers of 64 bits', () => {
     expect(throughModel(body)).toContain(`${field}:${digits}`);
   });
 
-  test('the largest memory limit of the kernel is a limit like any other', () => {
+  test("the kernel's largest memory limit round-trips", () => {
     const text = '{"Image":"i","HostConfig":{"Memory":9223372036854771712}}';
     expect(writeExactJson(parseBody(DockerContainerCreate, parseExactJson(text)))).toBe(text);
   });
 
-  test('what Go has no integer for is refused', () => {
+  test("rejects a number that overflows Go's integers", () => {
     const text = '{"HostConfig":{"Memory":99999999999999999999}}';
     expect(() => parseBody(DockerContainerCreate, parseExactJson(text))).toThrow('HostConfig.Memory');
   });
 
-  test('text with many digits stays text', () => {
+  test('leaves long digit sequences in strings unchanged', () => {
     const text = '{"a":"x:12345678901234567890","b":[1.5,12345678901234567]}';
     expect(writeExactJson(parseExactJson(text))).toBe(text);
   });

@@ -12,33 +12,33 @@ import {
 } from './filters.ts';
 
 describe('parseFilters', () => {
-  test('reads the shape of the docker CLI and that of docker-py alike', () => {
+  test('accepts the formats of the Docker CLI and of docker-py', () => {
     const cli = parseFilters('{"label":{"a=b":true},"name":{"web":true,"db":true}}');
     const py = parseFilters('{"label":["a=b"],"name":["web","db"]}');
     expect([...cli]).toEqual([...py]);
   });
 
-  test('leaves out what is false', () => {
+  test('omits false values', () => {
     expect(parseFilters('{"name":{"web":false}}').get('name')).toEqual([]);
   });
 
-  test.each(['[]', 'null', '{"a":1}', '{"a":[1]}', '{', '"x"'])('refuses %s', (text) => {
+  test.each(['[]', 'null', '{"a":1}', '{"a":[1]}', '{', '"x"'])('rejects %s', (text) => {
     expect(() => parseFilters(text)).toThrow(/invalid filter/);
   });
 
-  test('nothing is no filter', () => {
+  test('treats a missing or empty parameter as no filters', () => {
     expect(parseFilters(undefined).size).toBe(0);
     expect(parseFilters('').size).toBe(0);
   });
 });
 
-test('unknown keys are named', () => {
+test('checkFilters names an unknown key', () => {
   expect(() => {
     checkFilters(parseFilters('{"colour":["red"]}'), ['name']);
   }).toThrow("invalid filter 'colour'");
 });
 
-test('values of one key are alternatives, labels must all hold', () => {
+test('any value of a key may match, but all labels must', () => {
   const filters = parseFilters('{"name":["web","db"],"label":["a","b=2"]}');
   expect(matchesExactly(filters, 'name', 'db')).toBe(true);
   expect(matchesExactly(filters, 'name', 'dbx')).toBe(false);
@@ -49,13 +49,13 @@ test('values of one key are alternatives, labels must all hold', () => {
   expect(matchesLabels(filters, undefined)).toBe(false);
 });
 
-test('label! keeps objects that have the label', () => {
+test('label! excludes objects that have the label', () => {
   const filters = parseFilters('{"label!":["keep"]}');
   expect(lacksLabels(filters, { keep: 'yes' })).toBe(false);
   expect(lacksLabels(filters, { other: 'yes' })).toBe(true);
 });
 
-test('names are found by pattern, and a hostile pattern costs nothing', () => {
+test('matches names by regular expression, and skips invalid or catastrophic patterns', () => {
   const byPattern = (pattern: string): boolean =>
     matchesPattern(new Map([['name', [pattern]]]), 'name', ['web-1', '/web-1']);
   expect(byPattern('^/web-[0-9]$')).toBe(true);
@@ -65,7 +65,7 @@ test('names are found by pattern, and a hostile pattern costs nothing', () => {
   expect(byPattern('(a+)+$')).toBe(false);
 });
 
-test('booleans', () => {
+test('parses boolean filters', () => {
   expect(booleanFilter(parseFilters('{"dangling":["true"]}'), 'dangling')).toBe(true);
   expect(booleanFilter(parseFilters('{"dangling":["0"]}'), 'dangling')).toBe(false);
   expect(booleanFilter(parseFilters('{}'), 'dangling')).toBeUndefined();

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { FrameDecoder, encodeFrame, frameHeader } from './framing.ts';
 
-test('the header is Docker’s', () => {
+test('the header has Docker’s format', () => {
   expect([...frameHeader('stderr', 0x01_02_03_04)]).toEqual([2, 0, 0, 0, 1, 2, 3, 4]);
 });
 
@@ -14,7 +14,7 @@ const frames = fc.array(
   }),
 );
 
-test('frames cut into pieces of any size come out whole', () => {
+test('decodes frames from chunks of any size', () => {
   fc.assert(
     fc.property(frames, fc.integer({ min: 1, max: 50 }), (sent, pieceSize) => {
       const bytes = Buffer.concat(sent.map(({ stream, payload }) => encodeFrame(stream, payload)));

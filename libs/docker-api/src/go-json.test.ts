@@ -6,7 +6,7 @@ import { readAsGo } from './go-json.ts';
 import { DockerServiceSpec } from './service.ts';
 
 describe('readAsGo', () => {
-  test('names match without regard to case, at any depth', () => {
+  test('matches field names case-insensitively, at any depth', () => {
     const json = {
       name: 'x',
       MODE: { replicated: { replicas: 2 } },
@@ -19,11 +19,11 @@ describe('readAsGo', () => {
     });
   });
 
-  test('the exact name wins over another case', () => {
+  test('prefers the exact field name', () => {
     expect(readAsGo(DockerServiceSpec, { name: 'other', Name: 'exact' })).toEqual({ Name: 'exact' });
   });
 
-  test('names of maps stay as they are, with null as a value', () => {
+  test('preserves map keys and null map values', () => {
     const json = {
       Labels: { Name: 'a', image: 'b' },
       HostConfig: { PortBindings: { '80/tcp': null } },
@@ -35,14 +35,14 @@ describe('readAsGo', () => {
     });
   });
 
-  test('null properties go, and what no schema describes stays', () => {
+  test('drops null properties and keeps unknown ones', () => {
     expect(readAsGo(z.object({ A: z.string().optional() }), { a: null, other: { b: null, c: 1 } })).toEqual({
       other: { c: 1 },
     });
     expect(readAsGo(undefined, [1, { a: null }])).toEqual([1, {}]);
   });
 
-  test('hostile names are data', () => {
+  test('treats __proto__ as an ordinary key', () => {
     const value = readAsGo(DockerServiceSpec, JSON.parse('{"__proto__":{"polluted":true},"Name":"x"}'));
     expect(({} as { polluted?: boolean }).polluted).toBeUndefined();
     expect(Object.getPrototypeOf(value)).toBe(Object.prototype);

@@ -86,14 +86,14 @@ function outcome(schema: z.ZodType, body: unknown): unknown {
 }
 
 describe('null, zero and absence', () => {
-  test('the table reaches deep into the API', () => {
+  test('the field list covers deeply nested fields', () => {
     const paths = SCHEMAS.flatMap(([name, schema]) => fieldsOfBody(name, schema)).map(({ path }) => path);
     expect(paths.length).toBeGreaterThan(300);
     expect(paths).toContain('DockerSwarmInit.DefaultAddrPool');
     expect(paths).toContain('DockerServiceSpec.TaskTemplate.ContainerSpec.Mounts.[].TmpfsOptions.SizeBytes');
   });
 
-  test.each(SCHEMAS)('are one thing in each field of %s', (name, schema) => {
+  test.each(SCHEMAS)('are equivalent in each field of %s, except for pointers', (name, schema) => {
     for (const { path, zero, bodyWith } of fieldsOfBody(name, schema)) {
       const absent = outcome(schema, bodyWith(ABSENT));
       expect(outcome(schema, bodyWith(null)), path).toEqual(absent);
@@ -106,20 +106,20 @@ describe('null, zero and absence', () => {
     }
   });
 
-  test('in lists and maps null is the zero of an element', () => {
+  test("null in a list or map becomes the element's zero value", () => {
     expect(readAsGo(z.array(z.string()), ['a', null])).toEqual(['a', '']);
     expect(readAsGo(z.record(z.string(), z.string()), { a: null })).toEqual({ a: '' });
     expect(readAsGo(z.array(z.object({ A: z.string().optional() })), [null])).toEqual([{}]);
   });
 
-  test('text where a list may stand is not nothing', () => {
+  test('an empty string for a list becomes a list of one', () => {
     expect(parseBody(api.DockerContainerCreate, { Entrypoint: '', Cmd: '' })).toEqual({
       Entrypoint: [''],
       Cmd: [''],
     });
   });
 
-  test('a null body is an empty one', () => {
+  test('a null body is an empty object', () => {
     expect(parseBody(api.DockerServiceSpec, null)).toEqual({});
   });
 });

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { decodeBase64, encodeBase64 } from './base64.ts';
 import { payloadFromDocker, payloadToDocker } from './payload.ts';
 
-test('base 64 agrees with the platform’s in both alphabets', () => {
+test('base64 matches Buffer in both alphabets', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       const standard = Buffer.from(bytes).toString('base64');
@@ -15,12 +15,12 @@ test('base 64 agrees with the platform’s in both alphabets', () => {
   );
 });
 
-test.each(['a', 'ab=c', '====', 'a b', 'ab$d'])('"%s" is not base 64', (text) => {
+test.each(['a', 'ab=c', '====', 'a b', 'ab$d'])('rejects "%s" as base64', (text) => {
   expect(() => decodeBase64(text, 'Data')).toThrow('Data is not valid base64');
 });
 
 describe('secrets and configs', () => {
-  test('data never comes back for a secret, and does for a config', () => {
+  test('the response has Data only if data is given, as for a config', () => {
     const meta = { id: 'x', version: 7, createdAtMs: 1000, updatedAtMs: 2000, spec: { name: 'n' } };
     expect(payloadToDocker(meta)).toEqual({
       ID: 'x',
@@ -32,7 +32,7 @@ describe('secrets and configs', () => {
     expect(payloadToDocker({ ...meta, data: Uint8Array.of(104, 105) }).Spec.Data).toBe('aGk=');
   });
 
-  test('unknown drivers are refused by name, and templates are those of Go', () => {
+  test('accepts only the golang template driver', () => {
     expect(() => payloadFromDocker({ Name: 'n', Templating: { Name: 'jinja' } }, 'config')).toThrow(
       /unknown config template driver "jinja"; use golang/,
     );

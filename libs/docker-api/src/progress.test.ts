@@ -9,7 +9,7 @@ test('sizes have four significant digits and decimal units', () => {
   expect(formatDecimalSize(2_000)).toBe('2kB');
 });
 
-test('the bar is 50 wide at any share', () => {
+test('the bar is 50 characters wide until it is full', () => {
   for (const share of [0, 1, 33, 99, 100, 250]) {
     const bar = progressBar(share, 100);
     expect(/^\[(.*)\]/.exec(bar)?.[1]).toHaveLength(share >= 100 ? 51 : 50);
@@ -17,7 +17,7 @@ test('the bar is 50 wide at any share', () => {
   expect(progressBar(512, undefined).trim()).toBe('512B');
 });
 
-test('messages', () => {
+test('formats progress and error messages', () => {
   expect(progressMessage({ id: '', status: 'x' })).toEqual({ status: 'x', progressDetail: {} });
   expect(progressMessage({ id: 'a', status: 'Downloading', currentBytes: 1, totalBytes: 2 })).toMatchObject({
     id: 'a',

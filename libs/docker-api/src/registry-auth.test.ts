@@ -4,7 +4,7 @@ import { parseRegistryAuth } from './registry-auth.ts';
 
 const encode = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url');
 
-test('credentials are read, and an empty object is anonymous access', () => {
+test('parses credentials, and treats an empty object as anonymous access', () => {
   expect(parseRegistryAuth(encode({ username: 'u', password: 'p', serveraddress: 's' }))).toMatchObject({
     username: 'u',
     password: 'p',
@@ -14,7 +14,7 @@ test('credentials are read, and an empty object is anonymous access', () => {
   expect(parseRegistryAuth(undefined)).toBeUndefined();
 });
 
-test('a broken header is refused without being repeated', () => {
+test('rejects a malformed header without quoting it', () => {
   for (const header of ['%%%', encode([1]), Buffer.from('secret{').toString('base64')]) {
     expect(() => parseRegistryAuth(header)).toThrow(/^(?!.*secret).*$/);
   }

@@ -122,7 +122,7 @@ const roundTrip = (json: unknown): unknown => JSON.parse(JSON.stringify(serviceS
 const MINIMAL = { Name: 'web', TaskTemplate: { ContainerSpec: { Image: 'nginx' } } };
 
 describe('service specs', () => {
-  test('networks come back where the client put them', () => {
+  test('networks are returned in the field where the client sent them', () => {
     const TaskTemplate = { ContainerSpec: { Image: 'i' } };
     const Networks = [{ Target: 'n' }];
     const back = (body: object): DockerServiceSpec =>
@@ -133,7 +133,7 @@ describe('service specs', () => {
     expect([within.Networks, within.TaskTemplate?.Networks]).toEqual([undefined, Networks]);
   });
 
-  test('a full spec comes back word for word', () => {
+  test('a full spec round-trips unchanged', () => {
     expect(roundTrip(FULL)).toEqual(FULL);
   });
 
@@ -151,7 +151,7 @@ describe('service specs', () => {
     });
   });
 
-  test('what was not given is not made up', () => {
+  test('adds no defaults for omitted fields', () => {
     expect(roundTrip(MINIMAL)).toEqual({
       Name: 'web',
       Labels: {},
@@ -164,7 +164,7 @@ describe('service specs', () => {
     });
   });
 
-  test('null is absent, as Go clients mean it', () => {
+  test('treats null as absent, as Go clients expect', () => {
     const withNulls = {
       ...MINIMAL,
       Labels: null,
@@ -190,7 +190,7 @@ describe('service specs', () => {
     expect(convert({ ...MINIMAL, Mode: mode }).mode).toEqual(expected);
   });
 
-  test('an empty update config has Go’s zeros: all tasks at once', () => {
+  test('an empty update config has Go’s zero values, which update all tasks at once', () => {
     expect(convert({ ...MINIMAL, UpdateConfig: {} }).update).toEqual({
       parallelism: 0,
       failureAction: 'pause',
@@ -199,7 +199,7 @@ describe('service specs', () => {
     });
   });
 
-  test('ratios that floats cannot hold come back as they were', () => {
+  test('failure ratios round-trip despite floating-point error', () => {
     for (const ratio of [0.001, 0.1, 0.123, 0.3, 0.7, 1]) {
       expect(
         roundTrip({ ...MINIMAL, UpdateConfig: { ...FULL.UpdateConfig, MaxFailureRatio: ratio } }),
@@ -207,7 +207,7 @@ describe('service specs', () => {
     }
   });
 
-  test('networks of clients before API 1.25 are taken', () => {
+  test('accepts the top-level networks of clients before API 1.25', () => {
     expect(convert({ ...MINIMAL, Networks: [{ Target: 'old' }] }).task.networks).toEqual([{ target: 'old' }]);
   });
 
@@ -234,12 +234,12 @@ describe('service specs', () => {
     ],
     [{ Name: 7 }, /Name: .*expected string/],
     [[], /expected object/],
-  ])('%o is refused by name', (json, message) => {
+  ])('rejects %o with a specific message', (json, message) => {
     expect(() => convert(json)).toThrow(message);
   });
 });
 
-test('a secret or config without a mode can be read by all', () => {
+test('a secret or config without a mode is world-readable', () => {
   const File = { Name: 'f' };
   const Secrets = [
     { SecretID: 's', SecretName: 'n', File },
@@ -277,7 +277,7 @@ describe('services', () => {
     },
   };
 
-  test('carry version, previous spec, end points and update status', () => {
+  test('include version, previous spec, endpoint and update status', () => {
     expect(serviceToDocker(service)).toMatchObject({
       ID: 'svc',
       Version: { Index: 42 },
@@ -293,7 +293,7 @@ describe('services', () => {
     });
   });
 
-  test('carry a status only when it is asked for', () => {
+  test('include a status only on request', () => {
     expect(serviceToDocker(service)).not.toHaveProperty('ServiceStatus');
     const status = { RunningTasks: 1, DesiredTasks: 2, CompletedTasks: 0 };
     expect(serviceToDocker(service, status).ServiceStatus).toEqual(status);
@@ -307,7 +307,7 @@ describe('services', () => {
     });
   });
 
-  test('carry a job status only for jobs', () => {
+  test('include a job status only for jobs', () => {
     expect(serviceToDocker(service)).not.toHaveProperty('JobStatus');
     const job: Service = { ...service, spec: { ...spec, mode: { type: 'global-job' } }, jobIteration: 3 };
     expect(serviceToDocker(job).JobStatus).toEqual({ JobIteration: { Index: 3 } });

@@ -43,7 +43,7 @@ describe('tasks', () => {
     networks: [{ networkId: 'net1', addresses: ['10.0.1.5/24'] }],
   };
 
-  test('are shown with their networks, as Docker does', () => {
+  test('embed their networks, as in Docker', () => {
     const shown = taskToDocker(task, (id) => (id === 'net1' ? network : undefined));
     expect(shown).toMatchObject({
       ID: 'id',
@@ -62,20 +62,20 @@ describe('tasks', () => {
     expect(shown.Spec).not.toHaveProperty('Runtime');
   });
 
-  test('a network that is gone still shows by its id', () => {
+  test('a removed network appears with only its ID', () => {
     expect(taskToDocker(task, () => undefined).NetworksAttachments).toEqual([
       { Network: { ID: 'net1' }, Addresses: ['10.0.1.5/24'] },
     ]);
   });
 
-  test('the places of a job are counted from 0', () => {
+  test('job slots start at 0', () => {
     const slots = [1, 2].map(
       (slot) => taskToDocker({ ...task, slot, jobIteration: 0 }, () => undefined).Slot ?? 0,
     );
     expect(slots).toEqual([0, 1]);
   });
 
-  test('PortStatus is there without ports', () => {
+  test('PortStatus is present without ports', () => {
     const { hostPorts: _ports, ...status } = task.status;
     expect(taskToDocker({ ...task, status }, () => undefined).Status.PortStatus).toEqual({});
   });
@@ -95,7 +95,7 @@ describe('nodes', () => {
     manager: { raftId: 1, addr: '10.88.0.1:2377', reachability: 'reachable', isLeader: true },
   };
 
-  test('are shown as Docker does', () => {
+  test('are converted to Docker’s format', () => {
     expect(nodeToDocker(node, { TrustRoot: 'PEM' })).toMatchObject({
       Spec: { Role: 'manager', Availability: 'active', Labels: { zone: 'a' } },
       Description: {
@@ -113,7 +113,7 @@ describe('nodes', () => {
     expect(nodeSpecFromDocker(nodeToDocker(node, {}).Spec)).toEqual(node.spec);
   });
 
-  test('unknown words are refused with Docker’s sentence', () => {
+  test('reject an unknown role or availability with Docker’s message', () => {
     expect(() => nodeSpecFromDocker({ Role: 'boss', Availability: 'active' })).toThrow(
       'invalid Role: "boss"',
     );
@@ -124,7 +124,7 @@ describe('nodes', () => {
 });
 
 describe('networks', () => {
-  test('what the CLI sends for an overlay network', () => {
+  test('converts the CLI’s request for an overlay network', () => {
     const body = {
       Name: 'front',
       Driver: 'overlay',
@@ -150,7 +150,7 @@ describe('networks', () => {
     });
   });
 
-  test('are shown with subnet and VXLAN number', () => {
+  test('include the subnet and the VNI', () => {
     expect(networkToDocker(network)).toMatchObject({
       Id: 'net1',
       Name: 'front',
@@ -162,7 +162,7 @@ describe('networks', () => {
     });
   });
 
-  test('other drivers cannot span a swarm', () => {
+  test('rejects drivers other than overlay', () => {
     expect(() => networkSpecFromDocker({ Name: 'x', Driver: 'macvlan' })).toThrow(/macvlan/);
   });
 });
@@ -175,7 +175,7 @@ describe('the cluster', () => {
     expect(updateSwarmSpec(spec, shown)).toEqual(spec);
   });
 
-  test('an update takes labels and auto-lock away, by zero and by silence', () => {
+  test('an update clears labels and autolock if they are empty or omitted', () => {
     const spec = { ...defaultClusterSpec(), labels: { a: 'b' }, autoLockManagers: true };
     const { labels: _gone, ...rest } = spec;
     for (const body of [{}, { Labels: {}, EncryptionConfig: { AutoLockManagers: false } }]) {
@@ -187,7 +187,7 @@ describe('the cluster', () => {
     expect(() => updateSwarmSpec(spec, { CAConfig: { ForceRotate: 1 } })).toThrow(/rotating the root CA/);
   });
 
-  test('zeros and absent parts change nothing', () => {
+  test('zero and omitted values change nothing', () => {
     const spec = defaultClusterSpec();
     const body = { Raft: { SnapshotInterval: 0 }, Dispatcher: { HeartbeatPeriod: 0 }, CAConfig: {} };
     const merged = mergeSwarmSpec(spec, parseBody(DockerSwarmSpec, body));
@@ -198,7 +198,7 @@ describe('the cluster', () => {
     ).toBe(0);
   });
 
-  test('is shown without secrets', () => {
+  test('is converted without secrets', () => {
     const shown = clusterToDocker({
       ...meta,
       spec: defaultClusterSpec(),

@@ -5,7 +5,7 @@ import { ZERO_TIME, formatTimeMs, formatTimeNs, parseRequestTimeMs } from './tim
 
 const timeMs = fc.integer({ min: 1, max: Date.parse('2199-12-31T00:00:00Z') });
 
-test('times are written as JavaScript writes them, and read back', () => {
+test('formats times like toISOString, and parses them back', () => {
   fc.assert(
     fc.property(timeMs, (ms) => {
       expect(formatTimeMs(ms)).toBe(new Date(ms).toISOString());
@@ -15,7 +15,7 @@ test('times are written as JavaScript writes them, and read back', () => {
   );
 });
 
-test('nanoseconds survive', () => {
+test('preserves nanoseconds', () => {
   expect(formatTimeNs('1700000000123456789')).toBe('2023-11-14T22:13:20.123456789Z');
   expect(formatTimeNs('5')).toBe('1970-01-01T00:00:00.000000005Z');
 });
@@ -31,11 +31,11 @@ test.each([
   ['2024-02-29T12:00:00+02:00', Date.parse('2024-02-29T10:00:00Z')],
   ['2024-02-29', Date.parse('2024-02-29T00:00:00Z')],
   ['2024-02-29T12:30', Date.parse('2024-02-29T12:30:00Z')],
-])('reads %s', (text, expected) => {
+])('parses %s', (text, expected) => {
   const parsed = parseRequestTimeMs(text);
   expect(parsed.ok && parsed.value).toBe(expected);
 });
 
-test.each(['yesterday', '', '12:00', '2024-2-3', '1e5'])('refuses "%s"', (text) => {
+test.each(['yesterday', '', '12:00', '2024-2-3', '1e5'])('rejects "%s"', (text) => {
   expect(parseRequestTimeMs(text).ok).toBe(false);
 });
