@@ -3,7 +3,7 @@ import { ServerResponse, createServer, type IncomingMessage, type Server } from 
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 
-import { API_VERSION_MAX, answerForError, formatApiVersion, parseVersionedPath } from '@skep/docker-api';
+import { API_VERSION_MAX, toErrorResponse, formatApiVersion, parseVersionedPath } from '@skep/docker-api';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
 import { ActiveBuilds } from './buildkit/active-builds.ts';
@@ -207,7 +207,7 @@ export class DockerApiServer {
     request: IncomingMessage,
     { response, exchange }: { readonly response: ServerResponse; readonly exchange?: Exchange },
   ): Promise<void> {
-    const failure = answerForError(error);
+    const failure = toErrorResponse(error);
     const logFields = {
       method: request.method,
       url: pathOnly(request.url),

@@ -39,17 +39,17 @@ function dropUndefined(value: unknown): unknown {
     const items: unknown[] = value.map(dropUndefined);
     return items.every((item, at) => item === value[at]) ? value : items;
   }
-  const all = value as Readonly<Record<string, unknown>>;
-  const kept: Record<string, unknown> = {};
-  let isWhole = true;
-  for (const key of Object.keys(all)) {
-    const item = dropUndefined(all[key]);
-    isWhole &&= item === all[key] && item !== undefined;
+  const record = value as Readonly<Record<string, unknown>>;
+  const result: Record<string, unknown> = {};
+  let isUnchanged = true;
+  for (const key of Object.keys(record)) {
+    const item = dropUndefined(record[key]);
+    isUnchanged &&= item === record[key] && item !== undefined;
     if (item !== undefined) {
-      kept[key] = item;
+      result[key] = item;
     }
   }
-  return isWhole ? value : kept;
+  return isUnchanged ? value : result;
 }
 
 /** Returns undefined for a value that Go's `omitempty` omits: an empty string, 0, false, or an empty list or map. */

@@ -43,7 +43,7 @@ export interface DockerBuildCache {
 export const BUILD_CACHE_TYPES = { step: 'regular', mount: 'exec.cachemount', context: 'source.local' };
 
 /** The engine's description of one build cache record. */
-export interface BuildCacheFacts {
+export interface BuildCacheInfo {
   readonly id: string;
   readonly kind: keyof typeof BUILD_CACHE_TYPES;
   readonly parent: string | undefined;
@@ -56,7 +56,7 @@ export interface BuildCacheFacts {
   readonly usageCount: number;
 }
 
-export function buildCacheToDocker(record: BuildCacheFacts, hasParents: boolean): DockerBuildCache {
+export function buildCacheToDocker(record: BuildCacheInfo, hasParents: boolean): DockerBuildCache {
   const { parent } = record;
   return compact<DockerBuildCache>({
     ID: record.id,
@@ -129,12 +129,12 @@ function hostOf(key: string): string {
   return HUB_KEYS.includes(key) ? 'docker.io' : key.replace(/^https?:\/\//, '').replace(/\/.*$/, '');
 }
 
-function parseJson(text: string | undefined, name: string, absent: unknown): unknown {
+function parseJson(text: string | undefined, name: string, fallback: unknown): unknown {
   if (text === undefined) {
-    return absent;
+    return fallback;
   }
   try {
-    return JSON.parse(text) ?? absent;
+    return JSON.parse(text) ?? fallback;
   } catch (error) {
     throw new SwarmError('invalid_argument', `error reading ${name}: must be valid JSON`, { cause: error });
   }

@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 import { expect, test } from 'vitest';
 
-import { answerForError } from './error-body.ts';
+import { toErrorResponse } from './error-body.ts';
 
 test.each([
   [new SwarmError('not_found', 'No such container: x'), 404],
@@ -13,5 +13,5 @@ test.each([
   [new SwarmError('failed_precondition', 'no', { details: { dockerStatus: 42 } }), 400],
   [new Error('bug'), 500],
 ])('%s has the status %d', (error, status) => {
-  expect(answerForError(error)).toEqual({ status, body: { message: error.message } });
+  expect(toErrorResponse(error)).toEqual({ status, body: { message: error.message } });
 });

@@ -5,13 +5,13 @@ export interface ErrorBody {
   readonly message: string;
 }
 
-export interface ErrorAnswer {
+export interface ErrorResponse {
   readonly status: number;
   readonly body: ErrorBody;
 }
 
 /** Docker's swarm error messages. Clients compare them verbatim. */
-export const SWARM_SENTENCES = {
+export const SWARM_MESSAGES = {
   notInSwarm: 'This node is not part of a swarm',
   alreadyInSwarm:
     'This node is already part of a swarm. Use "docker swarm leave" to leave this swarm and join another one.',
@@ -32,14 +32,14 @@ export const SWARM_SENTENCES = {
  * Converts an error to a response. The status is Docker's for the error code, unless `details.dockerStatus` overrides
  * it. Any error other than a `SwarmError` is a bug, and has status 500.
  */
-export function answerForError(error: unknown): ErrorAnswer {
+export function toErrorResponse(error: unknown): ErrorResponse {
   if (!isSwarmError(error)) {
     return { status: 500, body: { message: errorMessage(error) } };
   }
-  const chosen = error.details['dockerStatus'];
+  const override = error.details['dockerStatus'];
   const status =
-    typeof chosen === 'number' && chosen >= 400 && chosen < 600
-      ? chosen
+    typeof override === 'number' && override >= 400 && override < 600
+      ? override
       : ERROR_MAPPINGS[error.code].dockerStatus;
   return { status, body: { message: error.message } };
 }

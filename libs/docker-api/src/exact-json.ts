@@ -52,13 +52,13 @@ function withAllDigits(value: unknown): string {
       return exact.rawJSON(String(item));
     }
     return typeof item === 'number' && Number.isInteger(item) && !Number.isSafeInteger(item)
-      ? exact.rawJSON(String(withinGo(BigInt(item))))
+      ? exact.rawJSON(String(restoreMaximum(BigInt(item))))
       : item;
   });
 }
 
 /** A double rounds the maximum int64 and uint64 up by one. This restores them. */
-function withinGo(value: bigint): bigint {
+function restoreMaximum(value: bigint): bigint {
   return value === INT64_MAX + 1n ? INT64_MAX : value === UINT64_MAX + 1n ? UINT64_MAX : value;
 }
 

@@ -40,7 +40,7 @@ function valuesOf(key: string, value: unknown): readonly string[] {
   }
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) {
     return Object.entries(value)
-      .filter(([, isWanted]) => isWanted !== false)
+      .filter(([, isEnabled]) => isEnabled !== false)
       .map(([item]) => item);
   }
   throw new SwarmError(
@@ -60,14 +60,16 @@ export function checkFilters(filters: Filters, accepted: readonly string[]): voi
 
 /** Whether the filter is absent, or one of its values is `value`. */
 export function matchesExactly(filters: Filters, key: string, value: string): boolean {
-  const wanted = filters.get(key);
-  return wanted === undefined || wanted.length === 0 || wanted.includes(value);
+  const accepted = filters.get(key);
+  return accepted === undefined || accepted.length === 0 || accepted.includes(value);
 }
 
 /** Whether the filter is absent, or `value` starts with one of its values. */
 export function matchesPrefix(filters: Filters, key: string, value: string): boolean {
-  const wanted = filters.get(key);
-  return wanted === undefined || wanted.length === 0 || wanted.some((prefix) => value.startsWith(prefix));
+  const prefixes = filters.get(key);
+  return (
+    prefixes === undefined || prefixes.length === 0 || prefixes.some((prefix) => value.startsWith(prefix))
+  );
 }
 
 /**
@@ -75,11 +77,11 @@ export function matchesPrefix(filters: Filters, key: string, value: string): boo
  * are regular expressions. An invalid expression is matched as a substring.
  */
 export function matchesPattern(filters: Filters, key: string, values: readonly string[]): boolean {
-  const wanted = filters.get(key);
-  if (wanted === undefined || wanted.length === 0) {
+  const patterns = filters.get(key);
+  if (patterns === undefined || patterns.length === 0) {
     return true;
   }
-  return wanted.some((pattern) => values.some((value) => isFound(pattern, value)));
+  return patterns.some((pattern) => values.some((value) => isFound(pattern, value)));
 }
 
 /** Maximum length of a regular expression, which also bounds the cost of backtracking. */
@@ -105,20 +107,20 @@ export function matchesLabels(
   labels: Readonly<Record<string, string>> | undefined,
   key = 'label',
 ): boolean {
-  return (filters.get(key) ?? []).every((wanted) => hasLabel(labels ?? {}, wanted));
+  return (filters.get(key) ?? []).every((selector) => hasLabel(labels ?? {}, selector));
 }
 
 /** Whether no `label!` filter matches. Used by prune requests. */
 export function lacksLabels(filters: Filters, labels: Readonly<Record<string, string>> | undefined): boolean {
-  return !(filters.get('label!') ?? []).some((unwanted) => hasLabel(labels ?? {}, unwanted));
+  return !(filters.get('label!') ?? []).some((selector) => hasLabel(labels ?? {}, selector));
 }
 
-function hasLabel(labels: Readonly<Record<string, string>>, wanted: string): boolean {
-  const split = wanted.indexOf('=');
+function hasLabel(labels: Readonly<Record<string, string>>, selector: string): boolean {
+  const split = selector.indexOf('=');
   if (split < 0) {
-    return Object.hasOwn(labels, wanted);
+    return Object.hasOwn(labels, selector);
   }
-  return labels[wanted.slice(0, split)] === wanted.slice(split + 1);
+  return labels[selector.slice(0, split)] === selector.slice(split + 1);
 }
 
 /** Parses a boolean filter such as `dangling=true`. Returns undefined if it is absent. */

@@ -16,12 +16,12 @@ const frames = fc.array(
 
 test('decodes frames from chunks of any size', () => {
   fc.assert(
-    fc.property(frames, fc.integer({ min: 1, max: 50 }), (sent, pieceSize) => {
+    fc.property(frames, fc.integer({ min: 1, max: 50 }), (sent, chunkSize) => {
       const bytes = Buffer.concat(sent.map(({ stream, payload }) => encodeFrame(stream, payload)));
       const decoder = new FrameDecoder();
       const received = [];
-      for (let i = 0; i < bytes.length; i += pieceSize) {
-        received.push(...decoder.push(bytes.subarray(i, i + pieceSize)));
+      for (let i = 0; i < bytes.length; i += chunkSize) {
+        received.push(...decoder.push(bytes.subarray(i, i + chunkSize)));
       }
       expect(received.map(({ stream, payload }) => [stream, [...payload]])).toEqual(
         sent.map(({ stream, payload }) => [stream, [...payload]]),

@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import { toNumber } from './exact-json.ts';
 
 /** The relevant fields of `schema.def` (zod 4). zod's own types for them differ per schema class. */
-interface SchemaFacts {
+interface SchemaDef {
   readonly type: string;
   readonly shape?: Readonly<Record<string, z.ZodType>>;
   readonly innerType?: z.ZodType;
@@ -35,14 +35,14 @@ export function pointer<S extends z.ZodType>(schema: S): z.ZodOptional<S> {
   return field;
 }
 
-function factsOf(schema: z.ZodType): SchemaFacts {
+function defOf(schema: z.ZodType): SchemaDef {
   return schema.def;
 }
 
 function namesOf(shape: Readonly<Record<string, z.ZodType>>): ReadonlyMap<string, string> {
-  const known = namesBySchema.get(shape);
-  if (known !== undefined) {
-    return known;
+  const cached = namesBySchema.get(shape);
+  if (cached !== undefined) {
+    return cached;
   }
   const names = new Map(Object.keys(shape).map((name) => [name.toLowerCase(), name]));
   namesBySchema.set(shape, names);
@@ -65,12 +65,12 @@ export function readAsGo(schema: z.ZodType | undefined, value: unknown): unknown
   if (typeof value !== 'object' || value instanceof Uint8Array) {
     return typeof value === 'bigint' && !takesBigint(schema) ? toNumber(value) : value;
   }
-  const facts = schema === undefined ? undefined : (unwrap(schema, 'object') ?? unwrap(schema, 'record'));
-  if (facts?.type === 'record') {
+  const def = schema === undefined ? undefined : (unwrap(schema, 'object') ?? unwrap(schema, 'record'));
+  if (def?.type === 'record') {
     const entries = Object.entries(value).filter(([, item]) => item !== undefined);
-    return Object.fromEntries(entries.map(([key, item]) => [key, readAsGo(facts.valueType, item)]));
+    return Object.fromEntries(entries.map(([key, item]) => [key, readAsGo(def.valueType, item)]));
   }
-  return readObject(facts?.shape ?? {}, value);
+  return readObject(def?.shape ?? {}, value);
 }
 
 function takesBigint(schema: z.ZodType | undefined): boolean {
@@ -79,14 +79,14 @@ function takesBigint(schema: z.ZodType | undefined): boolean {
 
 function readObject(shape: Readonly<Record<string, z.ZodType>>, value: object): object {
   const names = namesOf(shape);
-  const kept: Record<string, unknown> = {};
+  const result: Record<string, unknown> = {};
   for (const [key, item] of Object.entries(value)) {
     const name = Object.hasOwn(shape, key) ? key : (names.get(key.toLowerCase()) ?? key);
     const field = Object.hasOwn(shape, name) ? shape[name] : undefined;
     const isExact = name === key;
     if (!isAbsent(field, item) && (isExact || !Object.hasOwn(value, name))) {
       // defineProperty keeps a key such as __proto__ an ordinary property.
-      Object.defineProperty(kept, name, {
+      Object.defineProperty(result, name, {
         value: readAsGo(field, item),
         enumerable: true,
         writable: true,
@@ -94,7 +94,7 @@ function readObject(shape: Readonly<Record<string, z.ZodType>>, value: object): 
       });
     }
   }
-  return kept;
+  return result;
 }
 
 function isAbsent(field: z.ZodType | undefined, value: unknown): boolean {
@@ -150,14 +150,14 @@ function kindOf(schema: z.ZodType): Kind | undefined {
 }
 
 /** Finds the schema of the given kind inside optional, nullable, pipe and union wrappers. */
-function unwrap(schema: z.ZodType, wanted: Kind | 'bigint'): SchemaFacts | undefined {
-  const facts = factsOf(schema);
-  if (facts.type === wanted || (facts.type === 'enum' && wanted === 'string')) {
-    return facts;
+function unwrap(schema: z.ZodType, kind: Kind | 'bigint'): SchemaDef | undefined {
+  const def = defOf(schema);
+  if (def.type === kind || (def.type === 'enum' && kind === 'string')) {
+    return def;
   }
-  const inner = [facts.innerType, facts.in, ...(facts.options ?? [])];
-  for (const one of inner) {
-    const found = one === undefined ? undefined : unwrap(one, wanted);
+  const inner = [def.innerType, def.in, ...(def.options ?? [])];
+  for (const candidate of inner) {
+    const found = candidate === undefined ? undefined : unwrap(candidate, kind);
     if (found !== undefined) {
       return found;
     }

@@ -14,7 +14,7 @@ interface Field {
   readonly bodyWith: (value: unknown) => unknown;
 }
 
-interface Facts {
+interface SchemaDef {
   readonly type: string;
   readonly shape?: Readonly<Record<string, z.ZodType>>;
   readonly innerType?: z.ZodType;
@@ -31,30 +31,30 @@ const ZEROS: Readonly<Record<string, unknown>> = {
   record: {},
 };
 
-function bare(schema: z.ZodType): Facts {
-  const facts: Facts = schema.def;
-  return facts.innerType === undefined ? facts : bare(facts.innerType);
+function bare(schema: z.ZodType): SchemaDef {
+  const def: SchemaDef = schema.def;
+  return def.innerType === undefined ? def : bare(def.innerType);
 }
 
 /** Lists all fields of a schema, recursing into objects, lists and maps. */
 function fieldsOf(schema: z.ZodType, path: string, bodyWith: Field['bodyWith']): Field[] {
-  const facts = bare(schema);
+  const def = bare(schema);
   const down = (inner: z.ZodType, name: string, wrap: (value: unknown) => unknown): Field[] =>
     fieldsOf(inner, `${path}.${name}`, (value) => bodyWith(wrap(value)));
-  if (facts.element !== undefined) {
-    return down(facts.element, '[]', (value) => [value]);
+  if (def.element !== undefined) {
+    return down(def.element, '[]', (value) => [value]);
   }
-  if (facts.valueType !== undefined) {
-    return down(facts.valueType, '{}', (value) => ({ key: value }));
+  if (def.valueType !== undefined) {
+    return down(def.valueType, '{}', (value) => ({ key: value }));
   }
-  return Object.entries(facts.shape ?? {}).flatMap(([name, field]) => {
+  return Object.entries(def.shape ?? {}).flatMap(([name, field]) => {
     const wrap = (value: unknown): unknown => (value === ABSENT ? {} : { [name]: value });
     const zero = ZEROS[bare(field).type];
-    const own: Field[] =
+    const current: Field[] =
       zero === undefined
         ? []
         : [{ path: `${path}.${name}`, zero, bodyWith: (value) => bodyWith(wrap(value)) }];
-    return [...own, ...down(field, name, wrap)];
+    return [...current, ...down(field, name, wrap)];
   });
 }
 
@@ -68,7 +68,7 @@ function fieldsOfBody(name: string, schema: z.ZodType): Field[] {
 }
 
 /** Pointers in Docker's Go types, and lists where nil and empty differ. */
-const TOLD_APART = [
+const POINTER_FIELDS = [
   /\.(Replicas|MaxConcurrent|TotalCompletions|StopGracePeriod|Init|StopTimeout|Entrypoint|MemorySwappiness)$/,
   /\.(PidsLimit|MaskedPaths|ReadonlyPaths|TaskHistoryRetentionLimit|KeepOldSnapshots|EnableIPv4|EnableIPv6)$/,
   /\.RestartPolicy\.(Delay|MaxAttempts|Window)$/,
@@ -98,7 +98,7 @@ describe('null, zero and absence', () => {
       const absent = outcome(schema, bodyWith(ABSENT));
       expect(outcome(schema, bodyWith(null)), path).toEqual(absent);
       const withZero = outcome(schema, bodyWith(zero));
-      if (TOLD_APART.some((pattern) => pattern.test(path))) {
+      if (POINTER_FIELDS.some((pattern) => pattern.test(path))) {
         expect(withZero, path).not.toEqual(absent);
       } else {
         expect(withZero, path).toEqual(absent);

@@ -16,7 +16,7 @@ export {
   parseRegistryConfig,
   parseStringList,
   parseStringMap,
-  type BuildCacheFacts,
+  type BuildCacheInfo,
   type DockerBuildCache,
 } from './build.ts';
 export {
@@ -44,7 +44,7 @@ export {
 } from './container-json.ts';
 export { DockerContainerSpec, containerSpecFromDocker, containerSpecToDocker } from './container-spec.ts';
 export { type DockerEndpoint, type DockerEndpointSpec, type DockerPortConfig } from './endpoint.ts';
-export { SWARM_SENTENCES, answerForError, type ErrorAnswer, type ErrorBody } from './error-body.ts';
+export { SWARM_MESSAGES, toErrorResponse, type ErrorResponse, type ErrorBody } from './error-body.ts';
 export {
   booleanFilter,
   checkFilters,
@@ -130,7 +130,7 @@ export {
   mergeSwarmSpec,
   swarmSpecToDocker,
   updateSwarmSpec,
-  type ClusterFacts,
+  type ClusterSummary,
   type DockerClusterInfo,
 } from './swarm.ts';
 export { DockerTaskSpec } from './task-spec.ts';

@@ -36,9 +36,9 @@ describe('secrets and configs', () => {
     expect(() => payloadFromDocker({ Name: 'n', Templating: { Name: 'jinja' } }, 'config')).toThrow(
       /unknown config template driver "jinja"; use golang/,
     );
-    const made = payloadFromDocker({ Name: 'n', Data: 'aGk=', Templating: { Name: 'golang' } }, 'config');
-    expect(made).toMatchObject({ templating: 'golang' });
-    const { data, ...spec } = made;
+    const created = payloadFromDocker({ Name: 'n', Data: 'aGk=', Templating: { Name: 'golang' } }, 'config');
+    expect(created).toMatchObject({ templating: 'golang' });
+    const { data, ...spec } = created;
     const meta = { id: 'x', version: 7, createdAtMs: 1000, updatedAtMs: 2000, spec, data };
     expect(payloadToDocker(meta).Spec.Templating).toEqual({ Name: 'golang' });
   });

@@ -125,12 +125,12 @@ describe('service specs', () => {
   test('networks are returned in the field where the client sent them', () => {
     const TaskTemplate = { ContainerSpec: { Image: 'i' } };
     const Networks = [{ Target: 'n' }];
-    const back = (body: object): DockerServiceSpec =>
+    const roundTripSpec = (body: object): DockerServiceSpec =>
       serviceSpecToDocker(serviceSpecFromDocker(parseBody(DockerServiceSpec, { Name: 'x', ...body })));
-    const beside = back({ TaskTemplate, Networks });
-    expect([beside.Networks, beside.TaskTemplate?.Networks]).toEqual([Networks, undefined]);
-    const within = back({ TaskTemplate: { ...TaskTemplate, Networks } });
-    expect([within.Networks, within.TaskTemplate?.Networks]).toEqual([undefined, Networks]);
+    const topLevel = roundTripSpec({ TaskTemplate, Networks });
+    expect([topLevel.Networks, topLevel.TaskTemplate?.Networks]).toEqual([Networks, undefined]);
+    const inTemplate = roundTripSpec({ TaskTemplate: { ...TaskTemplate, Networks } });
+    expect([inTemplate.Networks, inTemplate.TaskTemplate?.Networks]).toEqual([undefined, Networks]);
   });
 
   test('a full spec round-trips unchanged', () => {

@@ -70,10 +70,10 @@ export interface DockerServiceStatus {
 }
 
 function modeFromDocker(mode: DockerServiceMode): ServiceMode {
-  const given = [mode.Replicated, mode.Global, mode.ReplicatedJob, mode.GlobalJob].filter(
-    (one) => one !== undefined,
+  const modes = [mode.Replicated, mode.Global, mode.ReplicatedJob, mode.GlobalJob].filter(
+    (candidate) => candidate !== undefined,
   );
-  if (given.length > 1) {
+  if (modes.length > 1) {
     throw new SwarmError('invalid_argument', 'must specify only one service mode');
   }
   if (mode.Global !== undefined) {
@@ -130,12 +130,12 @@ export function serviceSpecFromDocker(spec: DockerServiceSpec): ServiceSpec {
 
 export function serviceSpecToDocker(spec: ServiceSpec): DockerServiceSpec {
   const { Networks, ...template } = taskSpecToDocker(spec.task, 'service');
-  const isBeside = spec.hasNetworksBeside === true;
+  const isTopLevel = spec.hasNetworksBeside === true;
   return compact<DockerServiceSpec>({
     Name: spec.name,
     Labels: spec.labels ?? {},
-    TaskTemplate: isBeside ? template : { ...template, Networks },
-    Networks: isBeside ? Networks : undefined,
+    TaskTemplate: isTopLevel ? template : { ...template, Networks },
+    Networks: isTopLevel ? Networks : undefined,
     Mode: modeToDocker(spec.mode),
     UpdateConfig: spec.update && updateConfigToDocker(spec.update),
     RollbackConfig: spec.rollback && updateConfigToDocker(spec.rollback),

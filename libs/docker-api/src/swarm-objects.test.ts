@@ -44,8 +44,8 @@ describe('tasks', () => {
   };
 
   test('embed their networks, as in Docker', () => {
-    const shown = taskToDocker(task, (id) => (id === 'net1' ? network : undefined));
-    expect(shown).toMatchObject({
+    const converted = taskToDocker(task, (id) => (id === 'net1' ? network : undefined));
+    expect(converted).toMatchObject({
       ID: 'id',
       Version: { Index: 5 },
       Slot: 1,
@@ -59,7 +59,7 @@ describe('tasks', () => {
       ],
       Volumes: null,
     });
-    expect(shown.Spec).not.toHaveProperty('Runtime');
+    expect(converted.Spec).not.toHaveProperty('Runtime');
   });
 
   test('a removed network appears with only its ID', () => {
@@ -170,9 +170,9 @@ describe('networks', () => {
 describe('the cluster', () => {
   test('settings round trip', () => {
     const spec = defaultClusterSpec();
-    const shown = parseBody(DockerSwarmSpec, swarmSpecToDocker(spec));
-    expect(mergeSwarmSpec(spec, shown)).toEqual(spec);
-    expect(updateSwarmSpec(spec, shown)).toEqual(spec);
+    const converted = parseBody(DockerSwarmSpec, swarmSpecToDocker(spec));
+    expect(mergeSwarmSpec(spec, converted)).toEqual(spec);
+    expect(updateSwarmSpec(spec, converted)).toEqual(spec);
   });
 
   test('an update clears labels and autolock if they are empty or omitted', () => {
@@ -199,7 +199,7 @@ describe('the cluster', () => {
   });
 
   test('is converted without secrets', () => {
-    const shown = clusterToDocker({
+    const converted = clusterToDocker({
       ...meta,
       spec: defaultClusterSpec(),
       tls: { TrustRoot: 'PEM' },
@@ -207,7 +207,7 @@ describe('the cluster', () => {
       subnetPrefixLength: 24,
       dataPathPort: 4789,
     });
-    expect(shown).toMatchObject({ DefaultAddrPool: ['10.0.0.0/8'], SubnetSize: 24, DataPathPort: 4789 });
-    expect(JSON.stringify(shown)).not.toMatch(/SWMTKN|KeyPem/i);
+    expect(converted).toMatchObject({ DefaultAddrPool: ['10.0.0.0/8'], SubnetSize: 24, DataPathPort: 4789 });
+    expect(JSON.stringify(converted)).not.toMatch(/SWMTKN|KeyPem/i);
   });
 });

@@ -66,7 +66,7 @@ export type DockerSwarmJoin = z.infer<typeof DockerSwarmJoin>;
 export const DockerSwarmUnlock = z.object({ UnlockKey: z.string().optional() });
 
 /** The cluster object as a manager reports it, without its secrets. */
-export interface ClusterFacts {
+export interface ClusterSummary {
   readonly id: string;
   readonly version: number;
   readonly createdAtMs: number;
@@ -110,20 +110,20 @@ export function swarmSpecToDocker(spec: ClusterSpec, caForceRotate?: number): Do
 }
 
 /** Applies the spec of an init request. Absent and zero values keep their defaults. */
-export function mergeSwarmSpec(current: ClusterSpec, given: DockerSwarmSpec): ClusterSpec {
+export function mergeSwarmSpec(current: ClusterSpec, requested: DockerSwarmSpec): ClusterSpec {
   return compact<ClusterSpec>({
-    name: given.Name ?? current.name,
-    labels: given.Labels ?? current.labels,
+    name: requested.Name ?? current.name,
+    labels: requested.Labels ?? current.labels,
     orchestration: {
       taskHistoryRetentionLimit:
-        given.Orchestration?.TaskHistoryRetentionLimit ?? current.orchestration.taskHistoryRetentionLimit,
+        requested.Orchestration?.TaskHistoryRetentionLimit ?? current.orchestration.taskHistoryRetentionLimit,
     },
-    raft: mergeRaft(current.raft, given.Raft ?? {}),
+    raft: mergeRaft(current.raft, requested.Raft ?? {}),
     dispatcher: {
-      heartbeatPeriodNs: given.Dispatcher?.HeartbeatPeriod ?? current.dispatcher.heartbeatPeriodNs,
+      heartbeatPeriodNs: requested.Dispatcher?.HeartbeatPeriod ?? current.dispatcher.heartbeatPeriodNs,
     },
-    ca: { nodeCertExpiryNs: given.CAConfig?.NodeCertExpiry ?? current.ca.nodeCertExpiryNs },
-    autoLockManagers: given.EncryptionConfig?.AutoLockManagers ?? current.autoLockManagers,
+    ca: { nodeCertExpiryNs: requested.CAConfig?.NodeCertExpiry ?? current.ca.nodeCertExpiryNs },
+    autoLockManagers: requested.EncryptionConfig?.AutoLockManagers ?? current.autoLockManagers,
   });
 }
 
@@ -167,7 +167,7 @@ function mergeRaft(
   };
 }
 
-export function clusterToDocker(cluster: ClusterFacts): DockerClusterInfo {
+export function clusterToDocker(cluster: ClusterSummary): DockerClusterInfo {
   return {
     ID: cluster.id,
     ...metaToDocker(cluster),

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 
 import type { ClusterView } from '@skep/contract';
-import type { ClusterFacts, DockerTlsInfo } from '@skep/docker-api';
+import type { ClusterSummary, DockerTlsInfo } from '@skep/docker-api';
 
 import { subjectOfCertificate } from '../convert/certificate-subject.ts';
 
@@ -31,7 +31,7 @@ function readTlsInfo(certificatePem: string): DockerTlsInfo {
   }
 }
 
-export function clusterFactsOf(cluster: ClusterView): ClusterFacts {
+export function clusterFactsOf(cluster: ClusterView): ClusterSummary {
   return {
     id: cluster.id,
     version: cluster.version,

@@ -1,4 +1,4 @@
-import { SWARM_SENTENCES } from '@skep/docker-api';
+import { SWARM_MESSAGES } from '@skep/docker-api';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
@@ -30,16 +30,16 @@ export async function checkManager({ node }: DockerApiContext): Promise<void> {
   const { state, isManager, error } = await node.info();
   const notManager = (message: string): SwarmError => new SwarmError('not_manager', message);
   if (state === 'locked') {
-    throw notManager(SWARM_SENTENCES.locked);
+    throw notManager(SWARM_MESSAGES.locked);
   }
   if (state === 'inactive') {
-    throw notManager(SWARM_SENTENCES.noSwarmYet);
+    throw notManager(SWARM_MESSAGES.noSwarmYet);
   }
   if (state === 'error' && error !== '') {
     throw notManager(error);
   }
   if (!isManager) {
-    throw notManager(SWARM_SENTENCES.notManager);
+    throw notManager(SWARM_MESSAGES.notManager);
   }
 }
 
@@ -55,7 +55,7 @@ function toDockerError(
     case 'not_found':
       return ref === undefined ? error : new SwarmError('not_found', notFoundText(error, kind, ref), options);
     case 'version_conflict':
-      return new SwarmError('version_conflict', SWARM_SENTENCES.outOfSequence, options);
+      return new SwarmError('version_conflict', SWARM_MESSAGES.outOfSequence, options);
     case 'name_conflict':
     case 'already_exists':
       return ref === undefined
@@ -66,7 +66,7 @@ function toDockerError(
             options,
           );
     case 'not_manager':
-      return new SwarmError('not_manager', SWARM_SENTENCES.notManager, options);
+      return new SwarmError('not_manager', SWARM_MESSAGES.notManager, options);
     case 'not_leader':
     case 'unavailable':
       return new SwarmError('unavailable', `${NO_LEADER} (${error.message})`, options);

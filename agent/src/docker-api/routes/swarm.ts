@@ -3,7 +3,7 @@ import {
   DockerSwarmJoin,
   DockerSwarmSpec,
   DockerSwarmUnlock,
-  SWARM_SENTENCES,
+  SWARM_MESSAGES,
   assertNoCaRotation,
   clusterToDocker,
   mergeSwarmSpec,
@@ -31,7 +31,7 @@ export function swarmRoutes(context: DockerApiContext): Route[] {
       path: '/swarm/leave',
       handle: async (exchange) => {
         if ((await context.node.info()).state === 'inactive') {
-          throw new SwarmError('not_manager', SWARM_SENTENCES.notInSwarm);
+          throw new SwarmError('not_manager', SWARM_MESSAGES.notInSwarm);
         }
         await context.node.leave({ force: exchange.flag('force') });
         exchange.sendEmpty(200);
@@ -55,7 +55,7 @@ export function swarmRoutes(context: DockerApiContext): Route[] {
         const body = parseBody(DockerSwarmUnlock, await exchange.requiredJson());
         const { state } = await context.node.info();
         if (state === 'inactive') {
-          throw new SwarmError('not_manager', SWARM_SENTENCES.notInSwarm);
+          throw new SwarmError('not_manager', SWARM_MESSAGES.notInSwarm);
         }
         if (state !== 'locked') {
           throw new SwarmError('already_exists', 'swarm is not locked');
@@ -92,7 +92,7 @@ function nodeOptionsOf(body: DockerSwarmJoin): NodeOptions {
 
 async function assertNotInSwarm({ node }: DockerApiContext): Promise<void> {
   if ((await node.info()).state !== 'inactive') {
-    throw new SwarmError('not_manager', SWARM_SENTENCES.alreadyInSwarm);
+    throw new SwarmError('not_manager', SWARM_MESSAGES.alreadyInSwarm);
   }
 }
 
@@ -163,7 +163,7 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
   await onManager(context, { kind: 'swarm' }, async (swarm) => {
     const cluster = await swarm.call('getCluster');
     if (cluster.version !== version) {
-      throw new SwarmError('version_conflict', SWARM_SENTENCES.outOfSequence);
+      throw new SwarmError('version_conflict', SWARM_MESSAGES.outOfSequence);
     }
     const desired = updateSwarmSpec(cluster.spec, body, cluster.caForceRotate);
     for (const role of ['worker', 'manager'] as const) {

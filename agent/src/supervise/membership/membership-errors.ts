@@ -1,4 +1,4 @@
-import { SWARM_SENTENCES } from '@skep/docker-api';
+import { SWARM_MESSAGES } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 
 function dockerError(message: string, dockerStatus: number): SwarmError {
@@ -14,7 +14,7 @@ export const MEMBERSHIP_ERRORS = {
       503,
     ),
   notLocked: () => dockerError('swarm is not locked', 409),
-  locked: () => dockerError(SWARM_SENTENCES.locked, 503),
+  locked: () => dockerError(SWARM_MESSAGES.locked, 503),
 };
 
 /** Returns Swarm's error message for a manager that tries to leave without `--force`. */
