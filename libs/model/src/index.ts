@@ -200,6 +200,7 @@ export {
   isTransferActive,
   volumeIdOf,
 } from './volume.ts';
+export { volumeClaimsOf, volumeOptionsDigest, type VolumeClaim } from './volume-claims.ts';
 export {
   CONCURRENT_WRITES_LABEL,
   DATA_DIRECTORIES_LABEL,
@@ -207,11 +208,9 @@ export {
   formatDataDirectories,
   isLabelSet,
   isNodeLocal,
-  volumeClaimsOf,
-  volumeOptionsDigest,
+  needsExclusiveWriter,
   volumeStorageOf,
-  type VolumeClaim,
-} from './volume-claims.ts';
+} from './volume-storage.ts';
 export {
   MANAGER_LEVEL,
   SESSION_LEVEL,

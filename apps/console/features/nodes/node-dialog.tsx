@@ -5,6 +5,8 @@ import { useTranslations } from 'use-intl';
 
 import { faultTolerance, faultToleranceWith, faultToleranceWithout, isEnded } from '@skep/reasons';
 
+import { isNodeLocal } from '@skep/model/volume-storage';
+
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { usePlacements } from '../../api/use-volumes.ts';
@@ -15,7 +17,7 @@ import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { offerUndo } from '../undo/offer.ts';
-import { boundServices, isNodeLocal } from '../volumes/copies.ts';
+import { boundServices } from '../volumes/copies.ts';
 import { DrainDialog } from './drain-dialog.tsx';
 
 export type NodeAction = 'drain' | 'pause' | 'active' | 'promote' | 'demote' | 'remove';

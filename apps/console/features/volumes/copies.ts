@@ -1,4 +1,5 @@
 import type { ResponseOf, VolumePlacementView, VolumeView } from '@skep/contract';
+import { isNodeLocal } from '@skep/model/volume-storage';
 import type { ViewState } from '@skep/reasons';
 
 /** A volume or data directory on one node. At least one of `host` and `placement` is set. */
@@ -51,10 +52,6 @@ export const copyState = (copy: VolumeCopy): ViewState => STATES[copyStateName(c
 export const isNodeLost = (placement: VolumePlacementView | undefined): boolean =>
   placement?.nodeState === 'down' || placement?.nodeState === 'removed';
 
-/** Whether the data exists on one node only. */
-export const isNodeLocal = (placement: VolumePlacementView | undefined): boolean =>
-  placement?.storage === 'local' || placement?.storage === 'device';
-
 /** Whether the cluster can only drop its record, because it cannot delete the files. */
 export const isForgettable = ({ placement }: VolumeCopy): boolean =>
   placement?.type === 'directory' || isNodeLost(placement);
@@ -76,8 +73,9 @@ export function otherCopies(
 /** Whether no reachable node has another current copy with data. */
 export function isOnlyCopy({ placement }: VolumeCopy, others: readonly VolumePlacementView[]): boolean {
   return (
+    placement !== undefined &&
     isNodeLocal(placement) &&
-    placement?.hasData !== false &&
+    placement.hasData !== false &&
     others.every((other) => other.state === 'stale' || other.hasData !== true || isNodeLost(other))
   );
 }

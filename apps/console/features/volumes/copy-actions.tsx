@@ -4,10 +4,11 @@ import { Suspense, lazy, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { VolumePlacementView } from '@skep/contract';
+import { isNodeLocal } from '@skep/model/volume-storage';
 
 import { Button } from '../../ui/controls/button.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { isForgettable, isNodeLocal, isNodeLost, otherCopies, type VolumeCopy } from './copies.ts';
+import { isForgettable, isNodeLost, otherCopies, type VolumeCopy } from './copies.ts';
 import type { CopyActionKind } from './copy-dialogs.tsx';
 
 const CopyDialog = lazy(() =>
@@ -33,7 +34,7 @@ function availableActions(
   others: readonly VolumePlacementView[],
 ): readonly CopyActionKind[] {
   const { placement } = copy;
-  const isLocal = isNodeLocal(placement);
+  const isLocal = placement !== undefined && isNodeLocal(placement);
   const isReachable = isLocal && !isNodeLost(placement);
   const isVolume = placement?.type === 'volume';
   const isStale = placement?.state === 'stale';

@@ -4,6 +4,7 @@ import { useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { VolumePlacementView } from '@skep/contract';
+import { isNodeLocal } from '@skep/model/volume-storage';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
@@ -16,14 +17,7 @@ import { useBytesText } from '../../ui/format/quantity.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import {
-  boundServices,
-  isNodeLocal,
-  isOnlyCopy,
-  restorePoints,
-  type RestorePoint,
-  type VolumeCopy,
-} from './copies.ts';
+import { boundServices, isOnlyCopy, restorePoints, type RestorePoint, type VolumeCopy } from './copies.ts';
 import { Passphrase, TargetNode, withFlags } from './transfer-fields.tsx';
 
 export type CopyActionKind = 'move' | 'use' | 'restore' | 'remove' | 'forget';
@@ -212,7 +206,8 @@ function RemovalWarnings({ copy, others }: Pick<CopyDialogProps, 'copy' | 'other
   const t = useTranslations('storage');
   const services = boundServices(copy.placement);
   const backup = copy.placement?.lastBackup;
-  const isCurrent = isNodeLocal(copy.placement) && copy.placement?.state !== 'stale';
+  const isCurrent =
+    copy.placement !== undefined && isNodeLocal(copy.placement) && copy.placement.state !== 'stale';
   return (
     <>
       {services.length === 0 ? null : (

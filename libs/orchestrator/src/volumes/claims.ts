@@ -1,7 +1,5 @@
 import {
-  CONCURRENT_WRITES_LABEL,
-  isLabelSet,
-  isNodeLocal,
+  needsExclusiveWriter,
   volumeClaimsOf,
   type Node,
   type Service,
@@ -57,16 +55,9 @@ export function concurrentTasks({ spec: { mode } }: Service): number {
   return mode.type === 'replicated-job' ? Math.min(mode.maxConcurrent, mode.totalCompletions) : 1;
 }
 
-/**
- * The volumes that an old and a new task must not write at the same time. Several replicas on one network volume write
- * concurrently anyway.
- */
+/** Returns the volumes that an old and a new task must not write at the same time. */
 export function exclusiveClaims(service: Service): readonly VolumeClaim[] {
-  if (isLabelSet(service.spec.labels, CONCURRENT_WRITES_LABEL)) {
-    return [];
-  }
-  const isSingle = !isGlobal(service) && concurrentTasks(service) <= 1;
   return serviceClaims(service).filter(
-    (claim) => claim.isWritable && (isNodeLocal(claim) || (claim.storage === 'network' && isSingle)),
+    ({ isWritable, storage }) => isWritable && needsExclusiveWriter(storage, service.spec),
   );
 }
