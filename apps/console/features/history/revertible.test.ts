@@ -27,11 +27,11 @@ test('recognizes revertible service, node and stack changes', () => {
 });
 
 test.each([
-  ['refused', { ...entry, outcome: 'denied' as const }],
+  ['a denied request', { ...entry, outcome: 'denied' as const }],
   ['a restart', { ...entry, action: 'service.restart' }],
-  ['no change at all', { ...entry, detail: 'to revision 3: no change' }],
-  ['labels, whose values are not on record', { ...node, detail: 'labels' }],
-  ['of an object without an id', { ...entry, target: { kind: 'service', name: 'web' } }],
+  ['a no-op', { ...entry, detail: 'to revision 3: no change' }],
+  ['a label change, whose values are not logged', { ...node, detail: 'labels' }],
+  ['a target without an id', { ...entry, target: { kind: 'service', name: 'web' } }],
 ])('is not revertible: %s', (_, other) => {
   expect(revertibleOf(other)).toBeUndefined();
 });

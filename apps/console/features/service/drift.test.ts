@@ -11,10 +11,10 @@ function plan(actions: readonly Partial<PlanAction>[], blockers: Plan['blockers'
 }
 
 const CASES: readonly (readonly [string, Partial<PlanAction>, unknown])[] = [
-  ['as the text says', { op: 'keep' }, undefined],
+  ['in sync with the Compose file', { op: 'keep' }, undefined],
   ['changed since', { op: 'update', changes }, { kind: 'fields', changes }],
-  ['other in nothing that people know', { op: 'update' }, undefined],
-  ['not in the text', { op: 'remove' }, { kind: 'unnamed' }],
+  ['updated without field changes', { op: 'update' }, undefined],
+  ['missing from the Compose file', { op: 'remove' }, { kind: 'unnamed' }],
 ];
 
 test.each(CASES)('reports the drift of a service that is %s', (_what, action, drift) => {

@@ -45,7 +45,7 @@ test.each([
     { state: 'failed', reason: { code: 'run.health' }, container: { containerId: 'c', exitCode: 137 } },
     'starting',
   ],
-  ['a job that was quick', { state: 'complete', container: { containerId: 'c', exitCode: 0 } }, 'running'],
+  ['a short job', { state: 'complete', container: { containerId: 'c', exitCode: 0 } }, 'running'],
 ])('reports the last step of a task that ended before it ran: %s', (_what, status, step) => {
   const ended = lifecycle(status, { endedAtMs: 11_500 });
   expect(ended).toEqual({ step, untilRunningMs: 1_500, runningMs: undefined });

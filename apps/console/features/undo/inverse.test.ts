@@ -26,9 +26,9 @@ const changed = { act: 'nothing', because: 'changed' } as const;
 
 test.each<[string, AppliedChange, CurrentState, Inverse]>([
   ['a scale', scaled, now({}), { act: 'scale', id: 'web', replicas: 3 }],
-  ['a scale that a colleague changed', scaled, now({ replicas: 9 }), changed],
+  ['a scale that was changed again', scaled, now({ replicas: 9 }), changed],
   ['a drain', drained, now({}), { act: 'availability', id: 'n1', availability: 'active' }],
-  ['a drain that somebody ended', drained, now({ availability: 'active' }), changed],
+  ['a drain of a reactivated node', drained, now({ availability: 'active' }), changed],
   ['a pause', paused, now({ state: 'paused' }), { act: 'rollout', id: 'web', verb: 'resume' }],
   [
     'a pause of a rollback',
@@ -36,11 +36,11 @@ test.each<[string, AppliedChange, CurrentState, Inverse]>([
     now({ state: 'rollback_paused' }),
     { act: 'rollout', id: 'web', verb: 'resume' },
   ],
-  ['a pause that another deploy ended', paused, now({}), changed],
+  ['a pause that a new deploy replaced', paused, now({}), changed],
   ['a resume', resumed, now({}), { act: 'rollout', id: 'web', verb: 'pause' }],
-  ['a resume whose update is through', resumed, now({ state: 'completed' }), changed],
-  ['a scale of what is gone', { ...scaled, id: 'x' }, now({}), { act: 'nothing', because: 'gone' }],
-  ['a drain of what is gone', { ...drained, id: 'x' }, now({}), { act: 'nothing', because: 'gone' }],
+  ['a resume of a completed update', resumed, now({ state: 'completed' }), changed],
+  ['a scale of a removed service', { ...scaled, id: 'x' }, now({}), { act: 'nothing', because: 'gone' }],
+  ['a drain of a removed node', { ...drained, id: 'x' }, now({}), { act: 'nothing', because: 'gone' }],
 ])('undoes %s only if nothing has superseded it', (_what, done, present, inverse) => {
   expect(inverseOf(done, present)).toEqual(inverse);
 });

@@ -10,10 +10,10 @@ const managing = { ...described, manager: { reachability: 'reachable' } };
 
 test.each([
   ['has a certificate only', node('unknown'), [], 'connected'],
-  ['has told of itself', node('unknown', described), ['connected'], 'working'],
-  ['works', node('ready', described), ['connected', 'working'], undefined],
+  ['has sent its description', node('unknown', described), ['connected'], 'working'],
+  ['is ready', node('ready', described), ['connected', 'working'], undefined],
   [
-    'works, and has yet to join the managers',
+    'is ready but not yet a Raft member',
     node('ready', described, 'manager'),
     ['connected', 'working'],
     'managing',

@@ -7,14 +7,14 @@ const send = { act: 'send', name: 'web', version: 7 };
 
 test.each([
   { what: 'one more', before: 4, wanted: 5, decision: send },
-  { what: 'half as many more', before: 4, wanted: 6, decision: send },
-  { what: 'more than that', before: 4, wanted: 7, decision: { act: 'ask' } },
-  { what: 'half as many', before: 4, wanted: 2, decision: send },
-  { what: 'fewer than that', before: 4, wanted: 1, decision: { act: 'ask' } },
-  { what: 'none', before: 1, wanted: 0, decision: { act: 'ask' } },
-  { what: 'twice as many', before: 1, wanted: 2, decision: { act: 'ask' } },
-  { what: 'the first', before: 0, wanted: 1, decision: { act: 'ask' } },
-  { what: 'there and back', before: 4, wanted: 4, decision: { act: 'nothing' } },
+  { what: 'up by 50%', before: 4, wanted: 6, decision: send },
+  { what: 'up by over 50%', before: 4, wanted: 7, decision: { act: 'ask' } },
+  { what: 'down by 50%', before: 4, wanted: 2, decision: send },
+  { what: 'down by over 50%', before: 4, wanted: 1, decision: { act: 'ask' } },
+  { what: 'to zero', before: 1, wanted: 0, decision: { act: 'ask' } },
+  { what: 'doubled', before: 1, wanted: 2, decision: { act: 'ask' } },
+  { what: 'from zero', before: 0, wanted: 1, decision: { act: 'ask' } },
+  { what: 'unchanged', before: 4, wanted: 4, decision: { act: 'nothing' } },
 ])('decides on scaling from $before to $wanted ($what)', ({ before, wanted, decision }) => {
   expect(decide({ before, wanted }, web(before), false)).toEqual(decision);
 });
