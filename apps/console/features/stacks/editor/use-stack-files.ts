@@ -130,7 +130,14 @@ export function useStackFiles(text: string, requested: readonly string[]): Stack
   const toBody = () =>
     Object.fromEntries(Object.entries(sent).map(([path, { bytes }]) => [path, toBase64(bytes)]));
   return {
-    ...{ environment, sent, refused: rejected, warnings, toBody, open, give: attach, remove },
+    environment,
+    sent,
+    refused: rejected,
+    warnings,
+    toBody,
+    open,
+    give: attach,
+    remove,
     key: `${String(version)} ${Object.keys(sent).join(' ')}`,
   };
 }

@@ -81,7 +81,8 @@ export function useStackPlan(
   }, [source, files.sent]);
   const values = { ...usedVariables(texts, files.environment), ...variables };
   const toBody = () => ({
-    ...{ source, variables: values },
+    source,
+    variables: values,
     ...(isReset ? { reset: true } : {}),
     // Without `files`, the stack keeps its stored files.
     ...(Object.keys(files.sent).length === 0 ? {} : { files: files.toBody() }),
@@ -115,7 +116,16 @@ export function useStackPlan(
   );
   const hasDeployError = deployProblems.length > 0;
   return {
-    ...{ planned: query, current, blockers, remarks, isTooLarge },
-    ...{ files, missing, texts, toBody, refuse: recordError, hasRefusal: hasDeployError },
+    planned: query,
+    current,
+    blockers,
+    remarks,
+    isTooLarge,
+    files,
+    missing,
+    texts,
+    toBody,
+    refuse: recordError,
+    hasRefusal: hasDeployError,
   };
 }

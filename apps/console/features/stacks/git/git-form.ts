@@ -78,7 +78,10 @@ export function toPatch(form: GitForm, view: StackGitView): BodyOf<'updateStackG
     JSON.stringify(before[key]) === JSON.stringify(after[key]) ? {} : { [key]: after[key] ?? null };
   return {
     ...(before.address === after.address ? {} : { address: after.address }),
-    ...{ ...change('ref'), ...change('paths'), ...change('secret'), ...change('pollIntervalMs') },
+    ...change('ref'),
+    ...change('paths'),
+    ...change('secret'),
+    ...change('pollIntervalMs'),
     ...(after.variables === undefined ? {} : { variables: after.variables }),
     ...(view.prune === form.isPruning ? {} : { prune: form.isPruning }),
   };
