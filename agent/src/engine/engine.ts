@@ -26,7 +26,6 @@ import type { SharedImages } from './api/shared-images.ts';
 import type { ImageApi } from './api/image-api.ts';
 import type { NetworkProvider } from './api/network-provider.ts';
 import { ImageBuilds } from './build/image-builds.ts';
-import { publishContainerEvent } from './container/container-creator.ts';
 import { mountSecretsRoot, unmountSecretsRoot } from './container/mounts/managed-files.ts';
 import { ContainerLifecycle } from './container/lifecycle/container-lifecycle.ts';
 import { ContainerManager } from './container/container-manager.ts';
@@ -60,6 +59,7 @@ import { EnginePaths } from './state/engine-paths.ts';
 import { EventBus } from './state/event-bus.ts';
 import { StateDb } from './state/state-db.ts';
 import { UserNamespaces } from './state/user-namespaces.ts';
+import { publishContainerEvent } from './state/container-events.ts';
 
 const CHECK_INTERVAL_MS = 2000;
 /** Number of containers to check before yielding to the event loop. */

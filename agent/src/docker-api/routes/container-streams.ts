@@ -6,8 +6,12 @@ import { encodeFrame, isAtLeast, parseRequestTimeMs, type ApiVersion } from '@sk
 import { sleep } from '@skep/io/timers';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 
-import type { ContainerStats, LogOptions, PathStat } from '../../engine/api/container-api.ts';
-import type { AttachedStreams } from '../../engine/api/engine-api.ts';
+import type {
+  AttachedStreams,
+  ContainerStats,
+  LogOptions,
+  PathStat,
+} from '../../engine/api/container-api.ts';
 import type { DockerApiContext } from '../context.ts';
 import { logDetails } from '../convert/log-details.ts';
 import { emptyStatsToDocker, statsToDocker, type DockerStats } from '../convert/stats-json.ts';

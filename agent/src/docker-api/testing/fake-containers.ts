@@ -3,6 +3,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { SwarmError } from '@skep/kernel';
 
 import type {
+  AttachedStreams,
   AttachOptions,
   ContainerApi,
   ContainerDetails,
@@ -18,7 +19,6 @@ import type {
   WaitCondition,
 } from '../../engine/api/container-api.ts';
 import type { ContainerConfig, ContainerUpdate } from '../../engine/api/container-config.ts';
-import type { AttachedStreams } from '../../engine/api/engine-api.ts';
 import { fakeStdin } from './fake-stdin.ts';
 
 interface Entry {

@@ -8,7 +8,6 @@ import type {
   HealthcheckConfig,
   InjectedFile,
 } from './container-config.ts';
-import type { AttachedStreams } from './engine-api.ts';
 import type { AttachedInterface, NetworkAttachment, PublishedPort } from './network-provider.ts';
 
 /** Container states, as Docker names them. */
@@ -181,6 +180,22 @@ export interface AttachOptions {
   readonly stdin?: boolean;
   readonly stdout?: boolean;
   readonly stderr?: boolean;
+}
+
+/**
+ * The standard streams of an attached process. With a terminal, all output arrives on `stdout` and `stderr` is
+ * undefined. A slow reader applies backpressure to the process: no output is dropped, and buffers are bounded.
+ */
+export interface AttachedStreams {
+  readonly stdout: Readable;
+  readonly stderr: Readable | undefined;
+  /**
+   * Undefined unless requested. Ending it closes the process's standard input. A buffer may be reused once its write
+   * callback has run.
+   */
+  readonly stdin: NodeJS.WritableStream | undefined;
+  /** Detaches and leaves the process running. Idempotent. */
+  detach(): void;
 }
 
 export type WaitCondition = 'not-running' | 'next-exit' | 'removed';

@@ -1,5 +1,3 @@
-import type { Readable } from 'node:stream';
-
 import type { HostMetrics } from '@skep/wire';
 
 import type { VolumeApi } from '../../volume/local/volume-api.ts';
@@ -102,20 +100,4 @@ export interface EventApi {
   recent(): readonly EngineEvent[];
   /** Publishes an event of another subsystem, such as networks or volumes. */
   publish(event: Omit<EngineEvent, 'timeMs' | 'timeNano'>): void;
-}
-
-/**
- * The standard streams of an attached process. With a terminal, all output arrives on `stdout` and `stderr` is
- * undefined. A slow reader applies backpressure to the process: no output is dropped, and buffers are bounded.
- */
-export interface AttachedStreams {
-  readonly stdout: Readable;
-  readonly stderr: Readable | undefined;
-  /**
-   * Undefined unless requested. Ending it closes the process's standard input. A buffer may be reused once its write
-   * callback has run.
-   */
-  readonly stdin: NodeJS.WritableStream | undefined;
-  /** Detaches and leaves the process running. Idempotent. */
-  detach(): void;
 }

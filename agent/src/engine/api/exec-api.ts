@@ -1,4 +1,4 @@
-import type { AttachedStreams } from './engine-api.ts';
+import type { AttachedStreams } from './container-api.ts';
 
 /** The options of `docker exec`. */
 export interface ExecConfig {

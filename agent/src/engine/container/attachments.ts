@@ -4,8 +4,7 @@ import { finished } from 'node:stream/promises';
 import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 
-import type { AttachOptions } from '../api/container-api.ts';
-import type { AttachedStreams } from '../api/engine-api.ts';
+import type { AttachedStreams, AttachOptions } from '../api/container-api.ts';
 import { openAttachSocket } from '../runtime/attach-socket.ts';
 import { isAlive, type ContainerEntry } from '../state/container-record.ts';
 import type { EnginePaths } from '../state/engine-paths.ts';

@@ -41,6 +41,7 @@ import { checkLimits, checkLogging } from './config/limit-checks.ts';
 import { mergeAttachments } from './network/references.ts';
 import { checkUserMode } from './config/userns-mode.ts';
 import { bindSourceOf } from './config/docker-socket.ts';
+import { publishContainerEvent } from '../state/container-events.ts';
 
 const NAME_ATTEMPTS_MAX = 20;
 
@@ -121,22 +122,6 @@ function makeRecord(parts: RecordParts): ContainerRecord {
     state: INITIAL_STATE,
     network: undefined,
   };
-}
-
-/** Publishes a container event with the container's labels, name and image. */
-export function publishContainerEvent(
-  context: Pick<EngineContext, 'events'>,
-  entry: ContainerEntry,
-  action: string,
-  attributes: Readonly<Record<string, string>> = {},
-): void {
-  const { record } = entry;
-  context.events.publish({
-    kind: 'container',
-    action,
-    actorId: record.id,
-    attributes: { ...record.effective.labels, image: record.config.image, name: record.name, ...attributes },
-  });
 }
 
 function chooseName(context: EngineContext, given: string | undefined): string {

@@ -5,6 +5,7 @@ import type { TaskMetrics } from '@skep/wire';
 
 import { directoryBytes } from '../../volume/local/local-volumes.ts';
 import type {
+  AttachedStreams,
   AttachOptions,
   ContainerApi,
   ContainerDetails,
@@ -20,7 +21,6 @@ import type {
   WaitCondition,
 } from '../api/container-api.ts';
 import type { ContainerConfig, ContainerUpdate, InjectedFile } from '../api/container-config.ts';
-import type { AttachedStreams } from '../api/engine-api.ts';
 import { parseLink } from '../api/link.ts';
 import type {
   AttachedInterface,
@@ -39,7 +39,7 @@ import { Attachments } from './attachments.ts';
 import { FileAccessor } from './file-accessor.ts';
 import { getArchive, putArchive, statArchivePath } from './rootfs/archive.ts';
 import { exitStatusOf } from './process/control.ts';
-import { createContainer, publishContainerEvent } from './container-creator.ts';
+import { createContainer } from './container-creator.ts';
 import { listChanges } from './rootfs/diff.ts';
 import { writeNetworkFiles } from './mounts/managed-files.ts';
 import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
@@ -50,7 +50,7 @@ import { profileRequest } from './config/apparmor-options.ts';
 import { toDetails, toSummary } from './container-views.ts';
 import { observeHostLimits } from './config/host-limits.ts';
 import { acceptUpdate, liftPidsLimit } from './container-update.ts';
-import { publishNetworkEvents } from '../state/container-events.ts';
+import { publishContainerEvent, publishNetworkEvents } from '../state/container-events.ts';
 import { canonicalReference, mergeAttachments } from './network/references.ts';
 import { cgroupPids, readProcessTable } from './monitor/process-table.ts';
 

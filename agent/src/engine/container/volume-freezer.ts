@@ -6,8 +6,8 @@ import { unlessAborted } from '../../volume/local/volume-gate.ts';
 import { isAlive, volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { freeze, thaw } from './process/control.ts';
-import { publishContainerEvent } from './container-creator.ts';
 import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
+import { publishContainerEvent } from '../state/container-events.ts';
 
 /** The key of the ids of the frozen containers in the state database. */
 const MARKER = 'frozen-containers';

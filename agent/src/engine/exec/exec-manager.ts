@@ -8,7 +8,6 @@ import { SwarmError, defined, newHexId } from '@skep/kernel';
 
 import type { ExecApi, ExecConfig, ExecDetails, StartedExec } from '../api/exec-api.ts';
 import { requireRunning } from '../container/process/control.ts';
-import { publishContainerEvent } from '../container/container-creator.ts';
 import { writeControl } from '../container/logs/log-reader.ts';
 import { cgroupPids } from '../container/monitor/process-table.ts';
 import { startFailureExitCode } from '../container/process/runtime-errors.ts';
@@ -21,6 +20,7 @@ import { BoundedOutput } from './bounded-output.ts';
 import { buildExecProcess } from './exec-process.ts';
 import { checkExecutable } from './executable-lookup.ts';
 import { killTree, signalTree, type ProcessTree } from './process-tree.ts';
+import { publishContainerEvent } from '../state/container-events.ts';
 
 const EXECS_MAX = 10_000;
 const EXITED_RETENTION_MS = 5 * 60_000;

@@ -43,7 +43,6 @@ import type {
   RegistryCredentials,
 } from '../api/image-api.ts';
 import type { ResolvedImage } from '../api/shared-images.ts';
-import { publishContainerEvent } from '../container/container-creator.ts';
 import { mountPointPaths } from '../container/rootfs/diff.ts';
 import { imageIdsOf, isAlive } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
@@ -54,6 +53,7 @@ import { planRemoval } from './image-removal.ts';
 import { toImageDetails, toImageSummary } from './image-views.ts';
 import { withDownload } from './url-source.ts';
 import { platformsOf, registryVolumes } from './remote-config.ts';
+import { publishContainerEvent } from '../state/container-events.ts';
 
 const SAVED_IMAGES_MAX = 10_000;
 const CONFIG_TIMEOUT_MS = 10_000;

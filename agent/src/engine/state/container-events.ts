@@ -1,6 +1,23 @@
 import type { AttachedInterface } from '../api/network-provider.ts';
-import type { ContainerRecord } from './container-record.ts';
+import type { ContainerEntry, ContainerRecord } from './container-record.ts';
 import type { EventBus } from './event-bus.ts';
+import type { EngineContext } from './engine-context.ts';
+
+/** Publishes a container event with the container's labels, name and image. */
+export function publishContainerEvent(
+  context: Pick<EngineContext, 'events'>,
+  entry: ContainerEntry,
+  action: string,
+  attributes: Readonly<Record<string, string>> = {},
+): void {
+  const { record } = entry;
+  context.events.publish({
+    kind: 'container',
+    action,
+    actorId: record.id,
+    attributes: { ...record.effective.labels, image: record.config.image, name: record.name, ...attributes },
+  });
+}
 
 /** Publishes a connect or disconnect event for each of a container's networks. */
 export function publishAllNetworkEvents(

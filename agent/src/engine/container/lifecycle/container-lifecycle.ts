@@ -18,14 +18,13 @@ import {
   signalContainer,
   thaw,
 } from '../process/control.ts';
-import { publishContainerEvent } from '../container-creator.ts';
 import { storeFiles } from '../mounts/managed-files.ts';
 import { ContainerRemoval } from './container-removal.ts';
 import { startProcess } from '../process/start.ts';
 import { teardown } from '../process/teardown.ts';
 import { ExitWaiters } from './exit-waiters.ts';
 import { prepareProcess, takeProcess, discardPreparedProcess } from '../process/prepared-processes.ts';
-import { publishAllNetworkEvents } from '../../state/container-events.ts';
+import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
 import { oomStateAtExit, unreportedOomMs } from '../monitor/oom-monitor.ts';
 import { decideRestart } from './restart-policy.ts';
 import { startFailureExitCode } from '../process/runtime-errors.ts';

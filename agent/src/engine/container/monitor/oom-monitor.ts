@@ -7,7 +7,7 @@ import { cgroupDirectory } from '../../runtime/cgroup-host.ts';
 import { readOomKills } from '../../runtime/container-usage.ts';
 import type { ContainerEntry, RunState } from '../../state/container-record.ts';
 import { cgroupsPathOf, type EngineContext } from '../../state/engine-context.ts';
-import { publishContainerEvent } from '../container-creator.ts';
+import { publishContainerEvent } from '../../state/container-events.ts';
 
 const OOM_FILE = 'oom';
 /** One kill causes several notifications. */
