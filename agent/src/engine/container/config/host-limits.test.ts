@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
-import { canWeighBlockIo } from './host-limits.ts';
+import { canWeighBlockIo, observeHostLimits } from './host-limits.ts';
 
 test.each([
   ['no scheduler has weights', [], false],
@@ -21,6 +21,20 @@ test.each([
     expect(canWeighBlockIo({ version: 2, hierarchies: { unified: root }, hasMixedControllers: false })).toBe(
       expected,
     );
+  } finally {
+    rmSync(root, { recursive: true });
+  }
+});
+
+test('caches the limits per cgroup setup, and finds no I/O weights without a blkio hierarchy', () => {
+  const root = mkdtempSync(join(tmpdir(), 'skep-limits-'));
+  try {
+    writeFileSync(join(root, 'blkio.weight'), '');
+    const withBlkio = { version: 1, hierarchies: { blkio: root }, hasMixedControllers: false } as const;
+    const limits = observeHostLimits(withBlkio);
+    expect(limits.canWeighBlockIo).toBe(true);
+    expect(observeHostLimits({ ...withBlkio, hierarchies: {} }).canWeighBlockIo).toBe(false);
+    expect(observeHostLimits(withBlkio)).toBe(limits);
   } finally {
     rmSync(root, { recursive: true });
   }

@@ -8,17 +8,18 @@ import type { HostLimits } from './limit-checks.ts';
 const CPUS_ONLINE = '/sys/devices/system/cpu/online';
 const MEMORY_NODES_ONLINE = '/sys/devices/system/node/online';
 
-let observed: HostLimits | undefined;
+const cache = new WeakMap<CgroupHost, HostLimits>();
 
-/** Detects the CPUs, memory nodes and limits that the host supports. */
+/** Detects the CPUs, memory nodes and limits that the host supports. They do not change, so the result is cached. */
 export function observeHostLimits(cgroups: CgroupHost): HostLimits {
-  observed ??= {
+  const limits = cache.get(cgroups) ?? {
     cpuCount: cpus().length,
     cpusOnline: readList(CPUS_ONLINE),
     memoryNodesOnline: readList(MEMORY_NODES_ONLINE),
     canWeighBlockIo: canWeighBlockIo(cgroups),
   };
-  return observed;
+  cache.set(cgroups, limits);
+  return limits;
 }
 
 function readList(path: string): string {
@@ -31,7 +32,8 @@ function readList(path: string): string {
  */
 export function canWeighBlockIo({ version, hierarchies }: CgroupHost): boolean {
   if (version === 1) {
-    return existsSync(join(hierarchies['blkio'] ?? '/nonexistent', 'blkio.weight'));
+    const blkio = hierarchies['blkio'];
+    return blkio !== undefined && existsSync(join(blkio, 'blkio.weight'));
   }
   const root = hierarchies['unified'] ?? '';
   const below = ['system.slice', 'init.scope', 'user.slice'].flatMap((group) =>
