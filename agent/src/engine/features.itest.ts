@@ -261,7 +261,9 @@ test('commits, pushes, pulls and runs an image', async () => {
   const reference = `${registry.domain}/made/here:1`;
   const imageId = await images.commit(id, {
     reference,
-    ...{ changes: ['CMD ["cat", "/note"]', 'LABEL a=b'], message: 'a note', author: 'Ada <ada@example.org>' },
+    changes: ['CMD ["cat", "/note"]', 'LABEL a=b'],
+    message: 'a note',
+    author: 'Ada <ada@example.org>',
   });
   expect(await images.inspect(imageId)).toMatchObject({ comment: 'a note', author: 'Ada <ada@example.org>' });
   expect((await images.history(imageId))[0]).toMatchObject({ id: imageId, comment: 'a note' });

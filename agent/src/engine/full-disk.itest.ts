@@ -129,8 +129,14 @@ describe.each(DISKS)('$name', ({ mount, fill: script }) => {
     network.write('old', { isDurable: true });
     const identity = new IdentityStore(join(disk.root, 'node'), 0);
     const state = (nodeId: string): MembershipState => ({
-      ...{ v: 1, nodeId, clusterId: 'c', role: 'worker', managers: [] },
-      ...{ advertiseAddr: '10.0.0.1', dataPathPort: 4789, listenAddr: '' },
+      v: 1,
+      nodeId,
+      clusterId: 'c',
+      role: 'worker',
+      managers: [],
+      advertiseAddr: '10.0.0.1',
+      dataPathPort: 4789,
+      listenAddr: '',
     });
     const tls = (age: string) => ({ certificatePem: age, keyPem: age, caPem: 'ca' });
     await identity.writeState(state('old'));

@@ -57,7 +57,9 @@ export function planOptions(build: Build, bases = new Map<string, Promise<Stored
   const hostPlatform = platformFromNodeArch(process.arch);
   const platform = platformText === '' ? undefined : unwrap(parsePlatform(platformText));
   return {
-    ...{ target, hostPlatform, platform },
+    target,
+    hostPlatform,
+    platform,
     buildArgs: new Map(Object.entries(buildArgs)),
     allowsHostNetwork: request.allowsHostNetwork === true || request.networkMode === 'host',
     contexts: new Map(

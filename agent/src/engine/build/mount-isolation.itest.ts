@@ -45,7 +45,9 @@ describe('isolation from the host', () => {
     return fixture.engine.builds
       .build({
         source: { kind: 'archive', archive: Readable.from([context]) },
-        ...{ dockerfileText: lines.join('\n'), networkMode: 'none', tags },
+        dockerfileText: lines.join('\n'),
+        networkMode: 'none',
+        tags,
         onEvent: (event) => {
           output += event.kind === 'output' ? event.text : '';
         },
@@ -138,7 +140,9 @@ describe('isolation from the host', () => {
       const { containers } = fixture.engine;
       const script = 'test -c /dev/null && test -d /proc/self && ! test -L /dev && test -L /etc/mtab';
       const { id } = await containers.create({
-        ...{ image: 'links-as-mount-points', runtime, network: { mode: 'none' } },
+        image: 'links-as-mount-points',
+        runtime,
+        network: { mode: 'none' },
         cmd: ['sh', '-c', script],
       });
       await containers.start(id);

@@ -24,8 +24,14 @@ export function parseModeChange(text: string): ModeChange {
     actions.reduce((mode, { mask, operator, letters }) => {
       const copied = (shift: number): number => ((mode >> shift) & 7) * 0o111;
       const bits = unionOf(letters, {
-        ...{ r: 0o444, w: 0o222, x: 0o111, s: 0o6000, t: 0o1000 },
-        ...{ u: copied(6), g: copied(3), o: copied(0) },
+        r: 0o444,
+        w: 0o222,
+        x: 0o111,
+        s: 0o6000,
+        t: 0o1000,
+        u: copied(6),
+        g: copied(3),
+        o: copied(0),
         X: isDirectory || (original & 0o111) !== 0 ? 0o111 : 0,
       });
       return operator === '-'

@@ -121,7 +121,11 @@ function mountOf(
       const name = options.text('id') || posix.join(options.text('target'), '.');
       const namespace = buildArgs.get('BUILDKIT_CACHE_MOUNT_NS');
       return {
-        ...{ type, target: target(), isReadOnly, sharing: options.sharing, ...options.access('755') },
+        type,
+        target: target(),
+        isReadOnly,
+        sharing: options.sharing,
+        ...options.access('755'),
         id: namespace === undefined ? name : `${namespace}/${name}`,
         input: options.text('from') === '' ? undefined : input,
       };

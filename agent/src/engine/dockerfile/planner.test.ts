@@ -9,12 +9,10 @@ import { planBuild } from './planner.ts';
 
 async function plan(text: string, resolved: string[] = []): Promise<BuildPlan> {
   return planBuild(parseDockerfile(text), {
-    ...{
-      target: '',
-      buildArgs: new Map(),
-      contexts: new Map([['extra', undefined]]),
-      allowsHostNetwork: false,
-    },
+    target: '',
+    buildArgs: new Map(),
+    contexts: new Map([['extra', undefined]]),
+    allowsHostNetwork: false,
     hostPlatform: { os: 'linux', architecture: 'amd64' },
     platform: undefined,
     resolveImage: (id, platform) => {

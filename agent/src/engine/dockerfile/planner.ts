@@ -138,7 +138,10 @@ class Planner {
     const start = { text: from.text, title: `FROM ${base.name}`, lines: from.lines };
     const isFiles = base.source.kind === 'context';
     const stage: Stage = {
-      ...{ index, name, from: start, config: state.config },
+      index,
+      name,
+      from: start,
+      config: state.config,
       base: isFiles ? { kind: 'scratch' } : base.source,
       steps: isFiles ? [copyOfContext(base.source, start), ...steps] : steps,
     };

@@ -13,7 +13,7 @@ import { cgroupPids } from '../container/monitor/process-table.ts';
 import { startFailureExitCode } from '../container/process/runtime-errors.ts';
 import { runConmonExec, runPipedExec, type RunningExec } from '../runtime/exec-session.ts';
 import type { OciProcess, OciSpec } from '../runtime/oci-types.ts';
-import { readInRoot, statInRoot } from '../runtime/system-calls.ts';
+import { statInRoot } from '../runtime/system-calls.ts';
 import { volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
 import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { BoundedOutput } from './bounded-output.ts';
@@ -21,10 +21,10 @@ import { buildExecProcess } from './exec-process.ts';
 import { checkExecutable } from './executable-lookup.ts';
 import { killTree, signalTree, type ProcessTree } from './process-tree.ts';
 import { publishContainerEvent } from '../state/container-events.ts';
+import { readUserDatabase } from '../container/process/container-spec.ts';
 
 const EXECS_MAX = 10_000;
 const EXITED_RETENTION_MS = 5 * 60_000;
-const PASSWD_BYTES_MAX = 1024 * 1024;
 const OUTPUT_BYTES_MAX_DEFAULT = 64 * 1024;
 /** Grace period after SIGHUP before the processes are killed. */
 const HANG_UP_MS = 5_000;
@@ -232,9 +232,7 @@ export class ExecManager implements ExecApi {
         endsWithEngine: options.endsWithEngine ?? false,
       };
       const usesConmon = tty || !options.attach;
-      const running = usesConmon
-        ? await runConmonExec(request, options.attach, () => undefined)
-        : await runPipedExec(request);
+      const running = usesConmon ? await runConmonExec(request, options.attach) : await runPipedExec(request);
       exec.pid = running.pid;
       publishContainerEvent(this.#context, container, `exec_start: ${exec.config.cmd.join(' ')}`, {
         execID: exec.id,
@@ -277,10 +275,7 @@ export class ExecManager implements ExecApi {
       defined({
         config: exec.config,
         container: spec.process,
-        users: {
-          passwd: needsUsers ? readInRoot(root, '/etc/passwd', PASSWD_BYTES_MAX) : '',
-          group: needsUsers ? readInRoot(root, '/etc/group', PASSWD_BYTES_MAX) : '',
-        },
+        users: needsUsers ? readUserDatabase(root) : { passwd: '', group: '' },
         availableCapabilities: this.#context.availableCapabilities,
         consoleSize: size,
         groupAdd: container.record.config.security?.groupAdd,

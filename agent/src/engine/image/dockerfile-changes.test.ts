@@ -40,7 +40,11 @@ describe('changes of docker commit and docker import', () => {
       {
         healthcheck: {
           test: ['CMD-SHELL', 't --u || exit 1'],
-          ...{ intervalMs: 90_000, timeoutMs: 2000, startPeriodMs: 3000, startIntervalMs: 4000, retries: 5 },
+          intervalMs: 90_000,
+          timeoutMs: 2000,
+          startPeriodMs: 3000,
+          startIntervalMs: 4000,
+          retries: 5,
         },
       },
     ],

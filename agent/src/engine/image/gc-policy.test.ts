@@ -4,7 +4,11 @@ import { describe, expect, test } from 'vitest';
 import { nextToCollect, usedPercent, type CollectableImage } from './gc-policy.ts';
 
 const IMAGE: CollectableImage = {
-  ...{ id: 'a', isInUse: false, isDangling: false, isFetchable: true, lastUsedAtMs: 0 },
+  id: 'a',
+  isInUse: false,
+  isDangling: false,
+  isFetchable: true,
+  lastUsedAtMs: 0,
 };
 const LIMITS = { nowMs: 1000, minAgeMs: 100 };
 

@@ -408,7 +408,11 @@ export class ImageManager implements ImageApi {
       const layers = image.manifest.layers;
       const createdBy = effective.cmd.join(' ');
       const committed = await addImageLayer(this.#context.images, {
-        ...{ tar, base, options, layers, createdBy },
+        tar,
+        base,
+        options,
+        layers,
+        createdBy,
         author: options.author ?? '',
       });
       const imageRef = this.#publishTag(committed.id, options.reference);

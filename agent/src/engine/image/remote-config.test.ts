@@ -10,14 +10,16 @@ test('the volumes of a multi-platform image come from the config for this host, 
   const platform = platformFromNodeArch(process.arch);
   const documents: Record<string, { readonly mediaType?: string; readonly [key: string]: unknown }> = {
     latest: {
-      ...{ schemaVersion: 2, mediaType: MEDIA_TYPES.ociIndex },
+      schemaVersion: 2,
+      mediaType: MEDIA_TYPES.ociIndex,
       manifests: [
         { ...entry('0', MEDIA_TYPES.ociManifest), platform: { os: 'windows', architecture: 'amd64' } },
         { ...entry('1', MEDIA_TYPES.ociManifest), platform },
       ],
     },
     [digestOf('1')]: {
-      ...{ schemaVersion: 2, mediaType: MEDIA_TYPES.ociManifest },
+      schemaVersion: 2,
+      mediaType: MEDIA_TYPES.ociManifest,
       config: entry('2', 'application/vnd.oci.image.config.v1+json'),
       layers: [entry('3', 'application/vnd.oci.image.layer.v1.tar+gzip')],
     },

@@ -14,6 +14,7 @@ import { runSync } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
 import { MS_BIND, MS_PRIVATE, mount } from './system-calls.ts';
+import { isErrno } from '@skep/oci';
 
 const CGROUP_ROOT = '/sys/fs/cgroup';
 const CGROUP2_MAGIC = 0x63677270;
@@ -182,8 +183,8 @@ function removeCgroupTree(directory: string): boolean {
     rmdirSync(directory);
     return true;
   } catch (error: unknown) {
-    if (error instanceof Error && 'code' in error && (error.code === 'EBUSY' || error.code === 'ENOENT')) {
-      return error.code === 'ENOENT';
+    if (isErrno(error, 'EBUSY') || isErrno(error, 'ENOENT')) {
+      return isErrno(error, 'ENOENT');
     }
     throw error;
   }
@@ -195,7 +196,7 @@ function killProcess(pid: number): void {
       process.kill(pid, 'SIGKILL');
     }
   } catch (error: unknown) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) {
+    if (!isErrno(error, 'ESRCH')) {
       throw error;
     }
   }

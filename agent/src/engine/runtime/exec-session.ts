@@ -121,11 +121,7 @@ function failedExecCode(runtimeLog: string): number {
  * Runs an exec under a dedicated conmon, which owns its terminal (if any) and records its exit code even if this
  * process is gone.
  */
-export async function runConmonExec(
-  request: ExecRequest,
-  attach: boolean,
-  onExit: (exitCode: number) => void,
-): Promise<RunningExec> {
+export async function runConmonExec(request: ExecRequest, attach: boolean): Promise<RunningExec> {
   const processPath = await prepareDirectory(request);
   const { directory, runtime } = request;
   const child = spawn(request.conmonPath, conmonExecArguments(request, processPath, attach), {
@@ -167,10 +163,7 @@ export async function runConmonExec(
     await rm(directory, { recursive: true, force: true });
     throw new SwarmError('invalid_argument', `OCI runtime exec failed: ${response.message ?? runtime.name}`);
   }
-  const exitCode = waitForExit(request).then((code) => {
-    onExit(code);
-    return code;
-  });
+  const exitCode = waitForExit(request);
   const empty = { stdout: emptyStream(), stderr: undefined, stdin: undefined, detach: () => undefined };
   return { ...(streams ?? empty), exitCode, pid, kill: () => undefined };
 }

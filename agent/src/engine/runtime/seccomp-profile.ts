@@ -57,9 +57,9 @@ const ALLOWED: Readonly<Record<string, string>> = {
     eventfd2 poll ppoll ppoll_time64 pselect6 pselect6_time64 select _newselect signalfd signalfd4 timerfd_create
     timerfd_gettime timerfd_gettime64 timerfd_settime timerfd_settime64 inotify_add_watch inotify_init inotify_init1
     inotify_rm_watch fanotify_mark`,
-  memory: `brk get_mempolicy_unused madvise map_shadow_stack membarrier memfd_create memfd_secret mincore mlock mlock2
+  memory: `brk madvise map_shadow_stack membarrier memfd_create memfd_secret mincore mlock mlock2
     mlockall mmap mmap2 mprotect mremap mseal msync munlock munlockall munmap pkey_alloc pkey_free pkey_mprotect
-    process_madvise_unused process_mrelease remap_file_pages`,
+    process_mrelease remap_file_pages`,
   processes: `capget capset execve execveat exit exit_group fork getegid getegid32 geteuid geteuid32 getgid getgid32
     getgroups getgroups32 getpgid getpgrp getpid getppid getpriority getresgid getresgid32 getresuid getresuid32
     getrlimit get_robust_list getrusage getsid gettid get_thread_area getuid getuid32 kill pidfd_open pidfd_send_signal
@@ -95,9 +95,6 @@ const BY_ARCHITECTURE: Readonly<Record<string, string>> = {
   s390x: 's390_pci_mmio_read s390_pci_mmio_write s390_runtime_instr',
 };
 
-/** Marks placeholders in the tables above, which are not allowed. */
-const UNUSED_SUFFIX = '_unused';
-
 /** The system calls that each capability adds. */
 const BY_CAPABILITY: Readonly<Record<string, string>> = {
   CAP_DAC_READ_SEARCH: 'open_by_handle_at',
@@ -128,11 +125,11 @@ const ARCHITECTURES: Readonly<Record<string, readonly string[]>> = {
 };
 
 function words(text: string): string[] {
-  return text.split(/\s+/).filter((word) => word !== '' && !word.endsWith(UNUSED_SUFFIX));
+  return text.split(/\s+/).filter((word) => word !== '');
 }
 
 /** Caches the last result, because most containers on a host need the same profile. */
-let latest: { readonly asked: string; readonly section: SeccompSection } | undefined;
+let latest: { readonly key: string; readonly section: SeccompSection } | undefined;
 
 /**
  * Returns the default seccomp profile, which matches Docker's. It allows what ordinary programs need, and fails
@@ -141,8 +138,8 @@ let latest: { readonly asked: string; readonly section: SeccompSection } | undef
  */
 export function defaultSeccomp(architecture: string, capabilities: readonly string[]): SeccompSection {
   const key = [architecture, ...capabilities].join(' ');
-  if (latest?.asked !== key) {
-    latest = { asked: key, section: buildDefault(architecture, capabilities) };
+  if (latest?.key !== key) {
+    latest = { key, section: buildDefault(architecture, capabilities) };
   }
   return latest.section;
 }

@@ -74,8 +74,10 @@ test('converts CDI edits to environment, devices, mounts and hooks', () => {
     ],
     mounts: [
       {
-        ...{ destination: '/usr/lib/libcuda.so', source: '/usr/lib/libcuda.so' },
-        ...{ type: 'bind', options: ['rbind', 'ro'] },
+        destination: '/usr/lib/libcuda.so',
+        source: '/usr/lib/libcuda.so',
+        type: 'bind',
+        options: ['rbind', 'ro'],
       },
     ],
     hooks: { createContainer: [{ path: '/usr/bin/nvidia-cdi-hook', args: ['x', 'update-ldcache'] }] },

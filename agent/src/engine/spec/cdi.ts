@@ -102,7 +102,9 @@ export function mergeDeviceEdits(edits: readonly CdiEdits[]): DeviceEdits {
     env: edits.flatMap(({ env = [] }) => env),
     devices: edits.flatMap(({ deviceNodes = [] }) =>
       deviceNodes.map(({ path, hostPath = path, permissions = 'rwm' }) => ({
-        ...{ pathOnHost: hostPath, pathInContainer: path, permissions },
+        pathOnHost: hostPath,
+        pathInContainer: path,
+        permissions,
       })),
     ),
     mounts: edits.flatMap(({ mounts = [] }) => mounts.map(toMount)),

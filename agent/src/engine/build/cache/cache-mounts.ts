@@ -76,7 +76,12 @@ export class CacheMounts {
       return present;
     });
     return Object.entries(index).map(([id, { sizeBytes = 0, ...entry }]) => ({
-      ...{ id, kind: 'mount', parent: undefined, isInUse: isInUse(id), isShared: false, sizeBytes },
+      id,
+      kind: 'mount',
+      parent: undefined,
+      isInUse: isInUse(id),
+      isShared: false,
+      sizeBytes,
       ...entry,
     }));
   }

@@ -56,7 +56,13 @@ export class ContextCopies {
 
   records(): readonly BuildCacheRecord[] {
     return [...this.#idle].map(([id, { sizeBytes, createdAtMs, lastUsedAtMs, usageCount }]) => ({
-      ...{ id, sizeBytes, createdAtMs, lastUsedAtMs, usageCount, isInUse: false, isShared: false },
+      id,
+      sizeBytes,
+      createdAtMs,
+      lastUsedAtMs,
+      usageCount,
+      isInUse: false,
+      isShared: false,
       kind: 'context',
       parent: undefined,
       description: 'local source for context',

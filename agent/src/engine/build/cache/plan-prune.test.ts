@@ -7,8 +7,16 @@ const id = (digit: string): string => digit.repeat(64);
 
 describe('pruning', () => {
   const records = [100, 10, 0, 6].map((sizeBytes, index) => ({
-    ...{ id: id(String(index + 1)), kind: 'step' as const, parent: undefined, description: '' },
-    ...{ isInUse: false, isShared: false, sizeBytes, createdAtMs: 0, lastUsedAtMs: index, usageCount: 1 },
+    id: id(String(index + 1)),
+    kind: 'step' as const,
+    parent: undefined,
+    description: '',
+    isInUse: false,
+    isShared: false,
+    sizeBytes,
+    createdAtMs: 0,
+    lastUsedAtMs: index,
+    usageCount: 1,
   }));
   const plan = { all: true, keepBytes: 0, isPrunable: () => true };
 

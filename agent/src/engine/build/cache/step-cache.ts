@@ -104,7 +104,11 @@ export class StepCache {
     const shared = new Set(this.#images.list().flatMap(({ config }) => chainIds(config.diffIds)));
     return [...this.#records].map(
       ([id, { result, chainId, parent, description, lastUsedAtMs, usageCount }]) => ({
-        ...{ id, parent, description, lastUsedAtMs, usageCount },
+        id,
+        parent,
+        description,
+        lastUsedAtMs,
+        usageCount,
         kind: 'step',
         isInUse: isInUse(id),
         isShared: shared.has(chainId),

@@ -58,7 +58,12 @@ export async function runCommand(
   const id = newHexId(randomBytes);
   const runtime = present(context.runtimes.get(context.defaultRuntime), 'the default runtime');
   const spec = runSpec(context, {
-    ...{ id, rootfs, operation, env, user, mounts },
+    id,
+    rootfs,
+    operation,
+    env,
+    user,
+    mounts,
     isIsolated: network.isIsolated === true,
     resources: request.resources ?? {},
   });

@@ -226,7 +226,9 @@ export function injectedFileMounts(paths: ContainerPaths, files: readonly Inject
       const source = join(paths.files, file.storedAs);
       const isProgram = (statSync(source).mode & 0o111) !== 0;
       return {
-        ...{ destination: file.target, type: 'bind', source },
+        destination: file.target,
+        type: 'bind',
+        source,
         options: isProgram ? options : [...options, 'noexec'],
       };
     }),

@@ -5,6 +5,7 @@ import { processStartTicks, setFrozen } from '../../runtime/oci-runtime.ts';
 import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
 import { cgroupsPathOf, type EngineContext } from '../../state/engine-context.ts';
 import { parseSignal } from '../../state/signals.ts';
+import { isErrno } from '@skep/oci';
 
 export const SIGKILL = 9;
 /** INT, QUIT, ABRT, KILL and TERM request termination. Other signals may have application-defined meanings. */
@@ -25,7 +26,7 @@ export function signalContainer(entry: ContainerEntry, signal: number): void {
   try {
     process.kill(pid, signal);
   } catch (error: unknown) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) {
+    if (!isErrno(error, 'ESRCH')) {
       throw error;
     }
   }

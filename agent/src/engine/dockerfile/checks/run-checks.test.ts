@@ -9,7 +9,10 @@ async function check(text: string, buildArgs: Record<string, string> = {}): Prom
   const hostPlatform = { os: 'linux', architecture: 'amd64' };
   const config = { ...EMPTY_IMAGE_CONFIG, ...hostPlatform, env: ['APP=/app'] };
   const analysis = await analyze(parseDockerfile(text), {
-    ...{ target: '', hostPlatform, platform: undefined, allowsHostNetwork: false },
+    target: '',
+    hostPlatform,
+    platform: undefined,
+    allowsHostNetwork: false,
     contexts: new Map([['linked', undefined]]),
     buildArgs: new Map(Object.entries(buildArgs)),
     resolveImage: (id) => Promise.resolve({ id, config }),
