@@ -42,16 +42,19 @@ export function findRuntimes(
 export function chooseRuntime(choice: {
   readonly paths: EnginePaths;
   readonly runtimes: ReadonlyMap<string, OciRuntime>;
-  readonly wanted: string | undefined;
+  readonly configured: string | undefined;
   readonly log: Logger;
 }): string {
-  const { paths, runtimes, wanted, log } = choice;
-  if (wanted !== undefined && !runtimes.has(wanted)) {
-    throw new SwarmError('failed_precondition', `the OCI runtime ${wanted} is not installed on this host`);
+  const { paths, runtimes, configured, log } = choice;
+  if (configured !== undefined && !runtimes.has(configured)) {
+    throw new SwarmError(
+      'failed_precondition',
+      `the OCI runtime ${configured} is not installed on this host`,
+    );
   }
   const crunWorks = runtimes.has('crun') && makeCrunUsable(paths.runRoot);
-  if (wanted !== undefined) {
-    return wanted;
+  if (configured !== undefined) {
+    return configured;
   }
   if (!crunWorks && runtimes.has('runc')) {
     log.warn({ runtime: 'runc' }, 'crun does not support the cgroup setup of this host; using runc');

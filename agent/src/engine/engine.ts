@@ -247,7 +247,7 @@ export class Engine implements EngineApi {
       cgroupParent: options.cgroupParent ?? '/skep',
       programs,
       conmonPath: requireConmon(programs),
-      defaultRuntime: chooseRuntime({ paths, runtimes, wanted: options.defaultRuntime, log }),
+      defaultRuntime: chooseRuntime({ paths, runtimes, configured: options.defaultRuntime, log }),
       availableCapabilities: boundingCapabilities(),
       architecture: platformFromNodeArch(process.arch).architecture,
       seccompIsAvailable: detectSeccomp(log),

@@ -143,10 +143,10 @@ export async function setFrozen(
   }
   const file = join(directory, host.version === 2 ? 'cgroup.freeze' : 'freezer.state');
   const [thawed, frozen] = host.version === 2 ? ['0', '1'] : ['THAWED', 'FROZEN'];
-  const wanted = isFrozen ? frozen : thawed;
+  const desired = isFrozen ? frozen : thawed;
   const deadline = Date.now() + deadlineMs;
   for (let poll = 1; ; poll += 1) {
-    if (await setAndRead(host, { directory, file, wanted, mayBeGone: !isFrozen })) {
+    if (await setAndRead(host, { directory, file, desired, mayBeGone: !isFrozen })) {
       return;
     }
     if (Date.now() > deadline) {
@@ -170,13 +170,13 @@ async function setAndRead(
   group: {
     readonly directory: string;
     readonly file: string;
-    readonly wanted: string;
+    readonly desired: string;
     readonly mayBeGone: boolean;
   },
 ): Promise<boolean> {
   try {
-    await writeFile(group.file, group.wanted);
-    return await hasState(host, group.directory, group.wanted);
+    await writeFile(group.file, group.desired);
+    return await hasState(host, group.directory, group.desired);
   } catch (error: unknown) {
     // ENODEV: the cgroup was removed while the file was open.
     if (group.mayBeGone && (isErrno(error, 'ENOENT') || isErrno(error, 'ENODEV'))) {
@@ -186,12 +186,12 @@ async function setAndRead(
   }
 }
 
-async function hasState(host: CgroupHost, directory: string, wanted: string): Promise<boolean> {
+async function hasState(host: CgroupHost, directory: string, desired: string): Promise<boolean> {
   if (host.version === 1) {
-    return (await readFile(join(directory, 'freezer.state'), 'utf8')).trim() === wanted;
+    return (await readFile(join(directory, 'freezer.state'), 'utf8')).trim() === desired;
   }
   const events = await readFile(join(directory, 'cgroup.events'), 'utf8');
-  return new RegExp(`^frozen ${wanted}$`, 'm').test(events);
+  return new RegExp(`^frozen ${desired}$`, 'm').test(events);
 }
 
 /**

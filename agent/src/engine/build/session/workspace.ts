@@ -74,7 +74,7 @@ export class Workspace {
   mountWritable(lower: readonly string[]): { readonly merged: string; readonly upper: string } {
     const [merged, upper, work] = [this.newDirectory(), this.newDirectory(), this.newDirectory()];
     const [top = this.newDirectory(), ...below] = lower;
-    mountOverlay({ lower: [top, ...below], upper, work, merged, isPassing: true });
+    mountOverlay({ lower: [top, ...below], upper, work, merged, isVolatile: true });
     this.#mounts.add(merged);
     return { merged, upper };
   }

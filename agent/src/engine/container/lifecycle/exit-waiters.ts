@@ -40,7 +40,7 @@ export class ExitWaiters {
     return found !== undefined && performance.now() < found.expiresAtMs ? found.status : undefined;
   }
 
-  /** Resolves at the container's next event among `moments`. */
+  /** Resolves at the container's next event among `events`. */
   wait(containerId: string, events: readonly ExitEvent[], signal?: AbortSignal): Promise<ExitStatus> {
     return new Promise((resolve, reject) => {
       const waiters = this.#waiters.get(containerId) ?? new Set<Waiter>();

@@ -18,20 +18,20 @@ const PREPARED: PreparedNetwork = {
 function make(
   prepare: NetworkProvider['prepare'],
   sysctls: Readonly<Record<string, string>> = {},
-): { readonly entry: ContainerEntry; readonly made: Promise<PreparedNamespaces> } {
+): { readonly entry: ContainerEntry; readonly namespaces: Promise<PreparedNamespaces> } {
   const record = { id: 'c1', name: 'web', config: { network: { sysctls } }, effective: {} };
   const entry = { record, health: undefined } as unknown as ContainerEntry;
   const context = { networks: { prepare } } as unknown as EngineContext;
-  return { entry, made: prepareNamespaces(context, entry) };
+  return { entry, namespaces: prepareNamespaces(context, entry) };
 }
 
 test('returns the namespace before its interfaces are ready', async () => {
   const interfaces = Promise.withResolvers<PreparedNetwork>();
-  const { entry, made } = make((_request, _namespacePath, opened) => {
+  const { entry, namespaces } = make((_request, _namespacePath, opened) => {
     opened?.(PATH);
     return interfaces.promise;
   });
-  const { networkPath, network } = await made;
+  const { networkPath, network } = await namespaces;
   expect([networkPath, entry.record.network]).toEqual([PATH, undefined]);
   interfaces.resolve(PREPARED);
   expect(await network).toBe(PREPARED);
@@ -40,17 +40,17 @@ test('returns the namespace before its interfaces are ready', async () => {
 
 test('rejects if the network fails before its namespace is opened', async () => {
   const error = new SwarmError('failed_precondition', 'port is already allocated');
-  await expect(make(() => Promise.reject(error)).made).rejects.toBe(error);
+  await expect(make(() => Promise.reject(error)).namespaces).rejects.toBe(error);
 });
 
 test('waits for the interfaces if sysctls are set', async () => {
-  const { entry, made } = make(
+  const { entry, namespaces } = make(
     (_request, _namespacePath, opened) => {
       opened?.(PATH);
       return Promise.resolve(PREPARED);
     },
     { 'net.ipv4.conf.eth0.forwarding': '1' },
   );
-  expect((await made).networkPath).toBe(PATH);
+  expect((await namespaces).networkPath).toBe(PATH);
   expect(entry.record.network?.prepared).toBe(PREPARED);
 });

@@ -10,7 +10,7 @@ import { teardown } from './teardown.ts';
  */
 const prepared = new WeakMap<
   ContainerEntry,
-  { readonly made: CreatedProcess; readonly of: ContainerRecord }
+  { readonly created: CreatedProcess; readonly record: ContainerRecord }
 >();
 
 /** Creates the process of a container that was never started. {@link takeProcess} returns it later. */
@@ -18,7 +18,7 @@ export async function prepareProcess(context: EngineContext, entry: ContainerEnt
   const { status, error } = entry.record.state;
   if (status === 'created' && error === '' && !prepared.has(entry)) {
     const created = await createProcess(context, entry);
-    prepared.set(entry, { made: created, of: entry.record });
+    prepared.set(entry, { created, record: entry.record });
   }
 }
 
@@ -27,8 +27,8 @@ export async function takeProcess(context: EngineContext, entry: ContainerEntry)
   const found = prepared.get(entry);
   prepared.delete(entry);
   if (found !== undefined) {
-    const { made: created, of } = found;
-    if (of === entry.record && processStartTicks(created.pid) === created.pidStartTicks) {
+    const { created, record } = found;
+    if (record === entry.record && processStartTicks(created.pid) === created.pidStartTicks) {
       return created;
     }
     await teardown(context, entry);

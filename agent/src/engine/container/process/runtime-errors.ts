@@ -5,10 +5,10 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
  * code; the exit code; and the reason code that the worker reports for a task.
  */
 const EXEC_FAILURES = {
-  missing: { words: 'executable file not found in $PATH', exitCode: 127, reason: 'start.command' },
-  absent: { words: 'stat PROGRAM: no such file or directory', exitCode: 127, reason: 'start.command' },
-  directory: { words: 'is a directory: permission denied', exitCode: 126, reason: 'start.permission' },
-  forbidden: { words: 'permission denied', exitCode: 126, reason: 'start.permission' },
+  missing: { message: 'executable file not found in $PATH', exitCode: 127, reason: 'start.command' },
+  absent: { message: 'stat PROGRAM: no such file or directory', exitCode: 127, reason: 'start.command' },
+  directory: { message: 'is a directory: permission denied', exitCode: 126, reason: 'start.permission' },
+  forbidden: { message: 'permission denied', exitCode: 126, reason: 'start.permission' },
 } as const;
 
 const MESSAGE_PREFIXES = {
@@ -22,10 +22,10 @@ export function executableError(
   program: string,
   { during, cause }: { readonly during: keyof typeof MESSAGE_PREFIXES; readonly cause?: unknown },
 ): SwarmError {
-  const { words, exitCode, reason } = EXEC_FAILURES[failure];
+  const { message, exitCode, reason } = EXEC_FAILURES[failure];
   return new SwarmError(
     'invalid_argument',
-    `${MESSAGE_PREFIXES[during]}: exec: ${JSON.stringify(program)}: ${words.replace('PROGRAM', () => program)}`,
+    `${MESSAGE_PREFIXES[during]}: exec: ${JSON.stringify(program)}: ${message.replace('PROGRAM', () => program)}`,
     {
       cause,
       details: { reason, params: { cmd: program }, exitCode },
@@ -34,8 +34,8 @@ export function executableError(
 }
 
 /** Returns the error for any other exec failure. */
-export function execError(words: string): SwarmError {
-  return new SwarmError('invalid_argument', `${MESSAGE_PREFIXES.exec}: ${words}`);
+export function execError(message: string): SwarmError {
+  return new SwarmError('invalid_argument', `${MESSAGE_PREFIXES.exec}: ${message}`);
 }
 
 /**

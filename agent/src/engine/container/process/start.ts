@@ -46,7 +46,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
       context.userNamespaces.requirePassing(record.idMap, record.name);
       allowTraversal(paths.bundle, record.idMap);
     }
-    const rootfs = mountRootfs(context, record, { isPassing: record.config.autoRemove === true });
+    const rootfs = mountRootfs(context, record, { isVolatile: record.config.autoRemove === true });
     requireMountPoints(rootfs);
     const namespaces = await prepareNamespaces(context, entry);
     network = namespaces.network;

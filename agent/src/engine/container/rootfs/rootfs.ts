@@ -20,25 +20,25 @@ interface Overlay {
   readonly work: string;
   readonly merged: string;
   /** Mount with `volatile`: the data need not survive a host crash, so the kernel skips the sync at unmount. */
-  readonly isPassing: boolean;
+  readonly isVolatile: boolean;
 }
 
 /**
  * Mounts a container's root filesystem and returns its path. Idempotent. With an ID mapping, the lower layers are
- * temporary ID-mapped mounts, which the overlay keeps referencing; the upper directory stores host IDs. Set `isPassing`
+ * temporary ID-mapped mounts, which the overlay keeps referencing; the upper directory stores host IDs. Set `isVolatile`
  * for a container that does not outlive this run.
  */
 export function mountRootfs(
   { paths, userNamespaces }: Pick<EngineContext, 'paths' | 'userNamespaces'>,
   record: ContainerRecord,
-  { isPassing = false }: { readonly isPassing?: boolean } = {},
+  { isVolatile = false }: { readonly isVolatile?: boolean } = {},
 ): string {
   const { root, upper, work, merged } = paths.container(record.id);
   if (isMounted(merged)) {
     return merged;
   }
   withMappedLayers({ paths, userNamespaces }, record, layersOf(record, root), (lower) => {
-    mountOverlay({ lower, upper, work, merged, isPassing });
+    mountOverlay({ lower, upper, work, merged, isVolatile });
   });
   return merged;
 }
@@ -86,11 +86,11 @@ export function mountChanges(paths: EnginePaths, record: ContainerRecord): strin
   return merged;
 }
 
-export function mountOverlay({ lower, upper, work, merged, isPassing }: Overlay): void {
+export function mountOverlay({ lower, upper, work, merged, isVolatile }: Overlay): void {
   const data = `upperdir=${upper},workdir=${work},`;
   // A volatile mount leaves this marker, and the kernel rejects the next mount while it exists.
   rmSync(join(work, 'work', 'incompat'), { recursive: true, force: true });
-  if (isPassing) {
+  if (isVolatile) {
     try {
       mountLayers(lower, merged, { data: `${data}volatile,`, flags: 0 });
       return;
