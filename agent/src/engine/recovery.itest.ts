@@ -54,8 +54,8 @@ async function makeContainer(config: Omit<ContainerConfig, 'image'>): Promise<st
 }
 
 describe.each([
-  ["the host's users", {}],
-  ['users of their own', { idMap: { uids: range, gids: range } }],
+  ["the host's user namespace", {}],
+  ['a private user namespace', { idMap: { uids: range, gids: range } }],
 ])('recovery of containers with %s', (_name, options) => {
   beforeEach(async () => {
     fixture = await EngineFixture.create(options);

@@ -45,11 +45,11 @@ test("encodes a sock_diag request for one socket's peer", () => {
 });
 
 test.each([
-  ['a waiting one', '0800020000000000', 0],
-  ['an accepted one', '08000200' + '2a000000', 42],
+  ['a pending connection', '0800020000000000', 0],
+  ['an accepted connection', '08000200' + '2a000000', 42],
   ['another attribute first', '0500000007000000' + '08000200' + '2a000000', 42],
   ['none', '', undefined],
-  ['a cut one', '08000200', undefined],
+  ['a truncated attribute', '08000200', undefined],
 ])('parses the peer inode of a response: %s', (_what, attributes, expected) => {
   const body = Buffer.from(`${'00'.repeat(16)}${attributes}`, 'hex');
   const header = Buffer.alloc(16);

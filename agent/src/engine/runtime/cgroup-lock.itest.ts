@@ -54,7 +54,7 @@ test('shares one warm-up between concurrent starts, and skips it after close', a
   expect([await first, await lock.warmUp()]).toEqual([host.version === 1, false]);
 });
 
-withVersion1('a process that somebody has moved is not moved back', async () => {
+withVersion1('does not undo a migration by another program', async () => {
   const lock = await openLock();
   moveTo(otherCgroup());
   const moved = ownCgroups();
@@ -62,7 +62,7 @@ withVersion1('a process that somebody has moved is not moved back', async () => 
   expect(ownCgroups()).toBe(moved);
 });
 
-withVersion1('a path that names another cgroup, as in a namespace, is not moved to', async () => {
+withVersion1('does not migrate if the path names another cgroup, as in a namespace', async () => {
   const before = ownCgroups();
   const lock = await openLock({ ...host, hierarchies: { freezer: otherCgroup() } });
   expect(await lock.warmUp()).toBe(false);

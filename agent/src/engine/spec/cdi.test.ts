@@ -41,7 +41,7 @@ test.each<[string, GpuRequest, readonly string[]]>([
   ['the first', { count: 1 }, ['/dev/nvidiactl', '/dev/nvidia0']],
   ['two', { driver: 'nvidia', count: 2 }, ['/dev/nvidiactl', '/dev/nvidia1', '/dev/nvidia0']],
   ['one by its serial number', { ids: ['GPU-aa'] }, ['/dev/nvidiactl', '/dev/nvidia0']],
-  ['one by its whole name', { driver: 'cdi', ids: ['example.com/tpu=a'] }, ['/dev/tpu']],
+  ['one by its qualified name', { driver: 'cdi', ids: ['example.com/tpu=a'] }, ['/dev/tpu']],
 ])('selects devices: %s', (_what, request, devices) => {
   expect(devicesOf(request)).toEqual(devices);
 });

@@ -190,8 +190,8 @@ describe('buildOciSpec', () => {
   });
 
   test.each<[string, Partial<ContainerConfig>, string]>([
-    ['a capability that is none', { security: { capAdd: ['NONSENSE'] } }, 'invalid capability'],
-    ['a security option that is none', { security: { options: ['nonsense'] } }, 'invalid --security-opt'],
+    ['an unknown capability', { security: { capAdd: ['NONSENSE'] } }, 'invalid capability'],
+    ['an unknown security option', { security: { options: ['nonsense'] } }, 'invalid --security-opt'],
     ['a seccomp profile that is not JSON', { security: { options: ['seccomp={'] } }, 'not valid JSON'],
     [
       'an unknown ulimit',
@@ -203,7 +203,7 @@ describe('buildOciSpec', () => {
       { resources: { ulimits: [{ name: 'nofile', soft: 2, hard: 1 }] } },
       'ulimit soft limit',
     ],
-    ['a device rule that is none', { resources: { deviceCgroupRules: ['x'] } }, 'invalid device cgroup rule'],
+    ['a malformed device rule', { resources: { deviceCgroupRules: ['x'] } }, 'invalid device cgroup rule'],
   ])('rejects %s', (_name, config, message) => {
     const built = buildOciSpec(input(config));
     expect(built.ok ? '' : built.error.message).toContain(message);

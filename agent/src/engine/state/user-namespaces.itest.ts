@@ -227,7 +227,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
       },
     ],
     ['another user', { user: 'nobody' }],
-    ['cgroups of its own', { namespaces: { cgroup: 'private' } }],
+    ['a private cgroup namespace', { namespaces: { cgroup: 'private' } }],
   ])('starts with %s', async (_name, config) => {
     const other = await fixture.start({ ...sleeper, runtime, ...config });
     const { uid } = statSync(`/proc/${String(await pidOf(other))}`);

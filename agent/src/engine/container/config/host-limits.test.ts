@@ -7,10 +7,10 @@ import { expect, test } from 'vitest';
 import { canWeighBlockIo, observeHostLimits } from './host-limits.ts';
 
 test.each([
-  ['no scheduler has weights', [], false],
-  ['weights, seen below the root once io is handed down', ['system.slice/io.weight'], true],
-  ['weights of the scheduler BFQ alone', ['init.scope/io.bfq.weight'], true],
-  ['weights, and nobody has asked for io yet', ['io.cost.qos'], true],
+  ['no weight files', [], false],
+  ['io.weight in a child cgroup', ['system.slice/io.weight'], true],
+  ['only BFQ weights', ['init.scope/io.bfq.weight'], true],
+  ['io not yet enabled for children', ['io.cost.qos'], true],
 ])('detects I/O weight support on cgroup v2: %s', (_what, files, expected) => {
   const root = mkdtempSync(join(tmpdir(), 'skep-limits-'));
   try {
