@@ -14,7 +14,6 @@ import { runSync } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
 import { MS_BIND, MS_PRIVATE, mount } from './system-calls.ts';
-import { isErrno } from '@skep/oci';
 
 const CGROUP_ROOT = '/sys/fs/cgroup';
 const CGROUP2_MAGIC = 0x63677270;
@@ -183,8 +182,8 @@ function removeCgroupTree(directory: string): boolean {
     rmdirSync(directory);
     return true;
   } catch (error: unknown) {
-    if (isErrno(error, 'EBUSY') || isErrno(error, 'ENOENT')) {
-      return isErrno(error, 'ENOENT');
+    if (error instanceof Error && 'code' in error && (error.code === 'EBUSY' || error.code === 'ENOENT')) {
+      return error.code === 'ENOENT';
     }
     throw error;
   }
@@ -196,7 +195,7 @@ function killProcess(pid: number): void {
       process.kill(pid, 'SIGKILL');
     }
   } catch (error: unknown) {
-    if (!isErrno(error, 'ESRCH')) {
+    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) {
       throw error;
     }
   }

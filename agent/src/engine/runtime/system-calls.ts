@@ -7,7 +7,6 @@ import { close as nativeClose, fcntl, openat2 } from '@skep/io/libc/file';
 import { mount as nativeMount, statvfs, umount2 } from '@skep/io/libc/mount';
 import { connect, recv, send, socket } from '@skep/io/libc/socket';
 import { SwarmError } from '@skep/kernel';
-import { isErrno } from '@skep/oci';
 
 export const MS_RDONLY = 1;
 export const MS_NOSUID = 2;
@@ -233,7 +232,7 @@ export function readInRoot(root: string, path: string, bytesMax: number): string
     return Buffer.concat(chunks).toString('utf8');
   } catch (error: unknown) {
     // A directory reads as an empty file.
-    if (isErrno(error, 'EISDIR')) {
+    if (error instanceof Error && 'code' in error && error.code === 'EISDIR') {
       return '';
     }
     throw error;

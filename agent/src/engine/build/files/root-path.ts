@@ -4,7 +4,6 @@ import { SwarmError } from '@skep/kernel';
 import { rawPath, readLink } from '@skep/oci/confined';
 
 import type { Owner } from './file-job.ts';
-import { isErrno } from '@skep/oci';
 
 const LINKS_MAX = 255;
 
@@ -13,7 +12,7 @@ export function statOf(path: string): Stats | undefined {
   try {
     return lstatSync(rawPath(path || '/'), { throwIfNoEntry: false });
   } catch (error: unknown) {
-    if (isErrno(error, 'ENOTDIR')) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOTDIR') {
       return undefined;
     }
     throw error;
