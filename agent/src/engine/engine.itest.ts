@@ -65,7 +65,7 @@ test('a prepared container has the status created, and can be started, renamed o
       });
       await containers.makeReady(id);
       expect((await containers.inspect(id)).state).toMatchObject({ status: 'created', pid: 0 });
-      expect(await logText(id)).toBe('');
+      expect(await fixture.logText(id)).toBe('');
       return id;
     }),
   );
@@ -74,7 +74,7 @@ test('a prepared container has the status created, and can be started, renamed o
   await containers.rename(renamed, 'renamed-since');
   for (const id of [started, renamed]) {
     expect(await containers.start(id)).toBe(true);
-    await until(async () => (await logText(id)) === 'ran\n');
+    await until(async () => (await fixture.logText(id)) === 'ran\n');
     await containers.remove(id, { force: true });
   }
 });
@@ -103,12 +103,12 @@ test('preserves files across stop and start, and sends the stop signal', async (
     cmd: ['sh', '-c', 'trap "exit 3" TERM; echo x >> /data; echo ready; while :; do sleep 0.05; done'],
   });
   await containers.start(id);
-  await until(async () => (await logText(id)).includes('ready'));
+  await until(async () => (await fixture.logText(id)).includes('ready'));
   expect(await containers.stop(id, { timeoutSeconds: 5 })).toBe(true);
   expect((await containers.inspect(id)).state).toMatchObject({ status: 'exited', exitCode: 3 });
   expect(await containers.stop(id)).toBe(false);
   await containers.start(id);
-  await until(async () => (await logText(id)).split('ready').length === 3);
+  await until(async () => (await fixture.logText(id)).split('ready').length === 3);
   const { output } = await fixture.engine.execs.run(id, { cmd: ['cat', '/data'] });
   expect(output.toString()).toBe('x\nx\n');
   await containers.remove(id, { force: true });
@@ -125,14 +125,6 @@ test('an auto-remove container keeps its files across a restart', async () => {
   expect(await removed).toMatchObject({ exitCode: 137 });
   await expect(containers.inspect(id)).rejects.toThrow('No such container');
 });
-
-async function logText(id: string): Promise<string> {
-  let text = '';
-  for await (const record of fixture.engine.containers.logs(id)) {
-    text += record.data.toString();
-  }
-  return text;
-}
 
 test('streams 64 MiB through stdin with backpressure', async () => {
   const { containers } = fixture.engine;
@@ -172,7 +164,7 @@ test('delivers terminal input that was written just before a detach', async () =
     streams.stdin?.write(typed);
   }
   streams.detach();
-  await until(async () => (await logText(id)).includes('last'));
+  await until(async () => (await fixture.logText(id)).includes('last'));
   expect((await containers.inspect(id)).state.status).toBe('running');
   await containers.remove(id, { force: true });
 });

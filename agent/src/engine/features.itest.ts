@@ -27,14 +27,6 @@ afterAll(async () => {
   expect(await fixture.destroy()).toEqual([]);
 });
 
-async function logText(id: string): Promise<string> {
-  let text = '';
-  for await (const record of fixture.engine.containers.logs(id)) {
-    text += record.data.toString();
-  }
-  return text;
-}
-
 test('volumes are populated from the image, shared, kept, and protected while in use', async () => {
   const { volumes } = fixture.engine;
   const mounts = [{ type: 'volume', source: 'shared', target: '/etc' }] as const;
@@ -137,12 +129,12 @@ test('pauses and unpauses a container, and stops a paused one', async () => {
     cmd: ['sh', '-c', 'trap "exit 0" TERM; while :; do echo t; sleep 0.02; done'],
   });
   await containers.pause(id);
-  const before = await logText(id);
+  const before = await fixture.logText(id);
   await new Promise((resolve) => setTimeout(resolve, 200));
-  expect(await logText(id)).toBe(before);
+  expect(await fixture.logText(id)).toBe(before);
   await expect(fixture.engine.execs.create(id, { cmd: ['true'] })).rejects.toThrow('is paused');
   await containers.unpause(id);
-  await until(async () => (await logText(id)).length > before.length);
+  await until(async () => (await fixture.logText(id)).length > before.length);
   await containers.pause(id);
   await containers.stop(id, { timeoutSeconds: 5 });
   expect((await containers.inspect(id)).state.status).toBe('exited');
@@ -276,7 +268,7 @@ test('commits, pushes, pulls and runs an image', async () => {
   expect(await images.inspect(reference)).toMatchObject({ labels: { a: 'b' }, tags: [reference] });
   const again = await fixture.start({ ...none, image: reference });
   await containers.wait(again);
-  expect(await logText(again)).toBe('committed\n');
+  expect(await fixture.logText(again)).toBe('committed\n');
   // The image has a whiteout for /.dockerenv, but the new container still gets the file.
   expect(await containers.statPath(again, '/.dockerenv')).toMatchObject({ sizeBytes: 0 });
   const nameless = await images.commit(again, {});
@@ -352,7 +344,7 @@ test('keeps a log within its size limit under heavy writes', async () => {
   expect(peak.copy).toBeLessThanOrEqual(100_000);
 
   await fixture.inside(id, 'touch /stop');
-  await until(async () => (await logText(id)).endsWith('last\n'));
+  await until(async () => (await fixture.logText(id)).endsWith('last\n'));
   await until(() => logBytes() <= 200_000 && !existsSync(copy));
   await fixture.remove(id);
 });

@@ -83,6 +83,15 @@ export class EngineFixture {
     return output.toString();
   }
 
+  /** Returns a container's log. */
+  async logText(id: string): Promise<string> {
+    let text = '';
+    for await (const record of this.engine.containers.logs(id)) {
+      text += record.data.toString();
+    }
+    return text;
+  }
+
   /** Removes containers, running or not, with their anonymous volumes. */
   async remove(...ids: string[]): Promise<void> {
     for (const id of ids) {
