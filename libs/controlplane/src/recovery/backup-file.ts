@@ -11,11 +11,11 @@ import { encloseHistory, takeHistory } from './enclosed-history.ts';
 const scryptAsync = promisify<string, Buffer, number, object, Buffer>(scrypt);
 const compress = promisify<Uint8Array, ZstdOptions, Buffer>(zstdCompress);
 const decompress = promisify<Uint8Array, ZstdOptions, Buffer>(zstdDecompress);
-/** Results grow in pieces of this size; with Node's own 16 KiB, 16 MiB take a second. */
+/** The zstd output chunk size. With Node's default of 16 KiB, 16 MiB take a second. */
 const IN_LARGE_PIECES = { chunkSize: 1024 * 1024 };
 
 const MAGIC = Buffer.from('SKEPBACKUP');
-/** Versions of the file's form; a newer one is refused. */
+/** File format versions. A newer version is rejected. */
 const STATE_VERSION = 1;
 const VOLUME_VERSION = 2;
 const ARCHIVE_VERSION = 3;
@@ -27,16 +27,16 @@ const CHECKSUM_BYTES = 32;
 const LENGTH_BYTES = 4;
 /** The header of a head lists its packs, which takes about 3 MB for each TB of data. */
 const HEADER_BYTES_MAX = 64 * 1024 * 1024;
-/** 32 MiB and some 100 ms for one guess (RFC 7914). */
+/** The scrypt cost: 32 MiB and about 100 ms per guess (RFC 7914). */
 const COST = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 1024 * 1024 };
 
 const BACKUP_PASSPHRASE_LENGTH_MIN = 12;
 
-/** Which piece of which volume a file holds. */
+/** Identifies the part of a volume that a file holds. */
 const volumePart = z.strictObject({
   node: z.string(),
   volume: z.string(),
-  /** From 0. */
+  /** Zero-based. */
   number: z.int().nonnegative(),
   isLast: z.boolean(),
 });
@@ -67,7 +67,7 @@ const archiveRole = z.discriminatedUnion('type', [
 ]);
 export type ArchiveRole = z.infer<typeof archiveRole>;
 
-/** What anyone may read of a backup without the passphrase. */
+/** The plaintext header, readable without the passphrase. */
 const backupHeader = z.strictObject({
   version: z.int(),
   clusterId: z.string(),
@@ -81,7 +81,7 @@ const backupHeader = z.strictObject({
 });
 export type BackupHeader = z.infer<typeof backupHeader>;
 
-/** A passphrase with the keys that were made of it: each takes some 100 ms, and a volume has many files. */
+/** A passphrase with a cache of its derived keys. Each derivation takes about 100 ms, and a volume has many files. */
 export class BackupKey {
   readonly salt: Buffer;
   readonly #passphrase: string;
@@ -99,7 +99,7 @@ export class BackupKey {
     return key;
   }
 
-  /** @throws SwarmError `invalid_argument` for a passphrase that is too short to seal with. */
+  /** @throws SwarmError `invalid_argument` if the passphrase is too short to encrypt with. */
   assertLong(): void {
     if (this.#passphrase.length < BACKUP_PASSPHRASE_LENGTH_MIN) {
       throw new SwarmError(
@@ -119,20 +119,22 @@ export class BackupKey {
   }
 }
 
-/** A backup that has been opened. */
+/** A decrypted backup file. */
 export interface OpenedBackup {
   readonly header: BackupHeader;
-  /** The store's state, as {@link Store.restore} takes it, or a piece of a volume's tar. */
+  /** The input of {@link Store.restore}, or a part of a volume's data. */
   readonly data: Uint8Array;
-  /** As it was given to {@link sealBackup}. */
+  /** The bytes that were passed to {@link encryptBackup}. */
   readonly history?: Uint8Array;
 }
 
 /**
- * Seals a state, or a piece of a volume, into a file of its own: `SKEPBACKUP`, length and JSON header, the compressed state (and the
- * history, if there is one) sealed with AES-256-GCM under a key made of the passphrase (the header is authenticated with it), and a
- * SHA-256 of everything before, so that damage is told from a wrong passphrase.
- * @throws SwarmError `invalid_argument` for a passphrase that is too short.
+ * Encrypts the cluster state or a part of a volume into a backup file. The layout is:
+ * - `SKEPBACKUP`, the header length and the JSON header.
+ * - The compressed data and optional history, encrypted with AES-256-GCM. The key is derived from the passphrase, and
+ * the header is authenticated.
+ * - A SHA-256 of everything before it, which distinguishes corruption from a wrong passphrase.
+ * @throws SwarmError `invalid_argument` if the passphrase is too short.
  */
 export async function sealBackup(
   data: Uint8Array,
@@ -171,9 +173,9 @@ export async function sealBackup(
 }
 
 /**
- * Opens a backup of the cluster's state.
- * @throws SwarmError `invalid_argument` when the file is no backup or the passphrase is wrong, `data_loss` when it is
- *   damaged, `unimplemented` when a newer version made it.
+ * Decrypts a backup of the cluster state.
+ * @throws SwarmError `invalid_argument` if the file is not a backup or the passphrase is wrong, `data_loss` if it is
+ * corrupt, `unimplemented` if a newer version wrote it.
  */
 export async function openBackup(file: Uint8Array, passphrase: string): Promise<OpenedBackup> {
   const opened = await openBackupFile(file, new BackupKey(passphrase));
@@ -193,7 +195,7 @@ export async function openBackup(file: Uint8Array, passphrase: string): Promise<
   return opened;
 }
 
-/** Opens a piece of a volume. @throws SwarmError as {@link openBackup}, `data_loss` when it is another piece. */
+/** Decrypts a volume part. @throws SwarmError as {@link openBackup}, and `data_loss` if it is a different part. */
 export async function openVolumePart(
   file: Uint8Array,
   key: BackupKey,

@@ -3,15 +3,15 @@ import { Store } from '@skep/store';
 
 import type { RootCa } from '../ca/authority.ts';
 
-/** What has to be known of a stored state before a manager can begin with it. */
+/** The facts about a saved state that a manager needs before it can start from it. */
 export interface ClusterImage {
   readonly logIndex: number;
   readonly identity: { readonly clusterId: string; readonly root: RootCa };
-  /** The key that managers of the cluster are locked with, when they are. */
+  /** Present if autolock is enabled. */
   readonly unlockKey: string | undefined;
 }
 
-/** @throws SwarmError `data_loss` when the bytes are no state of a cluster. */
+/** @throws SwarmError `data_loss` if the data is not a cluster state. */
 export function readClusterImage(data: Uint8Array): ClusterImage {
   const store = new Store();
   store.restore(data);

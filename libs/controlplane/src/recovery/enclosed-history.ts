@@ -1,11 +1,11 @@
-/** Readers of zstd pass over a frame that begins so; its length follows. */
+/** The magic number of a zstd skippable frame. The frame length follows. */
 const SKIPPABLE = 0x18_4d_2a_5e;
 const MARK = Buffer.from('SKEPHIST');
 const LENGTH_BYTES = 4;
 
 /**
- * The history as it follows the compressed state inside a backup: a frame that versions which know of no history pass over, and
- * that is found from its end.
+ * Encodes the history as a skippable frame that follows the compressed state. Older versions ignore it, and a trailer
+ * locates it from the end.
  */
 export function encloseHistory(history: Uint8Array): Buffer {
   const head = Buffer.alloc(2 * LENGTH_BYTES);
@@ -16,7 +16,7 @@ export function encloseHistory(history: Uint8Array): Buffer {
   return Buffer.concat([head, history, length, MARK]);
 }
 
-/** Takes apart what {@link encloseHistory} put together; a backup may be without. */
+/** Splits the state from the frame of {@link encodeHistoryFrame}, if there is one. */
 export function takeHistory(packed: Buffer): { readonly state: Buffer; readonly history?: Buffer } {
   const end = packed.length - MARK.length - LENGTH_BYTES;
   if (end < 0 || !packed.subarray(end + LENGTH_BYTES).equals(MARK)) {

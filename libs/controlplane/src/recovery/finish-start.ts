@@ -3,7 +3,7 @@ import type { ControlPlane } from '../control-plane-api.ts';
 import type { ControlPlaneOptions } from '../control-plane-options.ts';
 import { finishForcedStart } from './forced-start.ts';
 
-/** What is left to do once Raft runs, for a manager that began a group: a new one, a restored one, a forced one. */
+/** Completes a bootstrap, restore or forced new cluster after Raft has started. */
 export async function finishStart(
   manager: Pick<ControlPlane, 'nodeId' | 'status' | 'view' | 'update'>,
   options: Pick<ControlPlaneOptions, 'origin' | 'advertiseAddr' | 'raftDir' | 'log'> & {

@@ -4,10 +4,7 @@ import type { ControlPlane } from '../control-plane-api.ts';
 import { demoteLostManagers } from './lost-managers.ts';
 import { untilLeading } from './until-leading.ts';
 
-/**
- * The second half of a forced new cluster, once the log holds one member: the lost managers become workers. Does
- * nothing when an earlier start has done it.
- */
+/** Completes a forced new cluster once Raft has a single member: demotes the lost managers to workers. Idempotent. */
 export async function finishForcedStart(
   manager: Pick<ControlPlane, 'nodeId' | 'status' | 'view' | 'update'>,
   options: { readonly newId: () => string; readonly log: Logger },

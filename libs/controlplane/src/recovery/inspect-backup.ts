@@ -3,19 +3,19 @@ import { KINDS, Store } from '@skep/store';
 
 import { openBackup } from './backup-file.ts';
 
-/** What is in a backup that was opened and loaded. */
+/** A summary of a backup that was decrypted and loaded. */
 export interface BackupContents {
   readonly clusterId: string;
   readonly rev: number;
   readonly createdAtMs: number;
-  /** Number of objects by kind; kinds without any are left out. */
+  /** The number of objects by kind. Kinds without objects are omitted. */
   readonly objects: Readonly<Record<string, number>>;
   readonly history?: Uint8Array;
 }
 
 /**
- * Does with a backup what a restore does, into a store that is thrown away.
- * @throws SwarmError as {@link openBackup}, and what the store has to say of a state it cannot load.
+ * Verifies a backup by restoring it into a temporary store.
+ * @throws SwarmError as {@link openBackup}, or the store's error if it cannot load the state.
  */
 export async function inspectBackup(file: Uint8Array, passphrase: string): Promise<BackupContents> {
   const { header, data, history } = await openBackup(file, passphrase);

@@ -13,24 +13,24 @@ export interface KeyLockPorts {
   readonly replica: Pick<Replica, 'store' | 'waitApplied'>;
 }
 
-/** Keeps the data key on this manager's disk wrapped as the cluster wants it: auto-lock on, off, or with a new key. */
+/** Applies the cluster's autolock setting to the local data key: wraps, unwraps or rewraps it. */
 export class KeyLock {
   readonly #ports: KeyLockPorts;
   #current: Uint8Array | undefined;
   #isBusy = false;
 
-  /** @param current the key that this manager was unlocked with */
+  /** @param current The key that this manager was unlocked with. */
   constructor(ports: KeyLockPorts, current: Uint8Array | undefined) {
     this.#ports = ports;
     this.#current = current;
   }
 
-  /** The key that wraps the data key now. */
+  /** The current key encryption key. */
   get key(): Uint8Array | undefined {
     return this.#current;
   }
 
-  /** Brings the disk in line, if this is the time for it. Called when the cluster changed, and now and then. */
+  /** Rewraps the data key if needed. Called after cluster changes, and periodically. */
   check(): void {
     const { raft, log } = this.#ports;
     if (this.#isBusy || raft.status().leader === undefined || isSame(this.#wanted(), this.#current)) {
@@ -51,8 +51,8 @@ export class KeyLock {
 
   async #follow(): Promise<void> {
     const { raft, replica, log } = this.#ports;
-    // A manager that just started passes through times when the cluster was not locked, or by another key: only what
-    // holds now may decide what is on the disk.
+    // Catch up first: during log replay, the store passes through earlier autolock settings, which must not reach the
+    // disk.
     await catchUp(raft, replica);
     const key = this.#wanted();
     if (isSame(key, this.#current)) {
@@ -68,7 +68,7 @@ export class KeyLock {
     );
   }
 
-  /** The key that the cluster has; before there is a cluster, the one in use. */
+  /** Returns the cluster's unlock key, or the current key if the cluster does not exist yet. */
   #wanted(): Uint8Array | undefined {
     const cluster = this.#ports.replica.store.view().cluster();
     if (cluster === undefined) {

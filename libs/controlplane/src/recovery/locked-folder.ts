@@ -23,8 +23,8 @@ export function isLocked(raftDir: string): boolean {
 }
 
 /**
- * The key-encryption key in an unlock key, once it is shown to open the state in `raftDir`.
- * @throws SwarmError `invalid_argument` when it is none, `failed_precondition` when it is not the right one.
+ * Returns the key encryption key of an unlock key, after verifying that it opens the state in `raftDir`.
+ * @throws SwarmError `invalid_argument` if it is malformed, `failed_precondition` if it is incorrect.
  */
 export function unlockFolder(raftDir: string, unlockKey: string): Uint8Array {
   const key = parseUnlockKey(unlockKey);

@@ -6,7 +6,7 @@ import type { RaftHandle } from '../driver/raft-handle.ts';
 import type { Replica } from '../replica.ts';
 import { sealBackup } from './backup-file.ts';
 
-/** Seals the state; with a quorum it first waits for everything that is acknowledged by now. */
+/** Creates an encrypted backup of the state. With a quorum, it first waits for all acknowledged changes. */
 export async function makeBackup(
   parts: {
     readonly raft: Pick<RaftHandle, 'status' | 'readIndex'>;

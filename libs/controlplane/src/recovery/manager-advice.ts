@@ -1,12 +1,11 @@
-/** A manager as advice is given about it. */
 export interface AdvisedManager {
   readonly name: string;
   readonly isReachable: boolean;
 }
 
 /**
- * What a person should know about the number of managers and what to do about it; empty when all is well. Raft needs
- * more than half of the voters, so an even number bears no more losses than the odd one below it.
+ * Returns advice on the fault tolerance of the managers, or nothing if they are healthy. Raft needs a majority, so an
+ * even number tolerates no more failures than the odd number below it.
  */
 export function managerAdvice(managers: readonly AdvisedManager[]): readonly string[] {
   const total = managers.length;

@@ -11,7 +11,7 @@ import { assertVolumesKnown, nodeVolumes } from './node-volumes.ts';
 
 type Say = (part: Partial<StreamPart>) => void;
 
-/** One node of a session level, and what its agent does with each message. */
+/** Returns a node with the given session level. `agent` handles each message to it. */
 function aNode(level: string, agent: (message: ManagerMessage, say: Say) => void) {
   const node: Node = {
     ...{ id: 'n1', version: 1, createdAtMs: 0, updatedAtMs: 0 },

@@ -10,13 +10,13 @@ import type { AgentStream } from '../dispatcher/session-streams.ts';
 import type { ReadsState } from '../state-access.ts';
 import { readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
 
-/** Volumes of nodes, on the leader only. Nothing is held in memory but what is on its way: a volume may be large. */
+/** Streams volume data to and from nodes, on the leader only. A volume is never buffered in full. */
 export interface NodeVolumes {
-  /** Names of the volumes whose files are on the node itself. @throws SwarmError. */
+  /** Returns the names of the node's local volumes. @throws SwarmError. */
   list(nodeId: string): Promise<readonly string[]>;
-  /** A tar of a volume. */
+  /** Returns a tar archive of a volume. */
   save(nodeId: string, name: string): Readable;
-  /** Makes a volume out of a tar. @throws SwarmError, also when there is one with something in it. */
+  /** Creates a volume from a tar archive. @throws SwarmError, also if the volume exists and is not empty. */
   load(nodeId: string, name: string, tar: AsyncIterable<Uint8Array>): Promise<void>;
   /** Opens a duplex stream. The caller checks that the agent's session level supports it. @throws SwarmError. */
   open(nodeId: string, request: HostStreamOpen): BytePipe;
@@ -26,7 +26,7 @@ interface Ports extends ReadsState {
   openOnNode(nodeId: string, open: StreamOpen): AgentStream;
 }
 
-/** @throws SwarmError `failed_precondition` that names the nodes whose agents are too old to give their volumes. */
+/** @throws SwarmError `failed_precondition` that names the nodes whose agents are too old for volume backups. */
 export function assertVolumesKnown(tx: ReadTx): void {
   const old = tx
     .list('node')

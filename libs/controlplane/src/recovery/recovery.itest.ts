@@ -10,7 +10,7 @@ import { openBackup } from './backup-file.ts';
 import { isLocked, unlockFolder } from './locked-folder.ts';
 import { newUnlockKey, parseUnlockKey, replaceUnlockKey, settleUnlockKey } from './unlock-key.ts';
 
-// Three managers with fsync on a machine that others use too.
+// Three managers with fsync can be slow on a shared machine.
 vi.setConfig({ testTimeout: 120_000 });
 
 const PASSPHRASE = 'a passphrase of some length';
@@ -77,13 +77,13 @@ describe('a forced new cluster', () => {
       expect(roles[nodeId]).toEqual(['worker', false]);
     }
     await addConfig(alone, 'new');
-    // A second start with the same flag, after a crash, changes nothing more.
+    // A second start with the same flag, as after a crash, is a no-op.
     await cluster?.stop(first.nodeId);
     const again = await (cluster as TestCluster).restart(first.nodeId, {
       origin: { kind: 'forceNewCluster' },
     });
     expect(configs(again)).toEqual(['kept', 'new']);
-    // The group grows again.
+    // New managers can join.
     const token = again.view((tx) => tx.cluster()?.joinTokens.manager) ?? '';
     const joined = await (cluster as TestCluster).join(token, (cluster as TestCluster).addr(first.nodeId));
     await eventually('the new manager has the state', () => configs(joined).length === 2);
@@ -97,7 +97,7 @@ describe('a forced new cluster', () => {
     }
     await made.restart(first.nodeId, { origin: { kind: 'forceNewCluster' } });
     await made.stop(first.nodeId);
-    // Cut off from the new one, the two others are a majority of the old group.
+    // While they are cut off from the new cluster, the other two have a quorum in the old group.
     const left = await Promise.all(others.map(({ nodeId }) => made.restart(nodeId)));
     await eventually('they lead', () => left.some((manager) => manager.status().isLeader));
     const alone = await made.restart(first.nodeId);
@@ -107,7 +107,7 @@ describe('a forced new cluster', () => {
       await expect(addConfig(manager, 'lost')).rejects.toThrow('does not have a leader');
     }
     await addConfig(alone, 'kept');
-    // Nor do they begin again while nobody tells them.
+    // They stay without a leader after a restart, even if the new cluster is unreachable.
     await made.stop(first.nodeId);
     for (const { nodeId } of others) {
       await made.stop(nodeId);

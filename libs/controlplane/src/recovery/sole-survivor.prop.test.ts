@@ -74,7 +74,7 @@ test('whatever the group was, the survivor ends up alone in it and leads', () =>
         node.tick();
       }
       expect(node.isLeader).toBe(true);
-      // Once more, as after a crash: only what is not there yet.
+      // Idempotent: a second run, as after a crash, appends nothing.
       expect(soleSurvivorEntries(next, self)).toEqual([]);
     }),
   );

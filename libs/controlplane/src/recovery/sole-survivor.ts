@@ -13,7 +13,7 @@ import {
 } from '@skep/raft';
 import { SwarmError } from '@skep/kernel';
 
-/** The membership that a log comes to when all of it is committed. */
+/** Returns the membership that results if the entire log is committed. */
 export function membershipAtEnd(stored: StoredState): Membership {
   let membership = stored.snapshot?.membership ?? EMPTY_MEMBERSHIP;
   for (const entry of stored.entries) {
@@ -26,10 +26,10 @@ export function membershipAtEnd(stored: StoredState): Membership {
 }
 
 /**
- * The entries that make one member the only one, to be appended to its log as committed. Everything it has in its log
- * stays, also what it could not know to be committed: a change that was answered may be in there. The others are
- * removed by id, so that one of them that comes back is turned away.
- * @throws SwarmError `failed_precondition` when the log does not know the member.
+ * Returns the entries that make a member the only one, to be appended to its log as committed. All existing entries are
+ * kept, including those not known to be committed, because they may have been acknowledged. The other members are
+ * removed by ID, so that they are rejected if they return.
+ * @throws SwarmError `failed_precondition` if the member is not in the log's membership.
  */
 export function soleSurvivorEntries(stored: StoredState, self: Member): readonly Entry[] {
   let membership = membershipAtEnd(stored);

@@ -2,17 +2,17 @@ import { SwarmError, type RandomBytes } from '@skep/kernel';
 import type { Cluster } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-/** Swarm's form: `SWMKEY-1-` and 32 bytes in base64 without padding. */
+/** Docker Swarm's format: `SWMKEY-1-` and 32 bytes in base64 without padding. */
 const PREFIX = 'SWMKEY-1-';
 const KEY_BYTES = 32;
 const PATTERN = /^SWMKEY-1-[A-Za-z0-9+/]{43}$/;
 
-/** Makes the key that wraps the managers' data keys, in the form people write down. */
+/** Generates an unlock key: the text form of the key that wraps the managers' data keys. */
 export function newUnlockKey(randomBytes: RandomBytes): string {
   return PREFIX + Buffer.from(randomBytes(KEY_BYTES)).toString('base64').replace(/=+$/, '');
 }
 
-/** @throws SwarmError `invalid_argument` when the text is no unlock key. */
+/** @throws SwarmError `invalid_argument` if the text is not an unlock key. */
 export function parseUnlockKey(text: string): Uint8Array {
   const trimmed = text.trim();
   if (!PATTERN.test(trimmed)) {
@@ -24,7 +24,7 @@ export function parseUnlockKey(text: string): Uint8Array {
   return new Uint8Array(Buffer.from(trimmed.slice(PREFIX.length), 'base64'));
 }
 
-/** Gives the cluster an unlock key when its managers are to be locked and takes it away when not. */
+/** Generates an unlock key when autolock is enabled, and removes it when autolock is disabled. */
 export function settleUnlockKey(tx: WriteTx, cluster: Cluster, randomBytes: RandomBytes): Cluster {
   const { autoLockManagers } = cluster.spec;
   if (autoLockManagers === (cluster.unlockKey !== undefined)) {
@@ -35,7 +35,7 @@ export function settleUnlockKey(tx: WriteTx, cluster: Cluster, randomBytes: Rand
   });
 }
 
-/** Replaces the unlock key. @throws SwarmError `failed_precondition` when the managers are not locked. */
+/** Replaces the unlock key. @throws SwarmError `failed_precondition` if autolock is disabled. */
 export function replaceUnlockKey(tx: WriteTx, cluster: Cluster, randomBytes: RandomBytes): string {
   if (cluster.unlockKey === undefined) {
     throw new SwarmError(

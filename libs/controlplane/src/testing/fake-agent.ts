@@ -16,7 +16,7 @@ import type { Channel } from '../transport/channel.ts';
 import { dialChannel } from '../transport/dial-channel.ts';
 import type { JoinedNode } from './test-cluster.ts';
 
-/** An agent without an engine: takes assignments, and says of each task that it runs (or has shut down). */
+/** An agent without a container engine. It reports each assigned task as running or shut down. */
 export class FakeAgent {
   readonly node: JoinedNode;
   readonly received: ManagerMessage[] = [];
@@ -34,7 +34,7 @@ export class FakeAgent {
   #isStopped = false;
   acked = 0;
 
-  /** @param level What it understands; one of the first version when absent. */
+  /** @param level The session level. Defaults to that of version 0.1.0. */
   constructor(node: JoinedNode, managers: readonly string[], level?: number) {
     this.node = node;
     this.#labels = level === undefined ? undefined : { [SESSION_LEVEL_LABEL]: String(level) };
@@ -45,7 +45,7 @@ export class FakeAgent {
     return this.#channel?.isOpen === true && this.received.some(({ t }) => t === 'welcome');
   }
 
-  /** Finds the leader and stays with it, looking again when it is lost. */
+  /** Maintains a session with the leader, and reconnects when it is lost. */
   async run(): Promise<void> {
     for (let attempt = 0; !this.#isStopped; attempt += 1) {
       const addr = this.#managers[attempt % this.#managers.length] ?? '';
@@ -137,7 +137,7 @@ export class FakeAgent {
     }
   }
 
-  /** Logs say who speaks; an exec gives its input back and ends with exit code 7 when the input ends. */
+  /** Serves a stream. Logs name their task. An exec echoes its input and exits with code 7 when the input ends. */
   #serve(streamId: number, open: StreamOpen): void {
     if (open.kind === 'logs') {
       if (open.follow) {
@@ -161,7 +161,7 @@ export class FakeAgent {
     }
   }
 
-  /** The containers write one more line each. */
+  /** Appends a line to the log of every container. */
   say(text: string): void {
     const line = { tsNs: String(this.#said.length + 2), stream: 'stdout' as const, text };
     this.#said.push(line);
@@ -170,13 +170,13 @@ export class FakeAgent {
     });
   }
 
-  /** Loses the connection, and finds it again by {@link run}. */
+  /** Drops the connection. {@link run} reconnects. */
   disconnect(): void {
     this.#followed.splice(0);
     this.#channel?.close();
   }
 
-  /** The containers whose logs are followed have ended. */
+  /** Ends all followed log streams, as if their containers had exited. */
   endLogs(): void {
     this.#followed.splice(0).forEach((streamId) => {
       this.send({ t: 'stream', streamId, end: true });

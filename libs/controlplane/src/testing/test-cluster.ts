@@ -20,7 +20,7 @@ import type { TlsMaterial } from '../driver/raft-handle.ts';
 
 export const silentLog = pino({ level: process.env['SKEP_TEST_LOG'] ?? 'silent' });
 
-/** A node's key and request, as swarmd makes them. */
+/** Generates a node key and CSR, as swarmd does. */
 export async function newNodeKey(): Promise<{ readonly keyPem: string; readonly csrPem: string }> {
   const keys = await webcrypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, [
     'sign',
@@ -40,7 +40,7 @@ const CertificateReply = RPC_TABLE.join.response.or(
   z.strictObject({ t: z.literal('refused'), error: ErrorRecordSchema }),
 );
 
-/** Asks for a certificate on `/ca/join` (no client certificate) or `/ca/renew`. */
+/** Requests a certificate on `/ca/join` (no client certificate) or `/ca/renew`. */
 export async function requestCertificate(
   addr: string,
   request: RpcRequest<'join'>,
@@ -66,14 +66,14 @@ export async function requestCertificate(
   });
 }
 
-/** A node that has joined: what swarmd keeps in its folder. */
+/** The identity of a node that has joined. */
 export interface JoinedNode {
   readonly nodeId: string;
   readonly clusterId: string;
   readonly tls: TlsMaterial;
 }
 
-/** Managers on loopback ports, with folders of their own. */
+/** Runs managers on loopback ports, each with a separate directory. */
 export class TestCluster {
   readonly root = mkdtempSync(join(tmpdir(), 'skep-cp-'));
   readonly managers = new Map<string, ControlPlane>();
@@ -88,7 +88,6 @@ export class TestCluster {
     this.#extra = extra;
   }
 
-  /** Address of a manager's port. */
   addr(nodeId: string): string {
     return this.#place(nodeId).addr;
   }
@@ -119,7 +118,7 @@ export class TestCluster {
     return { nodeId, clusterId, keyPem, tls: { certificatePem, caPem, keyPem } };
   }
 
-  /** Joins one more manager. */
+  /** Joins and starts another manager. */
   async join(token: string, via: string): Promise<ControlPlane> {
     const node = await this.joinNode(token, via);
     const place = await this.#newPlace();
@@ -130,18 +129,18 @@ export class TestCluster {
     return this.#run(manager, place);
   }
 
-  /** Folder of a manager. */
+  /** Returns the data directory of a manager. */
   folder(nodeId: string): string {
     return this.#place(nodeId).dir;
   }
 
-  /** Key and certificates in a manager's folder. */
+  /** Reads the key and certificates in a manager's directory. */
   tlsIn(dir: string): TlsMaterial {
     const read = (name: string): string => readFileSync(join(dir, 'node', name), 'utf8');
     return { keyPem: read('node.key'), certificatePem: read('node.crt'), caPem: read('ca.crt') };
   }
 
-  /** Tries to join with the identity in a folder, but without the Raft state there. */
+  /** Tries to join with the identity in a directory, after deleting its Raft state. */
   async rejoin(dir: string, via: string): Promise<ControlPlane> {
     rmSync(join(dir, 'raft'), { recursive: true, force: true });
     const port = await reservePort();
@@ -158,12 +157,12 @@ export class TestCluster {
     return manager;
   }
 
-  /** Starts a stopped manager again on what is on its disk. */
+  /** Restarts a stopped manager from its stored state. */
   async restart(nodeId: string, options: Partial<ControlPlaneOptions> = {}): Promise<ControlPlane> {
     const place = this.#place(nodeId);
     const nodeDir = join(place.dir, 'node');
     if (!existsSync(join(nodeDir, 'node.crt'))) {
-      // swarmd takes the first manager's certificate over.
+      // Adopts the first manager's certificate, as swarmd does.
       const issued = JSON.parse(
         readFileSync(join(place.dir, 'raft', 'identity.json'), 'utf8'),
       ) as TlsMaterial;
@@ -173,7 +172,7 @@ export class TestCluster {
     return this.#run(await this.#create(place, { origin: { kind: 'restart' }, ...options }), place);
   }
 
-  /** A manager on a host of its own that begins with the state of a backup. */
+  /** Starts a manager on a new host from the state of a backup. */
   async restore(backup: { readonly logIndex: number; readonly data: Uint8Array }): Promise<ControlPlane> {
     const place = await this.#newPlace();
     const { keyPem } = await newNodeKey();
@@ -191,7 +190,7 @@ export class TestCluster {
     await manager?.stop();
   }
 
-  /** The manager that leads and is ready, looked for until it is there. */
+  /** Waits for a leader that is ready. */
   async leader(): Promise<ControlPlane> {
     let found: ControlPlane | undefined;
     await eventually('a leader', () => {
@@ -236,7 +235,7 @@ export class TestCluster {
       advertiseAddr: place.addr,
       log: silentLog,
       raftTickMs: 20,
-      // These tests place tasks by hand.
+      // These tests assign tasks manually.
       loops: () => ({ start: () => undefined, stop: () => undefined }),
       onFatal: (error) => {
         throw error;
@@ -257,7 +256,7 @@ export class TestCluster {
   }
 }
 
-/** Waits until `check` holds, looking often. */
+/** Polls until `check` returns true. */
 export async function eventually(what: string, check: () => boolean, timeoutMs = 15_000): Promise<void> {
   const deadlineMs = Date.now() + timeoutMs;
   while (!check()) {

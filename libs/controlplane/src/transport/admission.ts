@@ -3,26 +3,26 @@ import type { Member } from '@skep/raft';
 import { CLOSE_POLICY } from './channel.ts';
 import { RAFT_WIRE_VERSION } from './raft-wire.ts';
 
-/** Close code by which a manager tells another that the cluster goes on without it. */
+/** The close code that notifies a manager of its removal from the cluster. */
 export const CLOSE_REMOVED = 4003;
 /** Close code for a second host that connects as a member whose connection is alive. */
 export const CLOSE_CLONED = 4009;
 export const REMOVED_REASON = 'this member was removed from the cluster';
 
-/** How a manager introduces itself when it connects to another one. */
+/** The identity that a manager claims when it connects to a peer. */
 export interface Introduction {
   readonly version: string | undefined;
   readonly nodeId: string;
   readonly from: number;
   readonly to: number;
   /**
-   * When its group was begun anew by a forced recovery or from a backup; 0 when it never was. Undefined when it cannot
-   * know: it has just joined, or is of a version that does not say.
+   * The peer's cluster epoch: the time of the last forced recovery or restore, or 0 if there was none. Undefined if the
+   * peer has just joined or is too old to send it.
    */
   readonly begunMs: number | undefined;
 }
 
-/** What the manager that is connected to knows. */
+/** The state of the manager that accepts the connection. */
 export interface Doorkeeper {
   readonly raftId: number;
   readonly isClosed: boolean;
@@ -35,15 +35,15 @@ export type Admission =
   | { readonly isWelcome: false; readonly code: number; readonly reason: string }
   | {
       readonly isWelcome: true;
-      /** What this member did not know: when the group that counts it in was begun anew. */
+      /** Set if the peer has a newer cluster epoch, which this member must adopt. */
       readonly begunMs?: number;
     };
 
 const refuse = (code: number, reason: string): Admission => ({ isWelcome: false, code, reason });
 
 /**
- * Decides whether a manager may speak Raft with this one. Of two groups that come from one the newer counts: a member that
- * only the older one knows would lead the newer one back.
+ * Decides whether to accept a Raft connection. When a group has split, the newer cluster epoch wins: a member that
+ * exists only in the older group could roll the newer one back.
  */
 export function admit(guest: Introduction, own: Doorkeeper): Admission {
   const { from, begunMs } = guest;

@@ -21,7 +21,7 @@ import { Receipts } from './receipts.ts';
 
 type OpenEvent = Extract<ChannelEvent, { op: 'open' }>;
 
-/** The main thread's end of a connection that the Raft thread holds. */
+/** The main thread's end of a connection that the Raft thread owns. */
 class BridgedChannel implements Channel {
   readonly id: number;
   readonly path: string;
@@ -68,7 +68,7 @@ class BridgedChannel implements Channel {
       this.close(CLOSE_OVERLOADED, 'send queue is full');
       return false;
     }
-    // A copy: the frame may be a part of a larger buffer, or sent on other channels as well.
+    // Copy the frame: it may be a view of a larger buffer, or shared with other channels.
     const copy = new Uint8Array(frame);
     this.#post({ op: 'send', id: this.id, data: copy }, copy.buffer);
     this.#wantsDrain ||= this.#unsentBytes > HIGH_WATER_BYTES;
@@ -113,7 +113,7 @@ class BridgedChannel implements Channel {
   }
 }
 
-/** The main thread's end of all connections of the manager port that are not Raft's. */
+/** The main thread's end of all non-Raft connections to the manager port. */
 export class BridgedChannels implements ChannelServer {
   readonly #handlers = new Map<string, (channel: Channel) => void>();
   readonly #channels = new Map<number, BridgedChannel>();
@@ -172,7 +172,7 @@ export class BridgedChannels implements ChannelServer {
     this.#guard(channel, () => this.#handlers.get(event.path)?.(channel));
   }
 
-  /** An error in a handler costs its channel, not the process. */
+  /** A handler error closes its channel instead of crashing the process. */
   #guard(channel: BridgedChannel | undefined, run: () => void): void {
     try {
       run();
@@ -182,7 +182,7 @@ export class BridgedChannels implements ChannelServer {
     }
   }
 
-  /** The thread is gone, and all connections with it. */
+  /** Closes all channels after the thread has exited. */
   detach(): void {
     this.#port?.close();
     this.#port = undefined;

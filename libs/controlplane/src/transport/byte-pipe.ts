@@ -4,28 +4,28 @@ import { ERROR_CODES, SwarmError } from '@skep/kernel';
 
 const CHUNK_BYTES = 64 * 1024;
 
-/** Bytes to and from a node, whatever carries them. */
+/** A duplex byte stream to a node, independent of its transport. */
 export interface BytePipe {
   onData(callback: (data: Uint8Array) => void): void;
-  /** Called once, after all that came: without an error when the node has done what it should. */
+  /** Called once, after all data. There is no error if the operation succeeded on the node. */
   onClose(callback: (error?: SwarmError) => void): void;
   onDrain(callback: () => void): void;
-  /** False: taken, but the other side is behind; wait for `onDrain` before sending more. */
+  /** Returns false if the data was accepted but the buffer is full. Wait for `onDrain` before sending more. */
   send(data: Uint8Array<ArrayBuffer>): boolean;
-  /** Nothing more will be sent. */
+  /** Ends the sending direction. */
   end(): void;
   pause(): void;
   resume(): void;
   close(): void;
 }
 
-/** The node's own error: on their way through a stream all of them become `unavailable`. */
+/** Restores the node's original error code, because a stream reports every error as `unavailable`. */
 export function asToldBy(error: SwarmError): SwarmError {
   const code = ERROR_CODES.find((each) => each === error.details['code']);
   return code === undefined ? error : new SwarmError(code, error.message, { cause: error });
 }
 
-/** What comes, no faster than it is read. Destroying it ends the work at the node. */
+/** Adapts a pipe to a Readable with backpressure. Destroying it cancels the operation on the node. */
 export function readPipe(pipe: BytePipe): Readable {
   const readable = new Readable({
     read: () => {
@@ -36,7 +36,7 @@ export function readPipe(pipe: BytePipe): Readable {
       done(error);
     },
   });
-  // A node can go while its reader does something else. Whoever reads on is told all the same.
+  // The node can disconnect before a reader is attached. A later read still gets the error.
   readable.on('error', () => undefined);
   pipe.onClose((error) => {
     if (error === undefined) {
@@ -53,7 +53,7 @@ export function readPipe(pipe: BytePipe): Readable {
   return readable;
 }
 
-/** Sends what comes from `source`, no faster than the node takes it; resolves when that has done with it what it should. */
+/** Writes `source` to a pipe with backpressure. Resolves when the node has processed all of it. */
 export async function writePipe(pipe: BytePipe, source: AsyncIterable<Uint8Array>): Promise<void> {
   const over = new AbortController();
   let wake: () => void = () => undefined;
@@ -68,7 +68,7 @@ export async function writePipe(pipe: BytePipe, source: AsyncIterable<Uint8Array
       }
     });
   });
-  // Whoever waits below is told; until then nobody does.
+  // Avoids an unhandled rejection before it is awaited below.
   closed.catch(() => undefined);
   pipe.onData(() => undefined);
   pipe.onDrain(() => {

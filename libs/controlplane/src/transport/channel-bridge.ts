@@ -13,13 +13,13 @@ import { Receipts } from './receipts.ts';
 
 interface Bridged {
   readonly socket: WebSocket;
-  /** Of what has reached the network. */
+  /** Acknowledges the bytes that were written to the socket. */
   readonly sent: Receipts;
-  /** Bytes given to the main thread and not yet consumed there. */
+  /** Bytes posted to the main thread that it has not consumed yet. */
   unconsumedBytes: number;
 }
 
-/** The Raft thread's end of the channels: hands frames between sockets and the main thread's port. */
+/** The Raft thread's end of the channels. Relays frames between sockets and the main thread. */
 export class ChannelBridge {
   readonly #port: MessagePort;
   readonly #logger: Logger;
@@ -35,7 +35,7 @@ export class ChannelBridge {
     });
   }
 
-  /** The rules of a channel path; undefined while the main thread does not serve it. */
+  /** Returns the rules of a path, or undefined while the main thread does not serve it. */
   pathOf(path: string): ServerPath | undefined {
     const endpoint = Object.values(RPC_ENDPOINTS).find((each) => each.path === path);
     return endpoint !== undefined && this.#served.has(path)
@@ -62,7 +62,7 @@ export class ChannelBridge {
       if (channel.unconsumedBytes > RECEIVE_WINDOW_BYTES) {
         socket.pause();
       }
-      // A copy of its own: the buffer may be a part of one that is shared with other frames.
+      // Copy the frame: its buffer may be shared with other frames.
       const copy = new Uint8Array(data);
       this.#port.postMessage({ op: 'frame', id, data: copy } satisfies ChannelEvent, [copy.buffer]);
     });
@@ -110,7 +110,7 @@ export class ChannelBridge {
     });
   }
 
-  /** Ends all channels. */
+  /** Terminates all channels. */
   close(): void {
     for (const channel of this.#channels.values()) {
       channel.socket.terminate();

@@ -1,6 +1,6 @@
 import type { ChannelPeer } from './channel.ts';
 
-/** What the Raft thread tells the main thread about connections. */
+/** Connection events from the Raft thread to the main thread. */
 export type ChannelEvent =
   | {
       readonly op: 'open';
@@ -11,17 +11,17 @@ export type ChannelEvent =
       readonly remoteAddress: string;
     }
   | { readonly op: 'frame'; readonly id: number; readonly data: Uint8Array }
-  /** So many more bytes of earlier `send`s have reached the network; see `Receipts`. */
+  /** Acknowledges sent bytes that were written to the socket. See `AckBatcher`. */
   | { readonly op: 'sent'; readonly id: number; readonly bytes: number }
   | { readonly op: 'closed'; readonly id: number; readonly code: number; readonly reason: string };
 
-/** What the main thread tells the Raft thread about connections. */
+/** Connection commands from the main thread to the Raft thread. */
 export type ChannelCommand =
   | { readonly op: 'serve'; readonly path: string }
   | { readonly op: 'send'; readonly id: number; readonly data: Uint8Array }
-  /** So many more bytes of earlier `frame`s were taken by the handler. */
+  /** Acknowledges received bytes that the handler has consumed. */
   | { readonly op: 'consumed'; readonly id: number; readonly bytes: number }
   | { readonly op: 'close'; readonly id: number; readonly code: number; readonly reason: string };
 
-/** Bytes in frames that may be on their way to the handler before the connection is no longer read. */
+/** The maximum of unconsumed bytes. Beyond it, the socket is paused. */
 export const RECEIVE_WINDOW_BYTES = 1024 * 1024;

@@ -22,10 +22,10 @@ async function oneManager(): Promise<TestMember> {
   return group.add('n1', { kind: 'bootstrap' });
 }
 
-/** The certificates name addresses of their own. */
+/** The certificates do not name the loopback address. */
 const ANY_NAME = { checkServerIdentity: () => undefined } as object;
 
-/** What a plain client gets at a path: `open`, or the status it is refused with. */
+/** Connects a plain client to a path. Returns `open`, or the HTTP status of the rejection. */
 async function knock(
   addr: string,
   path: string,
@@ -81,7 +81,7 @@ describe('who may come to the manager port', () => {
     expect(await answers(nobody)).toBe('401 401 open 401 401 401 404');
     expect(await answers(anotherCluster)).toBe('401 401 401 401 401 401 404');
     expect(await answers(stranger)).toBe('401 401 401 401 401 401 404');
-    // Whoever was off for long has only this to ask for a new one with.
+    // After a long outage, a node has only its expired certificate for the renewal.
     expect(await answers(await authority.issueExpired('m2', 'manager'))).toBe('401 401 401 open 401 401 404');
     expect(await answers(await authority.issueExpired('w1', 'worker'))).toBe('401 401 401 open 401 401 404');
     const strange = await (await TestAuthority.create()).issueExpired('m4', 'manager');
@@ -103,7 +103,7 @@ describe('who may come to the manager port', () => {
 });
 
 describe('channels', () => {
-  /** A manager that echoes, and a connected client. */
+  /** Returns a manager that echoes frames, and a connected client. */
   async function echo(): Promise<{ client: Channel; server: () => Channel; tls: TlsMaterial }> {
     const manager = await oneManager();
     const { authority } = group as TestGroup;

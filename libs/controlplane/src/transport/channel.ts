@@ -1,58 +1,57 @@
-/** Roles as certificates name them; see ca/authority.ts for the organisational units. */
+/** The role in a certificate. See ca/authority.ts for the organizational units. */
 export type PeerRole = 'manager' | 'worker';
 
-/** Who is at the other end, as its certificate says (chain, role and cluster are verified already). */
+/** The identity in the peer's certificate. Its chain, role and cluster are already verified. */
 export interface ChannelPeer {
   readonly nodeId: string;
   readonly role: PeerRole;
   readonly clusterId: string;
   readonly certificatePem: string;
-  /** Its time is over: it proves who comes, and no more than that. */
+  /** An expired certificate only identifies the peer. */
   readonly isExpired?: boolean;
 }
 
 /**
- * One WebSocket connection of the manager port, as frames of bytes. What the frames mean is the business of the path's
- * users (CBOR by convention). The same interface stands for a connection that was accepted in the Raft thread and for
- * one that was dialled from the main thread.
+ * A WebSocket connection of the manager port, as a sequence of binary frames. Each path defines their format (CBOR by
+ * convention). It represents both connections accepted in the Raft thread and those dialed from the main thread.
  */
 export interface Channel {
   readonly id: number;
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
-  /** Undefined only on `/ca/join`, the one path that is open without a client certificate. */
+  /** Undefined only on `/ca/join`, the only path that needs no client certificate. */
   readonly peer: ChannelPeer | undefined;
-  /** IP address of the other end. */
+  /** The peer's IP address. */
   readonly remoteAddress: string;
   readonly isOpen: boolean;
   /**
-   * Queues one frame (at most `CHANNEL_FRAME_BYTES_MAX`); the bytes belong to the channel from then on. False when more
-   * than {@link HIGH_WATER_BYTES} wait: stop, and go on at {@link onDrain}. A sender that does not stop is cut off at
-   * {@link QUEUE_BYTES_MAX}. On a closed channel nothing happens and the answer is false.
+   * Queues a frame of at most `CHANNEL_FRAME_BYTES_MAX` and takes ownership of its bytes. Returns false above {@link
+   * HIGH_WATER_BYTES}: wait for {@link onDrain}. The channel is closed at {@link QUEUE_BYTES_MAX}. On a closed channel,
+   * it does nothing and returns false.
    */
   send(frame: Uint8Array): boolean;
-  /** Called whenever the queue has become short again after {@link send} said false. */
+  /** Called when the queue has drained after {@link send} returned false. */
   onDrain(callback: () => void): void;
-  /** Called for each frame, in order. Frames that came before this was called are kept (and held back). */
+  /** Called for each frame, in order. Earlier frames are buffered, with backpressure. */
   onFrame(callback: (frame: Uint8Array) => void): void;
-  /** Stops {@link onFrame}; after a bounded amount the other end is held back too. */
+  /** Pauses {@link onFrame}. Backpressure reaches the peer after a bounded amount of data. */
   pause(): void;
   resume(): void;
-  /** Closes with a WebSocket close code (default 1000) after what is queued was sent. */
+  /** Flushes the queue and closes with a WebSocket close code (default 1000). */
   close(code?: number, reason?: string): void;
-  /** Called once, when the connection is gone for whatever reason; at once when it is gone already. */
+  /** Called once when the connection closes, or immediately if it is already closed. */
   onClose(callback: (code: number, reason: string) => void): void;
 }
 
-/** Connections to the manager port that are not Raft's own, by the path of their `RpcEndpoint`. */
+/** Routes non-Raft connections to the manager port by the path of their `RpcEndpoint`. */
 export interface ChannelServer {
-  /** Sets the handler of a path. Connections to a path without one are refused with 404. */
+  /** Sets the handler of a path. A path without a handler returns 404. */
   on(path: string, handler: (channel: Channel) => void): void;
 }
 
-/** Queued bytes at which `send` asks for a pause. */
+/** The queue size at which `send` signals backpressure. */
 export const HIGH_WATER_BYTES = 1024 * 1024;
-/** Queued bytes at which a channel whose sender does not pause is closed (code 1013). */
+/** The queue size at which the channel is closed (code 1013). */
 export const QUEUE_BYTES_MAX = 64 * 1024 * 1024;
 
 /** WebSocket close codes in use (RFC 6455, section 7.4). */

@@ -1,6 +1,6 @@
 type CloseCallback = (code: number, reason: string) => void;
 
-/** Tells all who asked, once, that a connection is gone; also those who ask after. */
+/** A one-shot close event. Callbacks that are added after it has fired are called immediately. */
 export class CloseSignal {
   #fired: { readonly code: number; readonly reason: string } | undefined;
   #callbacks: CloseCallback[] = [];

@@ -1,4 +1,4 @@
-/** Frames on their way to a handler that may not be there yet, or may have paused. */
+/** Buffers frames until a handler is set, and while it is paused. */
 export class FrameInbox {
   #frames: Uint8Array[] = [];
   #handler: ((frame: Uint8Array) => void) | undefined;
@@ -6,7 +6,7 @@ export class FrameInbox {
   #isDelivering = false;
   readonly #onConsumed: (bytes: number) => void;
 
-  /** `onConsumed` hears the size of each frame that the handler has taken. */
+  /** `onConsumed` receives the size of each frame after the handler has processed it. */
   constructor(onConsumed: (bytes: number) => void) {
     this.#onConsumed = onConsumed;
   }
@@ -35,7 +35,7 @@ export class FrameInbox {
   }
 
   #deliver(): void {
-    // A handler that resumes from inside itself must not start a second loop.
+    // Prevents reentry when a handler calls `resume`.
     if (this.#isDelivering) {
       return;
     }

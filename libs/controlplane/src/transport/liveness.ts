@@ -3,14 +3,14 @@ import type { WebSocket } from 'ws';
 import { processTimers } from '@skep/io/timers';
 import { every } from '@skep/kernel';
 
-/** A ping is sent this often; any frame from the other end counts as a sign of life. */
+/** Any frame from the peer counts as a response to a ping. */
 export const PING_INTERVAL_MS = 2_000;
-/** A connection is given up after this long without one. */
+/** A connection is terminated after this much silence. */
 export const DEAD_AFTER_MS = 8_000;
 
 /**
- * Ends connections over dead networks: TCP alone would keep them for many minutes. `isHeldBack` tells that this side
- * has paused reading, when silence proves nothing.
+ * WebSocket keepalive. It terminates dead connections, which TCP would keep for many minutes. Silence is not counted
+ * while `isPaused` returns true, because this side is not reading.
  */
 export function watchLiveness(
   socket: WebSocket,

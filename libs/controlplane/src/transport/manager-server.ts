@@ -24,7 +24,7 @@ export interface AcceptedSocket {
   readonly remoteAddress: string;
 }
 
-/** What a path of the port allows. */
+/** The access rules and handler of a path. */
 export interface ServerPath {
   readonly roles: readonly PeerRole[];
   /** Whether a client may connect without a certificate. */
@@ -51,14 +51,14 @@ export interface ManagerServerOptions {
   readonly clusterId: string;
   readonly tls: TlsMaterial;
   readonly logger: Logger;
-  /** The rules of a path; undefined when nobody serves it (yet). */
+  /** Returns the rules of a path, or undefined if it has no handler yet. */
   readonly pathOf: (path: string) => ServerPath | undefined;
 }
 
 const CONNECTIONS_MAX = 20_000;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
-/** HTTP status lines of refusals. */
+/** HTTP status lines by error code. */
 const STATUS_OF: Readonly<Record<string, string>> = {
   unauthenticated: '401 Unauthorized',
   permission_denied: '403 Forbidden',
@@ -67,14 +67,14 @@ const STATUS_OF: Readonly<Record<string, string>> = {
 };
 
 /**
- * The manager port: one TLS 1.3 server that asks for a client certificate and speaks WebSocket only. Who may come
- * where is decided before the WebSocket handshake is answered.
+ * The manager port: a TLS 1.3 WebSocket server that requests client certificates. It authorizes each path before it
+ * completes the WebSocket handshake.
  */
 export class ManagerServer {
   readonly #options: ManagerServerOptions;
   readonly #server: Server & { setSecureContext(options: ReturnType<typeof contextOptions>): void };
   readonly #webSockets = new Map<number, WebSocketServer>();
-  /** All connections, those too that have not said yet who they are. */
+  /** All connections, including those that are not yet authenticated. */
   readonly #connections = new Set<Socket>();
 
   constructor(options: ManagerServerOptions) {
@@ -83,7 +83,7 @@ export class ManagerServer {
       {
         ...contextOptions(options.tls),
         requestCert: true,
-        // Checked by hand: `/ca/join` is open to those who have none yet.
+        // Verified per path, because `/ca/join` needs no certificate.
         rejectUnauthorized: false,
         handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
       },
@@ -184,7 +184,7 @@ export class ManagerServer {
     );
   }
 
-  /** One WebSocket server for each limit of frame size: the limit is a property of the server there. */
+  /** Returns the WebSocket server for a frame size limit, because `ws` sets that limit per server. */
   #webSocketServer(frameBytesMax: number): WebSocketServer {
     const found = this.#webSockets.get(frameBytesMax);
     if (found !== undefined) {
@@ -201,7 +201,7 @@ export class ManagerServer {
     return made;
   }
 
-  /** Stops listening and ends all connections. */
+  /** Stops listening and destroys all connections. */
   async close(): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#server.close(() => {

@@ -6,8 +6,8 @@ import type { AcceptedSocket } from './manager-server.ts';
 const PROBE_MS = 1_000;
 
 /**
- * The earlier connections of a member that cannot come from the same process as a new one. A manager has one connection of
- * each class to a peer, and closes all of them when its address changes.
+ * Returns the earlier connections of a member that cannot belong to the same process as a new one. A manager has one
+ * connection of each class to a peer, and closes all of them when its address changes.
  */
 export function rivalsOf(next: AcceptedSocket, earlier: Iterable<AcceptedSocket>): AcceptedSocket[] {
   return [...earlier].filter(
@@ -17,7 +17,7 @@ export function rivalsOf(next: AcceptedSocket, earlier: Iterable<AcceptedSocket>
   );
 }
 
-/** Resolves to the first of the connections whose other end responds to a ping, or to undefined if none does. */
+/** Resolves to the first connection that responds to a ping, or to undefined if none does. */
 export function firstAlive(sockets: readonly AcceptedSocket[]): Promise<AcceptedSocket | undefined> {
   const probes = sockets.map((accepted) => ping(accepted.socket).then(() => accepted));
   return Promise.any(probes).catch(() => undefined);

@@ -7,13 +7,13 @@ METADATA.addSubnet('fe80::', 10, 'ipv6');
 METADATA.addAddress('fd00:ec2::254', 'ipv6');
 METADATA.addAddress('100.100.100.200', 'ipv4');
 
-/** Whether clouds tell a host its credentials at an address. No server of one's own is ever there. */
+/** Whether an address is link-local or a cloud metadata endpoint, which serves the host's credentials. */
 export function isMetadataAddress(host: string): boolean {
   const address = host.replace(/^\[|\]$/g, '');
   return isIP(address) !== 0 && METADATA.check(address, isIPv6(address) ? 'ipv6' : 'ipv4');
 }
 
-/** Resolves names for a connection, but not to such an address. */
+/** A DNS lookup that rejects names that resolve to a metadata address (SSRF protection). */
 export const lookUpStorage: LookupFunction = (hostname, options, callback) => {
   lookUp(hostname, options, (error, found, family) => {
     const addresses = typeof found === 'string' ? [found] : ((found as typeof found | undefined) ?? []);

@@ -3,8 +3,8 @@ import { isIP } from 'node:net';
 import { formatHostPort, parseHostPort } from '@skep/kernel';
 
 /**
- * Notices that this host's address has changed. Only an advertised address that was one of this host's own is followed:
- * one that never was (NAT, a load balancer, a name) is the administrator's business.
+ * Detects a change of this host's IP address. It only follows an advertised address that was local. Any other address
+ * (NAT, load balancer, DNS name) is left to the administrator.
  */
 export class OwnAddress {
   #addr: string;
@@ -14,15 +14,15 @@ export class OwnAddress {
     this.#addr = addr;
   }
 
-  /** The address that is advertised from now on. */
+  /** Sets the advertised address. */
   set(addr: string): void {
     this.#addr = addr;
     this.#wasOwn = false;
   }
 
   /**
-   * Looks at the host's addresses; the answer is the new `host:port` once the advertised one is gone and `localAddress`,
-   * the near end of a connection to another manager, shows what took its place.
+   * Returns the new `host:port` if the advertised address is no longer among the `listed` interface addresses. The
+   * replacement is `localAddress`, the local end of a connection to another manager.
    */
   look(listed: readonly string[], localAddress: string | undefined): string | undefined {
     const parsed = parseHostPort(this.#addr);

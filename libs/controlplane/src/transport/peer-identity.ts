@@ -12,8 +12,8 @@ const ROLE_OF_UNIT: Readonly<Record<string, PeerRole>> = {
 };
 
 /**
- * Reads who a certificate speaks for: node id (CN), role (OU), cluster (O). The chain is not checked here.
- * @throws SwarmError `unauthenticated` when the certificate is not one of a node.
+ * Reads the node ID (CN), role (OU) and cluster ID (O) of a certificate. It does not verify the chain.
+ * @throws SwarmError `unauthenticated` if it is not a node certificate.
  */
 export function identityOf(certificate: PeerCertificate): ChannelPeer {
   const { CN: nodeId, OU: unit, O: clusterId } = certificate.subject;
@@ -28,14 +28,14 @@ export function identityOf(certificate: PeerCertificate): ChannelPeer {
   return { nodeId, role, clusterId, certificatePem };
 }
 
-/** Whether a certificate is one of this authority's, and good but for its date. */
+/** Whether a certificate was issued by this CA and is valid apart from its expiry. */
 export function hasMerelyExpired(certificate: string | Buffer, caPem: string): boolean {
   return isOnlyExpired(new X509Certificate(certificate), new X509Certificate(caPem), Date.now());
 }
 
 /**
- * The verified peer of an accepted connection; undefined when it sent no certificate.
- * @throws SwarmError `unauthenticated` for a certificate of another authority or cluster.
+ * Returns the verified peer of an accepted connection, or undefined if it sent no certificate.
+ * @throws SwarmError `unauthenticated` for a certificate of another CA or cluster.
  */
 export function peerOf(
   socket: TLSSocket,

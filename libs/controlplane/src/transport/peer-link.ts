@@ -12,35 +12,38 @@ import { clientOptions, patientClientOptions } from './tls-options.ts';
 
 export interface PeerLinkOptions {
   readonly clusterId: string;
-  /** This member, by the address it has now. */
+  /** Returns this member with its current address. */
   readonly from: () => { readonly raftId: number; readonly addr: string };
   readonly begunMs: () => number | undefined;
   readonly to: { readonly raftId: number; readonly nodeId: string; readonly addr: string };
   readonly linkClass: LinkClass;
   readonly tls: () => TlsMaterial;
-  /** Whether the peer's certificate may have expired. */
+  /** Whether to accept an expired peer certificate. */
   readonly takesExpired: () => boolean;
   readonly logger: Logger;
-  /** The peer says that this member is no longer part of the group. */
+  /** Called when the peer reports that this member was removed. */
   readonly onRemoved: () => void;
 }
 
 const CONNECT_TIMEOUT_MS = 3_000;
-/** A peer that takes this much time to show a sign of life is tried anew: elections should not wait for it. */
+/** The keepalive timeout. It is short, so that elections do not wait for a dead connection. */
 const DEAD_MS = 4_000;
-/** Pause after a peer has refused this host as a clone. */
+/** The retry delay after a peer has rejected this host as a clone. */
 const CLONED_RETRY_MS = 10_000;
-/** What may wait for the network; Raft repeats what is dropped. */
+/** The send buffer limit. Raft retransmits dropped messages. */
 const QUEUED_BYTES_MAX: Readonly<Record<LinkClass, number>> = {
   control: 1024 * 1024,
   bulk: 64 * 1024 * 1024,
 };
 
-/** One outgoing connection to one peer for one class of messages; reconnects by itself, never queues while down. */
+/**
+ * An outgoing connection to one peer for one message class. It reconnects automatically, and drops messages while it is
+ * down.
+ */
 export class PeerLink {
   readonly #options: PeerLinkOptions;
   #socket: WebSocket | undefined;
-  /** Attempts in a row that came to nothing. */
+  /** The number of consecutive failed attempts. */
   #failures = 0;
   #retry: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -56,7 +59,7 @@ export class PeerLink {
     return this.#options.linkClass;
   }
 
-  /** The member at the other end. */
+  /** The Raft ID of the peer. */
   get raftId(): number {
     return this.#options.to.raftId;
   }
@@ -65,17 +68,17 @@ export class PeerLink {
     return this.#socket?.readyState === WebSocket.OPEN;
   }
 
-  /** The address of this host that the peer sees; undefined while the link is down. */
+  /** The local IP address of the connection. Undefined while it is down. */
   get localAddress(): string | undefined {
     return this.isOpen ? this.#localAddress : undefined;
   }
 
-  /** Why the last attempt failed; undefined while connected. */
+  /** The error of the last attempt. Undefined while connected. */
   get lastError(): string | undefined {
     return this.#lastError;
   }
 
-  /** Sends a frame, or drops it: false when the link is down or too much waits. */
+  /** Sends a frame. Drops it and returns false if the link is down or its buffer is full. */
   send(frame: Uint8Array): boolean {
     const socket = this.#socket;
     if (socket?.readyState !== WebSocket.OPEN) {
@@ -88,7 +91,7 @@ export class PeerLink {
     return true;
   }
 
-  /** Sends a frame and waits until the network has taken it. Rejects when the link breaks. */
+  /** Sends a frame and waits until it is written to the socket. Rejects if the link fails. */
   async sendAndFlush(frame: Uint8Array): Promise<void> {
     const socket = this.#socket;
     await new Promise<void>((resolve, reject) => {
@@ -128,7 +131,7 @@ export class PeerLink {
       ...tlsOptions(tls(), { clusterId, nodeId: to.nodeId }),
       handshakeTimeout: CONNECT_TIMEOUT_MS,
       perMessageDeflate: false,
-      // The mask of all zeros: masks protect proxies that read along (RFC 6455, section 10.3), and nobody can here.
+      // Use a zero mask. Masking protects intermediaries (RFC 6455, section 10.3), and mutual TLS excludes them.
       generateMask: () => undefined,
     });
     this.#socket = socket;
@@ -181,7 +184,7 @@ export class PeerLink {
     this.#failures += 1;
   }
 
-  /** Breaks the connection, so that the next one uses new certificates. */
+  /** Closes the connection, so that the next one uses the current certificates. */
   reconnect(): void {
     this.#socket?.close();
   }

@@ -36,10 +36,10 @@ afterEach(async () => {
 });
 
 interface EndOptions {
-  /** False for a member that takes connections and never reads from them. */
+  /** False for a member that accepts connections and never reads from them. */
   readonly hears?: boolean;
   readonly port?: number;
-  /** Takes each announced address for the source of its connection, since all members are on one host here. */
+  /** Treats each announced address as the source of its connection, because all test members share one host. */
   readonly hasOwnHosts?: boolean;
 }
 
@@ -177,7 +177,7 @@ describe('two managers', { timeout: 60_000 }, () => {
       taken += 1;
     }
     expect(one.unreachable).toEqual([2]);
-    // What the kernel holds comes on top.
+    // The kernel's socket buffers add to the limit.
     expect(taken).toBeGreaterThanOrEqual(64);
     expect(taken).toBeLessThan(100);
   });
@@ -226,7 +226,7 @@ describe('two managers', { timeout: 60_000 }, () => {
     const two = await makeEnd(authority, 2);
     two.transport.close();
     one.transport.setMembers([one.member, two.member], []);
-    // Long enough for a few attempts; before, the first one made it dial back.
+    // Long enough for several connection attempts, none of which may make it connect back.
     await delay(500);
     expect(two.transport.isConnected(1)).toBe(false);
   });
@@ -237,7 +237,7 @@ test('a server that closes does not wait for those who have not said who they ar
   const silent = connect(Number(member.addr.split(':')[1]), '127.0.0.1');
   await once(silent, 'connect');
   const isClosed = once(silent, 'close');
-  // The server must have taken it, or the kernel would turn it away.
+  // Wait until the server has accepted the connection, or the kernel would reset it.
   await delay(100);
   await server.close();
   await isClosed;

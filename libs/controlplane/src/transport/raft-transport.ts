@@ -21,25 +21,25 @@ import { CLOSE_POLICY } from './channel.ts';
 
 export interface RaftTransportOptions {
   readonly clusterId: string;
-  /** This member, by the address it has now. */
+  /** Returns this member with its current address. */
   readonly self: () => Member;
   readonly tls: TlsMaterial;
-  /** Whether members may come, and be reached, whose certificate has expired. */
+  /** Whether to accept expired peer certificates, in both directions. */
   readonly takesExpired: () => boolean;
   readonly logger: Logger;
   readonly onMessages: (messages: readonly Message[]) => void;
   readonly onUnreachable: (raftId: number) => void;
   readonly onSnapshotSent: (raftId: number, hasArrived: boolean) => void;
   readonly onRemoved: () => void;
-  /** When this member's group was begun anew (see `Introduction`). */
+  /** Returns this member's cluster epoch. See `PeerHello`. */
   readonly begunMs: () => number | undefined;
-  /** Others of the group say that it was begun anew, and when. */
+  /** Called when a peer reports a newer cluster epoch. */
   readonly onBegunAnew: (begunMs: number) => void;
-  /** The data of a snapshot of this member. */
+  /** Loads the data of a local snapshot. */
   readonly loadSnapshot: (meta: SnapshotMeta) => Uint8Array;
 }
 
-/** Bound of what connecting managers may teach about addresses. */
+/** The maximum number of addresses learned from incoming connections. */
 const LEARNED_MAX = 64;
 
 interface Peer {
@@ -48,16 +48,16 @@ interface Peer {
 }
 
 /**
- * Raft messages between managers: each member dials every other one twice, once for votes and heartbeats and once for
- * entries and snapshots, and sends only on the connections that it dialled.
+ * The Raft transport. Each member opens two connections to every peer, one for votes and heartbeats and one for entries
+ * and snapshots. It sends only on outgoing connections.
  */
 export class RaftTransport {
   readonly #options: RaftTransportOptions;
   #tls: TlsMaterial;
   readonly #peers = new Map<number, Peer>();
-  /** Addresses that peers named when they connected: newer than an old membership, until that names them itself. */
+  /** Addresses that peers announced when they connected. They override the membership until it has them too. */
   readonly #learned = new Map<number, Member>();
-  /** Accepted connections by the member that they speak for. */
+  /** Accepted connections, by Raft ID. */
   readonly #incoming = new Map<number, Set<AcceptedSocket>>();
   #members: readonly Member[] = [];
   #removed: readonly number[] = [];
@@ -68,7 +68,7 @@ export class RaftTransport {
     this.#tls = options.tls;
   }
 
-  /** Follows the membership. */
+  /** Updates the connections to match the membership. */
   setMembers(members: readonly Member[], removed: readonly number[]): void {
     this.#members = members;
     this.#removed = removed;
@@ -137,7 +137,7 @@ export class RaftTransport {
     this.reconnect();
   }
 
-  /** Dials everyone anew: peers learn this member's certificate and address when it connects. */
+  /** Reconnects to all peers, so that they learn this member's current certificate and address. */
   reconnect(): void {
     for (const peer of this.#peers.values()) {
       peer.links.control.reconnect();
@@ -145,12 +145,12 @@ export class RaftTransport {
     }
   }
 
-  /** The address of this host on the way to some other member; undefined while no link is up. */
+  /** The local IP address of a peer connection. Undefined while none is up. */
   get localAddress(): string | undefined {
     return [...this.#peers.values()].map((peer) => peer.links.control.localAddress).find(Boolean);
   }
 
-  /** Sends what can be sent; the rest is dropped and reported. Messages of one call share frames. */
+  /** Sends messages, batched into one frame per link. Undeliverable messages are dropped and reported. */
   send(messages: readonly Message[]): void {
     const batches = new Map<PeerLink, Message[]>();
     for (const message of messages) {
@@ -207,7 +207,10 @@ export class RaftTransport {
     }
   }
 
-  /** Takes a connection to `/raft`, unless it is from a clone: that would vote twice and draw the member's address to itself. */
+  /**
+   * Accepts a connection to `/raft`, unless it is from a clone, which could vote twice and take over the member's
+   * address.
+   */
   accept(accepted: AcceptedSocket): void {
     const { socket, query, peer, remoteAddress } = accepted;
     const rivals = rivalsOf(accepted, this.#incoming.get(Number(query['from'])) ?? []);
@@ -274,7 +277,7 @@ export class RaftTransport {
     });
   }
 
-  /** A connection speaks for its own member only. */
+  /** A connection may only carry messages from its own member to this one. */
   #isAddressed(message: Message, from: number): boolean {
     return message.from === from && message.to === this.#options.self().raftId;
   }
@@ -309,12 +312,12 @@ export class RaftTransport {
     }
   }
 
-  /** Whether the link for entries to `raftId` is up. */
+  /** Whether the bulk link to a member is up. */
   isConnected(raftId: number): boolean {
     return this.#peers.get(raftId)?.links.bulk.isOpen === true;
   }
 
-  /** For good: who connects from now on is turned away. */
+  /** Closes the transport permanently. Later connections are rejected. */
   close(): void {
     this.#isClosed = true;
     for (const [raftId, peer] of this.#peers) {

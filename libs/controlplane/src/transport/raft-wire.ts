@@ -9,8 +9,8 @@ import {
 } from '@skep/raft';
 
 /**
- * Frames between managers on `/raft`. A snapshot is announced by its message without the data, then streamed in parts,
- * then ended by its size, so that neither side holds up the connection with one giant frame.
+ * Frames between managers on `/raft`. A snapshot is streamed as a header, parts and an end marker, so that no single
+ * frame blocks the connection.
  */
 export type RaftFrame =
   | { readonly kind: 'messages'; readonly messages: readonly Message[] }
@@ -18,10 +18,13 @@ export type RaftFrame =
   | { readonly kind: 'snapshotPart'; readonly data: Uint8Array }
   | { readonly kind: 'snapshotEnd' };
 
-/** The number on the wire is the place here: add at the end, never reorder. */
+/** The index is the wire value: append only, never reorder. */
 const KINDS = ['messages', 'snapshotBegin', 'snapshotPart', 'snapshotEnd'] as const;
 
-/** `control`: votes, heartbeats and answers. `bulk`: entries and snapshots. They never wait for each other. */
+/**
+ * `control` carries votes, heartbeats and responses, and `bulk` entries and snapshots. This avoids head-of-line
+ * blocking.
+ */
 export type LinkClass = 'control' | 'bulk';
 
 export const RAFT_WIRE_VERSION = 1;
@@ -61,7 +64,7 @@ export function encodeRaftFrame(frame: RaftFrame): Uint8Array {
   return writer.written;
 }
 
-/** @throws SwarmError `data_loss` on bytes that {@link encodeRaftFrame} did not make. */
+/** @throws SwarmError `data_loss` for a malformed frame. */
 export function decodeRaftFrame(bytes: Uint8Array): RaftFrame {
   const reader = new ByteReader(bytes);
   const kind = KINDS[reader.byte()];

@@ -1,9 +1,9 @@
-/** A quarter of what may be on its way: the rest of it never holds anything back. */
+/** A quarter of the flow control window, so that unacknowledged bytes never stall the sender. */
 export const RECEIPT_BYTES = 256 * 1024;
 
 /**
- * Tells the other thread how many bytes arrived: not for each frame, since each word wakes it, and nearly all frames are tiny.
- * What is not told yet is less than {@link RECEIPT_BYTES}.
+ * Batches flow control acknowledgements to the other thread, because each message wakes it and most frames are tiny.
+ * Fewer than {@link ACK_BYTES} remain unacknowledged.
  */
 export class Receipts {
   readonly #tell: (bytes: number) => void;

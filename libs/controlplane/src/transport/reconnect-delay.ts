@@ -4,12 +4,10 @@ const FIRST_MS = 50;
 const LONGEST_MS = 1_000;
 
 /**
- * How long to wait before dialling a peer again: doubles with each failure in a row from 50 ms to 1 s, of which the
- * second half is drawn, so that members that lost each other at once do not all come back at once, and none waits so
- * little that it hammers.
- * @param failures - failures in a row before this attempt; 0 right after a connection that had been up.
- * @param random - in [0, 1).
- * @returns milliseconds.
+ * Returns the delay before reconnecting to a peer: exponential backoff from 50 ms to 1 s. Half of it is jitter, which
+ * avoids a thundering herd and still guarantees a minimum delay.
+ * @param failures Consecutive failures before this attempt. It is 0 after an established connection.
+ * @param random In the range [0, 1).
  */
 export function reconnectDelayMs(failures: number, random: number): number {
   return backoffMs(failures, { baseMs: FIRST_MS, maxMs: LONGEST_MS }, () => random);

@@ -3,10 +3,10 @@ import type { Message } from '@skep/raft';
 
 import type { RaftFrame } from './raft-wire.ts';
 
-/** Largest snapshot that is taken in. */
+/** The maximum size of a received snapshot. */
 export const SNAPSHOT_BYTES_MAX = 2 * 1024 * 1024 * 1024;
 
-/** Puts a streamed snapshot together again; one for each connection. */
+/** Reassembles a streamed snapshot. There is one per connection. */
 export class SnapshotReceiver {
   #message: Message | undefined;
   #parts: Uint8Array[] = [];
@@ -14,8 +14,8 @@ export class SnapshotReceiver {
   #expectedBytes = 0;
 
   /**
-   * Takes one frame; the answer is the whole message once the last part has come.
-   * @throws SwarmError `data_loss` when parts are missing, out of place or too many.
+   * Adds a frame. Returns the complete message after the last one.
+   * @throws SwarmError `data_loss` for missing, unexpected or excess parts.
    */
   add(frame: Exclude<RaftFrame, { kind: 'messages' }>): Message | undefined {
     switch (frame.kind) {

@@ -12,45 +12,45 @@ import { SwarmError } from '@skep/kernel';
 import type { TlsMaterial } from '../driver/raft-handle.ts';
 import { hasMerelyExpired, identityOf } from './peer-identity.ts';
 
-/** The manager that is to answer. */
+/** The identity that the server must present. */
 export interface ExpectedManager {
   readonly clusterId: string;
   readonly nodeId?: string;
 }
 
-/** What both sides of the manager port agree on: TLS 1.3 and nothing older. */
+/** Returns the TLS settings that clients and the server share. TLS 1.3 is the minimum. */
 export function contextOptions(tls: TlsMaterial): SecureContextOptions {
   return {
     ca: tls.caPem,
     cert: tls.certificatePem,
     key: tls.keyPem,
     minVersion: 'TLSv1.3',
-    // A resumed session would skip the certificates, and with them a renewed or revoked identity.
+    // Session resumption would skip the certificate exchange, and miss a renewed or revoked identity.
     secureOptions: constants.SSL_OP_NO_TICKET,
   };
 }
 
 /**
- * Options for a connection to a manager. The name in the address proves nothing: what counts is that the certificate
- * comes from the cluster's authority, names the cluster, is a manager's, and is the expected node's where one is.
+ * Returns the options for a connection to a manager. The host name is not verified. Instead, the certificate must be
+ * issued by the cluster CA and have the cluster ID, the manager role and, if given, the expected node ID.
  */
 export function clientOptions(tls: TlsMaterial, expected: ExpectedManager): ConnectionOptions {
   return {
     ...contextOptions(tls),
     rejectUnauthorized: true,
-    // Addresses are no names: no server name is sent.
+    // No SNI, because managers are addressed by IP.
     servername: '',
     checkServerIdentity: (_host, certificate) => identityProblem(certificate, expected),
   };
 }
 
-/** As `clientOptions`, for a manager whose certificate may have expired: that alone is no reason to refuse it. */
+/** Like {@link clientOptions}, but accepts a server certificate that is valid apart from its expiry. */
 export function patientClientOptions(tls: TlsMaterial, expected: ExpectedManager): object {
   return {
     ...clientOptions(tls, expected),
     rejectUnauthorized: false,
     createConnection: (options: ConnectionOptions) => {
-      // `path` is that of the request here, and would be a local socket there.
+      // `path` is the HTTP path here, but `connect` would treat it as a Unix socket.
       const socket = connect({ ...options, path: undefined });
       socket.once('secureConnect', () => {
         const problem = problemOf(socket, tls.caPem, expected);

@@ -38,7 +38,7 @@ interface Work {
 const noWork = (): Work => ({ nodeIds: new Set(), isRewriteDue: false, isAdoptionDue: false });
 
 /**
- * Keeps the volume records equal to what the nodes report, searches the nodes for data directories, and ends the recovery
+ * Reconciles the volume records with the nodes' reports, searches the nodes for data directories, and ends the recovery
  * of a restored cluster.
  */
 export class InventoryController implements Controller {
@@ -89,7 +89,7 @@ export class InventoryController implements Controller {
     this.#subscriptions.forEach((unsubscribe) => unsubscribe());
   }
 
-  /** Returns whether the change calls for a pass. */
+  /** Records the work for an event. Returns whether it needs a pass. */
   #note(event: StoreEvent): boolean {
     switch (event.kind) {
       case 'volume':
@@ -112,14 +112,14 @@ export class InventoryController implements Controller {
   #noteNode(before: Node | undefined, after: Node | undefined): boolean {
     this.#work.isRewriteDue ||= (after?.manager?.level ?? 0) > (before?.manager?.level ?? 0);
     if (after?.status.state !== 'ready') {
-      // Its host may be here under a new node id.
+      // Its host may have rejoined under a new node ID.
       this.#ports.reports.nodeIds().forEach((nodeId) => this.#work.nodeIds.add(nodeId));
       return true;
     }
     return this.#work.isRewriteDue || after.sessionEpoch !== before?.sessionEpoch;
   }
 
-  /** Returns the nodes to look at again later. */
+  /** Returns the nodes to check again later. */
   #decide(tx: WriteTx, work: Work): readonly string[] {
     if (work.isRewriteDue) {
       rewriteVolumeRecords(tx);
@@ -141,7 +141,7 @@ export class InventoryController implements Controller {
     return waiting;
   }
 
-  /** Every node that is up must respond: the one that does not may be the one with the data. */
+  /** Every ready node must respond, because a node that does not may have the data. */
   async #search(path: string): Promise<void> {
     const ports = this.#ports;
     if (this.#searching.has(path)) {

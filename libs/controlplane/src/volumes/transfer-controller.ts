@@ -20,7 +20,7 @@ const TRANSIENT_CODES: readonly string[] = ['unavailable', 'deadline_exceeded', 
 
 type WorkKind = keyof typeof NEXT_PHASE;
 
-/** What this leader knows of an active transfer beyond the store. */
+/** The leader's in-memory state of an active transfer. */
 interface Tracked {
   readonly work: TransferWork;
   /** The work in progress, or the pause before its next attempt. */
@@ -28,11 +28,13 @@ interface Tracked {
   isWriting: boolean;
   /** Failed attempts since the last progress. */
   attempts: number;
-  /** How often the services were stopped in vain. */
+  /** How often the transfer fell back after its services were stopped. */
   fallbacks: number;
 }
 
-/** Drives moves and restores of volumes through their phases. `nextTransferStep` and `stepAfterFailure` decide. */
+/**
+ * Drives volume moves and restores through their phases. `nextTransferStep` and `stepAfterFailure` make the decisions.
+ */
 export class TransferController implements Controller {
   readonly #ports: TransferPorts;
   readonly #term: Term;
@@ -116,7 +118,7 @@ export class TransferController implements Controller {
     return tracked;
   }
 
-  /** Repeats one kind of work until it succeeds, is given up, or is no longer wanted. */
+  /** Retries a step until it succeeds, fails permanently, or is aborted. */
   async #run(transfer: VolumeTransfer, tracked: Tracked, kind: WorkKind, signal: AbortSignal): Promise<void> {
     const isAborted = (): boolean => signal.aborted;
     while (!isAborted()) {
@@ -164,7 +166,7 @@ export class TransferController implements Controller {
     await this.#enter(transfer, tracked, change);
   }
 
-  /** Writes a phase, unless the store has moved on since the step was decided. */
+  /** Writes a phase, unless the transfer has changed since the step was decided. */
   async #enter(transfer: VolumeTransfer, tracked: Tracked, change: PhaseChange): Promise<void> {
     tracked.isWriting = true;
     let delayMs = 0;
@@ -192,14 +194,14 @@ export class TransferController implements Controller {
     this.#ended.set(id, this.progressOf(id) ?? { bytes: 0 });
     this.#tracked.delete(id);
     for (const nodeId of backup === undefined ? [fromNodeId, toNodeId] : [toNodeId]) {
-      // Only agents that report volumes know the request.
+      // Only agents that report volumes support the request.
       if (this.#ports.reports.get(nodeId) !== undefined) {
         void this.#discard(nodeId, id);
       }
     }
   }
 
-  /** A node that was away when a transfer ended still has its temporary files. */
+  /** A node that was disconnected when a transfer ended still has its temporary files. */
   #discardLeftovers(nodeId: string): void {
     for (const transferId of this.#ports.reports.get(nodeId)?.transferIds ?? []) {
       const transfer = this.#ports.view((tx) => tx.get('volumeTransfer', transferId));

@@ -3,11 +3,11 @@ import type { Labels, TransferBackup, VolumeTransfer } from '@skep/model';
 
 import type { VolumePorts } from './volume-ports.ts';
 
-/** A pass that takes less than this leaves so little for the final pass that the services can stop. */
+/** After a pass this short, the remaining difference is small enough to stop the services for the final pass. */
 const SHORT_PASS_MS = 2_000;
 const LIVE_PASSES_MAX = 4;
 
-/** A volume of a backup, and where it goes. */
+/** A volume in a backup, and its restore target. */
 export interface StageRequest {
   readonly backup: TransferBackup;
   readonly sourceName: string;
@@ -27,7 +27,7 @@ export interface TransferPorts extends VolumePorts {
   stage(request: StageRequest): Promise<StagedVolume>;
 }
 
-/** The work of one transfer on its nodes. Every step can be repeated, also by another leader. */
+/** Executes the steps of a transfer on its nodes. Every step is idempotent, also across a failover. */
 export class TransferWork {
   readonly #ports: TransferPorts;
   readonly #transfer: VolumeTransfer;
@@ -45,7 +45,7 @@ export class TransferWork {
     return this.#totals.size === 0 ? { bytes: this.#bytes } : { bytes: this.#bytes, totalBytes };
   }
 
-  /** False when a restore was staged by another leader, which alone knows the labels of its volumes. */
+  /** False if another leader staged the restore, because only that leader knew the volume labels. */
   get canCommit(): boolean {
     const { backup, volumes } = this.#transfer;
     return backup === undefined || volumes.every(({ name }) => this.#staged.has(name));

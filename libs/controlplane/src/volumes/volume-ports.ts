@@ -4,7 +4,10 @@ import type { HostResponse, VolumeRequest } from '@skep/wire';
 import type { LoopPorts } from '../control-plane-options.ts';
 import type { VolumeReports } from './volume-reports.ts';
 
-/** What the leader's volume controllers use. They have no timers or I/O of their own, so they run in the simulator. */
+/**
+ * The dependencies of the volume controllers. All timers and I/O go through them, so the controllers run in the
+ * simulator.
+ */
 export interface VolumePorts extends LoopPorts {
   readonly timers: Timers;
   readonly reports: Pick<VolumeReports, 'get' | 'nodeIds' | 'onReport'>;

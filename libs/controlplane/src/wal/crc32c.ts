@@ -1,6 +1,6 @@
 /** Reversed Castagnoli polynomial. */
 const POLYNOMIAL = 0x82f63b78;
-/** Sixteen tables in one, so that sixteen bytes are taken at a time ("slicing"; Kounavis and Berry, Intel, 2005). */
+/** Tables for slicing-by-16, in one array (Kounavis and Berry, Intel, 2005). */
 const TABLE_COUNT = 16;
 const TABLE_SIZE = 256;
 const TABLES = makeTables();
@@ -21,7 +21,7 @@ function makeTables(): Uint32Array {
   return tables;
 }
 
-/** What the four bytes of `word` add when `tables` whole tables of bytes come after them. */
+/** Returns the CRC contribution of the four bytes of `word` when `tables` more bytes follow them. */
 function fold(word: number, tables: number): number {
   const at = tables * TABLE_SIZE;
   return (
@@ -40,9 +40,9 @@ function bytewise(crc: number, bytes: Uint8Array, from: number, to: number): num
   return value;
 }
 
-/** CRC-32C (RFC 3720, appendix B.4) of `bytes`, going on from `seed` when the data comes in parts. */
+/** Returns the CRC-32C (RFC 3720, appendix B.4) of `bytes`. Pass the previous result as `seed` to continue. */
 export function crc32c(bytes: Uint8Array, seed = 0): number {
-  // Words are read as the processor has them (little endian), and begin at multiples of four.
+  // Words are read in native byte order (little endian) and must be 4-byte aligned.
   const start = -bytes.byteOffset & 3;
   if (bytes.length < start) {
     return ~bytewise(~seed, bytes, 0, bytes.length) >>> 0;

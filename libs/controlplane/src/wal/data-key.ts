@@ -22,7 +22,7 @@ const TAG_BYTES = 16;
 const FILE_NAME = 'data-key.json';
 const WRAP_LABEL = Buffer.from('skep data key');
 
-/** What sealing adds to the size of the plain bytes. */
+/** The size that encryption adds to the plaintext. */
 export const SEAL_OVERHEAD_BYTES = NONCE_BYTES + TAG_BYTES;
 
 const keyFileSchema = z.strictObject({
@@ -35,9 +35,8 @@ const keyFileSchema = z.strictObject({
 });
 
 /**
- * The keys that log and snapshots are sealed with (AES-256-GCM, NIST SP 800-38D, random 96-bit nonces). They live in
- * one file, wrapped by a key-encryption key when there is one. Several may be known while old files are still sealed
- * with an older key.
+ * The keys that encrypt the WAL and snapshots (AES-256-GCM, NIST SP 800-38D, random 96-bit nonces). They are stored in
+ * one file, optionally wrapped by a key encryption key. Older keys are retained until re-encryption finishes.
  */
 export class DataKeys {
   #keys: ReadonlyMap<number, KeyObject>;
@@ -54,15 +53,15 @@ export class DataKeys {
     return this.#currentKeyId;
   }
 
-  /** Whether an older key is still known, because something may be sealed with it. */
+  /** Whether an older key is retained, because data may still be encrypted with it. */
   get hasOldKeys(): boolean {
     return this.#keys.size > 1;
   }
 
   /**
-   * Reads the keys of `dataDir`, or makes the first one.
-   * @throws SwarmError `failed_precondition` when the keys are wrapped and `wrappingKey` is missing or wrong,
-   * `data_loss` when the file is damaged.
+   * Reads the keys in `dataDir`, or creates the first one.
+   * @throws SwarmError `failed_precondition` if the keys are wrapped and `wrappingKey` is missing or wrong, `data_loss`
+   * if the file is corrupt.
    */
   static openOrCreate(dataDir: string, wrappingKey: Uint8Array | undefined): DataKeys {
     const text = readTextIfPresent(join(dataDir, FILE_NAME));
@@ -98,7 +97,7 @@ export class DataKeys {
     this.#wrappingKey = wrappingKey;
   }
 
-  /** Makes a new key for all that is sealed from now on; it is durable before it is used. */
+  /** Creates a new current key, and persists it before it is used. */
   rotate(dataDir: string): void {
     const before = { keys: this.#keys, currentKeyId: this.#currentKeyId };
     const keyId = Math.max(...this.#keys.keys()) + 1;
@@ -113,22 +112,21 @@ export class DataKeys {
     }
   }
 
-  /** Forgets all keys but the current one; nothing may be sealed with them any more. */
+  /** Deletes all keys but the current one. No data may still be encrypted with them. */
   forgetOldKeys(dataDir: string): void {
     this.#keys = new Map([[this.#currentKeyId, this.#key(this.#currentKeyId)]]);
     this.save(dataDir, this.#wrappingKey);
   }
 
   /**
-   * Encrypts and authenticates `plain` together with `label`, which is needed again to open it. `head` comes before it as
-   * it is, for callers that would have to copy everything to put it there. `room` gives memory for so many bytes, or new memory
-   * is taken.
+   * Encrypts `plain` with `label` as additional authenticated data. The output starts with an unencrypted `head`, which
+   * saves callers a copy. `allocate` optionally provides the output buffer.
    */
   seal(plain: Uint8Array, label: Uint8Array, head?: Uint8Array, room?: Room): Buffer {
     return sealWith(this.#key(this.currentKeyId), plain, label, { head, room });
   }
 
-  /** @throws SwarmError `data_loss` when bytes, label or key are not those of {@link seal}. */
+  /** @throws SwarmError `data_loss` if the ciphertext, label or key does not match. */
   open(keyId: number, sealed: Uint8Array, label: Uint8Array): Buffer {
     try {
       return openWith(this.#key(keyId), sealed, label);
@@ -193,11 +191,11 @@ function newKey(): KeyObject {
   return createSecretKey(randomBytes(KEY_BYTES));
 }
 
-/** Random bytes for the next nonces: drawn for many at once, as each draw costs more than sealing a small record. */
+/** A pool of random nonces, because fetching random bytes costs more than encrypting a small record. */
 const NONCES = Buffer.alloc(NONCE_BYTES * 256);
 let noncesUsed = NONCES.length;
 
-/** A view that the next but 255 overwrites: the caller copies it. */
+/** Returns a view that is overwritten when the pool is refilled, so the caller must copy it. */
 function nextNonce(): Buffer {
   if (noncesUsed === NONCES.length) {
     randomFillSync(NONCES);
@@ -207,12 +205,14 @@ function nextNonce(): Buffer {
   return NONCES.subarray(noncesUsed - NONCE_BYTES, noncesUsed);
 }
 
-/** Memory for so many bytes, whatever is in it. */
+/** Returns a buffer of the given size, with arbitrary contents. */
 export type Room = (sizeBytes: number) => Buffer;
 
 const allocate: Room = (sizeBytes) => Buffer.allocUnsafe(sizeBytes);
 const NO_HEAD = new Uint8Array(0);
-/** Sealed at a time: more needs new memory from the system, which costs more than the sealing. */
+/**
+ * Data is encrypted in slices of this size. Larger ones need a system allocation, which costs more than the encryption.
+ */
 const SLICE_BYTES = 64 * 1024;
 
 function sealWith(

@@ -2,7 +2,7 @@ import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeSyn
 import { open, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-/** Makes a folder's list of names durable: a file that was made, renamed or removed in it stays so after a crash. */
+/** Fsyncs a directory, so that file creations, renames and removals in it survive a crash. */
 export function syncFolder(path: string): void {
   const fd = openSync(path, 'r');
   try {
@@ -12,17 +12,14 @@ export function syncFolder(path: string): void {
   }
 }
 
-/** Makes a folder (and its parents) that only this user may enter, durably. */
+/** Durably creates a directory and its parents, with mode 0700. */
 export function ensureFolder(path: string): void {
   if (mkdirSync(path, { recursive: true, mode: 0o700 }) !== undefined) {
     syncFolder(dirname(path));
   }
 }
 
-/**
- * Writes a file so that after a crash there is either the old one or the new one, whole: written beside, fsynced,
- * renamed, and the folder fsynced.
- */
+/** Writes a file atomically and durably: temporary file, fsync, rename, directory fsync. */
 export function writeFileDurably(path: string, chunks: Iterable<Uint8Array>): void {
   const beside = `${path}.tmp`;
   const fd = openSync(beside, 'w', 0o600);
@@ -49,8 +46,8 @@ function writeFully(fd: number, bytes: Uint8Array): void {
 }
 
 /**
- * {@link writeFileDurably} for large files: other work goes on between the chunks. `isWanted` is asked right before the
- * file takes its name: the one it would replace may have been removed meanwhile.
+ * Like {@link writeFileDurably}, but asynchronous, for large files. `shouldCommit` is checked right before the rename,
+ * because the file to replace may have been removed.
  */
 export async function streamFileDurably(
   path: string,

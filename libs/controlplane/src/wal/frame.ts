@@ -19,10 +19,10 @@ export const FRAME_HEADER_BYTES = 24;
 const MAGIC = Buffer.from('SKF1');
 const EMPTY_HEADER = Buffer.alloc(FRAME_HEADER_BYTES);
 
-/** Largest payload that is believed when a file is read. */
+/** The maximum payload length that a reader accepts. */
 const PAYLOAD_BYTES_MAX = 512 * 1024 * 1024;
 
-/** Seals and opens what frames carry: {@link DataKeys}, or a stand-in. */
+/** Encrypts and decrypts frame payloads: {@link DataKeys}, or a fake. */
 export type Sealer = Pick<DataKeys, 'currentKeyId' | 'seal' | 'open'>;
 
 export type FrameFile = 'wal' | 'snapshot';
@@ -31,14 +31,14 @@ function label(file: FrameFile, sequence: number): Buffer {
   return Buffer.from(`${file}:${String(sequence)}`);
 }
 
-/** Where a frame belongs, and memory for it when the caller has some. */
+/** The position of a frame, and optionally an allocator for its buffer. */
 export interface FramePlace {
   readonly file: FrameFile;
   readonly sequence: number;
   readonly room?: Room;
 }
 
-/** Seals `plain` and puts the header before it. */
+/** Encrypts `plain` and prepends the frame header. */
 export function encodeFrame(keys: Sealer, place: FramePlace, plain: Uint8Array): Buffer {
   const { file, sequence, room } = place;
   const frame = keys.seal(plain, label(file, sequence), EMPTY_HEADER, room);
@@ -54,7 +54,7 @@ function checksum(frame: Buffer): number {
   return crc32c(frame.subarray(FRAME_HEADER_BYTES), crc32c(frame.subarray(4, 20)));
 }
 
-/** A frame found in a file, its checksum verified. */
+/** A frame with a verified checksum. */
 export interface FoundFrame {
   readonly sequence: number;
   readonly keyId: number;
@@ -62,7 +62,7 @@ export interface FoundFrame {
   readonly endOffset: number;
 }
 
-/** The frame at `offset`; undefined when there is none, or a damaged one. */
+/** Returns the frame at `offset`, or undefined if it is missing or corrupt. */
 export function frameAt(file: Buffer, offset: number): FoundFrame | undefined {
   if (offset + FRAME_HEADER_BYTES > file.length || MAGIC.compare(file, offset, offset + 4) !== 0) {
     return undefined;
@@ -85,8 +85,8 @@ export function frameAt(file: Buffer, offset: number): FoundFrame | undefined {
 }
 
 /**
- * The frames at the beginning of `file` sealed anew with the current key, each in its place (a seal's size does not depend
- * on the key); undefined when all of them are already.
+ * Re-encrypts the leading frames of `file` with the current key. Offsets are preserved, because the ciphertext size
+ * does not depend on the key. Returns undefined if all frames already use that key.
  */
 export function resealFrames(keys: DataKeys, kind: FrameFile, file: Buffer): Buffer | undefined {
   let resealed: Buffer | undefined;
@@ -102,7 +102,7 @@ export function resealFrames(keys: DataKeys, kind: FrameFile, file: Buffer): Buf
   return resealed;
 }
 
-/** The first whole frame at or after `offset`, wherever it starts. */
+/** Returns the first intact frame at or after `offset`. */
 export function findFrame(file: Buffer, offset: number): { offset: number; frame: FoundFrame } | undefined {
   for (let at = file.indexOf(MAGIC, offset); at >= 0; at = file.indexOf(MAGIC, at + 1)) {
     const frame = frameAt(file, at);
@@ -113,7 +113,7 @@ export function findFrame(file: Buffer, offset: number): { offset: number; frame
   return undefined;
 }
 
-/** @throws SwarmError `data_loss` when the frame was sealed with another key or for another place. */
+/** @throws SwarmError `data_loss` if the frame was encrypted with another key or for another position. */
 export function openFrame(keys: Sealer, file: FrameFile, frame: FoundFrame): Buffer {
   try {
     return keys.open(frame.keyId, frame.payload, label(file, frame.sequence));

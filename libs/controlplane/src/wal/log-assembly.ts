@@ -5,7 +5,7 @@ import { LogImage } from './log-image.ts';
 import { readSegment, segmentName } from './segment.ts';
 import type { LogPosition } from './wal-record.ts';
 
-/** A segment as it lies on a disk. */
+/** A segment file on disk. */
 export interface SegmentFile {
   readonly number: number;
   readonly path: string;
@@ -14,24 +14,24 @@ export interface SegmentFile {
 
 export interface Segment {
   readonly number: number;
-  /** Where the log stood when the segment began. */
+  /** The end of the log when the segment was created. */
   readonly start: LogPosition;
 }
 
-/** What the segments of a log add up to, and where it goes on. */
+/** The replayed contents of a WAL, and its next write position. */
 export interface LoadedLog {
   readonly image: LogImage;
   readonly segments: readonly Segment[];
   readonly nextSequence: number;
-  /** In the last segment: where the next frame goes, the size of the file, and what a crash left half-written. */
+  /** For the last segment: the offset of the next frame, the file size, and the size of a torn write. */
   readonly endOffset: number;
   readonly fileBytes: number;
   readonly tornBytes: number;
 }
 
 /**
- * Reads the segments of a log, in the order of their numbers.
- * @throws SwarmError `data_loss` when anything but the tail of the last one is damaged.
+ * Replays the segments of a WAL in order.
+ * @throws SwarmError `data_loss` if anything but the tail of the last segment is corrupt.
  */
 export function assembleLog(files: readonly SegmentFile[], keys: Sealer): LoadedLog {
   const image = new LogImage();

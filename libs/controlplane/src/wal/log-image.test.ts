@@ -46,8 +46,8 @@ const snapshotAt = (logIndex: number, term: number) =>
   ({ logIndex, term, membership }) as unknown as Parameters<LogImage['entriesAfter']>[0];
 
 describe('the oldest segment that is left', () => {
-  // The segment was begun behind entries that were never committed; the next leader replaced them from 31 on, a
-  // snapshot of 44 covered them, and the segments before this one were removed.
+  // The segment was created after entries that were never committed. The next leader replaced them from index 31, a
+  // snapshot at 44 covered them, and the earlier segments were removed.
   const records = [start(42, 9), append(entry(31, 10)), append(entry(32, 10))];
   const later = Array.from({ length: 14 }, (_value, i) => append(entry(33 + i, 10)));
 

@@ -3,12 +3,12 @@ import type { Entry, HardState, SnapshotMeta } from '@skep/raft';
 
 import type { LogPosition, WalRecord } from './wal-record.ts';
 
-/** The state that the records of a log add up to; pure, so that every order of records can be tested. */
+/** The log state that results from replaying WAL records. It is pure, so that any record order can be tested. */
 export class LogImage {
   hardState: HardState = { term: 0, vote: 0, commit: 0 };
-  /** Where the log stood before the first entry that is known. */
+  /** The position before the first known entry. */
   #base: LogPosition | undefined;
-  /** Whether a snapshot stands for the entries before; else they are in segments that were removed. */
+  /** True if a snapshot replaced the earlier entries. Otherwise they were in removed segments. */
   #isBaseFixed = false;
   #entries: Entry[] = [];
 
@@ -17,7 +17,7 @@ export class LogImage {
     return entry ?? this.#base ?? { logIndex: 0, term: 0 };
   }
 
-  /** @throws SwarmError `data_loss` when the record does not fit what came before it. */
+  /** @throws SwarmError `data_loss` if the record is inconsistent with the earlier ones. */
   add(record: WalRecord): void {
     if (record.kind === 'reset' && record.position !== undefined) {
       this.#base = record.position;
@@ -41,8 +41,8 @@ export class LogImage {
     const baseIndex = this.#base?.logIndex ?? 0;
     const place = entry.logIndex - baseIndex - 1;
     if (place < 0 && this.#base !== undefined && !this.#isBaseFixed && entry.logIndex > 0) {
-      // The segment was begun behind entries that were replaced later, and those before them are gone with the
-      // segments that held them. A snapshot covers them, or entriesAfter refuses.
+      // The segment was created after entries that were later replaced, and the earlier segments are removed. A
+      // snapshot must cover them, or entriesAfter throws.
       this.#base = { logIndex: entry.logIndex, term: entry.term };
       this.#entries = [];
       return;
@@ -62,9 +62,9 @@ export class LogImage {
   }
 
   /**
-   * The entries after `snapshot`. When the log does not contain the snapshot's own entry, it is one that a snapshot of
-   * the leader was about to replace when the power went: nothing of it is needed then.
-   * @throws SwarmError `data_loss` when entries between snapshot and log are missing.
+   * Returns the entries after `snapshot`. If the log lacks the snapshot's entry, a crash interrupted the installation
+   * of the leader's snapshot, and the log is obsolete.
+   * @throws SwarmError `data_loss` if there is a gap between the snapshot and the log.
    */
   entriesAfter(snapshot: SnapshotMeta | undefined): readonly Entry[] {
     const baseIndex = this.#base?.logIndex ?? 0;
@@ -87,8 +87,8 @@ export class LogImage {
   }
 
   /**
-   * What a start writes when the log does not lead to the newest snapshot, because the power went between the file and its
-   * place in the log. Entries that came after the snapshot would else not follow at the next start.
+   * Returns the reset record to write at startup if a crash occurred between saving a snapshot and resetting the log.
+   * Without it, later entries would be out of sequence at the next start.
    */
   resetTo(snapshot: SnapshotMeta | undefined): WalRecord | undefined {
     if (snapshot === undefined || this.#leadsTo(snapshot)) {

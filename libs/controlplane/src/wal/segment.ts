@@ -15,29 +15,28 @@ export function segmentNumberOf(fileName: string): number | undefined {
   return match === null ? undefined : Number(match[1]);
 }
 
-/** What a segment holds. */
 export interface SegmentContent {
   readonly records: readonly WalRecord[];
-  /** Where the next frame goes. */
+  /** The offset of the next frame. */
   readonly endOffset: number;
   readonly nextSequence: number;
-  /** Bytes of a write that the power cut short, which have to be wiped; only in the last segment. */
+  /** The size of a torn write that must be zeroed. Only in the last segment. */
   readonly tornBytes: number;
 }
 
 export interface SegmentReadOptions {
   readonly path: string;
   readonly keys: Sealer;
-  /** Sequence of the first frame; undefined for the oldest segment, which may start anywhere. */
+  /** The sequence of the first frame. Undefined for the oldest segment, which may start anywhere. */
   readonly firstSequence: number | undefined;
   /** Only the last segment can end in a torn write. */
   readonly isLast: boolean;
 }
 
 /**
- * Reads all frames of a segment. Every frame was made durable before the next one was written, so a damaged frame with
- * a whole one after it cannot come from a power cut: the disk changed it, and what it held may have been acknowledged.
- * @throws SwarmError `data_loss`, saying where and what to do.
+ * Reads all frames of a segment. Each frame is durable before the next is written, so a corrupt frame followed by an
+ * intact one is not a torn write. It is disk corruption, and its data may have been acknowledged.
+ * @throws SwarmError `data_loss` with the location and a remedy.
  */
 export function readSegment(file: Buffer, options: SegmentReadOptions): SegmentContent {
   const records: WalRecord[] = [];
@@ -66,7 +65,7 @@ export function readSegment(file: Buffer, options: SegmentReadOptions): SegmentC
   return { records, endOffset: offset, nextSequence: sequence ?? 1, tornBytes };
 }
 
-/** How many bytes after `offset` are not the zeros that a segment is filled with. */
+/** Returns the length of the data after `offset`, excluding the preallocated zeros. */
 function trailingBytes(file: Buffer, offset: number): number {
   for (let end = file.length; end > offset; end -= 1) {
     if (file[end - 1] !== 0) {

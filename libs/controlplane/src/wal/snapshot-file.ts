@@ -17,14 +17,14 @@ import { encodeFrame, frameAt, openFrame, resealFrames } from './frame.ts';
 
 const SNAPSHOT_NAME = /^(\d{16})-(\d{16})\.snapshot$/;
 const CHUNK_BYTES = 1024 * 1024;
-/** Older snapshots are kept as long as they are this many, in case the newest turns out damaged. */
+/** The minimum number of retained snapshots, in case the newest is corrupt. */
 const KEPT_COUNT = 2;
 
 function snapshotName(logIndex: number, term: number): string {
   return `${String(logIndex).padStart(16, '0')}-${String(term).padStart(16, '0')}.snapshot`;
 }
 
-/** The snapshots of one member: whole files, written beside and renamed, so that a half-written one never counts. */
+/** Stores the snapshots of a member. Files are written atomically, so a partial one is never loaded. */
 export class SnapshotFolder {
   readonly #folder: string;
   readonly #keys: DataKeys;
@@ -36,7 +36,7 @@ export class SnapshotFolder {
     ensureFolder(folder);
   }
 
-  /** Makes `snapshot` durable. Older ones are not touched: see {@link removeOld}. */
+  /** Durably saves a snapshot. Older ones remain until {@link removeOld}. */
   async save(snapshot: Snapshot): Promise<void> {
     const { logIndex, term } = snapshot.meta;
     const path = join(this.#folder, snapshotName(logIndex, term));
@@ -57,9 +57,9 @@ export class SnapshotFolder {
   }
 
   /**
-   * The newest snapshot; undefined when there is none.
-   * @throws SwarmError `data_loss` when it is damaged. An older one is not taken instead in silence: the log that
-   * would have to follow it may be gone.
+   * Loads the newest snapshot, if any.
+   * @throws SwarmError `data_loss` if it is corrupt. There is no silent fallback to an older one, because the log after
+   * it may be gone.
    */
   loadNewest(): Snapshot | undefined {
     const name = this.#names().at(-1);
@@ -67,8 +67,8 @@ export class SnapshotFolder {
   }
 
   /**
-   * The data of the snapshot at this index and term.
-   * @throws SwarmError `not_found` when it was replaced by newer ones, `data_loss` when it is damaged.
+   * Loads the snapshot at this index and term.
+   * @throws SwarmError `not_found` if it was removed, `data_loss` if it is corrupt.
    */
   load(meta: Pick<SnapshotMeta, 'logIndex' | 'term'>): Snapshot {
     const name = snapshotName(meta.logIndex, meta.term);
@@ -78,9 +78,9 @@ export class SnapshotFolder {
     return this.#load(join(this.#folder, name));
   }
 
-  /** Seals all snapshots with the current key, each written beside and renamed. */
+  /** Re-encrypts all snapshots with the current key, replacing each atomically. */
   async reseal(): Promise<void> {
-    // One that was begun before the key changed is sealed with both.
+    // A save that started before the rotation uses both keys.
     await Promise.allSettled(this.#saving);
     for (const name of this.#names()) {
       const path = join(this.#folder, name);
@@ -133,7 +133,7 @@ export class SnapshotFolder {
     return { meta, data };
   }
 
-  /** Removes half-written files, and all snapshots except the newest and `keepOld` older ones (at least one). */
+  /** Removes temporary files, and all snapshots except the newest and `keepOld` older ones (at least one). */
   removeOld(keepOld = 0): void {
     const keptCount = Math.max(KEPT_COUNT, keepOld + 1);
     const stale = readdirSync(this.#folder).filter((name) => name.endsWith('.tmp'));

@@ -11,17 +11,17 @@ import {
   type HardState,
 } from '@skep/raft';
 
-/** A place in the log: an index and the term of the entry there. */
+/** A log index and the term of its entry. */
 export interface LogPosition {
   readonly logIndex: number;
   readonly term: number;
 }
 
-/** What one frame of the log holds, in the order it takes effect: position, then entries, then hard state. */
+/** A WAL record. Its fields take effect in this order: position, entries, hard state. */
 export interface WalRecord {
   /**
-   * `start`: first record of a segment, tells where the log stood. `reset`: a snapshot replaced the log, which goes on
-   * after `position`. `append`: neither.
+   * `start`: the first record of a segment, with the end of the previous one. `reset`: a snapshot replaced the log,
+   * which continues after `position`. `append`: any other record.
    */
   readonly kind: 'append' | 'start' | 'reset';
   readonly position: LogPosition | undefined;
@@ -30,10 +30,10 @@ export interface WalRecord {
   readonly hardState: HardState | undefined;
 }
 
-/** The number on disk is the place here: add at the end, never reorder. */
+/** The index is the on-disk value: append only, never reorder. */
 const KINDS = ['append', 'start', 'reset'] as const;
 
-/** Encodes several records as one frame's content. A `writer` of the caller is used anew. */
+/** Encodes records as the payload of one frame. A given `writer` is cleared and reused. */
 export function encodeRecords(records: readonly WalRecord[], writer = new ByteWriter()): Uint8Array {
   writer.clear(records.reduce((sum, record) => sum + roomOf(record), 0));
   for (const record of records) {
@@ -57,7 +57,7 @@ function roomOf({ entries }: WalRecord): number {
   return entries.reduce((sum, entry) => sum + entrySizeBytes(entry), 64);
 }
 
-/** @throws SwarmError `data_loss` on bytes that {@link encodeRecords} did not make. */
+/** @throws SwarmError `data_loss` for malformed records. */
 export function decodeRecords(bytes: Uint8Array): readonly WalRecord[] {
   const reader = new ByteReader(bytes);
   const records: WalRecord[] = [];

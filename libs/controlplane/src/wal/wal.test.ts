@@ -38,7 +38,7 @@ function append(entries: readonly Entry[], commit = 0): WalRecord {
   return { kind: 'append', position: undefined, entries, hardState: { term, vote: 1, commit } };
 }
 
-/** Writes entries 1 to `count`, each in a write of its own. */
+/** Writes entries 1 to `count`, one per write. */
 async function fill(count: number): Promise<void> {
   const { wal } = await open();
   for (let i = 1; i <= count; i += 1) {
@@ -60,7 +60,7 @@ function segments(): readonly string[] {
     .map((name) => join(folder, 'wal', name));
 }
 
-/** Where each frame of a segment begins. */
+/** Returns the offset of each frame in a segment. */
 function frames(path: string): readonly number[] {
   const file = readFileSync(path);
   const offsets: number[] = [];
@@ -90,7 +90,7 @@ const range = (from: number, to: number): number[] =>
   Array.from({ length: to - from + 1 }, (_, i) => from + i);
 
 describe('a snapshot whose place in the log was never written', () => {
-  // The leader sent it, or the own disk was slower than those of a majority.
+  // The leader sent the snapshot, or the local disk was slower than those of a quorum.
   test.each([
     ['ends before it', 1],
     ['has another entry in its place', 9],
@@ -173,7 +173,7 @@ describe('a power cut', () => {
       torn.fill(0, cut);
       writeFileSync(path, torn);
       expect(await indexes()).toEqual(range(1, 4));
-      // The repaired file is clean, and can be written again.
+      // The repaired file needs no further repair.
       const { wal } = await open();
       expect(wal.repairedBytes).toBe(0);
       await wal.close();
@@ -288,7 +288,7 @@ describe('snapshots and the log', () => {
 
   test('a snapshot of the leader that the log does not know replaces the log', async () => {
     await fill(10);
-    // The power went after the file was saved and before the log was reset.
+    // The crash occurred after the snapshot was saved and before the log was reset.
     expect(await indexes({ logIndex: 8, term: 2, membership })).toEqual([]);
     expect(await indexes({ logIndex: 500, term: 2, membership })).toEqual([]);
     const { wal } = await open();

@@ -27,15 +27,15 @@ import { encodeRecords, type LogPosition, type WalRecord } from './wal-record.ts
 const writeAsync = promisify(write);
 const fdatasyncAsync = promisify(fdatasync);
 
-/** Size that segments are filled up to in advance, so that a write does not have to grow the file. */
+/** Segments are preallocated to this size, so that a write does not have to grow the file. */
 const SEGMENT_BYTES = 8 * 1024 * 1024;
 const SPARE_NAME = 'spare.tmp';
-/** Most memory that is kept for sealed frames. */
+/** The maximum size of the reused frame buffer. */
 const SEALED_BYTES_MAX = 1024 * 1024;
 const ZEROS = Buffer.alloc(1024 * 1024);
 /**
- * A write to a segment returns when its data is durable (open(2): as though each was followed by fdatasync): one trip to
- * the thread pool and not two, and an error of the disk belongs to the write that it met.
+ * With O_DSYNC, a write returns when its data is durable, as if followed by fdatasync (open(2)). That needs one thread
+ * pool round trip instead of two, and a disk error is reported for the write that caused it.
  */
 const DURABLE = constants.O_RDWR | constants.O_DSYNC;
 
@@ -46,8 +46,8 @@ export interface WalOptions {
 }
 
 /**
- * The write-ahead log: a row of segments of checksummed, sealed frames. One {@link write} is one frame and one
- * fdatasync, however many records it holds; only one may be under way.
+ * The write-ahead log: a sequence of segments of checksummed, encrypted frames. Each {@link write} is one frame and one
+ * fdatasync, regardless of its record count. Writes must not overlap.
  */
 export class Wal {
   readonly #folder: string;
@@ -61,12 +61,12 @@ export class Wal {
   #position: LogPosition;
   #hardState: HardState;
   #isWriting = false;
-  /** Kept from write to write: new memory costs more than what is done with it. */
+  /** Reused across writes, because allocation costs more than encoding. */
   readonly #writer = new ByteWriter();
   #sealed = Buffer.alloc(0);
   #rolling: Promise<void> | undefined;
   #spare: Promise<void> | undefined;
-  /** How many bytes the last start found cut short and wiped; for the log. */
+  /** The size of the torn write that was zeroed when the log was opened. */
   readonly repairedBytes: number;
 
   private constructor(options: WalOptions, loaded: LoadedLog) {
@@ -81,8 +81,8 @@ export class Wal {
   }
 
   /**
-   * Reads the log in `folder` (an absent one is an empty log), wipes a torn tail and opens it for writing.
-   * @throws SwarmError `data_loss` when it is damaged anywhere else.
+   * Reads the log in `folder`, zeroes a torn tail, and opens it for writing. A missing directory is an empty log.
+   * @throws SwarmError `data_loss` for any other corruption.
    */
   static async open(options: WalOptions): Promise<{ readonly wal: Wal; readonly image: LogImage }> {
     ensureFolder(options.folder);
@@ -93,7 +93,7 @@ export class Wal {
     return { wal, image: loaded.image };
   }
 
-  /** Total of {@link write}s so far, as the sequence of the next frame. */
+  /** The sequence of the next frame. */
   get nextSequence(): number {
     return this.#sequence;
   }
@@ -111,20 +111,20 @@ export class Wal {
       await fillZeros(this.#fd, loaded.endOffset, loaded.endOffset + loaded.tornBytes);
     }
     if (this.#offset === 0) {
-      // The power went while this segment was begun.
+      // A crash interrupted the creation of this segment.
       await this.#writeStart();
     }
   }
 
   /**
-   * Makes `records` durable, in order and as one unit: after a crash either all or none of them are there. When it fails
-   * for want of space, nothing is lost and the same records may be written again.
+   * Writes `records` durably and atomically, in order. After a failure for lack of space, the same write may be
+   * retried.
    */
   async write(records: readonly WalRecord[]): Promise<void> {
     assert(!this.#isWriting, 'a write to the log is already under way');
     assert(records.length > 0, 'an empty write makes nothing durable');
     this.#isWriting = true;
-    // Between two writes the log may be going on in a new segment.
+    // A rollover may be in progress between two writes.
     if (this.#rolling !== undefined) {
       await this.#rolling;
     }
@@ -151,7 +151,7 @@ export class Wal {
     return encodeFrame(this.#keys, { file: 'wal', sequence: this.#sequence, room }, plain);
   }
 
-  /** The same for each frame: the one before is on the disk by then. */
+  /** Reuses one buffer, because the previous frame is on disk before the next is encoded. */
   #room(sizeBytes: number): Buffer {
     if (sizeBytes > SEALED_BYTES_MAX) {
       return Buffer.allocUnsafe(sizeBytes);
@@ -185,8 +185,8 @@ export class Wal {
   }
 
   /**
-   * Seals everything that is on disk with the current key, while the log is written on: what is written goes on in a new
-   * segment, and the older ones are rewritten beside and renamed, one after the other.
+   * Re-encrypts the log with the current key while writes continue. New writes go to a new segment, and the older
+   * segments are replaced atomically, one at a time.
    */
   async reseal(): Promise<void> {
     await this.#rollOver();
@@ -214,7 +214,7 @@ export class Wal {
     }
   }
 
-  /** Goes on in a new segment. */
+  /** Starts the next segment. */
   async #cut(frameBytes = 0): Promise<void> {
     const last = present(this.#segments.at(-1), 'last segment');
     await this.#startSegment(last.number + 1, frameBytes);
@@ -223,7 +223,7 @@ export class Wal {
   async #startSegment(number: number, frameBytes = 0): Promise<void> {
     const path = join(this.#folder, segmentName(number));
     const spare = this.#spare ?? this.#makeSpare();
-    // A spare that could not be made is tried anew by the next write.
+    // If the preallocation failed, the next write retries it.
     this.#spare = undefined;
     await spare;
     const fd = openSync(join(this.#folder, SPARE_NAME), DURABLE);
@@ -240,11 +240,11 @@ export class Wal {
     await this.#writeStart();
   }
 
-  /** The next segment is filled while this one is in use, so that going on costs a rename; not before it is needed. */
+  /** Preallocates the next segment once this one is half full, so that a rollover costs only a rename. */
   #prepareNext(): void {
     if (this.#spare === undefined && this.#offset * 2 > this.#capacity) {
       this.#spare = this.#makeSpare();
-      // Whoever goes on to it meets the error.
+      // The rollover reports the error.
       this.#spare.catch(() => undefined);
     }
   }
@@ -262,7 +262,7 @@ export class Wal {
       await fillZeros(fd, 0, this.#segmentBytes);
       await fdatasyncAsync(fd);
     } catch (error) {
-      // On a full disk the zeros written so far are the last thing to keep.
+      // Remove the partial file, because the disk may be full.
       rmSync(join(this.#folder, SPARE_NAME), { force: true });
       throw error;
     } finally {
@@ -271,8 +271,8 @@ export class Wal {
   }
 
   /**
-   * Removes segments that only hold entries up to `logIndex`, which a durable snapshot covers. The one that holds the
-   * entry itself stays, to prove that log and snapshot belong together.
+   * Removes the segments that hold only entries up to `logIndex`, which a durable snapshot covers. The segment with
+   * that entry is retained, to verify that the log matches the snapshot.
    */
   removeBefore(logIndex: number): void {
     const kept = this.#segments.findLastIndex((segment) => segment.start.logIndex <= logIndex);
@@ -289,7 +289,6 @@ export class Wal {
     return this.#segments.length;
   }
 
-  /** Closes the file; what was not written is not there. */
   async close(): Promise<void> {
     await this.#spare?.catch(() => undefined);
     if (this.#fd >= 0) {

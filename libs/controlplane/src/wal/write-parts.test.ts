@@ -17,7 +17,7 @@ const record = (from: number, to: number, commit?: number): WalRecord => ({
   hardState: commit === undefined ? undefined : { term: 2, vote: 1, commit },
 });
 
-/** Each write as "first-last" of its records, with the commit index where one is told. */
+/** Formats each write as the "first-last" ranges of its records, with the commit index if there is one. */
 function shapeOf(records: readonly WalRecord[], limitBytes: number): readonly string[] {
   return partsOf(records, limitBytes).map((part) =>
     part

@@ -3,8 +3,8 @@ import { entrySizeBytes, limitEntries } from '@skep/raft';
 import type { WalRecord } from './wal-record.ts';
 
 /**
- * Divides records into writes of about `limitBytes`, in order. After a crash a whole number of them is there: the log
- * then ends as though the rest had never come, so no piece may speak of what lies behind it.
+ * Splits records into writes of about `limitBytes`, in order. A crash can leave any prefix of the writes, so no piece
+ * may refer to a later one.
  */
 export function partsOf(
   records: readonly WalRecord[],
@@ -33,7 +33,7 @@ export function partsOf(
   return [...parts, part];
 }
 
-/** The entries of `record` from place `start` on, as a record of their own. */
+/** Returns a record with the entries of `record` from offset `start`. */
 function pieceOf(record: WalRecord, start: number, entries: WalRecord['entries']): WalRecord {
   const { hardState } = record;
   const lastIndex = entries.at(-1)?.logIndex ?? 0;
@@ -41,7 +41,7 @@ function pieceOf(record: WalRecord, start: number, entries: WalRecord['entries']
     kind: start === 0 ? record.kind : 'append',
     position: start === 0 ? record.position : undefined,
     entries,
-    // With the first piece already: an entry must never be there without its term.
+    // Every piece has the hard state, because an entry must never be stored without its term.
     hardState: hardState && { ...hardState, commit: Math.min(hardState.commit, lastIndex) },
   };
 }

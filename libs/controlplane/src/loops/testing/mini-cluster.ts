@@ -22,15 +22,15 @@ interface Timer {
 
 /** How tasks of an image behave on a fake node. */
 export interface ImageBehaviour {
-  /** Ends so instead of running. */
+  /** The final state of the task. */
   readonly endsAs?: 'failed' | 'rejected' | 'complete';
-  /** How long it runs before `endsAs`; absent: it never gets to run. */
+  /** How long the task runs before it ends. If absent, it ends without running. */
   readonly runsMs?: number;
 }
 
 /**
- * Store and loops with fake agents on a simulated clock: no Raft, one manager, everything from one seed. Log entries
- * take `commitMs` each way, an agent `stepMs` from one task state to the next.
+ * A deterministic single-manager cluster without Raft: the store, the control loops and fake agents on a simulated
+ * clock. A commit takes `commitMs`, and each task state transition takes `stepMs`.
  */
 export class MiniCluster {
   readonly store = new Store();
@@ -102,7 +102,7 @@ export class MiniCluster {
     return this.store.apply(bytes, this.#logIndex).error === undefined;
   }
 
-  /** Plans a change and applies it at once; throws the refusal. */
+  /** Plans a change and applies it immediately. Throws if the store rejects it. */
   run<T>(fn: (tx: WriteTx) => T): T {
     const planned = this.store.plan(fn, { nowMs: this.nowMs });
     this.#logIndex += 1;
@@ -121,7 +121,7 @@ export class MiniCluster {
     };
   }
 
-  /** Lets time pass until `isDone`, at most `limitMs`; answers how long it took. */
+  /** Advances the clock until `isDone`, by at most `limitMs`. Returns the elapsed time. */
   until(isDone: () => boolean, limitMs = 120_000): number {
     const startMs = this.nowMs;
     while (!isDone()) {
@@ -134,7 +134,7 @@ export class MiniCluster {
     return this.nowMs - startMs;
   }
 
-  /** Lets `durationMs` pass. */
+  /** Advances the clock by `durationMs`. */
   pass(durationMs: number): void {
     const endMs = this.nowMs + durationMs;
     for (let next = this.#nextTimer(); next !== undefined && next.atMs <= endMs; next = this.#nextTimer()) {
@@ -182,13 +182,13 @@ export class MiniCluster {
     });
   }
 
-  /** The host dies: its agent is silent, and after `afterMs` the managers call it down. */
+  /** Simulates a host failure: the agent goes silent, and the node is marked down after `afterMs`. */
   killNode(id: string, afterMs = 3000): void {
     this.#silent.add(id);
     this.after(afterMs, () => this.#setNodeState(id, 'down'));
   }
 
-  /** The host answers again. */
+  /** Brings a failed host back. */
   reviveNode(id: string): void {
     this.#silent.delete(id);
     this.#setNodeState(id, 'ready');
@@ -211,7 +211,7 @@ export class MiniCluster {
     }
   }
 
-  /** The fake agent's next step for a task, if there is one. */
+  /** Schedules the fake agent's next step for a task, if there is one. */
   #poke(task: Task): void {
     const isStopping = compareTaskStates(task.desiredState, 'running') > 0;
     const next = isStopping ? stoppedState(task) : this.#nextState(task);
@@ -261,7 +261,7 @@ export class MiniCluster {
     }
   }
 
-  /** Wanted tasks of a service. */
+  /** Returns the active tasks of a service. */
   tasks(serviceId: string): Task[] {
     return this.store
       .view()
