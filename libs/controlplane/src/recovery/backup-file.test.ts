@@ -10,7 +10,7 @@ const PASSPHRASE = 'correct horse battery';
 const about = { clusterId: 'c1', logIndex: 42, createdAtMs: 7 };
 const state = new Uint8Array(Buffer.from('state '.repeat(1000)));
 
-test('a backup opens with its passphrase and tells what it is of', async () => {
+test('decrypts a backup with its passphrase and returns its header', async () => {
   const file = await sealBackup(state, about, PASSPHRASE);
   const { header, data } = await openBackup(file, PASSPHRASE);
   expect(header).toMatchObject(about);
@@ -18,7 +18,7 @@ test('a backup opens with its passphrase and tells what it is of', async () => {
   expect(file.includes('state state')).toBe(false);
 });
 
-test('the history travels with the state, and a version without histories reads the state alone', async () => {
+test('includes the history in a form that versions without history support skip', async () => {
   const history = randomBytes(300_000);
   const file = await sealBackup(state, { ...about, history }, PASSPHRASE);
   const opened = await openBackup(file, PASSPHRASE);
@@ -32,7 +32,7 @@ test('the history travels with the state, and a version without histories reads 
   expect(zstdDecompressSync(packed).equals(state)).toBe(true);
 });
 
-test('a wrong passphrase is told from damage', async () => {
+test('distinguishes a wrong passphrase from corruption', async () => {
   const file = await sealBackup(state, about, PASSPHRASE);
   await expect(openBackup(file, 'another passphrase')).rejects.toThrow(/passphrase: incorrect passphrase/);
   for (const at of [12, 40, Math.floor(file.length / 2), file.length - 1]) {
@@ -44,7 +44,7 @@ test('a wrong passphrase is told from damage', async () => {
   await expect(openBackup(file.subarray(0, 11), PASSPHRASE)).rejects.toThrow(/damaged/);
 });
 
-test('what is no backup, or a newer one, is refused by name', async () => {
+test('rejects a file that is not a backup, or that has a newer format', async () => {
   await expect(openBackup(Buffer.from('something else entirely'), PASSPHRASE)).rejects.toThrow(
     /not a cluster backup/,
   );
@@ -55,11 +55,11 @@ test('what is no backup, or a newer one, is refused by name', async () => {
   await expect(openBackup(summed, PASSPHRASE)).rejects.toThrow(/format 9/);
 });
 
-test('a short passphrase is refused', async () => {
+test('rejects a short passphrase', async () => {
   await expect(sealBackup(state, about, 'short')).rejects.toThrow(/at least 12 characters/);
 });
 
-test('a piece of a volume opens as that piece alone', async () => {
+test('opens a volume part only under its own identity', async () => {
   const key = new BackupKey(PASSPHRASE);
   const part = { node: 'h1', volume: 'data', number: 3, isLast: true };
   const file = await sealBackup(state, { ...about, part }, key);

@@ -44,7 +44,7 @@ async function* inChunks(data: Buffer, size: number): AsyncGenerator<Uint8Array>
   }
 }
 
-test('a large volume goes no faster than the node takes it', async () => {
+test('writes a large volume with backpressure', async () => {
   const data = randomBytes(5_000_000);
   const taken: Uint8Array[] = [];
   let waiting = 0;
@@ -72,7 +72,7 @@ test('a large volume goes no faster than the node takes it', async () => {
   expect(most).toBeLessThanOrEqual(STREAM_WINDOW_BYTES + 65_536);
 });
 
-test('a volume is read to its end, or to the error of the node', async () => {
+test("reads a stream to its end, or fails with the node's error", async () => {
   const { volumes } = aNode('4', (message, say) => {
     if (message.t === 'open') {
       say({ channel: 'stdout', data: Buffer.from('["a",') });
@@ -86,7 +86,7 @@ test('a volume is read to its end, or to the error of the node', async () => {
   await expect(volumes.save('n1', 'gone').toArray()).rejects.toMatchObject({ code: 'not_found' });
 });
 
-test('what the node refuses while it is sent is told in its words', async () => {
+test("passes on the node's error during a write", async () => {
   const { volumes } = aNode('4', (message, say) => {
     if (message.t === 'open') {
       say({ error: { code: 'already_exists', message: 'volume data has files in it already' } });
@@ -97,7 +97,7 @@ test('what the node refuses while it is sent is told in its words', async () => 
   });
 });
 
-test('an agent that does not know volumes is named and asked nothing', () => {
+test('names an agent that is too old for volume backups, and sends it no request', () => {
   const { tx, volumes } = aNode('3', () => {
     throw new Error('asked');
   });

@@ -55,7 +55,7 @@ async function threeManagers(): Promise<{ first: ControlPlane; others: ControlPl
 }
 
 describe('a forced new cluster', () => {
-  test('goes on alone with everything, and makes workers of the lost managers', async () => {
+  test('keeps all state on a single manager, and demotes the lost managers', async () => {
     const { first, others } = await threeManagers();
     await addConfig(await (cluster as TestCluster).leader(), 'kept');
     for (const { nodeId } of others) {
@@ -89,7 +89,7 @@ describe('a forced new cluster', () => {
     await eventually('the new manager has the state', () => configs(joined).length === 2);
   });
 
-  test('is the only one: managers that it left behind lead no second one', async () => {
+  test('prevents a split brain with the managers that it removed', async () => {
     const { first, others } = await threeManagers();
     const made = cluster as TestCluster;
     for (const { nodeId } of [first, ...others]) {
@@ -117,7 +117,7 @@ describe('a forced new cluster', () => {
     expect(again.map((manager) => manager.status().leader)).toEqual([undefined, undefined]);
   });
 
-  test('hears nothing from a manager that joined after it had lost the others', async () => {
+  test('rejects a manager that joined the old group after the survivor had lost contact', async () => {
     const { first, others } = await threeManagers();
     const made = cluster as TestCluster;
     const [second = first, third = first] = others;
@@ -141,7 +141,7 @@ describe('a forced new cluster', () => {
 });
 
 describe('backup and restore', () => {
-  test('a cluster comes back on another host with its identity, and goes on', async () => {
+  test('restores a cluster with its identity on another host, where it accepts changes and joins', async () => {
     const made = new TestCluster();
     cluster = made;
     const first = await made.bootstrap();
@@ -170,7 +170,7 @@ describe('backup and restore', () => {
   });
 });
 
-describe('auto-lock', () => {
+describe('autolock', () => {
   const setLock = (manager: ControlPlane, isOn: boolean): Promise<unknown> =>
     manager.update(context(), (tx) => {
       const { spec } = requireCluster(tx);
@@ -178,7 +178,7 @@ describe('auto-lock', () => {
     });
   const keyFile = (dir: string): string => readFileSync(join(dir, 'raft', 'data-key.json'), 'utf8');
 
-  test('takes the data key off every disk, needs the key at start, rotates and ends', async () => {
+  test('wraps the data key on every manager, requires the unlock key at start, rotates, and can be disabled', async () => {
     const { first, others } = await threeManagers();
     const made = cluster as TestCluster;
     const dirs = [first, ...others].map(({ nodeId }) => made.folder(nodeId));
@@ -227,7 +227,7 @@ describe('auto-lock', () => {
     await eventually('none is locked', () => dirs.every((dir) => !isLocked(join(dir, 'raft'))));
   });
 
-  test('a log from before the lock does not bring the data key back to the disk', async () => {
+  test('does not unwrap the data key while it replays entries from before autolock', async () => {
     const made = new TestCluster();
     cluster = made;
     const first = await made.bootstrap();

@@ -37,7 +37,7 @@ function logOf(steps: readonly { kind: string; raftId: number; isJoint: boolean 
   });
 }
 
-test('whatever the group was, the survivor ends up alone in it and leads', () => {
+test('makes the survivor the only member and the leader, for any membership history', () => {
   fc.assert(
     fc.property(changes, fc.integer({ min: 1, max: 3 }), (steps, who) => {
       const membership = initialMembership([1, 2, 3].map(member));
@@ -80,7 +80,7 @@ test('whatever the group was, the survivor ends up alone in it and leads', () =>
   );
 });
 
-test('a member that was removed cannot go on', () => {
+test('rejects a member that was removed', () => {
   const stored: StoredState = {
     hardState: { term: 1, vote: 0, commit: 1 },
     snapshot: { logIndex: 1, term: 1, membership: initialMembership([member(1), member(2)]) },

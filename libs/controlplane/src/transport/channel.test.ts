@@ -55,8 +55,8 @@ async function knock(
   });
 }
 
-describe('who may come to the manager port', () => {
-  test('each path by certificate and role', async () => {
+describe('access to the manager port', () => {
+  test('authorizes each path by certificate and role', async () => {
     const manager = await oneManager();
     const { authority } = group as TestGroup;
     const { addr } = manager;
@@ -88,7 +88,7 @@ describe('who may come to the manager port', () => {
     expect(await answers({ ...strange, caPem: authority.caPem })).toBe('401 401 401 401 401 401 404');
   });
 
-  test('TLS 1.2 is refused', async () => {
+  test('rejects TLS 1.2', async () => {
     const manager = await oneManager();
     manager.handle.channels.on('/ca/join', () => undefined);
     const socket = new WebSocket(`wss://${manager.addr}/ca/join`, {
@@ -127,7 +127,7 @@ describe('channels', () => {
     return { client, server: () => accepted[0] as Channel, tls };
   }
 
-  test('carry frames both ways in order, with identity and query', async () => {
+  test('carry frames in both directions in order, with the peer identity and query', async () => {
     const { client, server } = await echo();
     expect(server().peer).toMatchObject({ nodeId: 'm2', role: 'manager' });
     expect(server().query).toEqual({ kind: 'test', name: 'é' });
@@ -143,7 +143,7 @@ describe('channels', () => {
     expect(got).toEqual(Array.from({ length: 200 }, (_, i) => i));
   });
 
-  test('hold a fast sender back while the reader pauses, and go on after', async () => {
+  test('apply backpressure to the client while the server is paused, and resume afterwards', async () => {
     const { client, server } = await echo();
     server().pause();
     const frame = new Uint8Array(256 * 1024);
@@ -165,7 +165,7 @@ describe('channels', () => {
     await until('the rest arrives', () => drained > 0 && received >= sent * frame.length);
   });
 
-  test('a server that does not stop is told to, and hears when it may go on', async () => {
+  test('signal backpressure to the server, and then drain', async () => {
     const { client, server } = await echo();
     client.pause();
     const frame = new Uint8Array(HIGH_WATER_BYTES / 4);
@@ -188,7 +188,7 @@ describe('channels', () => {
     await until('all of it', () => received === sent * frame.length);
   });
 
-  test('tell both ends when they close, with code and reason', async () => {
+  test('report the close code and reason to both ends', async () => {
     const { client, server } = await echo();
     const closed = new Promise<string>((resolve) => {
       client.onClose((code, reason) => {
@@ -201,7 +201,7 @@ describe('channels', () => {
     expect(client.send(new Uint8Array(1))).toBe(false);
   });
 
-  test('the certificate is renewed while it runs', async () => {
+  test('use a renewed certificate without a restart', async () => {
     const { tls } = await echo();
     const { authority, members } = group as TestGroup;
     const manager = members.get('n1') as TestMember;
@@ -217,7 +217,7 @@ describe('channels', () => {
     channel.close();
   });
 
-  test('a dialler refuses a node that it did not ask for', async () => {
+  test('reject a server with an unexpected node ID', async () => {
     const { tls } = await echo();
     const { authority, members } = group as TestGroup;
     const { addr } = members.get('n1') as TestMember;

@@ -129,7 +129,7 @@ const snapshot: Message = {
 };
 
 describe('two managers', { timeout: 60_000 }, () => {
-  test('a heartbeat does not wait behind a snapshot, which comes whole', async () => {
+  test('delivers a heartbeat ahead of a snapshot, and the snapshot in full', async () => {
     const [one, two] = await makePair();
     await until('the control link carries', () => {
       one.transport.send([heartbeat]);
@@ -145,7 +145,7 @@ describe('two managers', { timeout: 60_000 }, () => {
     expect(one.snapshotsSent).toEqual([true]);
   });
 
-  test('what cannot be sent is told, not queued', async () => {
+  test('reports undeliverable messages instead of queuing them', async () => {
     const [one, two] = await makePair();
     two.transport.close();
     await two.server.close();
@@ -159,7 +159,7 @@ describe('two managers', { timeout: 60_000 }, () => {
     expect([one.unreachable, one.snapshotsSent]).toEqual([[2], [false]]);
   });
 
-  test('what a peer does not take is dropped at 64 MiB and told, never gathered without end', async () => {
+  test('drops and reports messages when 64 MiB are buffered for a peer', async () => {
     const [one] = await makePair({ secondHears: false });
     const data = new Uint8Array(1024 * 1024);
     const append: Message = {
@@ -182,7 +182,7 @@ describe('two managers', { timeout: 60_000 }, () => {
     expect(taken).toBeLessThan(100);
   });
 
-  test('a member that comes back at its address is found again', async () => {
+  test('reconnects to a member that restarts at the same address', async () => {
     const authority = await TestAuthority.create();
     const one = await makeEnd(authority, 1);
     const two = await makeEnd(authority, 2);
@@ -200,7 +200,7 @@ describe('two managers', { timeout: 60_000 }, () => {
     expect(again.received[0]?.type).toBe('heartbeat');
   });
 
-  test('a clone of a member is refused while the original is alive', async () => {
+  test('rejects a clone of a member while the original is alive', async () => {
     const authority = await TestAuthority.create();
     const one = await makeEnd(authority, 1, { hasOwnHosts: true });
     const two = await makeEnd(authority, 2);
@@ -220,7 +220,7 @@ describe('two managers', { timeout: 60_000 }, () => {
     expect([one.received, clone.received]).toEqual([[], []]);
   });
 
-  test('one that was closed dials nobody any more, whoever still comes to it', async () => {
+  test('opens no connections after it is closed, even if a peer connects', async () => {
     const authority = await TestAuthority.create();
     const one = await makeEnd(authority, 1);
     const two = await makeEnd(authority, 2);
@@ -232,7 +232,7 @@ describe('two managers', { timeout: 60_000 }, () => {
   });
 });
 
-test('a server that closes does not wait for those who have not said who they are', async () => {
+test('the server closes without waiting for unauthenticated connections', async () => {
   const { server, member } = await makeEnd(await TestAuthority.create(), 1);
   const silent = connect(Number(member.addr.split(':')[1]), '127.0.0.1');
   await once(silent, 'connect');
@@ -254,6 +254,6 @@ test.each([
   ['append', 'bulk'],
   ['snapshot', 'bulk'],
   ['forward', 'bulk'],
-] as const)('%s goes by the %s link', (type, linkClass) => {
+] as const)('sends %s over the %s link', (type, linkClass) => {
   expect(linkClassOf({ type } as Message)).toBe(linkClass);
 });

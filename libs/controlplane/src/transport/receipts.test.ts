@@ -4,7 +4,7 @@ import { HIGH_WATER_BYTES } from './channel.ts';
 import { RECEIVE_WINDOW_BYTES } from './channel-protocol.ts';
 import { RECEIPT_BYTES, Receipts } from './receipts.ts';
 
-test('many small frames are told of together, and no byte is lost', () => {
+test('acknowledges small frames in batches without losing bytes', () => {
   const told: number[] = [];
   const receipts = new Receipts((bytes) => told.push(bytes));
   for (let index = 0; index < 1000; index += 1) {
@@ -15,6 +15,6 @@ test('many small frames are told of together, and no byte is lost', () => {
   expect(told.reduce((sum, bytes) => sum + bytes, 0)).toBe(1000 * 1024 + 10 * RECEIPT_BYTES);
 });
 
-test('what is not told keeps nobody waiting: both sides go on at half of their limit', () => {
+test('unacknowledged bytes stay below the resume threshold of both sides', () => {
   expect(RECEIPT_BYTES).toBeLessThan(Math.min(HIGH_WATER_BYTES, RECEIVE_WINDOW_BYTES) / 2);
 });

@@ -5,13 +5,13 @@ import { reconnectDelayMs } from './reconnect-delay.ts';
 
 const unit = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true });
 
-test('the wait doubles from 50 ms to 1 s', () => {
+test('the backoff doubles from 50 ms to 1 s', () => {
   expect([0, 1, 2, 3, 4, 5, 1000].map((failures) => reconnectDelayMs(failures, 0))).toEqual([
     25, 50, 100, 200, 400, 500, 500,
   ]);
 });
 
-test('the drawn half spreads members that fail together, within bounds', () => {
+test('jitter spreads the reconnects of members that fail together, within bounds', () => {
   expect(reconnectDelayMs(5, 0.9) - reconnectDelayMs(5, 0.1)).toBeCloseTo(400);
   fc.assert(
     fc.property(fc.nat(1_000_000), unit, unit, (failures, one, other) => {

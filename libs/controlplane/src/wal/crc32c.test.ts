@@ -17,7 +17,7 @@ describe('CRC-32C', () => {
     expect(crc32c(bytes)).toBe(expected);
   });
 
-  test('goes on where it stopped, at every split', () => {
+  test('computes the same checksum incrementally, for every split', () => {
     const bytes = Uint8Array.from({ length: 41 }, (_, i) => (i * 37) & 0xff);
     for (let at = 0; at <= bytes.length; at += 1) {
       expect(crc32c(bytes.subarray(at), crc32c(bytes.subarray(0, at)))).toBe(crc32c(bytes));

@@ -45,26 +45,26 @@ const membership = {
 const snapshotAt = (logIndex: number, term: number) =>
   ({ logIndex, term, membership }) as unknown as Parameters<LogImage['entriesAfter']>[0];
 
-describe('the oldest segment that is left', () => {
+describe('the oldest remaining segment', () => {
   // The segment was created after entries that were never committed. The next leader replaced them from index 31, a
   // snapshot at 44 covered them, and the earlier segments were removed.
   const records = [start(42, 9), append(entry(31, 10)), append(entry(32, 10))];
   const later = Array.from({ length: 14 }, (_value, i) => append(entry(33 + i, 10)));
 
-  test('may replace entries from before its beginning', () => {
+  test('may replace entries from before its start', () => {
     const image = imageOf([...records, ...later]);
     expect(image.last).toMatchObject({ logIndex: 46, term: 10 });
     expect(image.entriesAfter(snapshotAt(44, 10)).map(({ logIndex }) => logIndex)).toEqual([45, 46]);
   });
 
-  test('is refused without a snapshot that covers what is missing', () => {
+  test('is rejected without a snapshot that covers the missing entries', () => {
     expect(() => imageOf([...records, ...later]).entriesAfter(undefined)).toThrow('there is no snapshot');
     expect(() => imageOf([...records, ...later]).entriesAfter(snapshotAt(20, 10))).toThrow(
       'starts after index',
     );
   });
 
-  test('still has no gaps', () => {
+  test('is rejected if it has a gap', () => {
     expect(() => imageOf([start(42, 9), append(entry(31, 10)), append(entry(33, 10))])).toThrow(
       'out of sequence',
     );
@@ -72,7 +72,7 @@ describe('the oldest segment that is left', () => {
   });
 });
 
-test('nothing replaces entries that a snapshot stands for', () => {
+test('rejects an entry that would replace entries covered by a snapshot', () => {
   const reset: WalRecord = { ...start(42, 9), kind: 'reset' };
   expect(() => imageOf([reset, append(entry(31, 10))])).toThrow('out of sequence');
 });

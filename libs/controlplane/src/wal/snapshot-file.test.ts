@@ -26,8 +26,8 @@ function snapshot(logIndex: number, sizeBytes = 100): Snapshot {
   return { meta: { logIndex, term: 2, membership }, data: new Uint8Array(sizeBytes).fill(logIndex) };
 }
 
-describe('a snapshot folder', () => {
-  test('gives back the newest, whole, whatever its size', async () => {
+describe('a snapshot directory', () => {
+  test('loads the newest snapshot intact, at any size', async () => {
     const snapshots = openFolder();
     expect(snapshots.loadNewest()).toBeUndefined();
     for (const [i, sizeBytes] of [0, 1, 1024 * 1024, 3_000_000].entries()) {
@@ -38,7 +38,7 @@ describe('a snapshot folder', () => {
     }
   });
 
-  test('keeps two, and drops what a crash left half-written', async () => {
+  test('retains two snapshots, and removes temporary files', async () => {
     const snapshots = openFolder();
     for (let i = 1; i <= 4; i += 1) {
       await snapshots.save(snapshot(i));
@@ -50,7 +50,7 @@ describe('a snapshot folder', () => {
     expect(() => snapshots.load({ logIndex: 1, term: 2 })).toThrow('no longer exists');
   });
 
-  test('refuses damage and cut files, saying what to do', async () => {
+  test('rejects corrupt and truncated files with a remedy', async () => {
     const snapshots = openFolder();
     await snapshots.save(snapshot(7, 2_500_000));
     const path = join(folder, 'snapshots', readdirSync(join(folder, 'snapshots'))[0] ?? '');
@@ -72,7 +72,7 @@ describe('a snapshot folder', () => {
 describe('data keys', () => {
   const wrapping = new Uint8Array(32).fill(9);
 
-  test('wrapped need the key that wrapped them, and say so', () => {
+  test('require the wrapping key once they are wrapped', () => {
     const keys = DataKeys.openOrCreate(folder, undefined);
     const label = Buffer.from('x');
     const sealed = keys.seal(Buffer.from('hello'), label);
@@ -85,7 +85,7 @@ describe('data keys', () => {
     expect(DataKeys.openOrCreate(folder, undefined).open(1, sealed, label).toString()).toBe('hello');
   });
 
-  test('open nothing that was moved or changed', () => {
+  test('reject a ciphertext with another label, modified bytes or an unknown key', () => {
     const keys = DataKeys.openOrCreate(folder, undefined);
     const sealed = keys.seal(Buffer.from('hello'), Buffer.from('wal:1'));
     expect(() => keys.open(1, sealed, Buffer.from('wal:2'))).toThrow('decryption failed');
@@ -94,7 +94,7 @@ describe('data keys', () => {
     expect(() => keys.open(2, sealed, Buffer.from('wal:1'))).toThrow('decryption failed');
   });
 
-  test('damaged are refused, saying what to do', () => {
+  test('reject a corrupt key file with a remedy', () => {
     DataKeys.openOrCreate(folder, undefined);
     writeFileSync(join(folder, 'data-key.json'), '{"version":1');
     expect(() => DataKeys.openOrCreate(folder, undefined)).toThrow('restore a copy');

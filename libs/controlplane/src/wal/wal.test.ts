@@ -89,12 +89,12 @@ async function refusal(): Promise<SwarmError> {
 const range = (from: number, to: number): number[] =>
   Array.from({ length: to - from + 1 }, (_, i) => from + i);
 
-describe('a snapshot whose place in the log was never written', () => {
+describe('a snapshot without a reset record', () => {
   // The leader sent the snapshot, or the local disk was slower than those of a quorum.
   test.each([
     ['ends before it', 1],
     ['has another entry in its place', 9],
-  ])('is gone on from where the log %s', async (_what, count) => {
+  ])('is the base for new entries if the log %s', async (_what, count) => {
     await fill(count);
     const snapshot = { logIndex: 5, term: 2, membership: initialMembership([]) };
     const first = await open();
@@ -109,8 +109,8 @@ describe('a snapshot whose place in the log was never written', () => {
   });
 });
 
-describe('what was written', () => {
-  test('is there again, over many segments', async () => {
+describe('written records', () => {
+  test('are read back across many segments', async () => {
     await fill(60);
     expect(segments().length).toBeGreaterThan(2);
     const { wal, image } = await open();
@@ -122,7 +122,7 @@ describe('what was written', () => {
     expect(await indexes()).toEqual(range(1, 61));
   });
 
-  test('replaces what stood at the same index, across segments', async () => {
+  test('replace earlier entries at the same index, across segments', async () => {
     await fill(40);
     const { wal } = await open();
     await wal.write([append([entry(20, 2), entry(21, 2)]), append([entry(21, 3)])]);
@@ -141,7 +141,7 @@ describe('what was written', () => {
     expect(await indexes()).toEqual([1, 2, 3]);
   });
 
-  test('is not readable on the disk', async () => {
+  test('are encrypted on disk', async () => {
     const { wal } = await open();
     const secret = Buffer.from('a secret that nobody may read');
     await wal.write([append([{ logIndex: 1, term: 1, kind: 'normal', data: secret }])]);
@@ -151,7 +151,7 @@ describe('what was written', () => {
     }
   });
 
-  test('needs the key that it was sealed with', async () => {
+  test('cannot be read with another key', async () => {
     await fill(3);
     rmSync(join(folder, 'data-key.json'));
     keys = DataKeys.openOrCreate(folder, undefined);
@@ -161,8 +161,8 @@ describe('what was written', () => {
   });
 });
 
-describe('a power cut', () => {
-  test('in the middle of the last write costs that write only, wherever it came', async () => {
+describe('a power failure', () => {
+  test('during the last write loses only that write, at any offset', async () => {
     await fill(5);
     const path = segments().at(-1) ?? '';
     const whole = readFileSync(path);
@@ -180,7 +180,7 @@ describe('a power cut', () => {
     }
   });
 
-  test('leaves a log that goes on', async () => {
+  test('leaves a log that accepts new writes', async () => {
     await fill(5);
     const path = segments().at(-1) ?? '';
     flip(path, (frames(path).at(-1) ?? 0) + 30);
@@ -192,7 +192,7 @@ describe('a power cut', () => {
     expect(image.entriesAfter(undefined).map((item) => item.term)).toEqual([1, 1, 1, 1, 2]);
   });
 
-  test('while a segment was begun leaves one that can be used', async () => {
+  test('during the creation of a segment leaves a usable log', async () => {
     await fill(30);
     const path = segments().at(-1) ?? '';
     const before = await indexes();
@@ -211,8 +211,8 @@ describe('a power cut', () => {
   });
 });
 
-describe('damage in the middle is refused, saying where and what to do', () => {
-  test('a flipped bit before whole records', async () => {
+describe('corruption before the tail is rejected with its location and a remedy', () => {
+  test('a flipped bit before intact records', async () => {
     await fill(8);
     const path = segments()[0] ?? '';
     flip(path, (frames(path)[2] ?? 0) + 40);
@@ -238,20 +238,20 @@ describe('damage in the middle is refused, saying where and what to do', () => {
     expect((await refusal()).message).toContain('later segments follow');
   });
 
-  test('a segment that is missing', async () => {
+  test('a missing segment', async () => {
     await fill(60);
     rmSync(segments()[1] ?? '');
     expect((await refusal()).message).toContain('is missing');
   });
 
-  test('a segment that was cut to fewer records', async () => {
+  test('a truncated segment', async () => {
     await fill(60);
     const path = segments()[1] ?? '';
     truncateSync(path, frames(path).at(-1) ?? 0);
     expect((await refusal()).message).toMatch(/is missing|does not start where/);
   });
 
-  test('leaves the files as they are', async () => {
+  test('does not modify the files', async () => {
     await fill(8);
     const path = segments()[0] ?? '';
     flip(path, (frames(path)[2] ?? 0) + 40);
@@ -264,7 +264,7 @@ describe('damage in the middle is refused, saying where and what to do', () => {
 describe('snapshots and the log', () => {
   const membership = initialMembership([]);
 
-  test('segments that a snapshot covers are removed, and the rest still proves that it fits', async () => {
+  test("removes the segments that a snapshot covers, and retains the snapshot's entry", async () => {
     await fill(60);
     const { wal } = await open();
     const before = segments().length;
@@ -274,7 +274,7 @@ describe('snapshots and the log', () => {
     expect(await indexes({ logIndex: 45, term: 1, membership })).toEqual(range(46, 60));
   });
 
-  test('a log that begins after the snapshot is refused', async () => {
+  test('rejects a log that starts after the snapshot', async () => {
     await fill(60);
     const { wal } = await open();
     wal.removeBefore(45);
@@ -286,7 +286,7 @@ describe('snapshots and the log', () => {
     expect(() => image.entriesAfter(undefined)).toThrow('there is no snapshot');
   });
 
-  test('a snapshot of the leader that the log does not know replaces the log', async () => {
+  test("discards a log that conflicts with the leader's snapshot", async () => {
     await fill(10);
     // The crash occurred after the snapshot was saved and before the log was reset.
     expect(await indexes({ logIndex: 8, term: 2, membership })).toEqual([]);

@@ -30,21 +30,21 @@ function shapeOf(records: readonly WalRecord[], limitBytes: number): readonly st
   );
 }
 
-test('what fits is one write', () => {
+test('keeps records within the limit in one write', () => {
   expect(shapeOf([record(1, 3), record(4, 5, 3)], 1000)).toEqual(['1-3 4-5@3']);
   expect(shapeOf([{ ...record(1, 0, 7) }], 1000)).toEqual(['@7']);
 });
 
-test('more is divided, and no piece tells of a commit that it does not reach', () => {
+test("splits larger batches, and caps each piece's commit index at its last entry", () => {
   expect(shapeOf([record(1, 5, 4)], 200)).toEqual(['1-2@2', '3-4@4', '5-5@4']);
   expect(shapeOf([record(1, 1), record(2, 4)], 200)).toEqual(['1-1 2-2', '3-4']);
 });
 
-test('an entry above the limit is a write of its own', () => {
+test('writes an entry above the limit separately', () => {
   expect(shapeOf([record(1, 3)], 50)).toEqual(['1-1', '2-2', '3-3']);
 });
 
-test('only the first piece replaces the log by a snapshot', () => {
+test('keeps a reset only in the first piece', () => {
   const reset = { ...record(11, 13, 10), kind: 'reset' as const, position: { logIndex: 10, term: 1 } };
   expect(
     partsOf([reset], 200)
