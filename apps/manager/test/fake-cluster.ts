@@ -6,7 +6,7 @@ import {
   ImageIndex,
   ImageResolver,
   Leadership,
-  sealBackup,
+  encryptBackup,
   type Backup,
   type ControlPlane,
   type ControlPlaneStatus,
@@ -345,7 +345,7 @@ export class FakeManager implements ControlPlane {
     const more = history === undefined ? {} : { history };
     return {
       rev: logIndex,
-      file: await sealBackup(this.store.snapshot(), { ...about, ...more }, passphrase),
+      file: await encryptBackup(this.store.snapshot(), { ...about, ...more }, passphrase),
     };
   }
 

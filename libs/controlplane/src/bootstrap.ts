@@ -26,9 +26,9 @@ import {
 } from './ca/identity-files.ts';
 import type { ControlPlane } from './control-plane-api.ts';
 import type { ControlPlaneOptions } from './control-plane-options.ts';
-import { readClusterImage } from './recovery/cluster-image.ts';
+import { readSavedCluster } from './recovery/cluster-image.ts';
 import { demoteLostManagers } from './recovery/lost-managers.ts';
-import { untilLeading } from './recovery/until-leading.ts';
+import { waitForLeadership } from './recovery/until-leading.ts';
 
 const bytes = (count: number): Uint8Array => randomBytes(count);
 
@@ -107,7 +107,7 @@ export async function readOrCreateIdentity(
     return { identity: onDisk, bootstrap: undefined };
   }
   const settings = options.bootstrap ?? (await readBootstrapSettings(nodeDir));
-  const former = origin.kind === 'restore' ? readClusterImage(origin.data).identity : undefined;
+  const former = origin.kind === 'restore' ? readSavedCluster(origin.data).identity : undefined;
   const created = isNew
     ? await ensureBootstrapIdentity({ ...options, settings }, former)
     : await readBootstrapIdentity(raftDir);
@@ -201,7 +201,7 @@ export async function finishBootstrap(
   },
 ): Promise<void> {
   const { identity, settings, newId } = options;
-  await untilLeading(manager);
+  await waitForLeadership(manager);
   if (manager.view((tx) => tx.cluster()) === undefined) {
     const caKeyPem = present(identity.caKeyPem, 'root key of the new cluster');
     await manager.update(

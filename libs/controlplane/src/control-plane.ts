@@ -33,7 +33,7 @@ import { ManagerComponents, type ManagerConfig } from './manager-components.ts';
 import { NodeAdmin, rotateToken } from './node-admin.ts';
 import { objectIds } from './object-ids.ts';
 import { finishStart } from './recovery/finish-start.ts';
-import { makeBackup } from './recovery/make-backup.ts';
+import { createBackup } from './recovery/make-backup.ts';
 import { nodeVolumes, type NodeVolumes } from './recovery/node-volumes.ts';
 import { serveChannels } from './serve-channels.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';
@@ -262,7 +262,7 @@ class Manager implements ControlPlane {
   backup(passphrase: string, history?: Uint8Array): Promise<Backup> {
     const { raft, replica, identity } = this.#components;
     const { clock } = this.#config.options;
-    return makeBackup({ raft, replica, clusterId: identity.clusterId, clock }, passphrase, history);
+    return createBackup({ raft, replica, clusterId: identity.clusterId, clock }, passphrase, history);
   }
 
   get backups(): ClusterBackups {

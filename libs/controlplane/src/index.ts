@@ -8,14 +8,14 @@ export { ImageIndex } from './images/image-index.ts';
 export { ImageResolver } from './images/image-resolver.ts';
 export { Leadership, type DutyRole, type DutySet, type LeaderDuty } from './leadership.ts';
 export { ControlLoops, type ControlLoopPorts, type LoopLog } from './loops/control-loops.ts';
-export { openBackup, sealBackup } from './recovery/backup-file.ts';
+export { openBackup, encryptBackup } from './recovery/backup-file.ts';
 export { isLocked, unlockFolder } from './recovery/locked-folder.ts';
 export { managerAdvice } from './recovery/manager-advice.ts';
 export { readerFor } from './utc-reader.ts';
 export { serviceSummary } from './service-summary.ts';
 export { isMetadataAddress } from './transport/metadata-address.ts';
-export { assertVolumesKnown, type NodeVolumes } from './recovery/node-volumes.ts';
-export { replaceUnlockKey, settleUnlockKey } from './recovery/unlock-key.ts';
+export { assertVolumeBackupsSupported, type NodeVolumes } from './recovery/node-volumes.ts';
+export { replaceUnlockKey, syncUnlockKey } from './recovery/unlock-key.ts';
 export type {
   AuditDraft,
   Backup,

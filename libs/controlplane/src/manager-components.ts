@@ -47,8 +47,8 @@ import { ImageService } from './images/image-service.ts';
 import { getHelperCredentials } from './logins/credential-helper.ts';
 import { systemCredentialAudit } from './credential-audit.ts';
 import { CredentialService } from './logins/credential-service.ts';
-import { KeyLock } from './recovery/key-lock.ts';
-import { makeBackup } from './recovery/make-backup.ts';
+import { Autolock } from './recovery/key-lock.ts';
+import { createBackup } from './recovery/make-backup.ts';
 import { nodeVolumes } from './recovery/node-volumes.ts';
 import { Replica } from './replica.ts';
 import type { Channel } from './transport/channel.ts';
@@ -93,7 +93,7 @@ export class ManagerComponents {
   readonly #newId: () => string;
   readonly #outcomes = new RequestOutcomes();
   readonly #guard: StateGuard;
-  readonly #keyLock: KeyLock;
+  readonly #keyLock: Autolock;
   identity: NodeIdentity;
   /** Handles requests that followers forward. */
   handler: ForwardedRequestHandler | undefined;
@@ -170,7 +170,7 @@ export class ManagerComponents {
       term: () => this.raft.status().term,
       newId,
     });
-    this.#keyLock = new KeyLock({ log, raft: this.raft, replica: this.replica }, keyEncryptionKey);
+    this.#keyLock = new Autolock({ log, raft: this.raft, replica: this.replica }, keyEncryptionKey);
     this.followers = this.#newFollowerServer();
     this.backups = this.#newBackups(ports);
     const volumes = volumeDuties({ ...ports, log: log.child({ component: 'volumes' }) }, this);
@@ -236,7 +236,7 @@ export class ManagerComponents {
       confirmLeadership: () => catchUp(raft, replica),
       nodes: () => nodeVolumes({ ...ports, openOnNode: (id, open) => dispatcher.openStream(id, open) }),
       sealState: (passphrase, history) =>
-        makeBackup({ raft, replica, clusterId, clock: ports.clock }, passphrase, history),
+        createBackup({ raft, replica, clusterId, clock: ports.clock }, passphrase, history),
     });
   }
 

@@ -21,7 +21,7 @@ export { encodeFrame, type Sealer } from './wal/frame.ts';
 export { assembleLog, type LoadedLog } from './wal/log-assembly.ts';
 export { segmentName } from './wal/segment.ts';
 export { encodeRecords, type LogPosition, type WalRecord } from './wal/wal-record.ts';
-export { partsOf } from './wal/write-parts.ts';
+export { splitWrites } from './wal/write-parts.ts';
 export { InventoryController } from './volumes/inventory-controller.ts';
 export { TransferController } from './volumes/transfer-controller.ts';
 export type { TransferPorts } from './volumes/transfer-work.ts';

@@ -2,7 +2,7 @@ import {
   assembleLog,
   encodeFrame,
   encodeRecords,
-  partsOf,
+  splitWrites,
   segmentName,
   type LoadedLog,
   type LogPosition,
@@ -234,7 +234,7 @@ export class SimDisk {
 
   /** In parts, as the real driver, where the segment has room for all of them. */
   #stageParts(records: readonly WalRecord[]): void {
-    const parts = partsOf(records, PART_BYTES);
+    const parts = splitWrites(records, PART_BYTES);
     const sizeBytes = parts.reduce((sum, part) => sum + encodeRecords(part).length + FRAME_ROOM_BYTES, 0);
     const hasRoom = this.#last().endOffset + sizeBytes <= this.#segmentBytes;
     for (const part of hasRoom ? parts : [records]) {

@@ -10,7 +10,7 @@ import {
 } from '@skep/wire';
 
 import type { StreamChannel, StreamRequest } from '../stream-api.ts';
-import { asToldBy, readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
+import { unwrapNodeError, readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
 
 /** The maximum size of a node's response, such as a container list. */
 const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
@@ -89,7 +89,7 @@ export class HostClient {
 
   /** Restores the node's original error from the close error of a stream that {@link open} returned. */
   toldBy(error: SwarmError): SwarmError {
-    return asToldBy(error);
+    return unwrapNodeError(error);
   }
 
   /** @throws SwarmError `unimplemented` when the node or the leader is too old for it. */

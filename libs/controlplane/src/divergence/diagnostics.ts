@@ -7,7 +7,7 @@ import type { Store } from '@skep/store';
 
 import { DataKeys } from '../wal/data-key.ts';
 import { ensureFolder, writeFileDurably } from '../wal/durable-file.ts';
-import { SnapshotFolder } from '../wal/snapshot-file.ts';
+import { SnapshotStore } from '../wal/snapshot-file.ts';
 
 const FOLDER = 'diverged';
 const REPORT = 'report.json';
@@ -32,7 +32,7 @@ export async function saveDiagnostics(divergence: Divergence, store: Store): Pro
   ensureFolder(folder);
   const keys = DataKeys.openOrCreate(divergence.raftDir, divergence.keyEncryptionKey);
   const meta = { logIndex: store.logIndex, term: 0, membership: EMPTY_MEMBERSHIP };
-  await new SnapshotFolder(folder, keys).save({ meta, data: store.snapshot() });
+  await new SnapshotStore(folder, keys).save({ meta, data: store.snapshot() });
   const { nodeId, logIndex, ownDigest, digestOfOthers, atMs } = divergence;
   const report = {
     version: 1,

@@ -7,7 +7,7 @@ import type { FollowerServer } from '../broker/follower-server.ts';
 import type { LeaderLink } from '../broker/leader-link.ts';
 import type { RaftHandle } from '../driver/raft-handle.ts';
 import type { Leadership } from '../leadership.ts';
-import type { KeyLock } from '../recovery/key-lock.ts';
+import type { Autolock } from '../recovery/key-lock.ts';
 import { DigestCheck } from './digest-check.ts';
 import { saveDiagnostics } from './diagnostics.ts';
 
@@ -21,7 +21,7 @@ export interface StateGuardPorts {
   readonly leadership: Pick<Leadership, 'isLeading' | 'stop'>;
   readonly leaderLink: Pick<LeaderLink, 'sendDigest'>;
   readonly followers: Pick<FollowerServer, 'sendDiverged'>;
-  readonly keyLock: Pick<KeyLock, 'key'>;
+  readonly keyLock: Pick<Autolock, 'key'>;
   onFatal(error: unknown): void;
 }
 

@@ -10,7 +10,7 @@ import type { Entry } from '@skep/raft';
 
 import { DataKeys } from '../wal/data-key.ts';
 import { frameAt } from '../wal/frame.ts';
-import { SnapshotFolder } from '../wal/snapshot-file.ts';
+import { SnapshotStore } from '../wal/snapshot-file.ts';
 import { Wal } from '../wal/wal.ts';
 import { KeyRotation } from './key-rotation.ts';
 
@@ -37,14 +37,14 @@ function entry(logIndex: number): Entry {
 interface Disk {
   readonly keys: DataKeys;
   readonly wal: Wal;
-  readonly snapshots: SnapshotFolder;
+  readonly snapshots: SnapshotStore;
   readonly rotation: KeyRotation;
   readonly indexes: readonly number[];
 }
 
 async function openDisk(): Promise<Disk> {
   const keys = DataKeys.openOrCreate(dataDir, wrapping);
-  const snapshots = new SnapshotFolder(join(dataDir, 'snapshots'), keys);
+  const snapshots = new SnapshotStore(join(dataDir, 'snapshots'), keys);
   const { wal, image } = await Wal.open({ folder: join(dataDir, 'wal'), keys, segmentBytes: SEGMENT_BYTES });
   const logger = pino({ level: 'silent' });
   const rotation = new KeyRotation({ dataDir, keys, wal, snapshots, logger });

@@ -4,14 +4,14 @@ import { Mutex } from '@skep/io/concurrency';
 import { errorMessage } from '@skep/kernel';
 
 import type { DataKeys } from '../wal/data-key.ts';
-import type { SnapshotFolder } from '../wal/snapshot-file.ts';
+import type { SnapshotStore } from '../wal/snapshot-file.ts';
 import type { Wal } from '../wal/wal.ts';
 
 export interface KeyRotationOptions {
   readonly dataDir: string;
   readonly keys: DataKeys;
   readonly wal: Wal;
-  readonly snapshots: SnapshotFolder;
+  readonly snapshots: SnapshotStore;
   readonly logger: Logger;
 }
 

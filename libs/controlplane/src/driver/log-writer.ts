@@ -5,15 +5,15 @@ import type { Logger } from 'pino';
 import { assert } from '@skep/kernel';
 import type { HardState, Ready } from '@skep/raft';
 
-import type { SnapshotFolder } from '../wal/snapshot-file.ts';
+import type { SnapshotStore } from '../wal/snapshot-file.ts';
 import type { Wal } from '../wal/wal.ts';
 import type { WalRecord } from '../wal/wal-record.ts';
-import { partsOf } from '../wal/write-parts.ts';
+import { splitWrites } from '../wal/write-parts.ts';
 import { isNoSpace, type DiskHealth } from './disk-health.ts';
 
 export interface LogWriterOptions {
   readonly wal: Wal;
-  readonly snapshots: SnapshotFolder;
+  readonly snapshots: SnapshotStore;
   readonly logger: Logger;
   readonly health: DiskHealth;
   /** Called for each ready, in order, when it and all before it are durable. */
@@ -121,7 +121,7 @@ export class LogWriter {
         await this.#options.snapshots.save(snapshot);
       }
     }
-    const [first = [], ...others] = partsOf(this.#recordsOf(batch), PART_BYTES);
+    const [first = [], ...others] = splitWrites(this.#recordsOf(batch), PART_BYTES);
     await this.#options.wal.write(first);
     this.#end(startedMs);
     for (const records of others) {

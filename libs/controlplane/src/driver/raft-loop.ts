@@ -4,7 +4,7 @@ import { SwarmError, toErrorRecord } from '@skep/kernel';
 import type { Entry, Membership, Message, RaftNode, Ready } from '@skep/raft';
 
 import type { RaftTransport } from '../transport/raft-transport.ts';
-import type { SnapshotFolder } from '../wal/snapshot-file.ts';
+import type { SnapshotStore } from '../wal/snapshot-file.ts';
 import type { Wal } from '../wal/wal.ts';
 import { ApplyWindow } from './apply-window.ts';
 import { DiskHealth, type DiskState } from './disk-health.ts';
@@ -22,7 +22,7 @@ import { packEntries, unpackItems, type ThreadCommand, type ThreadEvent } from '
 export interface RaftLoopOptions {
   readonly node: RaftNode;
   readonly wal: Wal;
-  readonly snapshots: SnapshotFolder;
+  readonly snapshots: SnapshotStore;
   readonly snapshotIndex: number;
   readonly transport: RaftTransport;
   readonly logger: Logger;

@@ -14,7 +14,7 @@ import {
 
 import { DataKeys } from '../wal/data-key.ts';
 import { ensureFolder } from '../wal/durable-file.ts';
-import { SnapshotFolder } from '../wal/snapshot-file.ts';
+import { SnapshotStore } from '../wal/snapshot-file.ts';
 import { Wal } from '../wal/wal.ts';
 import { soleSurvivorEntries } from '../recovery/sole-survivor.ts';
 import { newRaftId } from './raft-id.ts';
@@ -26,7 +26,7 @@ import type { RaftStartOptions } from './raft-handle.ts';
 export interface RaftStorage {
   readonly keys: DataKeys;
   readonly wal: Wal;
-  readonly snapshots: SnapshotFolder;
+  readonly snapshots: SnapshotStore;
   readonly newest: Snapshot | undefined;
   readonly stored: StoredState;
 }
@@ -41,7 +41,7 @@ export async function openStorage(
 ): Promise<RaftStorage> {
   ensureFolder(options.dataDir);
   const keys = DataKeys.openOrCreate(options.dataDir, options.keyEncryptionKey);
-  const snapshots = new SnapshotFolder(join(options.dataDir, 'snapshots'), keys);
+  const snapshots = new SnapshotStore(join(options.dataDir, 'snapshots'), keys);
   const newest = snapshots.loadNewest();
   const { wal, image } = await Wal.open({ folder: join(options.dataDir, 'wal'), keys });
   if (wal.repairedBytes > 0) {

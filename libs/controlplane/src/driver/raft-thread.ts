@@ -13,8 +13,8 @@ import { RPC_ENDPOINTS } from '@skep/wire';
 import { ChannelBridge } from '../transport/channel-bridge.ts';
 import { SocketChannel, peerClient } from '../transport/dial-channel.ts';
 import { ManagerServer, serverPath, type ServerPath } from '../transport/manager-server.ts';
-import { OwnAddress } from '../transport/own-address.ts';
-import { hasMerelyExpired } from '../transport/peer-identity.ts';
+import { AddressTracker } from '../transport/own-address.ts';
+import { isValidButExpired } from '../transport/peer-identity.ts';
 import { RaftTransport } from '../transport/raft-transport.ts';
 import { RAFT_FRAME_BYTES_MAX } from '../transport/raft-wire.ts';
 import { CallServer } from '../transport/rpc-server.ts';
@@ -49,7 +49,7 @@ class RaftThread {
   readonly #loop: RaftLoop;
   readonly #admin: GroupAdmin;
   readonly #rotation: KeyRotation;
-  readonly #localAddress: OwnAddress;
+  readonly #localAddress: AddressTracker;
   #self: Member;
   #tls: TlsMaterial;
   #stopTimer: (() => void) | undefined;
@@ -76,7 +76,7 @@ class RaftThread {
     this.#storage = storage;
     this.#server = server;
     this.#tls = options.tls;
-    this.#wasExpired = hasMerelyExpired(options.tls.certificatePem, options.tls.caPem);
+    this.#wasExpired = isValidButExpired(options.tls.certificatePem, options.tls.caPem);
     this.#node = new RaftNode(
       {
         ...RAFT_CONFIG_DEFAULTS,
@@ -90,7 +90,7 @@ class RaftThread {
       member.stored,
     );
     this.#self = member.self;
-    this.#localAddress = new OwnAddress(member.self.addr);
+    this.#localAddress = new AddressTracker(member.self.addr);
     this.#removal = new RemovalMark(options.dataDir);
     this.#epochMs = readMemberFile(options.dataDir)?.begunMs ?? (isNewMember(member.stored) ? undefined : 0);
     this.#transport = this.#createTransport();

@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 
 import type { RaftNode } from '@skep/raft';
 
-import type { SnapshotFolder } from '../wal/snapshot-file.ts';
+import type { SnapshotStore } from '../wal/snapshot-file.ts';
 import type { Wal } from '../wal/wal.ts';
 import { isNoSpace } from './disk-health.ts';
 import type { SnapshotPolicy } from './raft-handle.ts';
@@ -10,7 +10,7 @@ import type { SnapshotPolicy } from './raft-handle.ts';
 export interface SnapshotterOptions extends SnapshotPolicy {
   readonly node: Pick<RaftNode, 'compact' | 'releaseSnapshotData' | 'snapshotMetaAt'>;
   readonly wal: Pick<Wal, 'removeBefore'>;
-  readonly snapshots: Pick<SnapshotFolder, 'save' | 'removeOld'>;
+  readonly snapshots: Pick<SnapshotStore, 'save' | 'removeOld'>;
   readonly logger: Logger;
   /** Requests a snapshot of the applied state from the application. */
   readonly ask: (logIndex: number) => void;

@@ -78,7 +78,7 @@ function reconcileDirtySlots(
   context: ServiceContext,
   reconcileAll: (serviceId: string) => void,
 ): Map<string, Set<number>> {
-  const left = new Map<string, Set<number>>();
+  const deferred = new Map<string, Set<number>>();
   const { work } = context;
   // Each slot may create one task.
   let budget = context.createMax;
@@ -90,14 +90,14 @@ function reconcileDirtySlots(
     const batch = work.rollouts.has(serviceId) ? [...slots] : [...slots].slice(0, budget);
     budget = Math.max(0, budget - batch.length);
     if (slots.size > batch.length) {
-      left.set(serviceId, new Set([...slots].slice(batch.length)));
+      deferred.set(serviceId, new Set([...slots].slice(batch.length)));
     }
     if (batch.length > 0 && !runSlotPass(tx, serviceId, batch, context)) {
-      left.delete(serviceId);
+      deferred.delete(serviceId);
       reconcileAll(serviceId);
     }
   }
-  return left;
+  return deferred;
 }
 
 function allocateNetworks(tx: WriteTx, { work, onProblem }: PassContext): void {

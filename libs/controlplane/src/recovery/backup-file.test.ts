@@ -3,37 +3,37 @@ import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 
 import { expect, test } from 'vitest';
 
-import { BackupKey, openBackup, openVolumePart, sealBackup } from './backup-file.ts';
-import { encloseHistory } from './enclosed-history.ts';
+import { BackupKey, openBackup, openVolumePart, encryptBackup } from './backup-file.ts';
+import { encodeHistoryFrame } from './enclosed-history.ts';
 
 const PASSPHRASE = 'correct horse battery';
-const about = { clusterId: 'c1', logIndex: 42, createdAtMs: 7 };
+const metadata = { clusterId: 'c1', logIndex: 42, createdAtMs: 7 };
 const state = new Uint8Array(Buffer.from('state '.repeat(1000)));
 
 test('decrypts a backup with its passphrase and returns its header', async () => {
-  const file = await sealBackup(state, about, PASSPHRASE);
+  const file = await encryptBackup(state, metadata, PASSPHRASE);
   const { header, data } = await openBackup(file, PASSPHRASE);
-  expect(header).toMatchObject(about);
+  expect(header).toMatchObject(metadata);
   expect(Buffer.from(data).equals(Buffer.from(state))).toBe(true);
   expect(file.includes('state state')).toBe(false);
 });
 
 test('includes the history in a form that versions without history support skip', async () => {
   const history = randomBytes(300_000);
-  const file = await sealBackup(state, { ...about, history }, PASSPHRASE);
+  const file = await encryptBackup(state, { ...metadata, history }, PASSPHRASE);
   const opened = await openBackup(file, PASSPHRASE);
   expect(Buffer.from(opened.data).equals(state)).toBe(true);
   expect(history.equals(opened.history ?? new Uint8Array())).toBe(true);
-  expect(await openBackup(await sealBackup(state, about, PASSPHRASE), PASSPHRASE)).not.toHaveProperty(
+  expect(await openBackup(await encryptBackup(state, metadata, PASSPHRASE), PASSPHRASE)).not.toHaveProperty(
     'history',
   );
 
-  const packed = Buffer.concat([zstdCompressSync(state), encloseHistory(history)]);
+  const packed = Buffer.concat([zstdCompressSync(state), encodeHistoryFrame(history)]);
   expect(zstdDecompressSync(packed).equals(state)).toBe(true);
 });
 
 test('distinguishes a wrong passphrase from corruption', async () => {
-  const file = await sealBackup(state, about, PASSPHRASE);
+  const file = await encryptBackup(state, metadata, PASSPHRASE);
   await expect(openBackup(file, 'another passphrase')).rejects.toThrow(/passphrase: incorrect passphrase/);
   for (const at of [12, 40, Math.floor(file.length / 2), file.length - 1]) {
     const damaged = Buffer.from(file);
@@ -48,7 +48,7 @@ test('rejects a file that is not a backup, or that has a newer format', async ()
   await expect(openBackup(Buffer.from('something else entirely'), PASSPHRASE)).rejects.toThrow(
     /not a cluster backup/,
   );
-  const file = await sealBackup(state, about, PASSPHRASE);
+  const file = await encryptBackup(state, metadata, PASSPHRASE);
   const newer = Buffer.from(file.subarray(0, file.length - 32));
   newer.write('"version":9', newer.indexOf('"version":1'));
   const summed = Buffer.concat([newer, createHash('sha256').update(newer).digest()]);
@@ -56,15 +56,15 @@ test('rejects a file that is not a backup, or that has a newer format', async ()
 });
 
 test('rejects a short passphrase', async () => {
-  await expect(sealBackup(state, about, 'short')).rejects.toThrow(/at least 12 characters/);
+  await expect(encryptBackup(state, metadata, 'short')).rejects.toThrow(/at least 12 characters/);
 });
 
 test('opens a volume part only under its own identity', async () => {
   const key = new BackupKey(PASSPHRASE);
   const part = { node: 'h1', volume: 'data', number: 3, isLast: true };
-  const file = await sealBackup(state, { ...about, part }, key);
-  const wanted = { clusterId: 'c1', node: 'h1', volume: 'data', number: 3 };
-  expect(await openVolumePart(file, new BackupKey(PASSPHRASE), wanted)).toMatchObject({ isLast: true });
+  const file = await encryptBackup(state, { ...metadata, part }, key);
+  const expected = { clusterId: 'c1', node: 'h1', volume: 'data', number: 3 };
+  expect(await openVolumePart(file, new BackupKey(PASSPHRASE), expected)).toMatchObject({ isLast: true });
   for (const other of [
     { node: 'h2' },
     { volume: 'date' },
@@ -72,7 +72,7 @@ test('opens a volume part only under its own identity', async () => {
     { clusterId: 'c2' },
     { createdAtMs: 8 },
   ]) {
-    await expect(openVolumePart(file, key, { ...wanted, ...other })).rejects.toThrow(
+    await expect(openVolumePart(file, key, { ...expected, ...other })).rejects.toThrow(
       /replaced by a different one/,
     );
   }

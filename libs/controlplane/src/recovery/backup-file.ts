@@ -6,13 +6,13 @@ import { z } from 'zod';
 
 import { SwarmError } from '@skep/kernel';
 
-import { encloseHistory, takeHistory } from './enclosed-history.ts';
+import { encodeHistoryFrame, splitHistory } from './enclosed-history.ts';
 
 const scryptAsync = promisify<string, Buffer, number, object, Buffer>(scrypt);
 const compress = promisify<Uint8Array, ZstdOptions, Buffer>(zstdCompress);
 const decompress = promisify<Uint8Array, ZstdOptions, Buffer>(zstdDecompress);
 /** The zstd output chunk size. With Node's default of 16 KiB, 16 MiB take a second. */
-const IN_LARGE_PIECES = { chunkSize: 1024 * 1024 };
+const ZSTD_OPTIONS = { chunkSize: 1024 * 1024 };
 
 const MAGIC = Buffer.from('SKEPBACKUP');
 /** File format versions. A newer version is rejected. */
@@ -136,11 +136,11 @@ export interface OpenedBackup {
  * - A SHA-256 of everything before it, which distinguishes corruption from a wrong passphrase.
  * @throws SwarmError `invalid_argument` if the passphrase is too short.
  */
-export async function sealBackup(
+export async function encryptBackup(
   data: Uint8Array,
   {
     history,
-    ...about
+    ...metadata
   }: Pick<BackupHeader, 'clusterId' | 'logIndex' | 'createdAtMs' | 'part' | 'archive'> &
     Pick<OpenedBackup, 'history'>,
   passphrase: string | BackupKey,
@@ -149,8 +149,8 @@ export async function sealBackup(
   secret.assertLong();
   const nonce = randomBytes(NONCE_BYTES);
   const header: BackupHeader = {
-    version: versionOf(about),
-    ...about,
+    version: versionOf(metadata),
+    ...metadata,
     kdf: { name: 'scrypt', N: COST.N, r: COST.r, p: COST.p, salt: secret.salt.toString('base64') },
     nonce: nonce.toString('base64'),
   };
@@ -164,8 +164,8 @@ export async function sealBackup(
     MAGIC,
     length,
     head,
-    cipher.update(await compress(data, IN_LARGE_PIECES)),
-    ...(history === undefined ? [] : [cipher.update(encloseHistory(history))]),
+    cipher.update(await compress(data, ZSTD_OPTIONS)),
+    ...(history === undefined ? [] : [cipher.update(encodeHistoryFrame(history))]),
     cipher.final(),
     cipher.getAuthTag(),
   ]);
@@ -199,20 +199,20 @@ export async function openBackup(file: Uint8Array, passphrase: string): Promise<
 export async function openVolumePart(
   file: Uint8Array,
   key: BackupKey,
-  wanted: Omit<VolumePart, 'isLast'> & {
+  expected: Omit<VolumePart, 'isLast'> & {
     readonly clusterId: string;
     readonly createdAtMs?: number | undefined;
   },
 ): Promise<{ readonly data: Uint8Array; readonly isLast: boolean; readonly createdAtMs: number }> {
   const { header, data } = await openBackupFile(file, key);
   const { part, clusterId, createdAtMs } = header;
-  const isWanted =
-    part?.node === wanted.node &&
-    part.volume === wanted.volume &&
-    part.number === wanted.number &&
-    clusterId === wanted.clusterId &&
-    createdAtMs === (wanted.createdAtMs ?? createdAtMs);
-  if (!isWanted) {
+  const isExpected =
+    part?.node === expected.node &&
+    part.volume === expected.volume &&
+    part.number === expected.number &&
+    clusterId === expected.clusterId &&
+    createdAtMs === (expected.createdAtMs ?? createdAtMs);
+  if (!isExpected) {
     throw new SwarmError('data_loss', 'file: the file was replaced by a different one');
   }
   return { data, isLast: part.isLast, createdAtMs };
@@ -220,7 +220,7 @@ export async function openVolumePart(
 
 /** Verifies the checksum and returns the header, which is not authenticated yet. @throws SwarmError as {@link openBackup}. */
 export function readBackupHeader(file: Uint8Array): BackupHeader {
-  return takeApart(Buffer.from(file.buffer, file.byteOffset, file.byteLength)).header;
+  return parseFile(Buffer.from(file.buffer, file.byteOffset, file.byteLength)).header;
 }
 
 function versionOf({ part, archive }: Pick<BackupHeader, 'part' | 'archive'>): number {
@@ -232,7 +232,7 @@ function versionOf({ part, archive }: Pick<BackupHeader, 'part' | 'archive'>): n
 
 /** Decrypts a file of any version. @throws SwarmError as {@link openBackup}. */
 export async function openBackupFile(file: Uint8Array, secret: BackupKey): Promise<OpenedBackup> {
-  const { header, head, sealed } = takeApart(Buffer.from(file.buffer, file.byteOffset, file.byteLength));
+  const { header, head, sealed } = parseFile(Buffer.from(file.buffer, file.byteOffset, file.byteLength));
   const key = await secret.make(header.kdf);
   const nonce = Buffer.from(header.nonce, 'base64');
   const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
@@ -249,11 +249,11 @@ export async function openBackupFile(file: Uint8Array, secret: BackupKey): Promi
       cause: error,
     });
   }
-  const { state, ...rest } = header.version === STATE_VERSION ? takeHistory(packed) : { state: packed };
-  return { header, data: new Uint8Array(await decompress(state, IN_LARGE_PIECES)), ...rest };
+  const { state, ...rest } = header.version === STATE_VERSION ? splitHistory(packed) : { state: packed };
+  return { header, data: new Uint8Array(await decompress(state, ZSTD_OPTIONS)), ...rest };
 }
 
-function takeApart(file: Buffer): {
+function parseFile(file: Buffer): {
   readonly header: BackupHeader;
   readonly head: Buffer;
   readonly sealed: Buffer;
@@ -264,8 +264,8 @@ function takeApart(file: Buffer): {
   }
   const body = file.subarray(0, file.length - CHECKSUM_BYTES);
   const headBytes = body.length < start ? HEADER_BYTES_MAX : body.readUInt32BE(MAGIC.length);
-  const isWhole = headBytes < HEADER_BYTES_MAX && body.length >= start + headBytes + TAG_BYTES;
-  if (!isWhole || !sha256(body).equals(file.subarray(body.length))) {
+  const isComplete = headBytes < HEADER_BYTES_MAX && body.length >= start + headBytes + TAG_BYTES;
+  if (!isComplete || !sha256(body).equals(file.subarray(body.length))) {
     throw new SwarmError(
       'data_loss',
       'file: the backup is damaged (checksum mismatch); copy it again, or use another backup',

@@ -4,7 +4,7 @@ import { Store } from '@skep/store';
 import type { RootCa } from '../ca/authority.ts';
 
 /** The facts about a saved state that a manager needs before it can start from it. */
-export interface ClusterImage {
+export interface SavedCluster {
   readonly logIndex: number;
   readonly identity: { readonly clusterId: string; readonly root: RootCa };
   /** Present if autolock is enabled. */
@@ -12,7 +12,7 @@ export interface ClusterImage {
 }
 
 /** @throws SwarmError `data_loss` if the data is not a cluster state. */
-export function readClusterImage(data: Uint8Array): ClusterImage {
+export function readSavedCluster(data: Uint8Array): SavedCluster {
   const store = new Store();
   store.restore(data);
   const cluster = store.view().cluster();

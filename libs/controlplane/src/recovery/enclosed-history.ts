@@ -7,7 +7,7 @@ const LENGTH_BYTES = 4;
  * Encodes the history as a skippable frame that follows the compressed state. Older versions ignore it, and a trailer
  * locates it from the end.
  */
-export function encloseHistory(history: Uint8Array): Buffer {
+export function encodeHistoryFrame(history: Uint8Array): Buffer {
   const head = Buffer.alloc(2 * LENGTH_BYTES);
   head.writeUInt32LE(SKIPPABLE);
   head.writeUInt32LE(history.byteLength + LENGTH_BYTES + MARK.length, LENGTH_BYTES);
@@ -17,7 +17,7 @@ export function encloseHistory(history: Uint8Array): Buffer {
 }
 
 /** Splits the state from the frame of {@link encodeHistoryFrame}, if there is one. */
-export function takeHistory(packed: Buffer): { readonly state: Buffer; readonly history?: Buffer } {
+export function splitHistory(packed: Buffer): { readonly state: Buffer; readonly history?: Buffer } {
   const end = packed.length - MARK.length - LENGTH_BYTES;
   if (end < 0 || !packed.subarray(end + LENGTH_BYTES).equals(MARK)) {
     return { state: packed };

@@ -2,14 +2,14 @@ import type { Logger } from 'pino';
 
 import type { ControlPlane } from '../control-plane-api.ts';
 import { demoteLostManagers } from './lost-managers.ts';
-import { untilLeading } from './until-leading.ts';
+import { waitForLeadership } from './until-leading.ts';
 
 /** Completes a forced new cluster once Raft has a single member: demotes the lost managers to workers. Idempotent. */
 export async function finishForcedStart(
   manager: Pick<ControlPlane, 'nodeId' | 'status' | 'view' | 'update'>,
   options: { readonly newId: () => string; readonly log: Logger },
 ): Promise<void> {
-  await untilLeading(manager);
+  await waitForLeadership(manager);
   const hasLost = manager.view((tx) =>
     tx.list('node').some(({ id, spec }) => id !== manager.nodeId && spec.role === 'manager'),
   );

@@ -7,20 +7,20 @@ import type { RaftHandle } from '../driver/raft-handle.ts';
 import type { Replica } from '../replica.ts';
 import { parseUnlockKey } from './unlock-key.ts';
 
-export interface KeyLockPorts {
+export interface AutolockPorts {
   readonly log: Logger;
   readonly raft: Pick<RaftHandle, 'status' | 'readIndex' | 'setKeyEncryptionKey'>;
   readonly replica: Pick<Replica, 'store' | 'waitApplied'>;
 }
 
 /** Applies the cluster's autolock setting to the local data key: wraps, unwraps or rewraps it. */
-export class KeyLock {
-  readonly #ports: KeyLockPorts;
+export class Autolock {
+  readonly #ports: AutolockPorts;
   #current: Uint8Array | undefined;
   #isBusy = false;
 
   /** @param current The key that this manager was unlocked with. */
-  constructor(ports: KeyLockPorts, current: Uint8Array | undefined) {
+  constructor(ports: AutolockPorts, current: Uint8Array | undefined) {
     this.#ports = ports;
     this.#current = current;
   }
@@ -33,11 +33,11 @@ export class KeyLock {
   /** Rewraps the data key if needed. Called after cluster changes, and periodically. */
   check(): void {
     const { raft, log } = this.#ports;
-    if (this.#isBusy || raft.status().leader === undefined || isSame(this.#wanted(), this.#current)) {
+    if (this.#isBusy || raft.status().leader === undefined || isSame(this.#desiredKey(), this.#current)) {
       return;
     }
     this.#isBusy = true;
-    this.#follow()
+    this.#apply()
       .catch((error: unknown) => {
         log.warn(
           { err: errorMessage(error) },
@@ -49,12 +49,12 @@ export class KeyLock {
       });
   }
 
-  async #follow(): Promise<void> {
+  async #apply(): Promise<void> {
     const { raft, replica, log } = this.#ports;
     // Catch up first: during log replay, the store passes through earlier autolock settings, which must not reach the
     // disk.
     await catchUp(raft, replica);
-    const key = this.#wanted();
+    const key = this.#desiredKey();
     if (isSame(key, this.#current)) {
       return;
     }
@@ -69,7 +69,7 @@ export class KeyLock {
   }
 
   /** Returns the cluster's unlock key, or the current key if the cluster does not exist yet. */
-  #wanted(): Uint8Array | undefined {
+  #desiredKey(): Uint8Array | undefined {
     const cluster = this.#ports.replica.store.view().cluster();
     if (cluster === undefined) {
       return this.#current;

@@ -4,10 +4,10 @@ import { catchUp } from '../catch-up.ts';
 import type { Backup } from '../control-plane-api.ts';
 import type { RaftHandle } from '../driver/raft-handle.ts';
 import type { Replica } from '../replica.ts';
-import { sealBackup } from './backup-file.ts';
+import { encryptBackup } from './backup-file.ts';
 
 /** Creates an encrypted backup of the state. With a quorum, it first waits for all acknowledged changes. */
-export async function makeBackup(
+export async function createBackup(
   parts: {
     readonly raft: Pick<RaftHandle, 'status' | 'readIndex'>;
     readonly replica: Replica;
@@ -22,11 +22,11 @@ export async function makeBackup(
     await catchUp(raft, replica);
   }
   const rev = replica.appliedRev;
-  const about = {
+  const metadata = {
     clusterId,
     logIndex: rev,
     createdAtMs: clock.nowMs(),
     ...(history === undefined ? {} : { history }),
   };
-  return { rev, file: await sealBackup(replica.store.snapshot(), about, passphrase) };
+  return { rev, file: await encryptBackup(replica.store.snapshot(), metadata, passphrase) };
 }

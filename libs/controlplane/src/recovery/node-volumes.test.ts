@@ -7,12 +7,12 @@ import type { ReadTx } from '@skep/store';
 import type { ManagerMessage, StreamPart } from '@skep/wire';
 
 import { STREAM_WINDOW_BYTES, SessionStreams, partBytes } from '../dispatcher/session-streams.ts';
-import { assertVolumesKnown, nodeVolumes } from './node-volumes.ts';
+import { assertVolumeBackupsSupported, nodeVolumes } from './node-volumes.ts';
 
-type Say = (part: Partial<StreamPart>) => void;
+type Reply = (part: Partial<StreamPart>) => void;
 
 /** Returns a node with the given session level. `agent` handles each message to it. */
-function aNode(level: string, agent: (message: ManagerMessage, say: Say) => void) {
+function newNode(level: string, agent: (message: ManagerMessage, reply: Reply) => void) {
   const node: Node = {
     ...{ id: 'n1', version: 1, createdAtMs: 0, updatedAtMs: 0 },
     spec: { name: 'worker-1', role: 'worker', availability: 'active' },
@@ -46,38 +46,38 @@ async function* inChunks(data: Buffer, size: number): AsyncGenerator<Uint8Array>
 
 test('writes a large volume with backpressure', async () => {
   const data = randomBytes(5_000_000);
-  const taken: Uint8Array[] = [];
+  const received: Uint8Array[] = [];
   let waiting = 0;
   let most = 0;
-  const { volumes } = aNode('4', (message, say) => {
+  const { volumes } = newNode('4', (message, reply) => {
     if (message.t !== 'stream') {
       return;
     }
     const bytes = partBytes(message);
     if (message.data !== undefined) {
-      taken.push(message.data);
+      received.push(message.data);
       waiting += bytes;
       most = Math.max(most, waiting);
       setTimeout(() => {
         waiting -= bytes;
-        say({ credit: bytes });
+        reply({ credit: bytes });
       }, 1);
     }
     if (message.end === true) {
-      say({ end: true });
+      reply({ end: true });
     }
   });
   await volumes.load('n1', 'data', inChunks(data, 700_000));
-  expect(Buffer.concat(taken).equals(data)).toBe(true);
+  expect(Buffer.concat(received).equals(data)).toBe(true);
   expect(most).toBeLessThanOrEqual(STREAM_WINDOW_BYTES + 65_536);
 });
 
 test("reads a stream to its end, or fails with the node's error", async () => {
-  const { volumes } = aNode('4', (message, say) => {
+  const { volumes } = newNode('4', (message, reply) => {
     if (message.t === 'open') {
-      say({ channel: 'stdout', data: Buffer.from('["a",') });
-      say({ channel: 'stdout', data: Buffer.from('"b"]') });
-      say(
+      reply({ channel: 'stdout', data: Buffer.from('["a",') });
+      reply({ channel: 'stdout', data: Buffer.from('"b"]') });
+      reply(
         message.open.kind === 'listVolumes' ? { end: true } : { error: { code: 'not_found', message: 'no' } },
       );
     }
@@ -87,9 +87,9 @@ test("reads a stream to its end, or fails with the node's error", async () => {
 });
 
 test("passes on the node's error during a write", async () => {
-  const { volumes } = aNode('4', (message, say) => {
+  const { volumes } = newNode('4', (message, reply) => {
     if (message.t === 'open') {
-      say({ error: { code: 'already_exists', message: 'volume data has files in it already' } });
+      reply({ error: { code: 'already_exists', message: 'volume data has files in it already' } });
     }
   });
   await expect(volumes.load('n1', 'data', inChunks(randomBytes(9_000_000), 100_000))).rejects.toMatchObject({
@@ -98,11 +98,11 @@ test("passes on the node's error during a write", async () => {
 });
 
 test('names an agent that is too old for volume backups, and sends it no request', () => {
-  const { tx, volumes } = aNode('3', () => {
+  const { tx, volumes } = newNode('3', () => {
     throw new Error('asked');
   });
   expect(() => {
-    assertVolumesKnown(tx);
+    assertVolumeBackupsSupported(tx);
   }).toThrow(/on all nodes: upgrade worker-1, then/);
   expect(() => volumes.save('n1', 'data')).toThrow(/Skep on worker-1 is too old for volume backups/);
 });

@@ -27,10 +27,10 @@ interface Ports extends ReadsState {
 }
 
 /** @throws SwarmError `failed_precondition` that names the nodes whose agents are too old for volume backups. */
-export function assertVolumesKnown(tx: ReadTx): void {
+export function assertVolumeBackupsSupported(tx: ReadTx): void {
   const old = tx
     .list('node')
-    .filter((node) => node.status.state === 'ready' && !givesVolumes(node))
+    .filter((node) => node.status.state === 'ready' && !supportsVolumeStreams(node))
     .map(({ id }) => nodeTitle(tx, id))
     .sort();
   if (old.length > 0) {
@@ -54,7 +54,7 @@ export function nodeVolumes(ports: Ports): NodeVolumes {
     if (node.status.state !== 'ready') {
       throw new SwarmError('unavailable', `${title} is ${node.status.state}`);
     }
-    if (!givesVolumes(node)) {
+    if (!supportsVolumeStreams(node)) {
       throw new SwarmError(
         'failed_precondition',
         `Skep on ${title} is too old for volume backups; upgrade that node`,
@@ -76,7 +76,7 @@ export function nodeVolumes(ports: Ports): NodeVolumes {
   };
 }
 
-function givesVolumes({ description }: Node): boolean {
+function supportsVolumeStreams({ description }: Node): boolean {
   return supports({ description }, 'volumeStreams');
 }
 

@@ -39,7 +39,7 @@ function logOf(steps: readonly { kind: string; raftId: number; isJoint: boolean 
 
 test('makes the survivor the only member and the leader, for any membership history', () => {
   fc.assert(
-    fc.property(changes, fc.integer({ min: 1, max: 3 }), (steps, who) => {
+    fc.property(changes, fc.integer({ min: 1, max: 3 }), (steps, survivorId) => {
       const membership = initialMembership([1, 2, 3].map(member));
       const stored: StoredState = {
         hardState: { term: 4, vote: 2, commit: 10 },
@@ -47,10 +47,10 @@ test('makes the survivor the only member and the leader, for any membership hist
         entries: logOf(steps),
       };
       const joint = membershipAtEnd(stored);
-      const left = applyMembershipChange(joint, { transition: 'auto', changes: [] });
-      const before = left.ok ? left.value : joint;
-      const self = { ...member(who), addr: 'new address' };
-      fc.pre(before.members.some(({ raftId }) => raftId === who));
+      const afterJoint = applyMembershipChange(joint, { transition: 'auto', changes: [] });
+      const before = afterJoint.ok ? afterJoint.value : joint;
+      const self = { ...member(survivorId), addr: 'new address' };
+      fc.pre(before.members.some(({ raftId }) => raftId === survivorId));
       const entries = soleSurvivorEntries(stored, self);
       const last = entries.at(-1);
       expect(last?.term).toBe(5);
@@ -60,12 +60,12 @@ test('makes the survivor the only member and the leader, for any membership hist
         entries: [...stored.entries, ...entries],
       };
       expect(membershipAtEnd(next)).toMatchObject({
-        voters: [who],
+        voters: [survivorId],
         votersOutgoing: [],
         learners: [],
         members: [self],
       });
-      const node = new RaftNode({ ...RAFT_CONFIG_DEFAULTS, raftId: who, random: new Prng(1n) }, next);
+      const node = new RaftNode({ ...RAFT_CONFIG_DEFAULTS, raftId: survivorId, random: new Prng(1n) }, next);
       for (let i = 0; i < 200 && !node.isLeader; i += 1) {
         while (node.hasReady()) {
           node.ready();

@@ -57,10 +57,10 @@ export function soleSurvivorEntries(stored: StoredState, self: Member): readonly
       'this manager was removed from the cluster, according to its Raft log. Recover from another manager, or restore a backup',
     );
   }
-  const known = membership.members.find(({ raftId }) => raftId === self.raftId);
+  const existing = membership.members.find(({ raftId }) => raftId === self.raftId);
   if (!membership.voters.includes(self.raftId)) {
     step({ kind: 'addVoter', member: self });
-  } else if (known?.addr !== self.addr) {
+  } else if (existing?.addr !== self.addr) {
     step({ kind: 'update', member: self });
   }
   for (const { raftId } of membership.members) {

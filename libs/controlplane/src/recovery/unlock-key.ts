@@ -25,7 +25,7 @@ export function parseUnlockKey(text: string): Uint8Array {
 }
 
 /** Generates an unlock key when autolock is enabled, and removes it when autolock is disabled. */
-export function settleUnlockKey(tx: WriteTx, cluster: Cluster, randomBytes: RandomBytes): Cluster {
+export function syncUnlockKey(tx: WriteTx, cluster: Cluster, randomBytes: RandomBytes): Cluster {
   const { autoLockManagers } = cluster.spec;
   if (autoLockManagers === (cluster.unlockKey !== undefined)) {
     return cluster;

@@ -6,7 +6,7 @@ import type { ControlPlane } from '../control-plane-api.ts';
 const FIRST_LEADER_TIMEOUT_MS = 30_000;
 
 /** Waits until the only member of a group is its leader. @throws SwarmError `unavailable` after 30 s. */
-export async function untilLeading(manager: Pick<ControlPlane, 'status'>): Promise<void> {
+export async function waitForLeadership(manager: Pick<ControlPlane, 'status'>): Promise<void> {
   const deadlineMs = performance.now() + FIRST_LEADER_TIMEOUT_MS;
   while (!manager.status().isLeader) {
     if (performance.now() > deadlineMs) {

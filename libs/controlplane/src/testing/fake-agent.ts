@@ -24,7 +24,7 @@ export class FakeAgent {
   readonly known = new Set<string>();
   readonly closedStreams: number[] = [];
   readonly #followed: number[] = [];
-  readonly #said: LogLine[] = [];
+  readonly #logLines: LogLine[] = [];
   readonly #reported = new Map<string, TaskState>();
   readonly #labels: Readonly<Record<string, string>> | undefined;
   #managers: string[];
@@ -144,7 +144,7 @@ export class FakeAgent {
         this.#followed.push(streamId);
       }
       const hello = { tsNs: '1', stream: 'stdout' as const, text: `hello from ${open.taskId}` };
-      const lines = [hello, ...this.#said];
+      const lines = [hello, ...this.#logLines];
       this.send({ t: 'stream', streamId, lines, ...(open.follow ? {} : { end: true }) });
     }
     if (open.kind === 'stats') {
@@ -163,8 +163,8 @@ export class FakeAgent {
 
   /** Appends a line to the log of every container. */
   say(text: string): void {
-    const line = { tsNs: String(this.#said.length + 2), stream: 'stdout' as const, text };
-    this.#said.push(line);
+    const line = { tsNs: String(this.#logLines.length + 2), stream: 'stdout' as const, text };
+    this.#logLines.push(line);
     this.#followed.forEach((streamId) => {
       this.send({ t: 'stream', streamId, lines: [line] });
     });

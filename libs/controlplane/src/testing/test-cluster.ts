@@ -77,10 +77,7 @@ export interface JoinedNode {
 export class TestCluster {
   readonly root = mkdtempSync(join(tmpdir(), 'skep-cp-'));
   readonly managers = new Map<string, ControlPlane>();
-  readonly #places = new Map<
-    string,
-    { readonly dir: string; readonly addr: string; readonly port: number }
-  >();
+  readonly #hosts = new Map<string, { readonly dir: string; readonly addr: string; readonly port: number }>();
   readonly #extra: Partial<ControlPlaneOptions>;
   #count = 0;
 
@@ -89,49 +86,49 @@ export class TestCluster {
   }
 
   addr(nodeId: string): string {
-    return this.#place(nodeId).addr;
+    return this.#host(nodeId).addr;
   }
 
   async bootstrap(): Promise<ControlPlane> {
-    const place = await this.#newPlace();
+    const host = await this.#newHost();
     const { keyPem } = await newNodeKey();
-    writeFileSync(join(place.dir, 'node', 'node.key'), keyPem);
-    const manager = await this.#create(place, {
+    writeFileSync(join(host.dir, 'node', 'node.key'), keyPem);
+    const manager = await this.#create(host, {
       origin: { kind: 'bootstrap' },
       bootstrap: { clusterName: 'test' },
     });
-    return this.#run(manager, place);
+    return this.#run(manager, host);
   }
 
   /** Joins a node with a token. */
   async joinNode(token: string, via: string): Promise<JoinedNode & { readonly keyPem: string }> {
     const { keyPem, csrPem } = await newNodeKey();
-    const answer = await requestCertificate(via, { token, csrPem, hostname: 'host' });
-    const leaderAddr = answer.t === 'refused' ? answer.error.details?.['leaderAddr'] : undefined;
+    const response = await requestCertificate(via, { token, csrPem, hostname: 'host' });
+    const leaderAddr = response.t === 'refused' ? response.error.details?.['leaderAddr'] : undefined;
     if (typeof leaderAddr === 'string' && leaderAddr !== via) {
       return this.joinNode(token, leaderAddr);
     }
-    if (answer.t !== 'certificate') {
-      throw new Error(answer.error.message);
+    if (response.t !== 'certificate') {
+      throw new Error(response.error.message);
     }
-    const { nodeId, clusterId, certificatePem, caPem } = answer;
+    const { nodeId, clusterId, certificatePem, caPem } = response;
     return { nodeId, clusterId, keyPem, tls: { certificatePem, caPem, keyPem } };
   }
 
   /** Joins and starts another manager. */
   async join(token: string, via: string): Promise<ControlPlane> {
     const node = await this.joinNode(token, via);
-    const place = await this.#newPlace();
-    writeFileSync(join(place.dir, 'node', 'node.key'), node.tls.keyPem);
-    writeFileSync(join(place.dir, 'node', 'node.crt'), node.tls.certificatePem);
-    writeFileSync(join(place.dir, 'node', 'ca.crt'), node.tls.caPem);
-    const manager = await this.#create(place, { origin: { kind: 'join', peers: [via] } });
-    return this.#run(manager, place);
+    const host = await this.#newHost();
+    writeFileSync(join(host.dir, 'node', 'node.key'), node.tls.keyPem);
+    writeFileSync(join(host.dir, 'node', 'node.crt'), node.tls.certificatePem);
+    writeFileSync(join(host.dir, 'node', 'ca.crt'), node.tls.caPem);
+    const manager = await this.#create(host, { origin: { kind: 'join', peers: [via] } });
+    return this.#run(manager, host);
   }
 
   /** Returns the data directory of a manager. */
   folder(nodeId: string): string {
-    return this.#place(nodeId).dir;
+    return this.#host(nodeId).dir;
   }
 
   /** Reads the key and certificates in a manager's directory. */
@@ -159,29 +156,27 @@ export class TestCluster {
 
   /** Restarts a stopped manager from its stored state. */
   async restart(nodeId: string, options: Partial<ControlPlaneOptions> = {}): Promise<ControlPlane> {
-    const place = this.#place(nodeId);
-    const nodeDir = join(place.dir, 'node');
+    const host = this.#host(nodeId);
+    const nodeDir = join(host.dir, 'node');
     if (!existsSync(join(nodeDir, 'node.crt'))) {
       // Adopts the first manager's certificate, as swarmd does.
-      const issued = JSON.parse(
-        readFileSync(join(place.dir, 'raft', 'identity.json'), 'utf8'),
-      ) as TlsMaterial;
+      const issued = JSON.parse(readFileSync(join(host.dir, 'raft', 'identity.json'), 'utf8')) as TlsMaterial;
       writeFileSync(join(nodeDir, 'node.crt'), issued.certificatePem);
       writeFileSync(join(nodeDir, 'ca.crt'), issued.caPem);
     }
-    return this.#run(await this.#create(place, { origin: { kind: 'restart' }, ...options }), place);
+    return this.#run(await this.#create(host, { origin: { kind: 'restart' }, ...options }), host);
   }
 
   /** Starts a manager on a new host from the state of a backup. */
   async restore(backup: { readonly logIndex: number; readonly data: Uint8Array }): Promise<ControlPlane> {
-    const place = await this.#newPlace();
+    const host = await this.#newHost();
     const { keyPem } = await newNodeKey();
-    writeFileSync(join(place.dir, 'node', 'node.key'), keyPem);
-    const manager = await this.#create(place, {
+    writeFileSync(join(host.dir, 'node', 'node.key'), keyPem);
+    const manager = await this.#create(host, {
       origin: { kind: 'restore', ...backup },
       bootstrap: { clusterName: 'unused' },
     });
-    return this.#run(manager, place);
+    return this.#run(manager, host);
   }
 
   async stop(nodeId: string): Promise<void> {
@@ -208,15 +203,15 @@ export class TestCluster {
     rmSync(this.root, { recursive: true, force: true });
   }
 
-  #place(nodeId: string): { readonly dir: string; readonly addr: string; readonly port: number } {
-    const place = this.#places.get(nodeId);
-    if (place === undefined) {
+  #host(nodeId: string): { readonly dir: string; readonly addr: string; readonly port: number } {
+    const host = this.#hosts.get(nodeId);
+    if (host === undefined) {
       throw new Error(`no manager ${nodeId}`);
     }
-    return place;
+    return host;
   }
 
-  async #newPlace(): Promise<{ dir: string; addr: string; port: number }> {
+  async #newHost(): Promise<{ dir: string; addr: string; port: number }> {
     this.#count += 1;
     const dir = join(this.root, `m${String(this.#count)}`);
     mkdirSync(join(dir, 'node'), { recursive: true });
@@ -225,14 +220,14 @@ export class TestCluster {
   }
 
   #create(
-    place: { readonly dir: string; readonly addr: string; readonly port: number },
+    host: { readonly dir: string; readonly addr: string; readonly port: number },
     options: Pick<ControlPlaneOptions, 'origin'> & Partial<ControlPlaneOptions>,
   ): Promise<ControlPlane> {
     return createControlPlane({
-      nodeDir: join(place.dir, 'node'),
-      raftDir: join(place.dir, 'raft'),
-      listen: { host: '127.0.0.1', port: place.port },
-      advertiseAddr: place.addr,
+      nodeDir: join(host.dir, 'node'),
+      raftDir: join(host.dir, 'raft'),
+      listen: { host: '127.0.0.1', port: host.port },
+      advertiseAddr: host.addr,
       log: silentLog,
       raftTickMs: 20,
       // These tests assign tasks manually.
@@ -247,9 +242,9 @@ export class TestCluster {
 
   async #run(
     manager: ControlPlane,
-    place: { readonly dir: string; readonly addr: string; readonly port: number },
+    host: { readonly dir: string; readonly addr: string; readonly port: number },
   ): Promise<ControlPlane> {
-    this.#places.set(manager.nodeId, place);
+    this.#hosts.set(manager.nodeId, host);
     this.managers.set(manager.nodeId, manager);
     await manager.start();
     return manager;

@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
 
-import { CLOSE_REMOVED, admit, type Doorkeeper, type Introduction } from './admission.ts';
+import { CLOSE_REMOVED, admit, type LocalMember, type PeerHello } from './admission.ts';
 import { CLOSE_POLICY } from './channel.ts';
 import { RAFT_WIRE_VERSION } from './raft-wire.ts';
 
-const guest: Introduction = {
+const peer: PeerHello = {
   version: String(RAFT_WIRE_VERSION),
   nodeId: 'n2',
   from: 2,
   to: 1,
   begunMs: 0,
 };
-const own: Doorkeeper = {
+const local: LocalMember = {
   raftId: 1,
   isClosed: false,
   members: [
@@ -22,7 +22,7 @@ const own: Doorkeeper = {
   begunMs: 0,
 };
 
-test.each<[string, Partial<Introduction>, Partial<Doorkeeper>, number | 'welcome' | 'newer']>([
+test.each<[string, Partial<PeerHello>, Partial<LocalMember>, number | 'welcome' | 'newer']>([
   ['a member', {}, {}, 'welcome'],
   ['one that joined while this one was away', { from: 3, nodeId: 'n3' }, {}, 'welcome'],
   ['one that was removed', { from: 9 }, {}, CLOSE_REMOVED],
@@ -38,7 +38,11 @@ test.each<[string, Partial<Introduction>, Partial<Doorkeeper>, number | 'welcome
   ['one of another version', { version: '0' }, {}, CLOSE_POLICY],
   ['anybody while this one stops', {}, { isClosed: true }, CLOSE_POLICY],
 ])('%s', (_who, changes, changed, expected) => {
-  const admission = admit({ ...guest, ...changes }, { ...own, ...changed });
-  const said = admission.isWelcome ? (admission.begunMs === undefined ? 'welcome' : 'newer') : admission.code;
-  expect(said).toBe(expected);
+  const admission = admit({ ...peer, ...changes }, { ...local, ...changed });
+  const outcome = admission.isWelcome
+    ? admission.begunMs === undefined
+      ? 'welcome'
+      : 'newer'
+    : admission.code;
+  expect(outcome).toBe(expected);
 });

@@ -10,7 +10,7 @@ export const CLOSE_CLONED = 4009;
 export const REMOVED_REASON = 'this member was removed from the cluster';
 
 /** The identity that a manager claims when it connects to a peer. */
-export interface Introduction {
+export interface PeerHello {
   readonly version: string | undefined;
   readonly nodeId: string;
   readonly from: number;
@@ -23,7 +23,7 @@ export interface Introduction {
 }
 
 /** The state of the manager that accepts the connection. */
-export interface Doorkeeper {
+export interface LocalMember {
   readonly raftId: number;
   readonly isClosed: boolean;
   readonly members: readonly Member[];
@@ -39,34 +39,34 @@ export type Admission =
       readonly begunMs?: number;
     };
 
-const refuse = (code: number, reason: string): Admission => ({ isWelcome: false, code, reason });
+const reject = (code: number, reason: string): Admission => ({ isWelcome: false, code, reason });
 
 /**
  * Decides whether to accept a Raft connection. When a group has split, the newer cluster epoch wins: a member that
  * exists only in the older group could roll the newer one back.
  */
-export function admit(guest: Introduction, own: Doorkeeper): Admission {
-  const { from, begunMs } = guest;
-  if (own.isClosed) {
-    return refuse(CLOSE_POLICY, 'this manager is stopping');
+export function admit(peer: PeerHello, local: LocalMember): Admission {
+  const { from, begunMs } = peer;
+  if (local.isClosed) {
+    return reject(CLOSE_POLICY, 'this manager is stopping');
   }
-  if (guest.version !== String(RAFT_WIRE_VERSION)) {
-    return refuse(CLOSE_POLICY, `this manager requires Raft protocol version ${String(RAFT_WIRE_VERSION)}`);
+  if (peer.version !== String(RAFT_WIRE_VERSION)) {
+    return reject(CLOSE_POLICY, `this manager requires Raft protocol version ${String(RAFT_WIRE_VERSION)}`);
   }
   if (!Number.isSafeInteger(from) || from <= 0) {
-    return refuse(CLOSE_POLICY, '"from" is not a valid raft id');
+    return reject(CLOSE_POLICY, '"from" is not a valid raft id');
   }
-  const known = own.members.find((member) => member.raftId === from);
-  const isOfOlderGroup = begunMs !== undefined && begunMs < (own.begunMs ?? 0) && known === undefined;
-  if (isOfOlderGroup || own.removed.includes(from)) {
-    return refuse(CLOSE_REMOVED, REMOVED_REASON);
+  const member = local.members.find((member) => member.raftId === from);
+  const isOfOlderGroup = begunMs !== undefined && begunMs < (local.begunMs ?? 0) && member === undefined;
+  if (isOfOlderGroup || local.removed.includes(from)) {
+    return reject(CLOSE_REMOVED, REMOVED_REASON);
   }
-  if (guest.to !== own.raftId) {
-    return refuse(CLOSE_POLICY, 'this address belongs to another member');
+  if (peer.to !== local.raftId) {
+    return reject(CLOSE_POLICY, 'this address belongs to another member');
   }
-  if (known !== undefined && known.nodeId !== guest.nodeId) {
-    return refuse(CLOSE_POLICY, 'the certificate does not belong to this member');
+  if (member !== undefined && member.nodeId !== peer.nodeId) {
+    return reject(CLOSE_POLICY, 'the certificate does not belong to this member');
   }
-  const isNews = begunMs !== undefined && (own.begunMs === undefined || begunMs > own.begunMs);
-  return isNews ? { isWelcome: true, begunMs } : { isWelcome: true };
+  const isNewerEpoch = begunMs !== undefined && (local.begunMs === undefined || begunMs > local.begunMs);
+  return isNewerEpoch ? { isWelcome: true, begunMs } : { isWelcome: true };
 }

@@ -17,7 +17,7 @@ import {
 import type { ChannelCommand, ChannelEvent } from './channel-protocol.ts';
 import { CloseSignal } from './close-signal.ts';
 import { FrameInbox } from './frame-inbox.ts';
-import { Receipts } from './receipts.ts';
+import { AckBatcher } from './receipts.ts';
 
 type OpenEvent = Extract<ChannelEvent, { op: 'open' }>;
 
@@ -43,11 +43,11 @@ class BridgedChannel implements Channel {
     this.peer = event.peer;
     this.remoteAddress = event.remoteAddress;
     this.#post = post;
-    const receipts = new Receipts((bytes) => {
+    const acks = new AckBatcher((bytes) => {
       post({ op: 'consumed', id: this.id, bytes });
     });
     this.inbox = new FrameInbox((bytes) => {
-      receipts.add(bytes);
+      acks.add(bytes);
     });
   }
 

@@ -20,7 +20,7 @@ export interface BytePipe {
 }
 
 /** Restores the node's original error code, because a stream reports every error as `unavailable`. */
-export function asToldBy(error: SwarmError): SwarmError {
+export function unwrapNodeError(error: SwarmError): SwarmError {
   const code = ERROR_CODES.find((each) => each === error.details['code']);
   return code === undefined ? error : new SwarmError(code, error.message, { cause: error });
 }
@@ -42,7 +42,7 @@ export function readPipe(pipe: BytePipe): Readable {
     if (error === undefined) {
       readable.push(null);
     } else {
-      readable.destroy(asToldBy(error));
+      readable.destroy(unwrapNodeError(error));
     }
   });
   pipe.onData((data) => {
@@ -55,16 +55,16 @@ export function readPipe(pipe: BytePipe): Readable {
 
 /** Writes `source` to a pipe with backpressure. Resolves when the node has processed all of it. */
 export async function writePipe(pipe: BytePipe, source: AsyncIterable<Uint8Array>): Promise<void> {
-  const over = new AbortController();
+  const ended = new AbortController();
   let wake: () => void = () => undefined;
   const closed = new Promise<void>((resolve, reject) => {
     pipe.onClose((error) => {
-      over.abort();
+      ended.abort();
       wake();
       if (error === undefined) {
         resolve();
       } else {
-        reject(asToldBy(error));
+        reject(unwrapNodeError(error));
       }
     });
   });
@@ -76,7 +76,7 @@ export async function writePipe(pipe: BytePipe, source: AsyncIterable<Uint8Array
   });
   try {
     for await (const chunk of source) {
-      for (let offset = 0; offset < chunk.byteLength && !over.signal.aborted; offset += CHUNK_BYTES) {
+      for (let offset = 0; offset < chunk.byteLength && !ended.signal.aborted; offset += CHUNK_BYTES) {
         const drained = new Promise<void>((resolve) => {
           wake = resolve;
         });
@@ -84,11 +84,11 @@ export async function writePipe(pipe: BytePipe, source: AsyncIterable<Uint8Array
           await drained;
         }
       }
-      if (over.signal.aborted) {
+      if (ended.signal.aborted) {
         break;
       }
     }
-    if (!over.signal.aborted) {
+    if (!ended.signal.aborted) {
       pipe.end();
     }
     await closed;

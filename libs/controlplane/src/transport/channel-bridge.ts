@@ -7,14 +7,14 @@ import { RPC_ENDPOINTS } from '@skep/wire';
 
 import { CLOSE_OVERLOADED, QUEUE_BYTES_MAX } from './channel.ts';
 import { RECEIVE_WINDOW_BYTES, type ChannelCommand, type ChannelEvent } from './channel-protocol.ts';
-import { watchLiveness } from './liveness.ts';
+import { startKeepalive } from './liveness.ts';
 import { serverPath, type AcceptedSocket, type ServerPath } from './manager-server.ts';
-import { Receipts } from './receipts.ts';
+import { AckBatcher } from './receipts.ts';
 
 interface Bridged {
   readonly socket: WebSocket;
   /** Acknowledges the bytes that were written to the socket. */
-  readonly sent: Receipts;
+  readonly sent: AckBatcher;
   /** Bytes posted to the main thread that it has not consumed yet. */
   unconsumedBytes: number;
 }
@@ -50,12 +50,12 @@ export class ChannelBridge {
   #accept({ socket, path, query, peer, remoteAddress }: AcceptedSocket): void {
     this.#lastId += 1;
     const id = this.#lastId;
-    const sent = new Receipts((bytes) => {
+    const sent = new AckBatcher((bytes) => {
       this.#post({ op: 'sent', id, bytes });
     });
     const channel: Bridged = { socket, sent, unconsumedBytes: 0 };
     this.#channels.set(id, channel);
-    watchLiveness(socket, { isHeldBack: () => socket.isPaused });
+    startKeepalive(socket, { isHeldBack: () => socket.isPaused });
     this.#post({ op: 'open', id, path, query, peer, remoteAddress });
     socket.on('message', (data: Buffer) => {
       channel.unconsumedBytes += data.length;

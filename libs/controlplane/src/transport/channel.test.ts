@@ -26,7 +26,7 @@ async function oneManager(): Promise<TestMember> {
 const ANY_NAME = { checkServerIdentity: () => undefined } as object;
 
 /** Connects a plain client to a path. Returns `open`, or the HTTP status of the rejection. */
-async function knock(
+async function tryConnect(
   addr: string,
   path: string,
   tls: Partial<TlsMaterial> & { caPem: string },
@@ -67,25 +67,27 @@ describe('access to the manager port', () => {
     await until('the paths are served', () => true);
     const worker = await authority.issue('w1', 'worker');
     const other = await authority.issue('m2', 'manager');
-    const nobody = { caPem: authority.caPem };
+    const anonymous = { caPem: authority.caPem };
     const anotherCluster = await authority.issue('m3', 'manager', 'another-cluster');
-    const stranger = {
+    const foreign = {
       ...(await (await TestAuthority.create()).issue('m4', 'manager')),
       caPem: authority.caPem,
     };
     const paths = ['/session', '/channel', '/ca/join', '/ca/renew', '/raft', '/raft/rpc', '/other'];
-    const answers = async (tls: Partial<TlsMaterial> & { caPem: string }): Promise<string> =>
-      (await Promise.all(paths.map((path) => knock(addr, path, tls)))).join(' ');
-    expect(await answers(other)).toBe('open open open open open open 404');
-    expect(await answers(worker)).toBe('open 403 open open 403 403 404');
-    expect(await answers(nobody)).toBe('401 401 open 401 401 401 404');
-    expect(await answers(anotherCluster)).toBe('401 401 401 401 401 401 404');
-    expect(await answers(stranger)).toBe('401 401 401 401 401 401 404');
+    const statuses = async (tls: Partial<TlsMaterial> & { caPem: string }): Promise<string> =>
+      (await Promise.all(paths.map((path) => tryConnect(addr, path, tls)))).join(' ');
+    expect(await statuses(other)).toBe('open open open open open open 404');
+    expect(await statuses(worker)).toBe('open 403 open open 403 403 404');
+    expect(await statuses(anonymous)).toBe('401 401 open 401 401 401 404');
+    expect(await statuses(anotherCluster)).toBe('401 401 401 401 401 401 404');
+    expect(await statuses(foreign)).toBe('401 401 401 401 401 401 404');
     // After a long outage, a node has only its expired certificate for the renewal.
-    expect(await answers(await authority.issueExpired('m2', 'manager'))).toBe('401 401 401 open 401 401 404');
-    expect(await answers(await authority.issueExpired('w1', 'worker'))).toBe('401 401 401 open 401 401 404');
-    const strange = await (await TestAuthority.create()).issueExpired('m4', 'manager');
-    expect(await answers({ ...strange, caPem: authority.caPem })).toBe('401 401 401 401 401 401 404');
+    expect(await statuses(await authority.issueExpired('m2', 'manager'))).toBe(
+      '401 401 401 open 401 401 404',
+    );
+    expect(await statuses(await authority.issueExpired('w1', 'worker'))).toBe('401 401 401 open 401 401 404');
+    const foreignExpired = await (await TestAuthority.create()).issueExpired('m4', 'manager');
+    expect(await statuses({ ...foreignExpired, caPem: authority.caPem })).toBe('401 401 401 401 401 401 404');
   });
 
   test('rejects TLS 1.2', async () => {
@@ -132,15 +134,15 @@ describe('channels', () => {
     expect(server().peer).toMatchObject({ nodeId: 'm2', role: 'manager' });
     expect(server().query).toEqual({ kind: 'test', name: 'é' });
     expect(client.peer?.nodeId).toBe('n1');
-    const got: number[] = [];
+    const received: number[] = [];
     client.onFrame((frame) => {
-      got.push(frame[0] ?? -1);
+      received.push(frame[0] ?? -1);
     });
     for (let i = 0; i < 200; i += 1) {
       client.send(Uint8Array.of(i, 1, 2));
     }
-    await until('all came back', () => got.length === 200);
-    expect(got).toEqual(Array.from({ length: 200 }, (_, i) => i));
+    await until('all came back', () => received.length === 200);
+    expect(received).toEqual(Array.from({ length: 200 }, (_, i) => i));
   });
 
   test('apply backpressure to the client while the server is paused, and resume afterwards', async () => {
@@ -169,13 +171,13 @@ describe('channels', () => {
     const { client, server } = await echo();
     client.pause();
     const frame = new Uint8Array(HIGH_WATER_BYTES / 4);
-    let isFree = true;
+    let isWritable = true;
     let sent = 0;
-    while (isFree && sent < 200) {
-      isFree = server().send(frame);
+    while (isWritable && sent < 200) {
+      isWritable = server().send(frame);
       sent += 1;
     }
-    expect(isFree).toBe(false);
+    expect(isWritable).toBe(false);
     const drained = new Promise<void>((resolve) => {
       server().onDrain(resolve);
     });

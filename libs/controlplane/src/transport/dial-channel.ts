@@ -17,7 +17,7 @@ import {
 } from './channel.ts';
 import { CloseSignal } from './close-signal.ts';
 import { FrameInbox } from './frame-inbox.ts';
-import { watchLiveness } from './liveness.ts';
+import { startKeepalive } from './liveness.ts';
 import type { AcceptedSocket } from './manager-server.ts';
 import { identityOf } from './peer-identity.ts';
 import { clientOptions, type ExpectedManager } from './tls-options.ts';
@@ -74,7 +74,7 @@ export class SocketChannel implements Channel {
     socket.on('close', (code, reason) => {
       this.#closed.fire(code, reason.toString());
     });
-    watchLiveness(socket, { isHeldBack: () => socket.isPaused });
+    startKeepalive(socket, { isHeldBack: () => socket.isPaused });
   }
 
   get isOpen(): boolean {
@@ -153,7 +153,7 @@ export function peerClient(
     managers: () => addrs,
     dialer: () => (addr, endpoint) => {
       const socket = openSocket({ ...identity, addr, endpoint });
-      return socket.on('open', () => watchLiveness(socket));
+      return socket.on('open', () => startKeepalive(socket));
     },
   });
 }

@@ -12,7 +12,7 @@ export const DEAD_AFTER_MS = 8_000;
  * WebSocket keepalive. It terminates dead connections, which TCP would keep for many minutes. Silence is not counted
  * while `isPaused` returns true, because this side is not reading.
  */
-export function watchLiveness(
+export function startKeepalive(
   socket: WebSocket,
   options: { readonly pingMs?: number; readonly deadMs?: number; readonly isHeldBack?: () => boolean } = {},
 ): void {

@@ -146,7 +146,7 @@ export class ManagerServer {
         });
       });
     } catch (error) {
-      this.#refuse(socket, url.pathname, error);
+      this.#reject(socket, url.pathname, error);
     }
   }
 
@@ -173,7 +173,7 @@ export class ManagerServer {
     return peer;
   }
 
-  #refuse(socket: Duplex, path: string, error: unknown): void {
+  #reject(socket: Duplex, path: string, error: unknown): void {
     const code = isSwarmError(error) ? error.code : 'internal';
     this.#options.logger.warn({ path, code, err: error }, 'rejected a connection to the manager port');
     const status = STATUS_OF[code] ?? '500 Internal Server Error';
@@ -190,15 +190,15 @@ export class ManagerServer {
     if (found !== undefined) {
       return found;
     }
-    const made = new WebSocketServer({
+    const created = new WebSocketServer({
       noServer: true,
       perMessageDeflate: false,
       clientTracking: false,
       skipUTF8Validation: true,
       maxPayload: frameBytesMax,
     });
-    this.#webSockets.set(frameBytesMax, made);
-    return made;
+    this.#webSockets.set(frameBytesMax, created);
+    return created;
   }
 
   /** Stops listening and destroys all connections. */

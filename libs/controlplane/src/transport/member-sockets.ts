@@ -9,7 +9,10 @@ const PROBE_MS = 1_000;
  * Returns the earlier connections of a member that cannot belong to the same process as a new one. A manager has one
  * connection of each class to a peer, and closes all of them when its address changes.
  */
-export function rivalsOf(next: AcceptedSocket, earlier: Iterable<AcceptedSocket>): AcceptedSocket[] {
+export function conflictingSockets(
+  next: AcceptedSocket,
+  earlier: Iterable<AcceptedSocket>,
+): AcceptedSocket[] {
   return [...earlier].filter(
     ({ remoteAddress, query }) =>
       remoteAddress !== next.remoteAddress &&

@@ -6,9 +6,9 @@ import { formatHostPort, parseHostPort } from '@skep/kernel';
  * Detects a change of this host's IP address. It only follows an advertised address that was local. Any other address
  * (NAT, load balancer, DNS name) is left to the administrator.
  */
-export class OwnAddress {
+export class AddressTracker {
   #addr: string;
-  #wasOwn = false;
+  #wasLocal = false;
 
   constructor(addr: string) {
     this.#addr = addr;
@@ -17,7 +17,7 @@ export class OwnAddress {
   /** Sets the advertised address. */
   set(addr: string): void {
     this.#addr = addr;
-    this.#wasOwn = false;
+    this.#wasLocal = false;
   }
 
   /**
@@ -31,10 +31,10 @@ export class OwnAddress {
     }
     const { host, port = 0 } = parsed.value;
     if (isIP(host) === 0 || listed.includes(host)) {
-      this.#wasOwn = isIP(host) !== 0;
+      this.#wasLocal = isIP(host) !== 0;
       return undefined;
     }
-    if (!this.#wasOwn || localAddress === undefined || !listed.includes(localAddress)) {
+    if (!this.#wasLocal || localAddress === undefined || !listed.includes(localAddress)) {
       return undefined;
     }
     return formatHostPort(localAddress, port);

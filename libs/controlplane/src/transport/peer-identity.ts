@@ -29,7 +29,7 @@ export function identityOf(certificate: PeerCertificate): ChannelPeer {
 }
 
 /** Whether a certificate was issued by this CA and is valid apart from its expiry. */
-export function hasMerelyExpired(certificate: string | Buffer, caPem: string): boolean {
+export function isValidButExpired(certificate: string | Buffer, caPem: string): boolean {
   return isOnlyExpired(new X509Certificate(certificate), new X509Certificate(caPem), Date.now());
 }
 
@@ -46,7 +46,7 @@ export function peerOf(
   if (Object.keys(certificate).length === 0) {
     return undefined;
   }
-  const isExpired = !socket.authorized && hasMerelyExpired(certificate.raw, expected.caPem);
+  const isExpired = !socket.authorized && isValidButExpired(certificate.raw, expected.caPem);
   if (!socket.authorized && !isExpired) {
     throw new SwarmError(
       'unauthenticated',

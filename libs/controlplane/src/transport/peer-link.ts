@@ -5,10 +5,10 @@ import { errorMessage } from '@skep/kernel';
 
 import type { TlsMaterial } from '../driver/raft-handle.ts';
 import { CLOSE_CLONED, CLOSE_REMOVED } from './admission.ts';
-import { watchLiveness } from './liveness.ts';
+import { startKeepalive } from './liveness.ts';
 import { RAFT_WIRE_VERSION, type LinkClass } from './raft-wire.ts';
 import { reconnectDelayMs } from './reconnect-delay.ts';
-import { clientOptions, patientClientOptions } from './tls-options.ts';
+import { clientOptions, clientOptionsAllowingExpired } from './tls-options.ts';
 
 export interface PeerLinkOptions {
   readonly clusterId: string;
@@ -116,7 +116,7 @@ export class PeerLink {
 
   #connect(): void {
     const { to, linkClass, clusterId, tls, takesExpired } = this.#options;
-    const tlsOptions = takesExpired() ? patientClientOptions : clientOptions;
+    const tlsOptions = takesExpired() ? clientOptionsAllowingExpired : clientOptions;
     const from = this.#options.from();
     const begunMs = this.#options.begunMs();
     const query = new URLSearchParams({
@@ -141,20 +141,20 @@ export class PeerLink {
     socket.on('open', () => {
       this.#failures = 0;
       this.#lastError = undefined;
-      watchLiveness(socket, { pingMs: 1_000, deadMs: DEAD_MS });
+      startKeepalive(socket, { pingMs: 1_000, deadMs: DEAD_MS });
     });
     socket.on('error', (error) => {
-      this.#noteError(errorMessage(error));
+      this.#recordError(errorMessage(error));
     });
     socket.on('close', (code, reason) => {
       if (code === CLOSE_CLONED) {
-        this.#noteError(`rejected as a clone: ${reason.toString()}`);
+        this.#recordError(`rejected as a clone: ${reason.toString()}`);
       }
       this.#onClose(socket, code);
     });
   }
 
-  #noteError(message: string): void {
+  #recordError(message: string): void {
     if (message !== this.#lastError) {
       const { to, linkClass, logger } = this.#options;
       logger.warn(

@@ -17,7 +17,7 @@ const warnings: string[] = [];
 const logger = pino({ level: 'warn' }, { write: (line) => warnings.push(line) });
 const SNAPSHOT_BYTES = 16 * 1024 * 1024;
 
-interface End {
+interface TestPeer {
   readonly member: Member;
   readonly server: ManagerServer;
   readonly transport: RaftTransport;
@@ -26,16 +26,16 @@ interface End {
   readonly snapshotsSent: boolean[];
 }
 
-let ends: End[] = [];
+let peers: TestPeer[] = [];
 afterEach(async () => {
-  for (const { transport, server } of ends) {
+  for (const { transport, server } of peers) {
     transport.close();
     await server.close();
   }
-  ends = [];
+  peers = [];
 });
 
-interface EndOptions {
+interface PeerOptions {
   /** False for a member that accepts connections and never reads from them. */
   readonly hears?: boolean;
   readonly port?: number;
@@ -43,18 +43,18 @@ interface EndOptions {
   readonly hasOwnHosts?: boolean;
 }
 
-async function makeEnd(
+async function startPeer(
   authority: TestAuthority,
   raftId: number,
-  { hears = true, port: wantedPort = 0, hasOwnHosts = false }: EndOptions = {},
-): Promise<End> {
+  { hears = true, port: requestedPort = 0, hasOwnHosts = false }: PeerOptions = {},
+): Promise<TestPeer> {
   const nodeId = `n${String(raftId)}`;
   const tls = await authority.issue(nodeId, 'manager');
   const { clusterId } = authority;
   const received: Message[] = [];
   const unreachable: number[] = [];
   const snapshotsSent: boolean[] = [];
-  const made: { transport?: RaftTransport } = {};
+  const late: { transport?: RaftTransport } = {};
   const server = new ManagerServer({
     clusterId,
     tls,
@@ -69,7 +69,7 @@ async function makeEnd(
             accept: (accepted) => {
               if (hears) {
                 const remoteAddress = hasOwnHosts ? (accepted.query['addr'] ?? '') : accepted.remoteAddress;
-                made.transport?.accept({ ...accepted, remoteAddress });
+                late.transport?.accept({ ...accepted, remoteAddress });
               } else {
                 accepted.socket.pause();
               }
@@ -77,9 +77,9 @@ async function makeEnd(
           }
         : undefined,
   });
-  const { port } = await server.listen('127.0.0.1', wantedPort);
+  const { port } = await server.listen('127.0.0.1', requestedPort);
   const member: Member = { raftId, nodeId, addr: `127.0.0.1:${String(port)}` };
-  made.transport = new RaftTransport({
+  late.transport = new RaftTransport({
     clusterId,
     self: () => member,
     tls,
@@ -99,14 +99,17 @@ async function makeEnd(
     onBegunAnew: () => undefined,
     loadSnapshot: () => new Uint8Array(SNAPSHOT_BYTES),
   });
-  const end = { member, server, transport: made.transport, received, unreachable, snapshotsSent };
-  ends.push(end);
-  return end;
+  const peer = { member, server, transport: late.transport, received, unreachable, snapshotsSent };
+  peers.push(peer);
+  return peer;
 }
 
-async function makePair({ secondHears = true } = {}): Promise<readonly [End, End]> {
+async function startPair({ secondHears = true } = {}): Promise<readonly [TestPeer, TestPeer]> {
   const authority = await TestAuthority.create();
-  const pair = [await makeEnd(authority, 1), await makeEnd(authority, 2, { hears: secondHears })] as const;
+  const pair = [
+    await startPeer(authority, 1),
+    await startPeer(authority, 2, { hears: secondHears }),
+  ] as const;
   for (const { transport } of pair) {
     transport.setMembers(
       pair.map(({ member }) => member),
@@ -114,7 +117,7 @@ async function makePair({ secondHears = true } = {}): Promise<readonly [End, End
     );
   }
   await until('the links are up', () =>
-    pair.every((end) => end.transport.isConnected(end === pair[0] ? 2 : 1)),
+    pair.every((peer) => peer.transport.isConnected(peer === pair[0] ? 2 : 1)),
   );
   return pair;
 }
@@ -130,7 +133,7 @@ const snapshot: Message = {
 
 describe('two managers', { timeout: 60_000 }, () => {
   test('delivers a heartbeat ahead of a snapshot, and the snapshot in full', async () => {
-    const [one, two] = await makePair();
+    const [one, two] = await startPair();
     await until('the control link carries', () => {
       one.transport.send([heartbeat]);
       return two.received.length > 0;
@@ -140,13 +143,13 @@ describe('two managers', { timeout: 60_000 }, () => {
     one.transport.send([heartbeat]);
     await until('the snapshot', () => two.received.some(({ type }) => type === 'snapshot'), 30_000);
     expect(two.received[0]?.type).toBe('heartbeat');
-    const whole = two.received.find((message) => message.type === 'snapshot');
-    expect(whole?.type === 'snapshot' && whole.snapshot.data.length).toBe(SNAPSHOT_BYTES);
+    const received = two.received.find((message) => message.type === 'snapshot');
+    expect(received?.type === 'snapshot' && received.snapshot.data.length).toBe(SNAPSHOT_BYTES);
     expect(one.snapshotsSent).toEqual([true]);
   });
 
   test('reports undeliverable messages instead of queuing them', async () => {
-    const [one, two] = await makePair();
+    const [one, two] = await startPair();
     two.transport.close();
     await two.server.close();
     await until('the link is down', () => !one.transport.isConnected(2));
@@ -160,7 +163,7 @@ describe('two managers', { timeout: 60_000 }, () => {
   });
 
   test('drops and reports messages when 64 MiB are buffered for a peer', async () => {
-    const [one] = await makePair({ secondHears: false });
+    const [one] = await startPair({ secondHears: false });
     const data = new Uint8Array(1024 * 1024);
     const append: Message = {
       ...{ type: 'append', from: 1, to: 2, term: 1 },
@@ -171,43 +174,43 @@ describe('two managers', { timeout: 60_000 }, () => {
         commit: 0,
       },
     };
-    let taken = 0;
-    while (one.unreachable.length === 0 && taken < 200) {
+    let sent = 0;
+    while (one.unreachable.length === 0 && sent < 200) {
       one.transport.send([append]);
-      taken += 1;
+      sent += 1;
     }
     expect(one.unreachable).toEqual([2]);
     // The kernel's socket buffers add to the limit.
-    expect(taken).toBeGreaterThanOrEqual(64);
-    expect(taken).toBeLessThan(100);
+    expect(sent).toBeGreaterThanOrEqual(64);
+    expect(sent).toBeLessThan(100);
   });
 
   test('reconnects to a member that restarts at the same address', async () => {
     const authority = await TestAuthority.create();
-    const one = await makeEnd(authority, 1);
-    const two = await makeEnd(authority, 2);
+    const one = await startPeer(authority, 1);
+    const two = await startPeer(authority, 2);
     one.transport.setMembers([one.member, two.member], []);
     await until('the link is up', () => one.transport.isConnected(2));
     two.transport.close();
     await two.server.close();
     await until('the link is down', () => !one.transport.isConnected(2));
-    const again = await makeEnd(authority, 2, { port: Number(two.member.addr.split(':')[1]) });
+    const restarted = await startPeer(authority, 2, { port: Number(two.member.addr.split(':')[1]) });
     await until('the link is up again', () => one.transport.isConnected(2));
     await until('the control link carries', () => {
       one.transport.send([heartbeat]);
-      return again.received.length > 0;
+      return restarted.received.length > 0;
     });
-    expect(again.received[0]?.type).toBe('heartbeat');
+    expect(restarted.received[0]?.type).toBe('heartbeat');
   });
 
   test('rejects a clone of a member while the original is alive', async () => {
     const authority = await TestAuthority.create();
-    const one = await makeEnd(authority, 1, { hasOwnHosts: true });
-    const two = await makeEnd(authority, 2);
+    const one = await startPeer(authority, 1, { hasOwnHosts: true });
+    const two = await startPeer(authority, 2);
     const members = [one.member, two.member];
     [one, two].forEach(({ transport }) => transport.setMembers(members, []));
     await until('the links are up', () => one.transport.isConnected(2) && two.transport.isConnected(1));
-    const clone = await makeEnd(authority, 2);
+    const clone = await startPeer(authority, 2);
     clone.transport.setMembers(members, []);
     await until('the clone is refused', () => {
       clone.transport.send([{ ...heartbeat, from: 2, to: 1 }]);
@@ -222,8 +225,8 @@ describe('two managers', { timeout: 60_000 }, () => {
 
   test('opens no connections after it is closed, even if a peer connects', async () => {
     const authority = await TestAuthority.create();
-    const one = await makeEnd(authority, 1);
-    const two = await makeEnd(authority, 2);
+    const one = await startPeer(authority, 1);
+    const two = await startPeer(authority, 2);
     two.transport.close();
     one.transport.setMembers([one.member, two.member], []);
     // Long enough for several connection attempts, none of which may make it connect back.
@@ -233,7 +236,7 @@ describe('two managers', { timeout: 60_000 }, () => {
 });
 
 test('the server closes without waiting for unauthenticated connections', async () => {
-  const { server, member } = await makeEnd(await TestAuthority.create(), 1);
+  const { server, member } = await startPeer(await TestAuthority.create(), 1);
   const silent = connect(Number(member.addr.split(':')[1]), '127.0.0.1');
   await once(silent, 'connect');
   const isClosed = once(silent, 'close');

@@ -4,10 +4,10 @@ import { errorMessage } from '@skep/kernel';
 import type { Member, Message, MessageOf, SnapshotMeta } from '@skep/raft';
 
 import type { TlsMaterial } from '../driver/raft-handle.ts';
-import { watchLiveness } from './liveness.ts';
+import { startKeepalive } from './liveness.ts';
 import type { AcceptedSocket } from './manager-server.ts';
 import { CLOSE_CLONED, CLOSE_REMOVED, REMOVED_REASON, admit, type Admission } from './admission.ts';
-import { firstAlive, rivalsOf } from './member-sockets.ts';
+import { firstAlive, conflictingSockets } from './member-sockets.ts';
 import { PeerLink } from './peer-link.ts';
 import {
   SNAPSHOT_PART_BYTES,
@@ -90,18 +90,18 @@ export class RaftTransport {
     if (this.#isClosed) {
       return;
     }
-    const wanted = new Map(this.#members.map((member) => [member.raftId, member]));
+    const desired = new Map(this.#members.map((member) => [member.raftId, member]));
     for (const [raftId, member] of this.#learned) {
-      wanted.set(raftId, member);
+      desired.set(raftId, member);
     }
-    wanted.delete(this.#options.self().raftId);
+    desired.delete(this.#options.self().raftId);
     for (const [raftId, peer] of this.#peers) {
-      const member = wanted.get(raftId);
+      const member = desired.get(raftId);
       if (member?.addr !== peer.member.addr || member.nodeId !== peer.member.nodeId) {
         this.#drop(raftId, peer);
       }
     }
-    for (const member of wanted.values()) {
+    for (const member of desired.values()) {
       if (!this.#peers.has(member.raftId)) {
         this.#peers.set(member.raftId, {
           member,
@@ -156,7 +156,7 @@ export class RaftTransport {
     for (const message of messages) {
       const peer = this.#peers.get(message.to);
       if (peer === undefined) {
-        this.#noteUnsent(message);
+        this.#reportUnsent(message);
       } else if (message.type === 'snapshot') {
         void this.#sendSnapshot(peer, message);
       } else {
@@ -176,7 +176,7 @@ export class RaftTransport {
     }
   }
 
-  #noteUnsent(message: Message): void {
+  #reportUnsent(message: Message): void {
     if (message.type === 'snapshot') {
       this.#options.onSnapshotSent(message.to, false);
     } else if (message.type === 'append') {
@@ -187,7 +187,7 @@ export class RaftTransport {
   async #sendSnapshot(peer: Peer, message: MessageOf<'snapshot'>): Promise<void> {
     const link = peer.links.bulk;
     const { meta } = message.snapshot;
-    const facts = { peer: peer.member.nodeId, logIndex: meta.logIndex };
+    const fields = { peer: peer.member.nodeId, logIndex: meta.logIndex };
     try {
       const data = this.#options.loadSnapshot(meta);
       const announced: Message = { ...message, snapshot: { meta, data: new Uint8Array(0) } };
@@ -199,10 +199,10 @@ export class RaftTransport {
         await link.sendAndFlush(encodeRaftFrame({ kind: 'snapshotPart', data: part }));
       }
       await link.sendAndFlush(encodeRaftFrame({ kind: 'snapshotEnd' }));
-      this.#options.logger.info({ ...facts, sizeBytes: data.length }, 'sent a snapshot to a manager');
+      this.#options.logger.info({ ...fields, sizeBytes: data.length }, 'sent a snapshot to a manager');
       this.#options.onSnapshotSent(message.to, true);
     } catch (error) {
-      this.#options.logger.warn({ ...facts, err: error }, 'failed to send a snapshot to a manager');
+      this.#options.logger.warn({ ...fields, err: error }, 'failed to send a snapshot to a manager');
       this.#options.onSnapshotSent(message.to, false);
     }
   }
@@ -213,17 +213,17 @@ export class RaftTransport {
    */
   accept(accepted: AcceptedSocket): void {
     const { socket, query, peer, remoteAddress } = accepted;
-    const rivals = rivalsOf(accepted, this.#incoming.get(Number(query['from'])) ?? []);
-    if (rivals.length === 0) {
+    const conflicting = conflictingSockets(accepted, this.#incoming.get(Number(query['from'])) ?? []);
+    if (conflicting.length === 0) {
       this.#serve(accepted);
       return;
     }
     socket.pause();
-    void firstAlive(rivals).then((original) => {
+    void firstAlive(conflicting).then((original) => {
       socket.resume();
       if (original !== undefined) {
-        const facts = { peer: peer?.nodeId, addr: original.remoteAddress, cloneAddr: remoteAddress };
-        this.#options.logger.warn(facts, 'rejected a second host with the identity of a manager');
+        const fields = { peer: peer?.nodeId, addr: original.remoteAddress, cloneAddr: remoteAddress };
+        this.#options.logger.warn(fields, 'rejected a second host with the identity of a manager');
         socket.close(CLOSE_CLONED, `this manager is already connected from ${original.remoteAddress}`);
       } else if (socket.readyState === socket.OPEN) {
         this.#serve(accepted);
@@ -246,7 +246,7 @@ export class RaftTransport {
       this.#options.onBegunAnew(admission.begunMs);
     }
     this.#learn(query, peer?.nodeId ?? '');
-    watchLiveness(socket);
+    startKeepalive(socket);
     this.#track(Number(query['from']), accepted);
     const snapshots = new SnapshotReceiver();
     const from = Number(query['from']);
@@ -305,8 +305,8 @@ export class RaftTransport {
   #learn(query: AcceptedSocket['query'], nodeId: string): void {
     const raftId = Number(query['from']);
     const addr = query['addr'] ?? '';
-    const known = this.#members.find((member) => member.raftId === raftId);
-    if (addr !== '' && known?.addr !== addr && this.#learned.size < LEARNED_MAX) {
+    const existing = this.#members.find((member) => member.raftId === raftId);
+    if (addr !== '' && existing?.addr !== addr && this.#learned.size < LEARNED_MAX) {
       this.#learned.set(raftId, { raftId, nodeId, addr });
       this.#syncPeers();
     }

@@ -2,19 +2,19 @@ import { expect, test } from 'vitest';
 
 import { HIGH_WATER_BYTES } from './channel.ts';
 import { RECEIVE_WINDOW_BYTES } from './channel-protocol.ts';
-import { RECEIPT_BYTES, Receipts } from './receipts.ts';
+import { ACK_BYTES, AckBatcher } from './receipts.ts';
 
 test('acknowledges small frames in batches without losing bytes', () => {
-  const told: number[] = [];
-  const receipts = new Receipts((bytes) => told.push(bytes));
+  const acked: number[] = [];
+  const acks = new AckBatcher((bytes) => acked.push(bytes));
   for (let index = 0; index < 1000; index += 1) {
-    receipts.add(1024);
+    acks.add(1024);
   }
-  expect(told).toEqual([RECEIPT_BYTES, RECEIPT_BYTES, RECEIPT_BYTES]);
-  receipts.add(10 * RECEIPT_BYTES);
-  expect(told.reduce((sum, bytes) => sum + bytes, 0)).toBe(1000 * 1024 + 10 * RECEIPT_BYTES);
+  expect(acked).toEqual([ACK_BYTES, ACK_BYTES, ACK_BYTES]);
+  acks.add(10 * ACK_BYTES);
+  expect(acked.reduce((sum, bytes) => sum + bytes, 0)).toBe(1000 * 1024 + 10 * ACK_BYTES);
 });
 
 test('unacknowledged bytes stay below the resume threshold of both sides', () => {
-  expect(RECEIPT_BYTES).toBeLessThan(Math.min(HIGH_WATER_BYTES, RECEIVE_WINDOW_BYTES) / 2);
+  expect(ACK_BYTES).toBeLessThan(Math.min(HIGH_WATER_BYTES, RECEIVE_WINDOW_BYTES) / 2);
 });

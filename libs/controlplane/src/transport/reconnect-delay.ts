@@ -1,7 +1,7 @@
 import { backoffMs } from '@skep/kernel';
 
-const FIRST_MS = 50;
-const LONGEST_MS = 1_000;
+const BASE_MS = 50;
+const MAX_MS = 1_000;
 
 /**
  * Returns the delay before reconnecting to a peer: exponential backoff from 50 ms to 1 s. Half of it is jitter, which
@@ -10,5 +10,5 @@ const LONGEST_MS = 1_000;
  * @param random In the range [0, 1).
  */
 export function reconnectDelayMs(failures: number, random: number): number {
-  return backoffMs(failures, { baseMs: FIRST_MS, maxMs: LONGEST_MS }, () => random);
+  return backoffMs(failures, { baseMs: BASE_MS, maxMs: MAX_MS }, () => random);
 }

@@ -10,7 +10,7 @@ import {
 import { SwarmError } from '@skep/kernel';
 
 import type { TlsMaterial } from '../driver/raft-handle.ts';
-import { hasMerelyExpired, identityOf } from './peer-identity.ts';
+import { isValidButExpired, identityOf } from './peer-identity.ts';
 
 /** The identity that the server must present. */
 export interface ExpectedManager {
@@ -40,12 +40,12 @@ export function clientOptions(tls: TlsMaterial, expected: ExpectedManager): Conn
     rejectUnauthorized: true,
     // No SNI, because managers are addressed by IP.
     servername: '',
-    checkServerIdentity: (_host, certificate) => identityProblem(certificate, expected),
+    checkServerIdentity: (_host, certificate) => verifyIdentity(certificate, expected),
   };
 }
 
 /** Like {@link clientOptions}, but accepts a server certificate that is valid apart from its expiry. */
-export function patientClientOptions(tls: TlsMaterial, expected: ExpectedManager): object {
+export function clientOptionsAllowingExpired(tls: TlsMaterial, expected: ExpectedManager): object {
   return {
     ...clientOptions(tls, expected),
     rejectUnauthorized: false,
@@ -53,9 +53,9 @@ export function patientClientOptions(tls: TlsMaterial, expected: ExpectedManager
       // `path` is the HTTP path here, but `connect` would treat it as a Unix socket.
       const socket = connect({ ...options, path: undefined });
       socket.once('secureConnect', () => {
-        const problem = problemOf(socket, tls.caPem, expected);
-        if (problem !== undefined) {
-          socket.destroy(problem);
+        const error = verifyPeer(socket, tls.caPem, expected);
+        if (error !== undefined) {
+          socket.destroy(error);
         }
       });
       return socket;
@@ -63,17 +63,17 @@ export function patientClientOptions(tls: TlsMaterial, expected: ExpectedManager
   };
 }
 
-function problemOf(socket: TLSSocket, caPem: string, expected: ExpectedManager): Error | undefined {
+function verifyPeer(socket: TLSSocket, caPem: string, expected: ExpectedManager): Error | undefined {
   if (socket.authorized) {
     return undefined;
   }
   const certificate = socket.getPeerCertificate();
-  return hasMerelyExpired(certificate.raw, caPem)
-    ? identityProblem(certificate, expected)
+  return isValidButExpired(certificate.raw, caPem)
+    ? verifyIdentity(certificate, expected)
     : new SwarmError('unauthenticated', String(socket.authorizationError));
 }
 
-function identityProblem(certificate: PeerCertificate, expected: ExpectedManager): SwarmError | undefined {
+function verifyIdentity(certificate: PeerCertificate, expected: ExpectedManager): SwarmError | undefined {
   const peer = identityOf(certificate);
   if (peer.role !== 'manager' || peer.clusterId !== expected.clusterId) {
     return new SwarmError('unauthenticated', 'the peer is not a manager of this cluster');

@@ -58,7 +58,7 @@ export class InventoryController implements Controller {
         term.wake();
       }),
       ports.onApplied(({ events }) => {
-        if (events.filter((event) => this.#note(event)).length > 0) {
+        if (events.filter((event) => this.#onEvent(event)).length > 0) {
           term.wake();
         }
       }),
@@ -90,7 +90,7 @@ export class InventoryController implements Controller {
   }
 
   /** Records the work for an event. Returns whether it needs a pass. */
-  #note(event: StoreEvent): boolean {
+  #onEvent(event: StoreEvent): boolean {
     switch (event.kind) {
       case 'volume':
         this.#work.nodeIds.add((event.new ?? event.old)?.nodeId ?? '');
@@ -101,7 +101,7 @@ export class InventoryController implements Controller {
         this.#work.isAdoptionDue ||= event.new?.recovery !== undefined && event.old?.recovery === undefined;
         return true;
       case 'node':
-        return this.#noteNode(event.old, event.new);
+        return this.#onNodeEvent(event.old, event.new);
       case 'volumeTransfer':
         return true;
       default:
@@ -109,7 +109,7 @@ export class InventoryController implements Controller {
     }
   }
 
-  #noteNode(before: Node | undefined, after: Node | undefined): boolean {
+  #onNodeEvent(before: Node | undefined, after: Node | undefined): boolean {
     this.#work.isRewriteDue ||= (after?.manager?.level ?? 0) > (before?.manager?.level ?? 0);
     if (after?.status.state !== 'ready') {
       // Its host may have rejoined under a new node ID.

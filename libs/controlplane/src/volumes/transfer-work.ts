@@ -97,7 +97,7 @@ export class TransferWork {
     this.#bytes = 0;
     for (const { name: volume, sourceName } of volumes) {
       const onProgress = (bytes: number, totalBytes: number | undefined): void => {
-        this.#note(volume, bytes, totalBytes);
+        this.#addProgress(volume, bytes, totalBytes);
       };
       const to = { nodeId, transferId, volume };
       this.#staged.set(volume, await this.#ports.stage({ backup, sourceName, to, signal, onProgress }));
@@ -122,13 +122,13 @@ export class TransferWork {
       for (let isDone = false, counted = 0; !isDone;) {
         signal.throwIfAborted();
         const response = await this.#ports.ask(toNodeId, request);
-        this.#note(volume, Math.max(0, response.bytes - counted), response.totalBytes);
+        this.#addProgress(volume, Math.max(0, response.bytes - counted), response.totalBytes);
         ({ isDone, bytes: counted } = response);
       }
     }
   }
 
-  #note(volume: string, bytes: number, totalBytes: number | undefined): void {
+  #addProgress(volume: string, bytes: number, totalBytes: number | undefined): void {
     this.#bytes += bytes;
     if (totalBytes !== undefined) {
       this.#totals.set(volume, totalBytes);

@@ -3,9 +3,9 @@ const POLYNOMIAL = 0x82f63b78;
 /** Tables for slicing-by-16, in one array (Kounavis and Berry, Intel, 2005). */
 const TABLE_COUNT = 16;
 const TABLE_SIZE = 256;
-const TABLES = makeTables();
+const TABLES = buildTables();
 
-function makeTables(): Uint32Array {
+function buildTables(): Uint32Array {
   const tables = new Uint32Array(TABLE_COUNT * TABLE_SIZE);
   for (let i = 0; i < TABLE_SIZE; i += 1) {
     let value = i;

@@ -122,7 +122,7 @@ export class DataKeys {
    * Encrypts `plain` with `label` as additional authenticated data. The output starts with an unencrypted `head`, which
    * saves callers a copy. `allocate` optionally provides the output buffer.
    */
-  seal(plain: Uint8Array, label: Uint8Array, head?: Uint8Array, room?: Room): Buffer {
+  seal(plain: Uint8Array, label: Uint8Array, head?: Uint8Array, room?: Allocator): Buffer {
     return sealWith(this.#key(this.currentKeyId), plain, label, { head, room });
   }
 
@@ -206,9 +206,9 @@ function nextNonce(): Buffer {
 }
 
 /** Returns a buffer of the given size, with arbitrary contents. */
-export type Room = (sizeBytes: number) => Buffer;
+export type Allocator = (sizeBytes: number) => Buffer;
 
-const allocate: Room = (sizeBytes) => Buffer.allocUnsafe(sizeBytes);
+const defaultAllocator: Allocator = (sizeBytes) => Buffer.allocUnsafe(sizeBytes);
 const NO_HEAD = new Uint8Array(0);
 /**
  * Data is encrypted in slices of this size. Larger ones need a system allocation, which costs more than the encryption.
@@ -219,9 +219,9 @@ function sealWith(
   key: KeyObject | Uint8Array,
   plain: Uint8Array,
   label: Uint8Array,
-  place: { readonly head?: Uint8Array | undefined; readonly room?: Room | undefined } = {},
+  output: { readonly head?: Uint8Array | undefined; readonly room?: Allocator | undefined } = {},
 ): Buffer {
-  const { head = NO_HEAD, room = allocate } = place;
+  const { head = NO_HEAD, room = defaultAllocator } = output;
   const nonce = nextNonce();
   const cipher = createCipheriv(ALGORITHM, key, nonce, { authTagLength: TAG_BYTES });
   cipher.setAAD(label);

@@ -21,8 +21,8 @@ export function ensureFolder(path: string): void {
 
 /** Writes a file atomically and durably: temporary file, fsync, rename, directory fsync. */
 export function writeFileDurably(path: string, chunks: Iterable<Uint8Array>): void {
-  const beside = `${path}.tmp`;
-  const fd = openSync(beside, 'w', 0o600);
+  const tempPath = `${path}.tmp`;
+  const fd = openSync(tempPath, 'w', 0o600);
   try {
     for (const chunk of chunks) {
       writeFully(fd, chunk);
@@ -30,11 +30,11 @@ export function writeFileDurably(path: string, chunks: Iterable<Uint8Array>): vo
     fsyncSync(fd);
   } catch (error) {
     closeSync(fd);
-    rmSync(beside, { force: true });
+    rmSync(tempPath, { force: true });
     throw error;
   }
   closeSync(fd);
-  renameSync(beside, path);
+  renameSync(tempPath, path);
   syncFolder(dirname(path));
 }
 
@@ -52,10 +52,10 @@ function writeFully(fd: number, bytes: Uint8Array): void {
 export async function streamFileDurably(
   path: string,
   chunks: Iterable<Uint8Array>,
-  isWanted: () => boolean = () => true,
+  shouldCommit: () => boolean = () => true,
 ): Promise<void> {
-  const beside = `${path}.tmp`;
-  const file = await open(beside, 'w', 0o600);
+  const tempPath = `${path}.tmp`;
+  const file = await open(tempPath, 'w', 0o600);
   try {
     for (const chunk of chunks) {
       await file.writeFile(chunk);
@@ -63,14 +63,14 @@ export async function streamFileDurably(
     await file.sync();
   } catch (error) {
     await file.close();
-    await rm(beside, { force: true });
+    await rm(tempPath, { force: true });
     throw error;
   }
   await file.close();
-  if (!isWanted()) {
-    await rm(beside, { force: true });
+  if (!shouldCommit()) {
+    await rm(tempPath, { force: true });
     return;
   }
-  renameSync(beside, path);
+  renameSync(tempPath, path);
   syncFolder(dirname(path));
 }

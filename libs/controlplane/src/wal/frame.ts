@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 
 import { crc32c } from './crc32c.ts';
-import type { DataKeys, Room } from './data-key.ts';
+import type { DataKeys, Allocator } from './data-key.ts';
 
 /**
  * A frame, as logs and snapshots are made of (little endian):
@@ -32,15 +32,15 @@ function label(file: FrameFile, sequence: number): Buffer {
 }
 
 /** The position of a frame, and optionally an allocator for its buffer. */
-export interface FramePlace {
+export interface FramePosition {
   readonly file: FrameFile;
   readonly sequence: number;
-  readonly room?: Room;
+  readonly room?: Allocator;
 }
 
 /** Encrypts `plain` and prepends the frame header. */
-export function encodeFrame(keys: Sealer, place: FramePlace, plain: Uint8Array): Buffer {
-  const { file, sequence, room } = place;
+export function encodeFrame(keys: Sealer, position: FramePosition, plain: Uint8Array): Buffer {
+  const { file, sequence, room } = position;
   const frame = keys.seal(plain, label(file, sequence), EMPTY_HEADER, room);
   MAGIC.copy(frame, 0);
   frame.writeUInt32LE(frame.length - FRAME_HEADER_BYTES, 4);
@@ -88,18 +88,18 @@ export function frameAt(file: Buffer, offset: number): FoundFrame | undefined {
  * Re-encrypts the leading frames of `file` with the current key. Offsets are preserved, because the ciphertext size
  * does not depend on the key. Returns undefined if all frames already use that key.
  */
-export function resealFrames(keys: DataKeys, kind: FrameFile, file: Buffer): Buffer | undefined {
-  let resealed: Buffer | undefined;
+export function reencryptFrames(keys: DataKeys, kind: FrameFile, file: Buffer): Buffer | undefined {
+  let reencrypted: Buffer | undefined;
   let offset = 0;
   for (let frame = frameAt(file, offset); frame !== undefined; frame = frameAt(file, offset)) {
     if (frame.keyId !== keys.currentKeyId) {
-      resealed ??= Buffer.from(file);
-      const place = { file: kind, sequence: frame.sequence };
-      encodeFrame(keys, place, openFrame(keys, kind, frame)).copy(resealed, offset);
+      reencrypted ??= Buffer.from(file);
+      const position = { file: kind, sequence: frame.sequence };
+      encodeFrame(keys, position, openFrame(keys, kind, frame)).copy(reencrypted, offset);
     }
     offset = frame.endOffset;
   }
-  return resealed;
+  return reencrypted;
 }
 
 /** Returns the first intact frame at or after `offset`. */

@@ -39,18 +39,18 @@ export class LogImage {
 
   #put(entry: Entry): void {
     const baseIndex = this.#base?.logIndex ?? 0;
-    const place = entry.logIndex - baseIndex - 1;
-    if (place < 0 && this.#base !== undefined && !this.#isBaseFixed && entry.logIndex > 0) {
+    const offset = entry.logIndex - baseIndex - 1;
+    if (offset < 0 && this.#base !== undefined && !this.#isBaseFixed && entry.logIndex > 0) {
       // The segment was created after entries that were later replaced, and the earlier segments are removed. A
       // snapshot must cover them, or entriesAfter throws.
       this.#base = { logIndex: entry.logIndex, term: entry.term };
       this.#entries = [];
       return;
     }
-    if (place < 0 || place > this.#entries.length) {
+    if (offset < 0 || offset > this.#entries.length) {
       throw new SwarmError('data_loss', `entry ${String(entry.logIndex)} is out of sequence`);
     }
-    this.#entries.length = place;
+    this.#entries.length = offset;
     this.#entries.push(entry);
   }
 
@@ -83,7 +83,7 @@ export class LogImage {
         `the log starts after index ${String(baseIndex)}, but the newest snapshot is at index ${String(snapshot.logIndex)}`,
       );
     }
-    return this.#leadsTo(snapshot) ? this.#entries.slice(snapshot.logIndex - baseIndex) : [];
+    return this.#contains(snapshot) ? this.#entries.slice(snapshot.logIndex - baseIndex) : [];
   }
 
   /**
@@ -91,14 +91,14 @@ export class LogImage {
    * Without it, later entries would be out of sequence at the next start.
    */
   resetTo(snapshot: SnapshotMeta | undefined): WalRecord | undefined {
-    if (snapshot === undefined || this.#leadsTo(snapshot)) {
+    if (snapshot === undefined || this.#contains(snapshot)) {
       return undefined;
     }
     const { logIndex, term } = snapshot;
     return { kind: 'reset', position: { logIndex, term }, entries: [], hardState: this.hardState };
   }
 
-  #leadsTo({ logIndex, term }: SnapshotMeta): boolean {
+  #contains({ logIndex, term }: SnapshotMeta): boolean {
     return this.#termAt(logIndex) === term;
   }
 }

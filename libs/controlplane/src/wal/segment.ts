@@ -44,23 +44,23 @@ export function readSegment(file: Buffer, options: SegmentReadOptions): SegmentC
   let sequence = options.firstSequence;
   for (let frame = frameAt(file, offset); frame !== undefined; frame = frameAt(file, offset)) {
     if (sequence !== undefined && frame.sequence !== sequence) {
-      throw damaged(options.path, offset, `record ${String(sequence)} is missing`);
+      throw corruptionError(options.path, offset, `record ${String(sequence)} is missing`);
     }
     try {
       records.push(...decodeRecords(openFrame(options.keys, 'wal', frame)));
     } catch (error) {
-      throw damaged(options.path, offset, errorMessage(error));
+      throw corruptionError(options.path, offset, errorMessage(error));
     }
     sequence = frame.sequence + 1;
     offset = frame.endOffset;
   }
   const tornBytes = trailingBytes(file, offset);
   if (tornBytes > 0 && !options.isLast) {
-    throw damaged(options.path, offset, 'a record is corrupt and later segments follow');
+    throw corruptionError(options.path, offset, 'a record is corrupt and later segments follow');
   }
   const later = tornBytes > 0 ? findFrame(file, offset + 1) : undefined;
   if (later !== undefined && later.frame.sequence >= (sequence ?? 0)) {
-    throw damaged(options.path, offset, 'a record is corrupt and intact records follow it');
+    throw corruptionError(options.path, offset, 'a record is corrupt and intact records follow it');
   }
   return { records, endOffset: offset, nextSequence: sequence ?? 1, tornBytes };
 }
@@ -75,7 +75,7 @@ function trailingBytes(file: Buffer, offset: number): number {
   return 0;
 }
 
-function damaged(path: string, offset: number, reason: string): SwarmError {
+function corruptionError(path: string, offset: number, reason: string): SwarmError {
   return new SwarmError(
     'data_loss',
     `the Raft log of this manager is corrupt: ${path}, byte ${String(offset)}: ${reason}. Nothing was changed. ` +

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { initialMembership, type Snapshot } from '@skep/raft';
 
 import { DataKeys } from './data-key.ts';
-import { SnapshotFolder } from './snapshot-file.ts';
+import { SnapshotStore } from './snapshot-file.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -17,8 +17,8 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-function openFolder(): SnapshotFolder {
-  return new SnapshotFolder(join(folder, 'snapshots'), DataKeys.openOrCreate(folder, undefined));
+function openFolder(): SnapshotStore {
+  return new SnapshotStore(join(folder, 'snapshots'), DataKeys.openOrCreate(folder, undefined));
 }
 
 function snapshot(logIndex: number, sizeBytes = 100): Snapshot {
@@ -54,8 +54,8 @@ describe('a snapshot directory', () => {
     const snapshots = openFolder();
     await snapshots.save(snapshot(7, 2_500_000));
     const path = join(folder, 'snapshots', readdirSync(join(folder, 'snapshots'))[0] ?? '');
-    const whole = readFileSync(path);
-    for (const spoil of [
+    const intact = readFileSync(path);
+    for (const corrupt of [
       (file: Buffer): Buffer => Buffer.concat([file.subarray(0, 1_500_000)]),
       (file: Buffer): Buffer => {
         file[2_000_000] = (file[2_000_000] ?? 0) ^ 1;
@@ -63,7 +63,7 @@ describe('a snapshot directory', () => {
       },
       (file: Buffer): Buffer => file.subarray(0, 0),
     ]) {
-      writeFileSync(path, spoil(Buffer.from(whole)));
+      writeFileSync(path, corrupt(Buffer.from(intact)));
       expect(() => snapshots.loadNewest()).toThrow(/is corrupt: .*join it again/s);
     }
   });

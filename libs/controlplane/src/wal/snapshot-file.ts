@@ -13,19 +13,19 @@ import {
 
 import type { DataKeys } from './data-key.ts';
 import { ensureFolder, streamFileDurably, syncFolder } from './durable-file.ts';
-import { encodeFrame, frameAt, openFrame, resealFrames } from './frame.ts';
+import { encodeFrame, frameAt, openFrame, reencryptFrames } from './frame.ts';
 
 const SNAPSHOT_NAME = /^(\d{16})-(\d{16})\.snapshot$/;
 const CHUNK_BYTES = 1024 * 1024;
 /** The minimum number of retained snapshots, in case the newest is corrupt. */
-const KEPT_COUNT = 2;
+const RETAINED_MIN = 2;
 
 function snapshotName(logIndex: number, term: number): string {
   return `${String(logIndex).padStart(16, '0')}-${String(term).padStart(16, '0')}.snapshot`;
 }
 
 /** Stores the snapshots of a member. Files are written atomically, so a partial one is never loaded. */
-export class SnapshotFolder {
+export class SnapshotStore {
   readonly #folder: string;
   readonly #keys: DataKeys;
   readonly #saving = new Set<Promise<void>>();
@@ -84,9 +84,9 @@ export class SnapshotFolder {
     await Promise.allSettled(this.#saving);
     for (const name of this.#names()) {
       const path = join(this.#folder, name);
-      const resealed = resealFrames(this.#keys, 'snapshot', readFileSync(path));
-      if (resealed !== undefined) {
-        await streamFileDurably(path, [resealed], () => this.#names().includes(name));
+      const reencrypted = reencryptFrames(this.#keys, 'snapshot', readFileSync(path));
+      if (reencrypted !== undefined) {
+        await streamFileDurably(path, [reencrypted], () => this.#names().includes(name));
       }
     }
   }
@@ -135,10 +135,10 @@ export class SnapshotFolder {
 
   /** Removes temporary files, and all snapshots except the newest and `keepOld` older ones (at least one). */
   removeOld(keepOld = 0): void {
-    const keptCount = Math.max(KEPT_COUNT, keepOld + 1);
+    const retainedCount = Math.max(RETAINED_MIN, keepOld + 1);
     const stale = readdirSync(this.#folder).filter((name) => name.endsWith('.tmp'));
     const names = this.#names();
-    for (const name of [...stale, ...names.slice(0, Math.max(0, names.length - keptCount))]) {
+    for (const name of [...stale, ...names.slice(0, Math.max(0, names.length - retainedCount))]) {
       rmSync(join(this.#folder, name), { force: true });
     }
     syncFolder(this.#folder);

@@ -35,7 +35,7 @@ const KINDS = ['append', 'start', 'reset'] as const;
 
 /** Encodes records as the payload of one frame. A given `writer` is cleared and reused. */
 export function encodeRecords(records: readonly WalRecord[], writer = new ByteWriter()): Uint8Array {
-  writer.clear(records.reduce((sum, record) => sum + roomOf(record), 0));
+  writer.clear(records.reduce((sum, record) => sum + estimateSize(record), 0));
   for (const record of records) {
     writer.byte(KINDS.indexOf(record.kind));
     if (record.position !== undefined) {
@@ -53,7 +53,7 @@ export function encodeRecords(records: readonly WalRecord[], writer = new ByteWr
   return writer.written;
 }
 
-function roomOf({ entries }: WalRecord): number {
+function estimateSize({ entries }: WalRecord): number {
   return entries.reduce((sum, entry) => sum + entrySizeBytes(entry), 64);
 }
 

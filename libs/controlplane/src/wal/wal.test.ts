@@ -77,7 +77,7 @@ function flip(path: string, offset: number): void {
   writeFileSync(path, file);
 }
 
-async function refusal(): Promise<SwarmError> {
+async function openError(): Promise<SwarmError> {
   return open().then(
     () => {
       throw new Error('it was accepted');
@@ -103,9 +103,9 @@ describe('a snapshot without a reset record', () => {
     await first.wal.write([append([entry(6, 2)])]);
     await first.wal.close();
     expect(await indexes(snapshot)).toEqual([6]);
-    const again = await open();
-    expect(again.image.resetTo(snapshot)).toBeUndefined();
-    await again.wal.close();
+    const reopened = await open();
+    expect(reopened.image.resetTo(snapshot)).toBeUndefined();
+    await reopened.wal.close();
   });
 });
 
@@ -155,7 +155,7 @@ describe('written records', () => {
     await fill(3);
     rmSync(join(folder, 'data-key.json'));
     keys = DataKeys.openOrCreate(folder, undefined);
-    const error = await refusal();
+    const error = await openError();
     expect(error.code).toBe('data_loss');
     expect(error.message).toContain('cannot be decrypted');
   });
@@ -165,11 +165,11 @@ describe('a power failure', () => {
   test('during the last write loses only that write, at any offset', async () => {
     await fill(5);
     const path = segments().at(-1) ?? '';
-    const whole = readFileSync(path);
+    const intact = readFileSync(path);
     const last = frames(path).at(-1) ?? 0;
-    const end = frameAt(whole, last)?.endOffset ?? 0;
+    const end = frameAt(intact, last)?.endOffset ?? 0;
     for (let cut = last + 1; cut < end; cut += 7) {
-      const torn = Buffer.from(whole);
+      const torn = Buffer.from(intact);
       torn.fill(0, cut);
       writeFileSync(path, torn);
       expect(await indexes()).toEqual(range(1, 4));
@@ -216,7 +216,7 @@ describe('corruption before the tail is rejected with its location and a remedy'
     await fill(8);
     const path = segments()[0] ?? '';
     flip(path, (frames(path)[2] ?? 0) + 40);
-    const error = await refusal();
+    const error = await openError();
     expect(error.code).toBe('data_loss');
     expect(error.message).toContain(
       `${path}, byte ${String(frames(path).length > 0 ? error.details['offset'] : '')}`,
@@ -228,27 +228,27 @@ describe('corruption before the tail is rejected with its location and a remedy'
     await fill(8);
     const path = segments()[0] ?? '';
     flip(path, (frames(path)[2] ?? 0) + 6);
-    expect((await refusal()).message).toContain('intact records follow it');
+    expect((await openError()).message).toContain('intact records follow it');
   });
 
   test('in a segment that is not the last', async () => {
     await fill(60);
     const path = segments()[0] ?? '';
     flip(path, (frames(path).at(-1) ?? 0) + 30);
-    expect((await refusal()).message).toContain('later segments follow');
+    expect((await openError()).message).toContain('later segments follow');
   });
 
   test('a missing segment', async () => {
     await fill(60);
     rmSync(segments()[1] ?? '');
-    expect((await refusal()).message).toContain('is missing');
+    expect((await openError()).message).toContain('is missing');
   });
 
   test('a truncated segment', async () => {
     await fill(60);
     const path = segments()[1] ?? '';
     truncateSync(path, frames(path).at(-1) ?? 0);
-    expect((await refusal()).message).toMatch(/is missing|does not start where/);
+    expect((await openError()).message).toMatch(/is missing|does not start where/);
   });
 
   test('does not modify the files', async () => {
@@ -256,7 +256,7 @@ describe('corruption before the tail is rejected with its location and a remedy'
     const path = segments()[0] ?? '';
     flip(path, (frames(path)[2] ?? 0) + 40);
     const before = readFileSync(path);
-    await refusal();
+    await openError();
     expect(readFileSync(path).equals(before)).toBe(true);
   });
 });

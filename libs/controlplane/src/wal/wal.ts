@@ -18,7 +18,7 @@ import { ByteWriter, type HardState } from '@skep/raft';
 
 import type { DataKeys } from './data-key.ts';
 import { ensureFolder, streamFileDurably, syncFolder } from './durable-file.ts';
-import { encodeFrame, resealFrames } from './frame.ts';
+import { encodeFrame, reencryptFrames } from './frame.ts';
 import { assembleLog, type LoadedLog, type Segment } from './log-assembly.ts';
 import type { LogImage } from './log-image.ts';
 import { segmentName, segmentNumberOf } from './segment.ts';
@@ -31,7 +31,7 @@ const fdatasyncAsync = promisify(fdatasync);
 const SEGMENT_BYTES = 8 * 1024 * 1024;
 const SPARE_NAME = 'spare.tmp';
 /** The maximum size of the reused frame buffer. */
-const SEALED_BYTES_MAX = 1024 * 1024;
+const FRAME_BUFFER_BYTES_MAX = 1024 * 1024;
 const ZEROS = Buffer.alloc(1024 * 1024);
 /**
  * With O_DSYNC, a write returns when its data is durable, as if followed by fdatasync (open(2)). That needs one thread
@@ -63,7 +63,7 @@ export class Wal {
   #isWriting = false;
   /** Reused across writes, because allocation costs more than encoding. */
   readonly #writer = new ByteWriter();
-  #sealed = Buffer.alloc(0);
+  #frameBuffer = Buffer.alloc(0);
   #rolling: Promise<void> | undefined;
   #spare: Promise<void> | undefined;
   /** The size of the torn write that was zeroed when the log was opened. */
@@ -138,7 +138,7 @@ export class Wal {
         frame = this.#encode(records);
       }
       await this.#writeFrame(frame);
-      this.#note(records);
+      this.#updatePosition(records);
       this.#prepareNext();
     } finally {
       this.#isWriting = false;
@@ -147,19 +147,19 @@ export class Wal {
 
   #encode(records: readonly WalRecord[]): Buffer {
     const plain = encodeRecords(records, this.#writer);
-    const room = (sizeBytes: number): Buffer => this.#room(sizeBytes);
+    const room = (sizeBytes: number): Buffer => this.#allocate(sizeBytes);
     return encodeFrame(this.#keys, { file: 'wal', sequence: this.#sequence, room }, plain);
   }
 
   /** Reuses one buffer, because the previous frame is on disk before the next is encoded. */
-  #room(sizeBytes: number): Buffer {
-    if (sizeBytes > SEALED_BYTES_MAX) {
+  #allocate(sizeBytes: number): Buffer {
+    if (sizeBytes > FRAME_BUFFER_BYTES_MAX) {
       return Buffer.allocUnsafe(sizeBytes);
     }
-    if (sizeBytes > this.#sealed.length) {
-      this.#sealed = Buffer.allocUnsafeSlow(Math.min(sizeBytes * 2, SEALED_BYTES_MAX));
+    if (sizeBytes > this.#frameBuffer.length) {
+      this.#frameBuffer = Buffer.allocUnsafeSlow(Math.min(sizeBytes * 2, FRAME_BUFFER_BYTES_MAX));
     }
-    return this.#sealed.subarray(0, sizeBytes);
+    return this.#frameBuffer.subarray(0, sizeBytes);
   }
 
   async #writeFrame(frame: Buffer): Promise<void> {
@@ -177,7 +177,7 @@ export class Wal {
     this.#sequence += 1;
   }
 
-  #note(records: readonly WalRecord[]): void {
+  #updatePosition(records: readonly WalRecord[]): void {
     for (const record of records) {
       this.#position = record.entries.at(-1) ?? record.position ?? this.#position;
       this.#hardState = record.hardState ?? this.#hardState;
@@ -192,11 +192,11 @@ export class Wal {
     await this.#rollOver();
     for (const segment of this.#segments.slice(0, -1)) {
       const path = join(this.#folder, segmentName(segment.number));
-      const isThere = (): boolean => this.#segments.includes(segment);
-      if (isThere()) {
-        const resealed = resealFrames(this.#keys, 'wal', readFileSync(path));
-        if (resealed !== undefined) {
-          await streamFileDurably(path, [resealed], isThere);
+      const exists = (): boolean => this.#segments.includes(segment);
+      if (exists()) {
+        const reencrypted = reencryptFrames(this.#keys, 'wal', readFileSync(path));
+        if (reencrypted !== undefined) {
+          await streamFileDurably(path, [reencrypted], exists);
         }
       }
     }
@@ -222,7 +222,7 @@ export class Wal {
 
   async #startSegment(number: number, frameBytes = 0): Promise<void> {
     const path = join(this.#folder, segmentName(number));
-    const spare = this.#spare ?? this.#makeSpare();
+    const spare = this.#spare ?? this.#preallocate();
     // If the preallocation failed, the next write retries it.
     this.#spare = undefined;
     await spare;
@@ -243,7 +243,7 @@ export class Wal {
   /** Preallocates the next segment once this one is half full, so that a rollover costs only a rename. */
   #prepareNext(): void {
     if (this.#spare === undefined && this.#offset * 2 > this.#capacity) {
-      this.#spare = this.#makeSpare();
+      this.#spare = this.#preallocate();
       // The rollover reports the error.
       this.#spare.catch(() => undefined);
     }
@@ -256,7 +256,7 @@ export class Wal {
     );
   }
 
-  async #makeSpare(): Promise<void> {
+  async #preallocate(): Promise<void> {
     const fd = openSync(join(this.#folder, SPARE_NAME), 'w', 0o600);
     try {
       await fillZeros(fd, 0, this.#segmentBytes);
@@ -275,8 +275,8 @@ export class Wal {
    * that entry is retained, to verify that the log matches the snapshot.
    */
   removeBefore(logIndex: number): void {
-    const kept = this.#segments.findLastIndex((segment) => segment.start.logIndex <= logIndex);
-    const removed = this.#segments.splice(0, Math.max(kept, 0));
+    const firstRetained = this.#segments.findLastIndex((segment) => segment.start.logIndex <= logIndex);
+    const removed = this.#segments.splice(0, Math.max(firstRetained, 0));
     for (const segment of removed) {
       rmSync(join(this.#folder, segmentName(segment.number)), { force: true });
     }

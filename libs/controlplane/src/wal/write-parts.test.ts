@@ -2,7 +2,7 @@ import type { Entry } from '@skep/raft';
 import { expect, test } from 'vitest';
 
 import type { WalRecord } from './wal-record.ts';
-import { partsOf } from './write-parts.ts';
+import { splitWrites } from './write-parts.ts';
 
 const entriesOf = (from: number, to: number): readonly Entry[] =>
   Array.from({ length: to - from + 1 }, (_value, i) => ({
@@ -19,7 +19,7 @@ const record = (from: number, to: number, commit?: number): WalRecord => ({
 
 /** Formats each write as the "first-last" ranges of its records, with the commit index if there is one. */
 function shapeOf(records: readonly WalRecord[], limitBytes: number): readonly string[] {
-  return partsOf(records, limitBytes).map((part) =>
+  return splitWrites(records, limitBytes).map((part) =>
     part
       .map(({ entries, hardState }) => {
         const range =
@@ -47,7 +47,7 @@ test('writes an entry above the limit separately', () => {
 test('keeps a reset only in the first piece', () => {
   const reset = { ...record(11, 13, 10), kind: 'reset' as const, position: { logIndex: 10, term: 1 } };
   expect(
-    partsOf([reset], 200)
+    splitWrites([reset], 200)
       .flat()
       .map(({ kind, position }) => [kind, position?.logIndex]),
   ).toEqual([

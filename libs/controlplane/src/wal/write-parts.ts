@@ -6,27 +6,27 @@ import type { WalRecord } from './wal-record.ts';
  * Splits records into writes of about `limitBytes`, in order. A crash can leave any prefix of the writes, so no piece
  * may refer to a later one.
  */
-export function partsOf(
+export function splitWrites(
   records: readonly WalRecord[],
   limitBytes: number,
 ): readonly (readonly WalRecord[])[] {
   const parts: WalRecord[][] = [];
   let part: WalRecord[] = [];
-  let roomBytes = limitBytes;
+  let remainingBytes = limitBytes;
   for (const record of records) {
     let start = 0;
     do {
-      if (roomBytes <= 0) {
+      if (remainingBytes <= 0) {
         parts.push(part);
         part = [];
-        roomBytes = limitBytes;
+        remainingBytes = limitBytes;
       }
-      const entries = limitEntries(record.entries, start, record.entries.length, roomBytes);
+      const entries = limitEntries(record.entries, start, record.entries.length, remainingBytes);
       part.push(entries.length === record.entries.length ? record : pieceOf(record, start, entries));
-      roomBytes -= entries.reduce((sum, entry) => sum + entrySizeBytes(entry), 0);
+      remainingBytes -= entries.reduce((sum, entry) => sum + entrySizeBytes(entry), 0);
       start += entries.length;
       if (start < record.entries.length) {
-        roomBytes = 0;
+        remainingBytes = 0;
       }
     } while (start < record.entries.length);
   }

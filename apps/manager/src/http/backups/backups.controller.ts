@@ -1,7 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { BackupScheduleView, RequestOf, ResponseOf } from '@skep/contract';
-import { assertVolumesKnown, type ControlPlane, type UpdateContext } from '@skep/controlplane';
+import { assertVolumeBackupsSupported, type ControlPlane, type UpdateContext } from '@skep/controlplane';
 import { requireBackupPlan } from '@skep/controlplane/backups';
 import { withTimeout } from '@skep/io/timers';
 import { defined, type Clock } from '@skep/kernel';
@@ -45,7 +45,7 @@ export class BackupsController {
   ): Promise<ResponseOf<'putBackupSchedule'>> {
     const { destination, frequency, retention, ...rest } = body;
     if (body.volumes !== undefined) {
-      this.controlPlane.view(assertVolumesKnown);
+      this.controlPlane.view(assertVolumeBackupsSupported);
     }
     const warnings = await withTimeout(
       this.controlPlane.backups.probe(destination),

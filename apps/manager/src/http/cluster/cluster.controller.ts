@@ -1,7 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { ClusterView, JoinTokensView, RaftView, RequestOf, ResponseOf } from '@skep/contract';
-import { settleUnlockKey, type ControlPlane } from '@skep/controlplane';
+import { syncUnlockKey, type ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
 import { type RandomBytes, mergePatch } from '@skep/kernel';
 import { Cluster, ClusterSpec } from '@skep/model';
@@ -82,7 +82,7 @@ export class ClusterController {
       (tx) => {
         const spec = validateValue(ClusterSpec, mergePatch(requireCluster(tx).spec, patch));
         const cluster = updateCluster(tx, { spec, deployerRights, ...extra, ...versionOf(query) });
-        return settleUnlockKey(tx, cluster, this.randomBytes);
+        return syncUnlockKey(tx, cluster, this.randomBytes);
       },
     );
     return { rev, item: this.get() };

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 
-import { sealBackup, type ArchiveRole, type BackupKey } from '../../recovery/backup-file.ts';
+import { encryptBackup, type ArchiveRole, type BackupKey } from '../../recovery/backup-file.ts';
 import type { ArchiveFiles, BackupStamp, OpenedHead } from './archive-files.ts';
 import { dataFileName, headFileName, headNames, scopeOf, type CopyId } from './archive-names.ts';
 import { PACK_BYTES, PACK_CHUNKS_MAX, decodePack, encodePack, hashChunk, type Chunk } from './pack.ts';
@@ -128,7 +128,7 @@ export class PackWriter {
 
   async write(target: Target, archive: ArchiveRole, data: Uint8Array): Promise<void> {
     const { clusterId } = this.#files;
-    const file = await sealBackup(data, { clusterId, ...this.#stamp, archive }, target.key);
+    const file = await encryptBackup(data, { clusterId, ...this.#stamp, archive }, target.key);
     const isHead = archive.type === 'head';
     const name = isHead ? headFileName(archive) : dataFileName(clusterId, scopeOf(target.copy), archive.id);
     if (!isHead) {

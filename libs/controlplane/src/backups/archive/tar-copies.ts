@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-import { openVolumePart, sealBackup } from '../../recovery/backup-file.ts';
+import { openVolumePart, encryptBackup } from '../../recovery/backup-file.ts';
 import { headerOf, isDataLoss, wrapDataLoss, type ArchiveFiles, type BackupStamp } from './archive-files.ts';
 import { progressTitle } from './pack-writer.ts';
 import { volumeFileName, type TarCopy, type TarFiles } from './tar-names.ts';
@@ -21,7 +21,7 @@ export async function saveTarCopy(
   try {
     for await (const { data, isLast } of inPieces(tar, PIECE_BYTES)) {
       const part = { node: copy.node, volume: copy.name, number: written.length, isLast };
-      const file = await sealBackup(data, { clusterId, logIndex, createdAtMs, part }, key);
+      const file = await encryptBackup(data, { clusterId, logIndex, createdAtMs, part }, key);
       const name = volumeFileName(copy, part.number);
       written.push(name);
       await files.write(name, file);

@@ -3,7 +3,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { encodeCbor } from '@skep/kernel';
 
 import type { ChannelCommand, ChannelEvent } from '../../transport/channel-protocol.ts';
-import { Receipts } from '../../transport/receipts.ts';
+import { AckBatcher } from '../../transport/receipts.ts';
 import { TALLY, type FleetData, type FleetCommand } from './fleet-protocol.ts';
 import { SimulatedAgent } from './simulated-agent.ts';
 
@@ -11,7 +11,7 @@ import { SimulatedAgent } from './simulated-agent.ts';
 const { channels, nodeIds, tally } = workerData as FleetData;
 /** The reconnect delay after the manager closes a session. */
 const RECONNECT_MS = 500;
-const byChannel = new Map<number, { readonly agent: SimulatedAgent; readonly sent: Receipts }>();
+const byChannel = new Map<number, { readonly agent: SimulatedAgent; readonly sent: AckBatcher }>();
 let lastChannel = 0;
 
 function post(event: ChannelEvent): void {
@@ -36,7 +36,7 @@ const agents = nodeIds.map(
 function connect(agent: SimulatedAgent): void {
   lastChannel += 1;
   const id = lastChannel;
-  const sent = new Receipts((bytes) => {
+  const sent = new AckBatcher((bytes) => {
     post({ op: 'sent', id, bytes });
   });
   byChannel.set(id, { agent, sent });

@@ -55,7 +55,7 @@ export class MiniCluster {
     this.newId = () => newObjectId(bytes);
     this.store.onApplied(() => {
       this.check?.();
-      this.#pokeAgents();
+      this.#stepAgents();
     });
     this.loops = new ControlLoops({ ...this.#ports(), ...options });
     this.run((tx) =>
@@ -203,16 +203,16 @@ export class MiniCluster {
     });
   }
 
-  #pokeAgents(): void {
+  #stepAgents(): void {
     for (const task of this.store.view().list('task')) {
       if (task.nodeId !== undefined && !this.#busy.has(task.id)) {
-        this.#poke(task);
+        this.#stepTask(task);
       }
     }
   }
 
   /** Schedules the fake agent's next step for a task, if there is one. */
-  #poke(task: Task): void {
+  #stepTask(task: Task): void {
     const isStopping = compareTaskStates(task.desiredState, 'running') > 0;
     const next = isStopping ? stoppedState(task) : this.#nextState(task);
     if (next === undefined) {
@@ -222,7 +222,7 @@ export class MiniCluster {
     this.after(next.inMs, () => {
       this.#busy.delete(task.id);
       if (task.nodeId === undefined || this.#silent.has(task.nodeId)) {
-        this.after(100, () => this.#pokeAgents());
+        this.after(100, () => this.#stepAgents());
         return;
       }
       this.run((tx) =>
@@ -233,7 +233,7 @@ export class MiniCluster {
           ...(next.state === 'failed' || next.state === 'rejected' ? { err: 'task: non-zero exit (1)' } : {}),
         }),
       );
-      this.#pokeAgents();
+      this.#stepAgents();
     });
   }
 
