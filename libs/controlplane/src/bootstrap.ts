@@ -26,7 +26,7 @@ import {
 } from './ca/identity-files.ts';
 import type { ControlPlane } from './control-plane-api.ts';
 import type { ControlPlaneOptions } from './control-plane-options.ts';
-import { readSavedCluster } from './recovery/cluster-image.ts';
+import { readSavedCluster } from './recovery/saved-cluster.ts';
 import { demoteLostManagers } from './recovery/lost-managers.ts';
 import { waitForLeadership } from './recovery/until-leading.ts';
 

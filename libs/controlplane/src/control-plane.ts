@@ -33,7 +33,7 @@ import { ManagerComponents, type ManagerConfig } from './manager-components.ts';
 import { NodeAdmin, rotateToken } from './node-admin.ts';
 import { objectIds } from './object-ids.ts';
 import { finishStart } from './recovery/finish-start.ts';
-import { createBackup } from './recovery/make-backup.ts';
+import { createBackup } from './recovery/create-backup.ts';
 import { nodeVolumes, type NodeVolumes } from './recovery/node-volumes.ts';
 import { serveChannels } from './serve-channels.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';

@@ -7,7 +7,7 @@ import type { FollowerServer } from '../broker/follower-server.ts';
 import type { LeaderLink } from '../broker/leader-link.ts';
 import type { RaftHandle } from '../driver/raft-handle.ts';
 import type { Leadership } from '../leadership.ts';
-import type { Autolock } from '../recovery/key-lock.ts';
+import type { Autolock } from '../recovery/autolock.ts';
 import { DigestCheck } from './digest-check.ts';
 import { saveDiagnostics } from './diagnostics.ts';
 

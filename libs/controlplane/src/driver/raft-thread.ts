@@ -13,7 +13,7 @@ import { RPC_ENDPOINTS } from '@skep/wire';
 import { ChannelBridge } from '../transport/channel-bridge.ts';
 import { SocketChannel, peerClient } from '../transport/dial-channel.ts';
 import { ManagerServer, serverPath, type ServerPath } from '../transport/manager-server.ts';
-import { AddressTracker } from '../transport/own-address.ts';
+import { AddressTracker } from '../transport/address-tracker.ts';
 import { isValidButExpired } from '../transport/peer-identity.ts';
 import { RaftTransport } from '../transport/raft-transport.ts';
 import { RAFT_FRAME_BYTES_MAX } from '../transport/raft-wire.ts';

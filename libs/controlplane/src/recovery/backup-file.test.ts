@@ -4,7 +4,7 @@ import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 
 import { BackupKey, openBackup, openVolumePart, encryptBackup } from './backup-file.ts';
-import { encodeHistoryFrame } from './enclosed-history.ts';
+import { encodeHistoryFrame } from './history-frame.ts';
 
 const PASSPHRASE = 'correct horse battery';
 const metadata = { clusterId: 'c1', logIndex: 42, createdAtMs: 7 };

@@ -6,7 +6,7 @@ import { z } from 'zod';
 
 import { SwarmError } from '@skep/kernel';
 
-import { encodeHistoryFrame, splitHistory } from './enclosed-history.ts';
+import { encodeHistoryFrame, splitHistory } from './history-frame.ts';
 
 const scryptAsync = promisify<string, Buffer, number, object, Buffer>(scrypt);
 const compress = promisify<Uint8Array, ZstdOptions, Buffer>(zstdCompress);

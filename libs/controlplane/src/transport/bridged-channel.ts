@@ -17,7 +17,7 @@ import {
 import type { ChannelCommand, ChannelEvent } from './channel-protocol.ts';
 import { CloseSignal } from './close-signal.ts';
 import { FrameInbox } from './frame-inbox.ts';
-import { AckBatcher } from './receipts.ts';
+import { AckBatcher } from './ack-batcher.ts';
 
 type OpenEvent = Extract<ChannelEvent, { op: 'open' }>;
 

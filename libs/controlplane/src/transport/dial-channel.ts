@@ -17,7 +17,7 @@ import {
 } from './channel.ts';
 import { CloseSignal } from './close-signal.ts';
 import { FrameInbox } from './frame-inbox.ts';
-import { startKeepalive } from './liveness.ts';
+import { startKeepalive } from './keepalive.ts';
 import type { AcceptedSocket } from './manager-server.ts';
 import { identityOf } from './peer-identity.ts';
 import { clientOptions, type ExpectedManager } from './tls-options.ts';

@@ -5,7 +5,7 @@ import { errorMessage } from '@skep/kernel';
 
 import type { TlsMaterial } from '../driver/raft-handle.ts';
 import { CLOSE_CLONED, CLOSE_REMOVED } from './admission.ts';
-import { startKeepalive } from './liveness.ts';
+import { startKeepalive } from './keepalive.ts';
 import { RAFT_WIRE_VERSION, type LinkClass } from './raft-wire.ts';
 import { reconnectDelayMs } from './reconnect-delay.ts';
 import { clientOptions, clientOptionsAllowingExpired } from './tls-options.ts';

@@ -4,10 +4,10 @@ import { errorMessage } from '@skep/kernel';
 import type { Member, Message, MessageOf, SnapshotMeta } from '@skep/raft';
 
 import type { TlsMaterial } from '../driver/raft-handle.ts';
-import { startKeepalive } from './liveness.ts';
+import { startKeepalive } from './keepalive.ts';
 import type { AcceptedSocket } from './manager-server.ts';
 import { CLOSE_CLONED, CLOSE_REMOVED, REMOVED_REASON, admit, type Admission } from './admission.ts';
-import { firstAlive, conflictingSockets } from './member-sockets.ts';
+import { firstAlive, conflictingSockets } from './clone-probe.ts';
 import { PeerLink } from './peer-link.ts';
 import {
   SNAPSHOT_PART_BYTES,

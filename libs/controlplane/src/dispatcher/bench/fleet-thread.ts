@@ -3,7 +3,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { encodeCbor } from '@skep/kernel';
 
 import type { ChannelCommand, ChannelEvent } from '../../transport/channel-protocol.ts';
-import { AckBatcher } from '../../transport/receipts.ts';
+import { AckBatcher } from '../../transport/ack-batcher.ts';
 import { TALLY, type FleetData, type FleetCommand } from './fleet-protocol.ts';
 import { SimulatedAgent } from './simulated-agent.ts';
 

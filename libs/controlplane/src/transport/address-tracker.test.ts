@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { AddressTracker } from './own-address.ts';
+import { AddressTracker } from './address-tracker.ts';
 
 test('replaces a lost address with the local address of a peer connection', () => {
   const tracker = new AddressTracker('10.0.0.5:2377');
