@@ -5,7 +5,10 @@ import { defineConfig } from 'vitest/config';
 import { endpointTable } from './apps/console/tools/endpoint-table.ts';
 
 /** Test files that leave something behind in the modules they load, or in the process: each gets a process of its own. */
-const ALONE = ['apps/cli/src/commands/{why,image-push}.test.ts', 'apps/console/ui/format/wall-time.test.ts'];
+const ALONE = [
+  'apps/cli/src/commands/{why/why,engine/image-push}.test.ts',
+  'apps/console/ui/format/wall-time.test.ts',
+];
 
 const NOT_OURS = ['**/node_modules/**', '**/dist/**', '**/out/**', '**/.next/**'];
 

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
 
-import { renderInfo } from './commands/cluster.ts';
+import { renderInfo } from './commands/cluster/cluster.ts';
 import { renderCompletion } from './commands/completion.ts';
 import { toSpec } from './commands/network.ts';
 import { nameFromImage } from './commands/service/create.ts';
@@ -11,12 +11,12 @@ import {
   parseMountFlag,
   parseNetworkFlag,
   parsePublishFlag,
-} from './commands/service/parse.ts';
+} from './flags/parse.ts';
 import { applyTaskFlags, updateConfigOf } from './commands/service/spec-flags.ts';
 import { toQuery } from './commands/filters.ts';
-import { renderPlan } from './commands/stack-plan.ts';
+import { renderPlan } from './commands/stack/plan.ts';
 import { parseHost } from './connection/target.ts';
-import { renderTable } from './output.ts';
+import { renderTable } from './terminal/output.ts';
 import { EXAMPLES } from './examples.ts';
 import { createProgram } from './program.ts';
 

@@ -1,6 +1,6 @@
 import { SwarmError, VERSION, isDeepEqual } from '@skep/kernel';
 
-import type { Endpoint, Method } from './endpoint.ts';
+import type { Endpoint, Method } from './schemas/endpoint.ts';
 import {
   API_PREFIX,
   ENDPOINTS,
@@ -12,9 +12,9 @@ import {
   type ResponseOf,
 } from './endpoints.ts';
 import { isNewerValue } from './newer-values.ts';
-import { fromProblem } from './problem.ts';
+import { fromProblem } from './schemas/problem.ts';
 import type { WithBothNames, WithReleasedNames } from './released-types.ts';
-import { withBothNames, withReleasedNames, withStandardNames } from './renamed-fields.ts';
+import { withBothNames, withReleasedNames, withStandardNames } from './schemas/renamed-fields.ts';
 
 /** Request header with the version of the client. A client that sends it accepts permission names that it does not know. */
 export const CLIENT_VERSION_HEADER = 'x-skep-client-version';

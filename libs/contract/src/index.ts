@@ -11,7 +11,15 @@ export {
   type HttpResponse,
   type Transport,
 } from './client.ts';
-export { Bytes, NoBody, NoContent, NoParams, NoQuery, type Endpoint, type Method } from './endpoint.ts';
+export {
+  Bytes,
+  NoBody,
+  NoContent,
+  NoParams,
+  NoQuery,
+  type Endpoint,
+  type Method,
+} from './schemas/endpoint.ts';
 export {
   API_PREFIX,
   ENDPOINTS,
@@ -53,10 +61,10 @@ export {
   execPath,
   type ExecKept,
   type ExecServerFrame,
-} from './exec.ts';
-export { HostUserView, MissingNode, NodeResult } from './host-lists.ts';
-export { isContinuation, logLevelOf } from './log-level.ts';
-export { LogReader, type LogLine, type LogTask } from './log-reader.ts';
+} from './sockets/exec.ts';
+export { HostUserView, MissingNode, NodeResult } from './schemas/host-lists.ts';
+export { isContinuation, logLevelOf } from './sockets/log-level.ts';
+export { LogReader, type LogLine, type LogTask } from './sockets/log-reader.ts';
 export {
   LOGS_PATH,
   LOG_FLAG_LATE,
@@ -66,7 +74,7 @@ export {
   type LogsLine,
   type LogsServerFrame,
   type LogsTask,
-} from './logs.ts';
+} from './sockets/logs.ts';
 export { toOpenApi } from './openapi.ts';
 export {
   BASE_PERMISSIONS,
@@ -79,10 +87,17 @@ export {
   roleHolds,
   type Access,
   type Permission,
-} from './permission.ts';
-export { FieldChange, Plan, PlanAction, PlanRequest, STACK_SOURCE_BYTES_MAX, StackInput } from './plan.ts';
-export { FieldProblem, PROBLEM_MEDIA_TYPE, Problem, fromProblem, toProblem } from './problem.ts';
-export { Removed } from './query.ts';
+} from './schemas/permission.ts';
+export {
+  FieldChange,
+  Plan,
+  PlanAction,
+  PlanRequest,
+  STACK_SOURCE_BYTES_MAX,
+  StackInput,
+} from './schemas/plan.ts';
+export { FieldProblem, PROBLEM_MEDIA_TYPE, Problem, fromProblem, toProblem } from './schemas/problem.ts';
+export { Removed } from './schemas/query.ts';
 export {
   releasedNameOf,
   toRequestPath,
@@ -90,9 +105,9 @@ export {
   withBothNames,
   withReleasedNames,
   withStandardNames,
-} from './renamed-fields.ts';
-export { SOCKET_CLOSE } from './sockets.ts';
-export { StackGitSummary, StackGitView } from './stack-git-view.ts';
+} from './schemas/renamed-fields.ts';
+export { SOCKET_CLOSE } from './sockets/sockets.ts';
+export { StackGitSummary, StackGitView } from './schemas/stack-git-view.ts';
 export {
   STREAM_PATH,
   STREAM_SUBPROTOCOL,
@@ -107,7 +122,7 @@ export {
   type StackRow,
   type StreamTopic,
   type TaskRow,
-} from './stream.ts';
+} from './sockets/stream.ts';
 export {
   AuditView,
   BackupView,
@@ -138,9 +153,9 @@ export {
   TokenView,
   UnlockKeyView,
   UserView,
-} from './views.ts';
-export { ExplainView, WhyView } from './why.ts';
-export { SOCKETS } from './sockets.ts';
+} from './schemas/views.ts';
+export { ExplainView, WhyView } from './schemas/why.ts';
+export { SOCKETS } from './sockets/sockets.ts';
 export { VolumePlacementView } from './endpoints/volume-placements.ts';
 export { SkippedVolume, VolumeTransferView } from './endpoints/volume-transfers.ts';
 export type { LOGIN_TOKEN_PREFIX } from '@skep/model';

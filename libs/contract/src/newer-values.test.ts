@@ -3,7 +3,7 @@ import { z } from 'zod';
 
 import { createClient } from './client.ts';
 import { isNewerValue } from './newer-values.ts';
-import { fromProblem } from './problem.ts';
+import { fromProblem } from './schemas/problem.ts';
 
 const Color = z.enum(['red']);
 const Member = z.strictObject({ type: z.literal('a'), size: z.int() });

@@ -3,13 +3,13 @@ import { z } from 'zod';
 
 import { ClusterSpec, NetworkSpec, Node, NodeSpec, Network, ServiceSpec, Task, TaskSpec } from '@skep/model';
 
-import { Bytes, NoBody, NoContent, type Endpoint } from './endpoint.ts';
+import { Bytes, NoBody, NoContent, type Endpoint } from './schemas/endpoint.ts';
 import { API_PREFIX, ENDPOINTS } from './endpoints.ts';
-import { Plan } from './plan.ts';
+import { Plan } from './schemas/plan.ts';
 import { RegistryLoginView, ServiceRequest } from './endpoints/registries.ts';
 import { UpgradePlanView, UpgradeView } from './endpoints/upgrade.ts';
-import { PROBLEM_MEDIA_TYPE, Problem } from './problem.ts';
-import { releasedNameOf } from './renamed-fields.ts';
+import { PROBLEM_MEDIA_TYPE, Problem } from './schemas/problem.ts';
+import { releasedNameOf } from './schemas/renamed-fields.ts';
 import {
   AuditView,
   ClusterView,
@@ -23,7 +23,7 @@ import {
   StackView,
   TokenView,
   UserView,
-} from './views.ts';
+} from './schemas/views.ts';
 
 type Json = Record<string, unknown>;
 

@@ -1,4 +1,4 @@
-import type { Renamed } from './renamed-fields.ts';
+import type { Renamed } from './schemas/renamed-fields.ts';
 
 /** Types that let a program written against a released client compile. They mirror the functions of renamed-fields.ts. */
 

@@ -5,9 +5,9 @@ import { SwarmError, defined } from '@skep/kernel';
 import type { Role, UserRole } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
-import { ago, note, print, printList, printObjects, shortId, type ListOptions } from '../output.ts';
-import { action, addFormatOption, addListOptions } from '../run.ts';
-import { promptSecret } from '../secret-input.ts';
+import { ago, note, print, printList, printObjects, shortId, type ListOptions } from '../terminal/output.ts';
+import { action, addFormatOption, addListOptions } from './command.ts';
+import { promptSecret } from '../terminal/prompts.ts';
 
 const ROLES = 'viewer|operator|deployer|admin';
 const LINK_HELP = 'print a single-use link for the user to set a password (valid for 3 days)';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-import { print } from '../output.ts';
+import { print } from '../terminal/output.ts';
 import { visibleCommands, visibleOptions } from '../usage/tree.ts';
 
 /** Registers `swarm completion`. */

@@ -13,8 +13,8 @@ import { parseHostResponse } from '../connection/connection.ts';
 import { DEFAULT_CONTEXT, readContexts, writeContexts } from '../connection/contexts.ts';
 import { DEFAULT_SOCKET, parseHost } from '../connection/target.ts';
 import { fingerprintOf, hasFingerprint } from '../connection/fingerprint.ts';
-import { print, printList, type ListOptions } from '../output.ts';
-import { addListOptions } from '../run.ts';
+import { print, printList, type ListOptions } from '../terminal/output.ts';
+import { addListOptions } from './command.ts';
 
 interface LoginOptions {
   readonly user: string;

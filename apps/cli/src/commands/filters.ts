@@ -2,8 +2,8 @@ import type { Command } from 'commander';
 
 import { SwarmError } from '@skep/kernel';
 
-import { collect } from '../run.ts';
-import { splitPair } from './service/parse.ts';
+import { collect } from './command.ts';
+import { splitPair } from '../flags/parse.ts';
 
 /** Adds `--filter` with the keys that {@link toQuery} accepts. */
 export function addFilterOption(command: Command, keys: readonly string[]): Command {

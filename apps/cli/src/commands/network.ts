@@ -4,10 +4,10 @@ import type { NetworkView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import type { NetworkSpec } from '@skep/model';
 
-import { print, printList, printObjects, shortId, type ListOptions } from '../output.ts';
-import { action, addFormatOption, addListOptions, collect } from '../run.ts';
+import { print, printList, printObjects, shortId, type ListOptions } from '../terminal/output.ts';
+import { action, addFormatOption, addListOptions, collect } from './command.ts';
 import { addFilterOption, toQuery } from './filters.ts';
-import { keyValues } from './service/parse.ts';
+import { keyValues } from '../flags/parse.ts';
 
 const FILTERS = ['name', 'id', 'label'];
 

@@ -6,10 +6,10 @@ import type { BodyOf, NotificationChannelView } from '@skep/contract';
 import { SwarmError, defined, errorMessage, parseHostPort } from '@skep/kernel';
 import { NotificationKind } from '@skep/model';
 
-import { ago, print, printList, type ListOptions } from '../output.ts';
-import { action, addListOptions, collect } from '../run.ts';
-import { promptSecret } from '../secret-input.ts';
-import { terminalLanguage } from '../terminal-reader.ts';
+import { ago, print, printList, type ListOptions } from '../terminal/output.ts';
+import { action, addListOptions, collect } from './command.ts';
+import { promptSecret } from '../terminal/prompts.ts';
+import { terminalLanguage } from '../terminal/locale.ts';
 
 type Body = BodyOf<'putNotificationChannel'>;
 type Destination = Body['destination'];

@@ -5,9 +5,9 @@ import { SwarmError, defined } from '@skep/kernel';
 import { registryName } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
-import { ago, note, print, printList, shortId, type ListOptions } from '../output.ts';
-import { action, addListOptions } from '../run.ts';
-import { promptSecret } from '../secret-input.ts';
+import { ago, note, print, printList, shortId, type ListOptions } from '../terminal/output.ts';
+import { action, addListOptions } from './command.ts';
+import { promptSecret } from '../terminal/prompts.ts';
 
 /** A registry with an optional repository prefix. */
 interface RegistryScope {

@@ -9,7 +9,7 @@ import { API_PREFIX, Problem, createClient, fromProblem, type Client, type Trans
 import { HttpPool } from '@skep/io/http-pool';
 import { SwarmError, defined, errorMessage, type ErrorCode } from '@skep/kernel';
 
-import { note } from '../output.ts';
+import { note } from '../terminal/output.ts';
 import { DEFAULT_CONTEXT, readContexts, type Context } from './contexts.ts';
 import { StaleReadWarning } from './stale-read-warning.ts';
 import { DEFAULT_SOCKET, parseHost, type Target } from './target.ts';

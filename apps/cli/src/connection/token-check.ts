@@ -1,7 +1,7 @@
 import type { Client } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
-import { note } from '../output.ts';
+import { note } from '../terminal/output.ts';
 import type { Target } from './target.ts';
 
 const HOST_CALLS = ['local', 'localFile', 'engine', 'engineStream', 'engineUpgrade'] as const;

@@ -1,6 +1,8 @@
+import { SwarmError } from '@skep/kernel';
+
 import type { SshAddress } from './ssh-address.ts';
-import { SshHost } from './ssh.ts';
-import { isInteractive, sharedPasswordPrompt } from './sudo-password.ts';
+import { SshHost, type PasswordPrompt } from './ssh.ts';
+import { promptSecret } from '../terminal/prompts.ts';
 
 /**
  * Returns a function that connects to a host as root and reuses the sudo password. Call it sequentially, so that
@@ -21,5 +23,29 @@ export function hostConnector(identity: string | undefined): (address: SshAddres
       host.close();
       throw error;
     }
+  };
+}
+
+/** Whether somebody sits there who can answer questions. */
+function isInteractive(): boolean {
+  return process.stdin.isTTY && process.stderr.isTTY;
+}
+
+/** Prompts for the sudo password once for all hosts, and again when a host rejects it. */
+function sharedPasswordPrompt(): PasswordPrompt {
+  let cached: string | undefined;
+  return async (host, isRetry) => {
+    if (!isInteractive()) {
+      throw new SwarmError(
+        'permission_denied',
+        'sudo requires a password, but there is no terminal to prompt on; log in as root, or configure passwordless sudo (NOPASSWD)',
+      );
+    }
+    if (cached === undefined || isRetry) {
+      cached = await promptSecret(
+        `Password for sudo on ${host}${isRetry ? ' (incorrect password, try again)' : ''}`,
+      );
+    }
+    return cached;
   };
 }

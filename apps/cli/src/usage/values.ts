@@ -6,8 +6,8 @@ import { InvalidArgumentError, type Command, type Option } from 'commander';
 import { errorMessage, parseBytes, parseDurationMs, type Result } from '@skep/kernel';
 import { parseConstraint } from '@skep/model';
 
-import { parseContexts, parseOutput, parseSecrets } from '../commands/build-offers.ts';
-import { parseHostPermissions } from '../commands/host-rights.ts';
+import { parseContexts, parseOutput, parseSecrets } from '../flags/build.ts';
+import { parseHostPermissions } from '../flags/host-permissions.ts';
 import {
   hostLine,
   keyValues,
@@ -17,9 +17,9 @@ import {
   parsePublishFlag,
   parseUlimit,
   splitWords,
-} from '../commands/service/parse.ts';
+} from '../flags/parse.ts';
 import { parseHost } from '../connection/target.ts';
-import { compileFormat } from '../output.ts';
+import { compileFormat } from '../terminal/output.ts';
 import { allCommands } from './tree.ts';
 
 /** Validates a flag value. Throws, or returns a message, if it is invalid. */

@@ -1,6 +1,6 @@
 import { formatBytes } from '@skep/kernel';
 
-import { ProgressLine } from './progress-line.ts';
+import { ProgressLine } from '../terminal/progress-line.ts';
 
 const RATE_WINDOW_MS = 5000;
 const RATE_MIN_MS = 1000;

@@ -5,8 +5,8 @@ import { ERROR_MAPPINGS, SwarmError, isSwarmError, type ErrorCode } from '@skep/
 import type { Node } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
-import { note } from '../output.ts';
-import { terminalReader } from '../terminal-reader.ts';
+import { note } from '../terminal/output.ts';
+import { terminalReader } from '../terminal/locale.ts';
 import {
   evaluateConvergence,
   type ServiceTarget,
@@ -16,7 +16,7 @@ import {
 import { lastLogLines } from './last-lines.ts';
 import { failedDependency, partialRollback, type Observed } from './outcome.ts';
 import { WaitDeadline } from './deadline.ts';
-import { ProgressLine } from './progress-line.ts';
+import { ProgressLine } from '../terminal/progress-line.ts';
 import { formatProblem, type MessageContext } from './slot-problems.ts';
 import { volumeWaitOf } from './volume-wait.ts';
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { ServiceView } from '@skep/contract';
 import type { ServiceMode, Task, UpdateStatus } from '@skep/model';
 
-import { terminalReader } from '../terminal-reader.ts';
+import { terminalReader } from '../terminal/locale.ts';
 import { evaluateConvergence, type Convergence } from './convergence.ts';
 import { WaitDeadline } from './deadline.ts';
 

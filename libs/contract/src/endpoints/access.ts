@@ -2,9 +2,9 @@ import { z } from 'zod';
 
 import { Role, UserName, UserRole } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { Ref, Removed, changed, listShape, page } from '../query.ts';
-import { PasswordLinkView, RoleView, TokenView, UserView } from '../views.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { Ref, Removed, changed, listShape, page } from '../schemas/query.ts';
+import { PasswordLinkView, RoleView, TokenView, UserView } from '../schemas/views.ts';
 import { Password } from './session.ts';
 
 export const TokenCreated = z.object({

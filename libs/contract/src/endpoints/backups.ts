@@ -11,10 +11,10 @@ import {
   BackupVolumes,
 } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { QueryFlag, Ref, Removed, changed, page } from '../query.ts';
-import { renamedFrom } from '../renamed-fields.ts';
-import { SavedHistoryView } from '../views.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { QueryFlag, Ref, Removed, changed, page } from '../schemas/query.ts';
+import { renamedFrom } from '../schemas/renamed-fields.ts';
+import { SavedHistoryView } from '../schemas/views.ts';
 
 const [Interval, Daily] = BackupTiming.options;
 

@@ -2,10 +2,10 @@ import { z } from 'zod';
 
 import { NodeRole } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { Version, changed } from '../query.ts';
-import { renamedFrom } from '../renamed-fields.ts';
-import { BackupView, ClusterView, JoinTokensView, RaftView, UnlockKeyView } from '../views.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { Version, changed } from '../schemas/query.ts';
+import { renamedFrom } from '../schemas/renamed-fields.ts';
+import { BackupView, ClusterView, JoinTokensView, RaftView, UnlockKeyView } from '../schemas/views.ts';
 
 /**
  * A JSON merge patch (RFC 7396): absent keys are unchanged and `null` removes a key. The result is validated against

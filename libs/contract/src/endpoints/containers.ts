@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
-import { endpoint } from '../endpoint.ts';
-import { NodeQuery, hostPage, nodeShape } from '../host-lists.ts';
-import { QueryFlag, QueryList, Ref, listShape, queryInt } from '../query.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { NodeQuery, hostPage, nodeShape } from '../schemas/host-lists.ts';
+import { QueryFlag, QueryList, Ref, listShape, queryInt } from '../schemas/query.ts';
 
 const ContainerState = z.enum(['created', 'running', 'paused', 'restarting', 'removing', 'exited', 'dead']);
 

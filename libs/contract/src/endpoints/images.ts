@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
-import { endpoint } from '../endpoint.ts';
-import { HostUserView, NodeResult, hostPage, nodeShape } from '../host-lists.ts';
-import { QueryFlag, QueryList, Ref, listShape } from '../query.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { HostUserView, NodeResult, hostPage, nodeShape } from '../schemas/host-lists.ts';
+import { QueryFlag, QueryList, Ref, listShape } from '../schemas/query.ts';
 
 /** An image, merged across the nodes that have it. */
 export const ImageView = z.object({

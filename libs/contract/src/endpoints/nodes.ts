@@ -2,10 +2,10 @@ import { z } from 'zod';
 
 import { NodeAvailability, NodeRole, NodeSpec, NodeState } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { QueryFlag, QueryList, Ref, Removed, Version, changed, listShape, page } from '../query.ts';
-import { NodeView } from '../views.ts';
-import { ExplainView } from '../why.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { QueryFlag, QueryList, Ref, Removed, Version, changed, listShape, page } from '../schemas/query.ts';
+import { NodeView } from '../schemas/views.ts';
+import { ExplainView } from '../schemas/why.ts';
 
 const NodeParams = z.strictObject({ node: Ref });
 

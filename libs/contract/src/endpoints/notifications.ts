@@ -8,9 +8,9 @@ import {
   notificationFilterShape,
 } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { Removed, changed } from '../query.ts';
-import { renamedFrom } from '../renamed-fields.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { Removed, changed } from '../schemas/query.ts';
+import { renamedFrom } from '../schemas/renamed-fields.ts';
 
 const { least, ...otherFilters } = notificationFilterShape;
 const filterShape = { minSeverity: renamedFrom('least', least), ...otherFilters };

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
-import { endpoint } from '../endpoint.ts';
-import { MissingNode, NodeResult, nodeShape } from '../host-lists.ts';
-import { QueryFlag, QueryList } from '../query.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { MissingNode, NodeResult, nodeShape } from '../schemas/host-lists.ts';
+import { QueryFlag, QueryList } from '../schemas/query.ts';
 
 const Kind = z.enum(['container', 'image', 'volume']);
 

@@ -9,8 +9,8 @@ import {
   ServiceSpec,
 } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { Ref, Removed, changed, listShape, page } from '../query.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { Ref, Removed, changed, listShape, page } from '../schemas/query.ts';
 
 /** Stored registry credentials. The password or token cannot be read back. */
 export const RegistryLoginView = z.strictObject({

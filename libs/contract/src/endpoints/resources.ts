@@ -2,9 +2,9 @@ import { z } from 'zod';
 
 import { CONFIG_BYTES_MAX, ConfigSpec, Labels, NetworkSpec, SECRET_BYTES_MAX, SecretSpec } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { QueryList, Ref, Removed, Version, changed, listShape, page } from '../query.ts';
-import { renamedFrom } from '../renamed-fields.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { QueryList, Ref, Removed, Version, changed, listShape, page } from '../schemas/query.ts';
+import { renamedFrom } from '../schemas/renamed-fields.ts';
 import {
   ConfigDataView,
   ConfigView,
@@ -12,7 +12,7 @@ import {
   NetworkView,
   SecretView,
   ServiceView,
-} from '../views.ts';
+} from '../schemas/views.ts';
 
 const stackFilter = { stack: z.string().max(63).optional() };
 const VersionQuery = z.strictObject({ version: Version.optional() });

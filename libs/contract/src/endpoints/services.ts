@@ -2,11 +2,11 @@ import { z } from 'zod';
 
 import { ServiceSpec } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { Plan } from '../plan.ts';
-import { QueryList, Ref, Removed, Version, changed, listShape, page, queryInt } from '../query.ts';
-import { ServiceRevisionView, ServiceView } from '../views.ts';
-import { ExplainView } from '../why.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { Plan } from '../schemas/plan.ts';
+import { QueryList, Ref, Removed, Version, changed, listShape, page, queryInt } from '../schemas/query.ts';
+import { ServiceRevisionView, ServiceView } from '../schemas/views.ts';
+import { ExplainView } from '../schemas/why.ts';
 import { MergePatch } from './cluster.ts';
 import { ServiceRequest } from './registries.ts';
 

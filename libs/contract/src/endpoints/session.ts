@@ -2,8 +2,8 @@ import { z } from 'zod';
 
 import { UserName } from '@skep/model';
 
-import { NoContent, endpoint } from '../endpoint.ts';
-import { MeView } from '../views.ts';
+import { NoContent, endpoint } from '../schemas/endpoint.ts';
+import { MeView } from '../schemas/views.ts';
 
 export const PASSWORD_LENGTH_MIN = 12;
 

@@ -2,11 +2,11 @@ import { z } from 'zod';
 
 import { ObjectName, PayloadName } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { Plan } from '../plan.ts';
-import { Removed, changed } from '../query.ts';
-import { renamedFrom } from '../renamed-fields.ts';
-import { StackGitView } from '../stack-git-view.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { Plan } from '../schemas/plan.ts';
+import { Removed, changed } from '../schemas/query.ts';
+import { renamedFrom } from '../schemas/renamed-fields.ts';
+import { StackGitView } from '../schemas/stack-git-view.ts';
 
 const StackParams = z.strictObject({ stack: ObjectName });
 

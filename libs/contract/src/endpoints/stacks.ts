@@ -2,10 +2,10 @@ import { z } from 'zod';
 
 import { ObjectName } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { Plan, PlanRequest, requireSourceOrRevision, stackInputShape } from '../plan.ts';
-import { Removed, changed, listShape, page, queryInt } from '../query.ts';
-import { StackRevisionView, StackSourceView, StackView } from '../views.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { Plan, PlanRequest, requireSourceOrRevision, stackInputShape } from '../schemas/plan.ts';
+import { Removed, changed, listShape, page, queryInt } from '../schemas/query.ts';
+import { StackRevisionView, StackSourceView, StackView } from '../schemas/views.ts';
 
 const StackParams = z.strictObject({ stack: ObjectName });
 

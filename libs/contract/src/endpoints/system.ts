@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
-import { endpoint } from '../endpoint.ts';
-import { QueryFlag, QueryList, queryInt } from '../query.ts';
-import { AuditView, EventView, HealthView } from '../views.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { QueryFlag, QueryList, queryInt } from '../schemas/query.ts';
+import { AuditView, EventView, HealthView } from '../schemas/views.ts';
 
 const Severity = z.enum(['info', 'warning', 'error']);
 

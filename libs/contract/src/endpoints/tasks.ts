@@ -2,11 +2,11 @@ import { z } from 'zod';
 
 import { TaskState } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { LogsPage } from '../logs.ts';
-import { QueryFlag, QueryList, Ref, listShape, page, queryInt } from '../query.ts';
-import { TaskView } from '../views.ts';
-import { ExplainView } from '../why.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { LogsPage } from '../sockets/logs.ts';
+import { QueryFlag, QueryList, Ref, listShape, page, queryInt } from '../schemas/query.ts';
+import { TaskView } from '../schemas/views.ts';
+import { ExplainView } from '../schemas/why.ts';
 
 /** One run of a health check. */
 const Probe = z.object({

@@ -2,8 +2,8 @@ import { z } from 'zod';
 
 import { PackageDigest, Upgrade, UpgradeNode, UpgradePackage } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { renamedFrom } from '../renamed-fields.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { renamedFrom } from '../schemas/renamed-fields.ts';
 
 /** The package bytes per request, before base64 encoding. */
 export const UPLOAD_PART_BYTES = 2 * 1024 * 1024;

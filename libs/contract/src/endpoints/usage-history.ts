@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
-import { endpoint } from '../endpoint.ts';
-import { Ref, queryInt } from '../query.ts';
-import { renamedFrom } from '../renamed-fields.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { Ref, queryInt } from '../schemas/query.ts';
+import { renamedFrom } from '../schemas/renamed-fields.ts';
 
 const HOUR_MS = 3_600_000;
 const UNITS_MS = { m: 60_000, h: HOUR_MS, d: 24 * HOUR_MS } as const;

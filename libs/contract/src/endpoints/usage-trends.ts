@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
-import { endpoint } from '../endpoint.ts';
-import { Ref } from '../query.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { Ref } from '../schemas/query.ts';
 
 /** The average of each step, oldest first, or null where there is no data. */
 const Series = z.array(z.number().nonnegative().nullable());

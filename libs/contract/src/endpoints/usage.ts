@@ -2,9 +2,9 @@ import { z } from 'zod';
 
 import { NodeState } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { QueryList, listShape, page } from '../query.ts';
-import { renamedFrom } from '../renamed-fields.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { QueryList, listShape, page } from '../schemas/query.ts';
+import { renamedFrom } from '../schemas/renamed-fields.ts';
 
 /** Absent if unknown: the host does not track it, has not measured it yet, or has not reported it recently. */
 const metric = z.number().nonnegative().optional();

@@ -2,9 +2,9 @@ import { z } from 'zod';
 
 import { StaleVolume, VolumeStorage } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { nodeShape } from '../host-lists.ts';
-import { QueryList, Ref, Removed, changed } from '../query.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { nodeShape } from '../schemas/host-lists.ts';
+import { QueryList, Ref, Removed, changed } from '../schemas/query.ts';
 
 /** The name of a volume, or the absolute path of a data directory. */
 const VolumeName = z.string().min(1).max(4096);

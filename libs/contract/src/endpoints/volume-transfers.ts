@@ -2,9 +2,9 @@ import { z } from 'zod';
 
 import { TransferPhase } from '@skep/model';
 
-import { endpoint } from '../endpoint.ts';
-import { nodeShape } from '../host-lists.ts';
-import { Ref, Removed, changed, page } from '../query.ts';
+import { endpoint } from '../schemas/endpoint.ts';
+import { nodeShape } from '../schemas/host-lists.ts';
+import { Ref, Removed, changed, page } from '../schemas/query.ts';
 
 /** A move of volumes to another node, or their restore from a backup. It continues after a change of leader. */
 export const VolumeTransferView = z.object({

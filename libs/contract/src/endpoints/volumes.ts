@@ -1,9 +1,9 @@
 import { z } from 'zod';
 
-import { Bytes, endpoint } from '../endpoint.ts';
-import { HostUserView, NodeQuery, hostPage, nodeShape } from '../host-lists.ts';
-import { QueryFlag, QueryList, Ref, listShape } from '../query.ts';
-import { renamedFrom } from '../renamed-fields.ts';
+import { Bytes, endpoint } from '../schemas/endpoint.ts';
+import { HostUserView, NodeQuery, hostPage, nodeShape } from '../schemas/host-lists.ts';
+import { QueryFlag, QueryList, Ref, listShape } from '../schemas/query.ts';
+import { renamedFrom } from '../schemas/renamed-fields.ts';
 
 /** A volume on one node. Volumes with the same name on different nodes are independent. */
 export const VolumeView = z.object({

@@ -3,11 +3,11 @@ import type { Command } from 'commander';
 
 import type { ServiceSpec } from '@skep/model';
 
-import { noteWarnings, print } from '../../output.ts';
-import { action, collect } from '../../run.ts';
+import { noteWarnings, print } from '../../terminal/output.ts';
+import { action, collect } from '../command.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
-import { parseEnvironment, parseMode } from './parse.ts';
+import { parseEnvironment, parseMode } from '../../flags/parse.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
 interface CreateFlags extends SpecFlags, WaitFlags {

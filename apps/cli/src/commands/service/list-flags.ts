@@ -12,7 +12,7 @@ import {
   parseNetworkFlag,
   parsePublishFlag,
   parseUlimit,
-} from './parse.ts';
+} from '../../flags/parse.ts';
 
 /** The flag values to add to and remove from one list. */
 interface ListChange {

@@ -2,8 +2,8 @@ import type { Command } from 'commander';
 
 import type { ServiceView } from '@skep/contract';
 
-import { print } from '../../output.ts';
-import { action } from '../../run.ts';
+import { print } from '../../terminal/output.ts';
+import { action } from '../command.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 
 /** Registers `swarm service pause`, `resume` and `pull`. */

@@ -13,19 +13,19 @@ import {
   printObjects,
   shortId,
   type ListOptions,
-} from '../../output.ts';
-import { action, addFormatOption, addListOptions } from '../../run.ts';
-import { terminalReader } from '../../terminal-reader.ts';
+} from '../../terminal/output.ts';
+import { action, addFormatOption, addListOptions } from '../command.ts';
+import { terminalReader } from '../../terminal/locale.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { findCrashLoops, formatProblem } from '../../wait/slot-problems.ts';
 import { addFilterOption, toQuery } from '../filters.ts';
-import { imageTitle } from '../image-title.ts';
-import { registerLogs } from '../logs.ts';
-import { addTaskListOptions, printServiceTasks, type TaskListOptions } from '../task.ts';
+import { imageTitle } from '../task/image-title.ts';
+import { registerLogs } from '../task/logs.ts';
+import { addTaskListOptions, printServiceTasks, type TaskListOptions } from '../task/task.ts';
 import { noteRemainingVolumes } from '../volume/placements.ts';
 import { registerServiceCreate } from './create.ts';
-import { parseCount } from './parse.ts';
+import { parseCount } from '../../flags/parse.ts';
 import { registerRollout } from './rollout.ts';
 import { rolloutNote } from './rollout-notes.ts';
 import { registerServiceUpdate } from './update.ts';

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 
 import type { TaskSpec, UpdateConfig } from '@skep/model';
 
-import { collect } from '../../run.ts';
+import { collect } from '../command.ts';
 import {
   parseBytesFlag,
   parseCount,
@@ -11,7 +11,7 @@ import {
   keyValues,
   parseNumber,
   splitWords,
-} from './parse.ts';
+} from '../../flags/parse.ts';
 
 /** The spec flags that `create` and `update` share, named as in Docker. */
 export interface SpecFlags {

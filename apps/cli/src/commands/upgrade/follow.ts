@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { LINEARIZABLE, type Client, type UpgradeView } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, isSwarmError } from '@skep/kernel';
 
-import type { ProgressLine } from '../../wait/progress-line.ts';
+import type { ProgressLine } from '../../terminal/progress-line.ts';
 import {
   describeStart,
   describeCompletion,

@@ -7,7 +7,7 @@ import { UPLOAD_PART_BYTES, type Client } from '@skep/contract';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { UpgradePackage } from '@skep/model';
 
-import type { ProgressLine } from '../../wait/progress-line.ts';
+import type { ProgressLine } from '../../terminal/progress-line.ts';
 
 /**
  * Uploads a package to the leader in parts, and resumes after the bytes that the leader already has.

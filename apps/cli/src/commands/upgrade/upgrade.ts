@@ -3,9 +3,9 @@ import type { Command } from 'commander';
 import type { BodyOf, Client, UpgradeView } from '@skep/contract';
 import { SwarmError, defined, parseDurationMs } from '@skep/kernel';
 
-import { ago, note, print, printList, type ListOptions } from '../../output.ts';
-import { action, addListOptions } from '../../run.ts';
-import { ProgressLine } from '../../wait/progress-line.ts';
+import { ago, note, print, printList, type ListOptions } from '../../terminal/output.ts';
+import { action, addListOptions } from '../command.ts';
+import { ProgressLine } from '../../terminal/progress-line.ts';
 import { LEGACY_STEPS, renderPlan, stepOf, describeFailure } from './describe.ts';
 import { followUpgrade } from './follow.ts';
 import { sendPackage } from './send-package.ts';

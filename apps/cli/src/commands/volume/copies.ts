@@ -9,7 +9,7 @@ import { errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { hostInfo } from '../../connection/host-info.ts';
-import { note } from '../../output.ts';
+import { note } from '../../terminal/output.ts';
 import { boundServices, isNodeLost, readPlacements } from './placements.ts';
 
 /** Timeout for the cluster query on a manager, after which only local volumes are shown. */

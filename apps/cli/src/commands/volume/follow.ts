@@ -4,7 +4,7 @@ import { isTransferActive } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { retryWhileNoLeader } from '../../connection/retry.ts';
-import { note, print, shortId } from '../../output.ts';
+import { note, print, shortId } from '../../terminal/output.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
 import { waitForConvergence, timeoutMs, type WaitFlags } from '../../wait/flags.ts';
 import { pollUntilDone } from '../../wait/poll.ts';

@@ -3,9 +3,17 @@ import type { Command } from 'commander';
 import { SwarmError, formatBytes } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { ago, note, print, printJson, printList, printObjects, type ListOptions } from '../../output.ts';
-import { action, addFormatOption, addListOptions, collect } from '../../run.ts';
-import { selectsNodes, type NodeOptions } from '../host-lists.ts';
+import {
+  ago,
+  note,
+  print,
+  printJson,
+  printList,
+  printObjects,
+  type ListOptions,
+} from '../../terminal/output.ts';
+import { action, addFormatOption, addListOptions, collect } from '../command.ts';
+import { selectsNodes, type NodeOptions } from '../engine/cluster-lists.ts';
 import {
   enginePath,
   listEngineVolumes,

@@ -1,7 +1,7 @@
 import type { Client, ResponseOf, ServiceView, VolumePlacementView } from '@skep/contract';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
-import { note } from '../../output.ts';
+import { note } from '../../terminal/output.ts';
 
 export type Placements = ResponseOf<'listVolumePlacements'>;
 

@@ -9,18 +9,18 @@ import {
 } from '@skep/contract';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 
-import { confirmOnTerminal } from '../../confirm.ts';
+import { confirmOnTerminal } from '../../terminal/prompts.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { retryWhileNoLeader } from '../../connection/retry.ts';
-import { ago, noteWarnings, print, renderTable } from '../../output.ts';
-import { action } from '../../run.ts';
+import { ago, noteWarnings, print, renderTable } from '../../terminal/output.ts';
+import { action } from '../command.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
 import {
   addPassphraseOption,
   readPassphraseFile,
   restoreImages,
   type PassphraseFlag,
-} from '../backup-jobs.ts';
+} from './backup-jobs.ts';
 import { resolveNodes } from './copies.ts';
 import { followTransfers } from './follow.ts';
 import { copyTitle, requirePlacements, type Placements } from './placements.ts';

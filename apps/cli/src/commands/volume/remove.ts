@@ -3,10 +3,10 @@ import type { Command } from 'commander';
 import { SwarmError } from '@skep/kernel';
 import { isNodeLocal } from '@skep/model';
 
-import { confirmOnTerminal, isInteractive } from '../../confirm.ts';
+import { confirmOnTerminal, isInteractive } from '../../terminal/prompts.ts';
 import type { Connection } from '../../connection/connection.ts';
-import { note, noteWarnings, print } from '../../output.ts';
-import { action } from '../../run.ts';
+import { note, noteWarnings, print } from '../../terminal/output.ts';
+import { action } from '../command.ts';
 import { enginePath, readInventory, type Copy, type Inventory } from './copies.ts';
 import { copyTitle, isNodeLost, readPlacements } from './placements.ts';
 

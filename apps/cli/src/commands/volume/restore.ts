@@ -3,10 +3,10 @@ import type { Command } from 'commander';
 import type { BodyOf, Client } from '@skep/contract';
 import { defined, formatBytes } from '@skep/kernel';
 
-import { note, noteWarnings, print } from '../../output.ts';
-import { action } from '../../run.ts';
+import { note, noteWarnings, print } from '../../terminal/output.ts';
+import { action } from '../command.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
-import { addPassphraseOption, readPassphraseFile, type PassphraseFlag } from '../backup-jobs.ts';
+import { addPassphraseOption, readPassphraseFile, type PassphraseFlag } from './backup-jobs.ts';
 import { followTransfers } from './follow.ts';
 import { isMissingEndpoint, requirePlacements } from './placements.ts';
 

@@ -4,8 +4,8 @@ import type { BodyOf, Client, VolumeTransferView } from '@skep/contract';
 import { SwarmError, defined, formatBytes } from '@skep/kernel';
 import { isTransferActive } from '@skep/model';
 
-import { ago, noteWarnings, print, printList, shortId, type ListOptions } from '../../output.ts';
-import { action, addListOptions } from '../../run.ts';
+import { ago, noteWarnings, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
+import { action, addListOptions } from '../command.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
 import { followTransfers, transferTitle, waitForTransfers, waitForServices } from './follow.ts';
 import { boundServices, copyTitle, requirePlacements } from './placements.ts';

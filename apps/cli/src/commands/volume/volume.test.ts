@@ -3,10 +3,10 @@ import { describe, expect, test, vi } from 'vitest';
 import type { VolumePlacementView, VolumeTransferView, VolumeView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
-import * as prompts from '../../confirm.ts';
+import * as prompts from '../../terminal/prompts.ts';
 import { fakeManager, inSequence, type Routes } from '../../testing/fake-manager.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
-import { checkVolumes } from './doctor.ts';
+import { checkVolumes } from '../doctor/volumes.ts';
 
 const on = (node: string) => ({ node, nodeId: `id-${node}` });
 const meta = { version: 1, createdAtMs: 0, updatedAtMs: 0 };

@@ -2,9 +2,9 @@ import type { Command } from 'commander';
 
 import { defined } from '@skep/kernel';
 
-import { print } from '../../output.ts';
-import { action, collect } from '../../run.ts';
-import { keyValues } from '../service/parse.ts';
+import { print } from '../../terminal/output.ts';
+import { action, collect } from '../command.ts';
+import { keyValues } from '../../flags/parse.ts';
 import { registerVolumeList } from './list.ts';
 import { registerRecover } from './recover.ts';
 import { registerVolumeRemove } from './remove.ts';

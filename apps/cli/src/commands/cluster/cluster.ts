@@ -1,0 +1,223 @@
+import type { Command } from 'commander';
+
+import { SwarmError, formatHostPort } from '@skep/kernel';
+
+import type { Connection } from '../../connection/connection.ts';
+import { fingerprintOf } from '../../connection/fingerprint.ts';
+import { hostInfo, hostInfoWithCluster, type HostInfo } from '../../connection/host-info.ts';
+import { note, print, printRaw, printObject } from '../../terminal/output.ts';
+import { action } from '../command.ts';
+import { confirmHostData } from '../volume/node-data.ts';
+
+interface InitOptions {
+  readonly advertiseAddr?: string;
+  readonly listenAddr?: string;
+  readonly dataPathAddr?: string;
+  readonly dataPathPort?: number;
+  readonly availability?: string;
+  readonly forceNewCluster?: boolean;
+  readonly autolock?: boolean;
+}
+
+/** Registers `swarm init`, `join`, `leave`, `join-token`, `ca` and `info`. */
+export function registerCluster(program: Command): void {
+  program
+    .command('init')
+    .description('create a cluster with this host as its first manager')
+    .option('--advertise-addr <ip-or-interface>', 'address to advertise to other nodes')
+    .option('--listen-addr <ip:port>', 'listen address for cluster traffic (default: 0.0.0.0:2377)')
+    .option(
+      '--data-path-addr <ip-or-interface>',
+      'address for overlay traffic (default: the advertised address)',
+    )
+    .option('--data-path-port <udp-port>', 'UDP port for overlay traffic (default: 4789)', Number)
+    .option('--availability <active|pause|drain>', 'availability of the node', 'active')
+    .option('--autolock', 'require an unlock key when a manager restarts')
+    .option(
+      '--force-new-cluster',
+      'recover from a lost quorum: make this manager the only manager, with its current state',
+    )
+    .action(
+      action<InitOptions>(async ({ connection, options }) => {
+        const { autolock, ...request } = options;
+        if (options.forceNewCluster === true) {
+          await forceNewCluster(connection, request);
+          return;
+        }
+        const created = (await connection.local('POST', '/local/v1/init', request)) as { nodeId?: string };
+        print(`Cluster initialized: this node (${created.nodeId ?? ''}) is now a manager.\n`);
+        if (autolock === true) {
+          await connection.client.call('patchCluster', { body: { autoLockManagers: true } });
+          const { unlockKey } = await connection.client.call('getUnlockKey', {});
+          print(
+            `Autolock is enabled. Store this key safely; "swarm unlock" requires it after a manager restarts:\n\n    ${unlockKey ?? ''}\n`,
+          );
+        }
+        const tokens = await connection.client.call('getJoinTokens', {});
+        const { nodeAddr = '', managers } = await hostInfo(connection);
+        print('To add a worker, run this command on its host:\n');
+        print(
+          `    swarm join --token ${tokens.worker} ${managers?.[0]?.addr ?? formatHostPort(nodeAddr, 2377)}\n`,
+        );
+        print('To add a manager, run: swarm join-token manager');
+        const setup = await connection.client.call('createSetupToken', {});
+        print(
+          `Console: https://${formatHostPort(nodeAddr, 8377)}/setup#token=${setup.token}  (single use, expires in 30 minutes)`,
+        );
+      }),
+    );
+  program
+    .command('join <address>')
+    .description('join a cluster as a worker or manager')
+    .requiredOption('--token <token>', 'join token, as shown by "swarm join-token" on a manager')
+    .option('--advertise-addr <ip-or-interface>', 'address to advertise to other nodes')
+    .option(
+      '--data-path-addr <ip-or-interface>',
+      'address for overlay traffic (default: the advertised address)',
+    )
+    .option('--availability <active|pause|drain>', 'availability of the node', 'active')
+    .action(
+      action<InitOptions & { token: string }>(async ({ connection, options, args }) => {
+        const [address = ''] = args;
+        await connection.local('POST', '/local/v1/join', { ...options, remoteAddrs: [address] });
+        print('This node joined the cluster.');
+      }),
+    );
+  registerLeave(program);
+  registerTokens(program);
+}
+
+function registerLeave(program: Command): void {
+  program
+    .command('leave')
+    .description('leave the cluster')
+    .option('-f, --force', 'leave even if this node is a manager, which can cause a loss of quorum')
+    .option('-y, --yes', 'do not prompt when services have data on this host')
+    .action(
+      action<{ force?: boolean; yes?: boolean }>(async ({ connection, options }) => {
+        if (options.force === true && (await hostInfo(connection)).state === 'inactive') {
+          // A node that was removed while it was offline leaves automatically when it reconnects.
+          note('This host is not part of a cluster.');
+          return;
+        }
+        await confirmHostData(connection, { question: 'Leave the cluster anyway?', yes: options.yes });
+        await connection.local('POST', '/local/v1/leave', { force: options.force === true });
+        print('This node left the cluster.');
+      }),
+    );
+}
+
+/** Keeps the host's addresses unless the options set others. */
+async function forceNewCluster(
+  connection: Connection,
+  options: Omit<InitOptions, 'autolock'>,
+): Promise<void> {
+  if (options.dataPathPort !== undefined) {
+    throw new SwarmError('invalid_argument', '--data-path-port cannot be changed in an existing cluster');
+  }
+  const { nodeAddr } = await hostInfo(connection);
+  const advertiseAddr = options.advertiseAddr ?? nodeAddr;
+  if (advertiseAddr === undefined || advertiseAddr === '') {
+    throw new SwarmError(
+      'failed_precondition',
+      'this host is not part of a cluster, so --force-new-cluster has no state to use; to restore a backup, run "swarm restore"',
+    );
+  }
+  await connection.local('POST', '/local/v1/init', { ...options, advertiseAddr });
+  print('This node is now the only manager. Services, tasks, secrets and workers are unchanged.');
+  print('The lost managers are demoted, and rejoin as workers if they return.');
+  print('For fault tolerance, add two managers: swarm join-token manager, or swarm node promote <node>');
+}
+
+function registerTokens(program: Command): void {
+  program
+    .command('join-token <role>')
+    .description('show or rotate the join token for the worker or manager role')
+    .option('-q, --quiet', 'print only the token')
+    .option('--rotate', 'generate a new token and invalidate the old one')
+    .action(
+      action<{ quiet?: boolean; rotate?: boolean }>(async ({ connection, options, args }) => {
+        const role = args[0] === 'manager' ? 'manager' : args[0] === 'worker' ? 'worker' : undefined;
+        if (role === undefined) {
+          throw new SwarmError('invalid_argument', `invalid role "${args[0] ?? ''}"; use worker or manager`);
+        }
+        const tokens =
+          options.rotate === true
+            ? await connection.client.call('rotateJoinToken', { body: { role } })
+            : await connection.client.call('getJoinTokens', {});
+        if (options.quiet === true) {
+          print(tokens[role]);
+          return;
+        }
+        const { members } = await connection.client.call('getRaft', {});
+        const address =
+          members.find(({ isLeader }) => isLeader)?.addr ?? members[0]?.addr ?? '<manager>:2377';
+        print(
+          `To add a ${role}, run this command on its host:\n\n    swarm join --token ${tokens[role]} ${address}\n`,
+        );
+        if (role === 'manager' && members.length === 1) {
+          print(
+            'Add two managers: a cluster with 2 managers loses quorum if either fails, and one with 3 tolerates 1 failure.',
+          );
+        }
+      }),
+    );
+  program
+    .command('ca')
+    .description('show the root CA certificate of the cluster')
+    .option('--fingerprint', 'print only the SHA-256 fingerprint')
+    .action(
+      action<{ fingerprint?: boolean }>(async ({ connection, options }) => {
+        const { ca } = await connection.client.call('getCluster', {});
+        printRaw(options.fingerprint === true ? `${fingerprintOf(ca.certificatePem)}\n` : ca.certificatePem);
+      }),
+    );
+  program
+    .command('info')
+    .description('show the node, role and cluster state of this host')
+    .option('--format <format>', "output format: text, json, or a Go template such as '{{.State}}'", 'text')
+    .action(
+      action<{ format: string }>(async ({ connection, options }) => {
+        const info = await hostInfoWithCluster(connection);
+        if (options.format === 'text') {
+          print(renderInfo(info));
+        } else {
+          printObject(info, options.format);
+        }
+      }),
+    );
+}
+
+/** Renders one line per field and omits empty fields. */
+export function renderInfo(info: HostInfo): string {
+  const fields: readonly (readonly [string, string | undefined])[] = [
+    ['Host', info.hostname],
+    ['Version', info.version],
+    ['Cluster', info.state],
+    ['Role', info.role],
+    ['Node', info.nodeId],
+    ['Address', info.nodeAddr],
+    ['Managers', (info.managers ?? []).map(({ addr }) => addr).join(', ')],
+    ['RBAC', info.deployerPermissions === undefined ? undefined : permissionsText(info.deployerPermissions)],
+    ['Volumes', info.volumeFailover === undefined ? undefined : failoverText(info.volumeFailover)],
+    ['Recovery', info.recovery && 'waiting for volumes; run "swarm recover"'],
+    ['Error', info.error],
+  ];
+  return fields
+    .flatMap(([name, value]) =>
+      value === undefined || value === '' ? [] : `${`${name}:`.padEnd(10)}${value}`,
+    )
+    .join('\n');
+}
+
+function failoverText(isEnabled: boolean): string {
+  return isEnabled
+    ? 'failover enabled: tasks may start without their data; "swarm update --volume-failover=false" disables it'
+    : 'failover disabled: tasks stay with their data';
+}
+
+function permissionsText(permissions: readonly string[] | null): string {
+  return permissions === null
+    ? 'deployers have unrestricted host access; "swarm update --deployer-permissions none" restricts it'
+    : `host permissions of deployers: ${permissions.length === 0 ? 'none' : permissions.join(', ')}`;
+}

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+
+import { settingsPatch } from './settings.ts';
+
+test('patches only the given settings, in the units of the API', () => {
+  expect(settingsPatch({ dispatcherHeartbeat: '20s' })).toEqual({
+    ok: true,
+    value: { dispatcher: { heartbeatPeriodNs: 20_000_000_000 } },
+  });
+  expect(settingsPatch({ autolock: 'false', certExpiry: '48h', taskHistoryLimit: '3' })).toEqual({
+    ok: true,
+    value: {
+      autoLockManagers: false,
+      ca: { nodeCertExpiryNs: 172_800_000_000_000 },
+      orchestration: { taskHistoryRetentionLimit: 3 },
+    },
+  });
+});
+
+test('rejects an update without settings', () => {
+  expect(settingsPatch({})).toMatchObject({ ok: false, error: { code: 'invalid_argument' } });
+});
+
+test.each([
+  ['host.paths, host.network', ['host.paths', 'host.network']],
+  ['all', ['host.paths', 'host.privileges', 'host.network']],
+  ['none', []],
+])('parses the deployer permissions %s', (deployerPermissions, expected) => {
+  expect(settingsPatch({ deployerPermissions })).toEqual({
+    ok: true,
+    value: { deployerPermissions: expected },
+  });
+});
+
+test('rejects an unknown permission and lists the valid ones', () => {
+  expect(() => settingsPatch({ deployerPermissions: 'paths' })).toThrow(
+    'unknown permission "paths"; use all, none, or a comma-separated list of host.paths, host.privileges, host.network',
+  );
+});

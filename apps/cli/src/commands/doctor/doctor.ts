@@ -1,0 +1,251 @@
+import type { ResponseOf } from '@skep/contract';
+import { errorMessage, isSwarmError } from '@skep/kernel';
+import { supports } from '@skep/model';
+
+import type { Connection } from '../../connection/connection.ts';
+import { hostInfo } from '../../connection/host-info.ts';
+import { ago, print } from '../../terminal/output.ts';
+import { terminalReader } from '../../terminal/locale.ts';
+import { lastLogLines } from '../../wait/last-lines.ts';
+import { findCrashLoops, formatProblem } from '../../wait/slot-problems.ts';
+import { checkDataPath, checkHostNetwork, formatNodeNames } from './network.ts';
+import { checkConditions, checkHostConditions } from './conditions.ts';
+import { checkLoopback, checkMasking } from './access.ts';
+import { checkVolumes, type Finding } from './volumes.ts';
+import { readPlacements } from '../volume/placements.ts';
+import { rolloutNote } from '../service/rollout-notes.ts';
+
+/** These checks read the manager's copy of the state, which is outdated without a quorum. */
+const NEED_QUORUM: ReadonlySet<string> = new Set(['nodes', 'volumes', 'backups']);
+
+type Check = (connection: Connection) => Promise<readonly Finding[]>;
+
+/** The checks, in order. A check that throws is reported as a failure. */
+const CHECKS: Readonly<Record<string, Check>> = {
+  'this host': checkHost,
+  managers: async ({ client }) => {
+    const raft = await client.call('getRaft', {});
+    return [
+      ...raft.advice.map((text) => ({ isOk: false, text: `managers: ${text}` })),
+      { isOk: raft.hasQuorum, text: `managers: ${raft.summary}` },
+    ];
+  },
+  nodes: async ({ client }) => {
+    const { items } = await client.call('listNodes', {});
+    const bad = items
+      .filter(({ status }) => status.state !== 'ready')
+      .map(({ description, id }) => description?.hostname ?? id);
+    const text = bad.length === 0 ? `all ${String(items.length)} ready` : `not ready: ${bad.join(', ')}`;
+    return [
+      { isOk: bad.length === 0, text: `nodes: ${text}` },
+      ...checkConditions(items, terminalReader(Date.now())),
+      ...checkDataPath(items),
+    ];
+  },
+  services: checkServices,
+  volumes: async ({ client }) => {
+    const placements = await readPlacements(client);
+    if (placements === undefined) {
+      return [];
+    }
+    const { items } = await client.call('listNodes', {});
+    const older = items.filter(
+      ({ description }) => description && !supports({ description }, 'volumeInventory'),
+    );
+    const text = `volumes: not checked on ${formatNodeNames(older)} (older version)`;
+    return [
+      ...checkVolumes(placements, Date.now()),
+      ...(older.length > 0 ? [{ isOk: true, isHint: true, text }] : []),
+    ];
+  },
+  backups: (connection) =>
+    checkBackups(connection).catch((error: unknown) => {
+      // A 0.1.0 manager has no backup schedule endpoint.
+      if (isSwarmError(error, 'not_found')) {
+        return [];
+      }
+      throw error;
+    }),
+  access: checkMasking,
+  loopback: checkLoopback,
+  history: async ({ client }) => {
+    const { deps } = await client.call('getHealth', {});
+    const reason = deps.dbReason === undefined ? '' : ` (${deps.dbReason})`;
+    return [{ isOk: deps.db === 'ok', text: `history database: ${deps.db}${reason}` }];
+  },
+};
+
+/** A worker cannot read the state of the cluster. */
+const WORKER_CHECKS: Readonly<Record<string, Check>> = {
+  'this host': checkHost,
+  cluster: () =>
+    Promise.resolve([
+      { isOk: true, isHint: true, text: 'cluster: not checked on a worker; run "swarm doctor" on a manager' },
+    ]),
+};
+
+async function isWorker(connection: Connection): Promise<boolean> {
+  const info =
+    connection.target.kind === 'socket' ? await hostInfo(connection).catch(() => undefined) : undefined;
+  return info?.role === 'worker';
+}
+
+/** Runs `swarm doctor`: prints the result of each check, and sets exit code 1 if any fails. */
+export async function runDoctor(connection: Connection): Promise<void> {
+  let isAllOk = true;
+  const raft = await connection.client.call('getRaft', {}).catch(() => undefined);
+  for (const [section, check] of Object.entries(
+    raft === undefined && (await isWorker(connection)) ? WORKER_CHECKS : CHECKS,
+  )) {
+    const findings = await check(connection).catch((error: unknown): Finding[] => [
+      { isOk: false, text: `${section}: ${errorMessage(error)}` },
+    ]);
+    const isStale = raft?.hasQuorum !== true && NEED_QUORUM.has(section);
+    for (const { isOk, isHint = false, text } of isStale ? findings.map(asUnchecked) : findings) {
+      print(`${isHint ? 'hint' : isOk ? 'ok  ' : 'BAD '} ${text}`);
+      isAllOk &&= isOk;
+    }
+  }
+  process.exitCode = isAllOk ? 0 : 1;
+}
+
+function asUnchecked(finding: Finding): Finding {
+  return finding.isOk && finding.isHint !== true
+    ? { isOk: true, isHint: true, text: `${finding.text} (not checked: last known state, no quorum)` }
+    : finding;
+}
+
+/** A remote connection has no local host to check. */
+async function checkHost(connection: Connection): Promise<readonly Finding[]> {
+  if (connection.target.kind !== 'socket') {
+    return [
+      {
+        isOk: true,
+        isHint: true,
+        text: `connected to ${connection.target.url}; to check a host, run "swarm doctor" on it`,
+      },
+    ];
+  }
+  const info = await hostInfo(connection);
+  const error = info.error === undefined || info.error === '' ? '' : `: ${info.error}`;
+  const problems = checkHostNetwork(info);
+  return [
+    {
+      isOk: info.state === 'active' && problems.length === 0,
+      text: `this host: ${info.state ?? 'unknown'}, ${info.role ?? 'no role'}${error}`,
+    },
+    ...problems,
+    ...checkHostConditions(info, terminalReader(Date.now())),
+  ];
+}
+
+async function checkServices(connection: Connection): Promise<readonly Finding[]> {
+  if (!(await connection.client.call('getRaft', {})).hasQuorum) {
+    return [{ isOk: false, text: 'services: state unknown, because the managers have no leader' }];
+  }
+  const [{ items }, tasks] = await Promise.all([
+    connection.client.call('listServices', {}),
+    // Includes terminated tasks, which have the last log lines of a crash loop.
+    connection.client.call('listTasks', { query: { limit: 10_000 } }),
+  ]);
+  const bad = items.filter(
+    (service) =>
+      rolloutNote(service) !== undefined ||
+      (isJob(service.spec.mode.type) ? service.why !== undefined : isUnderReplicated(service)),
+  );
+  const names = bad.map(({ spec }) => spec.name).join(', ');
+  const nowMs = Date.now();
+  const reader = terminalReader(nowMs);
+  const findings = findCrashLoops(tasks.items, nowMs).map(async (loop) => {
+    const lines = await lastLogLines(connection, loop.task, 3);
+    return {
+      isOk: false,
+      text: [`services: ${formatProblem(loop, { reader })}`, ...lines].join('\n       '),
+    };
+  });
+  return [
+    ...(await Promise.all(findings)),
+    ...items.flatMap((service) => {
+      const text = rolloutNote(service);
+      return text === undefined ? [] : [{ isOk: false, text: `services: ${service.spec.name}: ${text}` }];
+    }),
+    {
+      isOk: bad.length === 0,
+      text:
+        bad.length === 0 ? `services: all ${String(items.length)} healthy` : `services: degraded: ${names}`,
+    },
+  ];
+}
+
+/**
+ * Whether a service lacks tasks. A completed one-shot task is not missing, and a global service does not count it as
+ * desired.
+ */
+function isUnderReplicated({
+  spec,
+  tasks: { running, desired, completed = 0 },
+  why,
+}: ResponseOf<'getService'>): boolean {
+  return spec.mode.type === 'global'
+    ? running < desired || why?.code === 'service.down'
+    : running + completed < desired;
+}
+
+/** A cluster that is older than this should have a backup. */
+const BACKUP_GRACE_MS = 3 * 86_400_000;
+
+async function checkBackups({ client }: Connection): Promise<readonly Finding[]> {
+  const [{ schedule }, { items }, cluster] = await Promise.all([
+    client.call('getBackupSchedule', {}),
+    client.call('listBackups', {}),
+    client.call('getCluster', {}),
+  ]);
+  return evaluateBackups({ isScheduled: schedule !== null, items, bornMs: cluster.createdAtMs }, Date.now());
+}
+
+/** Reports failed or incomplete backups, and the age or absence of the last good one. */
+export function evaluateBackups(
+  state: {
+    readonly isScheduled: boolean;
+    readonly items: ResponseOf<'listBackups'>['items'];
+    readonly bornMs: number;
+  },
+  nowMs: number,
+): readonly Finding[] {
+  const { isScheduled, items, bornMs } = state;
+  const last = isScheduled
+    ? items.find(({ rev, error }) => rev !== undefined && error === undefined)
+    : undefined;
+  const failed = (isScheduled ? items : []).flatMap(({ name, error }) =>
+    error === undefined ? [] : `${name}: ${error}`,
+  );
+  const problems = [...failed, ...missingParts(last)].map((text) => ({
+    isOk: false,
+    text: `backups: ${text}`,
+  }));
+  if (last !== undefined) {
+    return [
+      ...problems,
+      { isOk: true, text: `backups: last backup completed ${ago(last.endedAtMs, nowMs)}` },
+    ];
+  }
+  const text = `backups: ${isScheduled ? 'none yet' : 'not scheduled; run "swarm backup schedule"'}`;
+  return [
+    ...problems,
+    nowMs - bornMs < BACKUP_GRACE_MS ? { isOk: true, isHint: true, text } : { isOk: false, text },
+  ];
+}
+
+function missingParts(backup: ResponseOf<'listBackups'>['items'][number] | undefined): string[] {
+  const { volumes = [], images = [], history } = backup ?? {};
+  return [
+    ...volumes.map(({ node, name, error }) => ({ part: `volume ${node}/${name}`, error })),
+    ...images.map(({ name, error }) => ({ part: `image ${name}`, error })),
+    { part: 'the history', error: history?.error },
+  ].flatMap(({ part, error }) => (error === undefined ? [] : `the last backup is missing ${part}: ${error}`));
+}
+
+/** A job runs to completion, so it is healthy without running tasks. */
+function isJob(mode: string): boolean {
+  return mode.endsWith('-job');
+}

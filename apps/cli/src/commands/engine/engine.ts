@@ -1,0 +1,165 @@
+import type { Command } from 'commander';
+
+import { SwarmError, formatBytes } from '@skep/kernel';
+
+import { ago, note, print, printList, printObjects, type ListOptions } from '../../terminal/output.ts';
+import { action, addFormatOption, addListOptions, collect } from '../command.ts';
+import { selectsNodes, printHostList, type ResourceKind, type NodeOptions } from './cluster-lists.ts';
+import { shortDigest } from './image-names.ts';
+import { registerImagePush } from './image-push.ts';
+
+/** Describes a command group for a local engine resource. The paths belong to the Docker Engine API. */
+interface EngineResource {
+  readonly noun: ResourceKind;
+  readonly description: string;
+  readonly listPath: string;
+  readonly header: readonly string[];
+  readonly row: (item: Record<string, unknown>) => readonly string[];
+  readonly id: (item: Record<string, unknown>) => string;
+  readonly inspectPath: (name: string) => string;
+  readonly removePath: (name: string, isForced: boolean) => string;
+  /** Adds the subcommands that are specific to this resource. */
+  readonly registerMore?: (command: Command) => void;
+  /** Whether `ls` accepts names and shows which nodes have them. */
+  readonly isFoundByName?: true;
+}
+
+const text = (value: unknown): string =>
+  typeof value === 'string' || typeof value === 'number' ? String(value) : '';
+const first = (value: unknown): string => (Array.isArray(value) ? text(value[0]) : '');
+const all = (value: unknown): string => (Array.isArray(value) ? value.map(text).join(', ') : '');
+const hexId = (value: unknown): string => shortDigest(text(value));
+const when = (value: unknown): string => (typeof value === 'number' ? ago(value * 1000, Date.now()) : '');
+
+const RESOURCES: readonly EngineResource[] = [
+  {
+    noun: 'container',
+    description: 'manage the containers on this host, including those of tasks',
+    listPath: '/containers/json?all=1',
+    header: ['ID', 'NAME', 'IMAGE', 'STATUS', 'CREATED'],
+    row: (item) => [
+      hexId(item['Id']),
+      first(item['Names']).replace(/^\//, ''),
+      text(item['Image']),
+      text(item['Status']),
+      when(item['Created']),
+    ],
+    id: (item) => hexId(item['Id']),
+    inspectPath: (name) => `/containers/${encodeURIComponent(name)}/json`,
+    removePath: (name, isForced) => `/containers/${encodeURIComponent(name)}?force=${String(isForced)}`,
+  },
+  {
+    noun: 'image',
+    description: 'manage the images on this host',
+    listPath: '/images/json',
+    header: ['ID', 'REFERENCE', 'SIZE', 'CREATED'],
+    row: (item) => [
+      hexId(item['Id']),
+      all(item['RepoTags']),
+      formatBytes(Number(item['Size'])),
+      when(item['Created']),
+    ],
+    id: (item) => hexId(item['Id']),
+    inspectPath: (name) => `/images/${encodeURIComponent(name)}/json`,
+    removePath: (name, isForced) => `/images/${encodeURIComponent(name)}?force=${String(isForced)}`,
+    isFoundByName: true,
+    registerMore: (image) => {
+      registerImagePull(image);
+      registerImagePush(image);
+    },
+  },
+];
+
+/** Registers `swarm container` and `swarm image`. The Docker CLI covers the other engine commands. */
+export function registerEngine(program: Command): void {
+  for (const resource of RESOURCES) {
+    const command = registerResource(program, resource);
+    resource.registerMore?.(command);
+  }
+}
+
+function registerResource(program: Command, resource: EngineResource): Command {
+  const command = program.command(resource.noun).description(resource.description);
+  addListOptions(
+    command
+      .command(resource.isFoundByName === true ? 'ls [name...]' : 'ls')
+      .description(
+        `list the ${resource.noun}s on this host or on other nodes` +
+          (resource.isFoundByName === true ? '; with a name, show which nodes have the image' : ''),
+      )
+      .option('--all-nodes', `list the ${resource.noun}s on all nodes`)
+      .option('--node <name>', `list the ${resource.noun}s on this node (repeatable)`, collect),
+  ).action(
+    action<NodeOptions>(async ({ connection, options, args }) => {
+      if (selectsNodes(options) || args.length > 0) {
+        await printHostList(connection.client, resource.noun, { options, names: args });
+        return;
+      }
+      const items = (await connection.engine('GET', resource.listPath)) as Record<string, unknown>[];
+      printList({ items, header: resource.header, row: resource.row, id: resource.id }, options);
+    }),
+  );
+  addFormatOption(
+    command.command('inspect <name...>').description(`show detailed information on ${resource.noun}s`),
+  ).action(
+    action<ListOptions>(async ({ connection, options, args }) => {
+      const found = args.map((name) => connection.engine('GET', resource.inspectPath(name)));
+      printObjects(await Promise.all(found), options);
+    }),
+  );
+  command
+    .command('rm <name...>')
+    .description(`remove ${resource.noun}s`)
+    .option('-f, --force', `remove the ${resource.noun} even if it is in use`)
+    .action(
+      action<{ force?: boolean }>(async ({ connection, options, args }) => {
+        for (const name of args) {
+          await connection.engine('DELETE', resource.removePath(name, options.force === true));
+          print(name);
+        }
+      }),
+    );
+  return command;
+}
+
+/** One message of a pull's JSON stream, in Docker's format. */
+interface PullLine {
+  readonly status?: string;
+  readonly id?: string;
+  readonly progressDetail?: { readonly current?: number };
+  readonly errorDetail?: { readonly message: string };
+}
+
+function registerImagePull(image: Command): void {
+  image
+    .command('pull <image>')
+    .description('pull an image to this host (nodes pull the images of their tasks automatically)')
+    .option('--platform <platform>', 'platform to pull, such as linux/amd64')
+    .option('-q, --quiet', 'suppress progress output')
+    .action(
+      action<{ platform?: string; quiet?: boolean }>(async ({ connection, options, args }) => {
+        const [name = ''] = args;
+        const { platform } = options;
+        const query = new URLSearchParams({
+          ...imageQuery(name),
+          ...(platform === undefined ? {} : { platform }),
+        });
+        const lines = await connection.engineStream(`/images/create?${query.toString()}`, undefined);
+        for await (const { status, id, progressDetail, errorDetail } of lines as AsyncIterable<PullLine>) {
+          if (errorDetail !== undefined) {
+            throw new SwarmError('failed_precondition', `${name}: ${errorDetail.message}`);
+          }
+          if (options.quiet !== true && status !== undefined && progressDetail?.current === undefined) {
+            note(`${id === undefined ? '' : `${id}: `}${status}`);
+          }
+        }
+        print(name);
+      }),
+    );
+}
+
+/** Splits `registry:5000/web:1.2` into Docker API parameters. The default tag is `latest`. */
+export function imageQuery(image: string): { fromImage: string; tag?: string } {
+  const [, name = image, tag = 'latest'] = /^(.*?)(?::([^:/@]+))?$/.exec(image) ?? [];
+  return image.includes('@') ? { fromImage: image } : { fromImage: name, tag };
+}

@@ -1,0 +1,78 @@
+import type { Command } from 'commander';
+
+import type { Client, ResponseOf } from '@skep/contract';
+import { SwarmError } from '@skep/kernel';
+
+import { note, print } from '../../terminal/output.ts';
+import { action, collect } from '../command.ts';
+import { ProgressLine } from '../../terminal/progress-line.ts';
+
+interface PushOptions {
+  readonly node?: readonly string[];
+  readonly allNodes?: boolean;
+  readonly from?: string;
+  readonly quiet?: boolean;
+}
+
+type Pull = ResponseOf<'pullImage'>['nodes'][number];
+
+/** Registers `swarm image push`, which copies an image to nodes before their tasks need it. */
+export function registerImagePush(image: Command): void {
+  image
+    .command('push <image>')
+    .description('copy an image from one node to other nodes (to push to a registry, use "docker push")')
+    .option('--node <name>', 'target node (repeatable)', collect)
+    .option('--all-nodes', 'copy to all nodes')
+    .option(
+      '--from <node>',
+      'source node; required if the name refers to different images on different nodes',
+    )
+    .option('-q, --quiet', 'suppress progress output')
+    .action(
+      action<PushOptions>(async ({ connection, options, args }) => {
+        const [name = ''] = args;
+        if ((options.node === undefined) === (options.allNodes !== true)) {
+          throw new SwarmError(
+            'invalid_argument',
+            `specify the target nodes for ${name} with either --node or --all-nodes. To push to a registry: docker push ${name}`,
+          );
+        }
+        const failed = await pushToNodes(connection.client, name, options);
+        if (failed.length > 0) {
+          failed.forEach(({ node, error }) => note(`${node}: failed: ${error?.message ?? ''}`));
+          process.exitCode = 1;
+          return;
+        }
+        print(name);
+      }),
+    );
+}
+
+/** Polls until every node has the image or has failed. Returns the failures. */
+async function pushToNodes(client: Client, image: string, options: PushOptions): Promise<readonly Pull[]> {
+  const line = new ProgressLine(options.quiet !== true);
+  const failed: Pull[] = [];
+  let targets = options.node === undefined ? {} : { nodes: [...options.node] };
+  try {
+    for (;;) {
+      const body = { image, from: options.from ?? '*', ...targets };
+      const { nodes } = await client.call('pullImage', { body });
+      failed.push(...nodes.filter(({ error }) => error !== undefined));
+      nodes
+        .filter(({ isDone, error }) => isDone && error === undefined)
+        .forEach(({ node }) => line.end(`${node}: done`));
+      const pending = nodes.filter(({ isDone }) => !isDone);
+      if (pending.length === 0) {
+        return failed;
+      }
+      line.show(pending.map(progressOf).join(', '));
+      targets = { nodes: pending.map(({ nodeId }) => nodeId) };
+    }
+  } finally {
+    line.clear();
+  }
+}
+
+function progressOf({ node, status, currentBytes = 0, totalBytes = 0 }: Pull): string {
+  return `${node}: ${totalBytes === 0 ? status : `${String(Math.floor((100 * currentBytes) / totalBytes))}%`}`;
+}

@@ -1,0 +1,259 @@
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { confirm, isCancel } from '@clack/prompts';
+import type { Command } from 'commander';
+
+import { spawn, waitForExit } from '@skep/io/process';
+import { SwarmError, errorMessage, formatBytes } from '@skep/kernel';
+
+import { leaveContexts, removeContexts } from '../../machine/contexts.ts';
+import { dockerEndpointOf } from '../../machine/docker-tls.ts';
+import { SHELLS, environmentLines, detectShell, type Shell } from '../../machine/environment.ts';
+import { sshFiles } from '../../machine/guest-config.ts';
+import { superviseMachine } from '../../machine/supervisor.ts';
+import { deleteMachine, stopMachine } from '../../machine/lifecycle.ts';
+import { folderInMachine, sshArguments } from '../../machine/ssh-arguments.ts';
+import {
+  machineFolder,
+  machineNames,
+  machineSockets,
+  readRecord,
+  readStatus,
+  requireRecord,
+} from '../../machine/store.ts';
+import { keyOf } from '../../machine/published-ports.ts';
+import {
+  DEFAULT_MACHINE,
+  type Accelerator,
+  type MachineRecord,
+  type MachineStatus,
+} from '../../machine/record.ts';
+import { note, print, printRaw, printList, type ListOptions } from '../../terminal/output.ts';
+import { addListOptions } from '../command.ts';
+import { ProgressLine } from '../../terminal/progress-line.ts';
+import { registerMachineCreate, startAndUse } from './create.ts';
+
+/** Registers `swarm machine`, which manages local Linux VMs that run Skep. */
+export function registerMachine(program: Command): void {
+  const machine = program.command('machine').description('manage local virtual machines that run Skep');
+  registerMachineCreate(machine);
+  machine
+    .command('start [name]')
+    .description('start a machine and its workloads')
+    .option('--no-use', 'do not change the current context of docker and swarm')
+    .action(async (nameArg: string | undefined, { use }: { use: boolean }) => {
+      const name = resolveName(nameArg);
+      requireRecord(name);
+      if (readStatus(name)?.phase === 'running') {
+        note(`Machine "${name}" is already running.`);
+        return;
+      }
+      await startAndUse(name, { isUsed: use });
+    });
+  machine
+    .command('stop [name]')
+    .description('stop a machine and keep its disk')
+    .option('-f, --force', 'power off immediately, without a clean shutdown')
+    .action(async (nameArg: string | undefined, { force = false }: { force?: boolean }) => {
+      const name = resolveName(nameArg);
+      requireRecord(name);
+      const progress = new ProgressLine(true);
+      const wasRunning = await stopMachine(name, { isForced: force, progress });
+      progress.clear();
+      leaveContexts(name);
+      if (wasRunning) {
+        print(name);
+      } else {
+        note(`Machine "${name}" is already stopped.`);
+      }
+    });
+  registerSsh(machine);
+  registerEnv(machine);
+  registerLs(machine);
+  registerRm(machine);
+  machine
+    .command('keep <name> <accelerator>', { hidden: true })
+    .description('run the background process of a machine (used by "machine start")')
+    .action((name: string, accelerator: string) => superviseMachine(name, accelerator as Accelerator));
+}
+
+/** The name is optional when there is exactly one machine. */
+function resolveName(nameArg: string | undefined): string {
+  const [only, ...others] = machineNames();
+  return nameArg ?? (only !== undefined && others.length === 0 ? only : DEFAULT_MACHINE);
+}
+
+/** @throws SwarmError `failed_precondition` if the machine is not running. */
+function requireRunning(name: string): MachineStatus {
+  requireRecord(name);
+  const status = readStatus(name);
+  if (status?.phase !== 'running') {
+    throw new SwarmError(
+      'failed_precondition',
+      `machine "${name}" is not running; start it with "swarm machine start ${name}"`,
+    );
+  }
+  return status;
+}
+
+function registerSsh(machine: Command): void {
+  machine
+    .command('ssh [name] [command...]')
+    .description('open a shell or run a command in a machine')
+    .passThroughOptions()
+    .action(async (first: string | undefined, rest: readonly string[]) => {
+      const isNamed = first !== undefined && readRecord(first) !== undefined;
+      const name = resolveName(isNamed ? first : undefined);
+      const words = isNamed || first === undefined ? rest : [first, ...rest];
+      const { ports } = requireRunning(name);
+      const folder = folderInMachine(process.cwd(), requireRecord(name).folders);
+      const argv = sshArguments({ name, port: ports?.ssh ?? 0, files: sshFiles(name), words, folder });
+      const ssh = spawn('ssh', argv, { stdio: 'inherit' });
+      const { exitCode } = await waitForExit(ssh).catch((error: unknown) => {
+        throw new SwarmError(
+          'failed_precondition',
+          `cannot run ssh: ${errorMessage(error)}; install the OpenSSH client`,
+        );
+      });
+      process.exitCode = exitCode ?? 1;
+    });
+}
+
+function registerEnv(machine: Command): void {
+  machine
+    .command('env [name]')
+    .description('print the shell commands that point docker and swarm at a machine')
+    .option(`--shell <${SHELLS.join('|')}>`, 'shell syntax (default: detected)')
+    .option('-u, --unset', 'print the commands that unset the variables')
+    .action((nameArg: string | undefined, options: { shell?: Shell; unset?: boolean }) => {
+      const name = resolveName(nameArg);
+      requireRecord(name);
+      const sockets = machineSockets(name);
+      const isUnset = options.unset === true;
+      const { host, certFolder } = dockerEndpointOf(name);
+      const tls = {
+        DOCKER_TLS_VERIFY: isUnset ? undefined : '1',
+        DOCKER_CERT_PATH: isUnset ? undefined : certFolder,
+      };
+      const variables = {
+        DOCKER_HOST: isUnset ? undefined : host,
+        ...(certFolder === undefined ? {} : tls),
+        SKEP_HOST: isUnset ? undefined : `unix://${sockets.skep}`,
+      };
+      const words = [
+        'swarm machine env',
+        ...(isUnset ? ['--unset'] : []),
+        ...(nameArg === undefined ? [] : [nameArg]),
+      ];
+      const shell = options.shell ?? detectShell(process.platform, process.env['SHELL']);
+      printRaw(`${environmentLines(shell, variables, words.join(' '))}\n`);
+    });
+}
+
+interface Row {
+  readonly name: string;
+  readonly state: string;
+  readonly record?: MachineRecord;
+  readonly status?: MachineStatus;
+}
+
+function registerLs(machine: Command): void {
+  addListOptions(
+    machine.command('ls').description('list machines and their published ports'),
+    'names',
+  ).action((options: ListOptions) => {
+    const items = machineNames().map(rowOf);
+    printList(
+      {
+        items,
+        header: ['NAME', 'STATE', 'CPUS', 'MEMORY', 'DISK', 'VERSION', 'PORTS'],
+        row: ({ name, state, record, status }) => [
+          name,
+          state,
+          record === undefined ? '' : String(record.cpus),
+          record === undefined ? '' : formatBytes(record.memoryBytes),
+          record === undefined ? '' : `${usedDisk(name)} of ${formatBytes(record.diskBytes)}`,
+          record?.version ?? '',
+          portsOf(status, 'not forwarded'),
+        ],
+        id: ({ name }) => name,
+        // Templates keep the text of 0.2.0.
+        fields: ({ status }) => ({ Ports: portsOf(status, 'not here') }),
+      },
+      options,
+    );
+    if (options.format === 'table') {
+      // Explain the published ports that are not forwarded.
+      items
+        .flatMap(({ status }) => status?.published ?? [])
+        .forEach(({ problem }) => problem !== undefined && note(problem));
+    }
+  });
+}
+
+function portsOf(status: MachineStatus | undefined, problemNote: string): string {
+  return (status?.published ?? [])
+    .map((port) => `${keyOf(port)}${port.problem === undefined ? '' : ` (${problemNote})`}`)
+    .join(', ');
+}
+
+function rowOf(name: string): Row {
+  const record = readRecord(name);
+  const status = readStatus(name);
+  return {
+    name,
+    state: record === undefined ? 'unfinished' : (status?.phase ?? 'off'),
+    ...(record === undefined ? {} : { record }),
+    ...(status === undefined ? {} : { status }),
+  };
+}
+
+/** Returns the allocated size of the sparse disk image. */
+function usedDisk(name: string): string {
+  const stat = statSync(join(machineFolder(name), 'disk.img'), { throwIfNoEntry: false });
+  return formatBytes((stat?.blocks ?? 0) * 512);
+}
+
+function registerRm(machine: Command): void {
+  machine
+    .command('rm <name...>')
+    .description('remove machines, with their containers, images and volumes')
+    .option('-f, --force', 'do not prompt for confirmation')
+    .action(async (names: readonly string[], { force = false }: { force?: boolean }) => {
+      for (const name of names) {
+        if (!machineNames().includes(name)) {
+          requireRecord(name);
+        }
+        if (!force) {
+          await confirmRemoval(name);
+        }
+        await removeMachine(name);
+        print(name);
+      }
+    });
+}
+
+/** Removes a machine with its files and contexts. */
+export async function removeMachine(name: string): Promise<void> {
+  // The disk is deleted, so a clean shutdown is unnecessary.
+  await stopMachine(name, { isForced: true, progress: new ProgressLine(false) });
+  removeContexts(name);
+  deleteMachine(name);
+}
+
+async function confirmRemoval(name: string): Promise<void> {
+  if (!process.stdin.isTTY) {
+    throw new SwarmError(
+      'failed_precondition',
+      `removing machine "${name}" deletes all its data; add --force to confirm`,
+    );
+  }
+  const response = await confirm({
+    message: `Remove machine "${name}" with all its containers, images and volumes?`,
+    initialValue: false,
+  });
+  if (isCancel(response) || !response) {
+    throw new SwarmError('cancelled', `machine "${name}" was not removed`);
+  }
+}

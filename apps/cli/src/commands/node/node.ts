@@ -1,0 +1,225 @@
+import { SwarmError, defined } from '@skep/kernel';
+import type { Command } from 'commander';
+
+import type { Connection } from '../../connection/connection.ts';
+import { note, noteWarnings, print, printObjects, type ListOptions } from '../../terminal/output.ts';
+import { action, addFormatOption, addListOptions, collect } from '../command.ts';
+import { terminalReader } from '../../terminal/locale.ts';
+import { waitForTasksToStop } from '../../wait/task-stop.ts';
+import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
+import { findFirstProblem, formatProblem } from '../../wait/slot-problems.ts';
+import { addFilterOption, toQuery } from '../filters.ts';
+import { registerNodeAdd } from './add.ts';
+import { printNodes, warnOnEvenManagers } from './list.ts';
+import { registerNodeRm } from './remove.ts';
+import { splitPair } from '../../flags/parse.ts';
+import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
+import { followTransfers } from '../volume/follow.ts';
+import { confirmNodeData } from '../volume/node-data.ts';
+import { requirePlacements } from '../volume/placements.ts';
+
+const FILTERS = ['name', 'id', 'label', 'node.label', 'role'];
+
+interface UpdateOptions {
+  readonly availability?: 'active' | 'pause' | 'drain';
+  readonly role?: 'worker' | 'manager';
+  readonly labelAdd?: readonly string[];
+  readonly labelRm?: readonly string[];
+  readonly yes?: boolean;
+}
+
+interface DrainOptions extends WaitFlags {
+  readonly moveVolumes?: boolean;
+  readonly to?: string;
+  readonly replace?: boolean;
+  readonly yes?: boolean;
+}
+
+const YES_HELP = 'do not prompt when services have data on a drained node';
+
+/** Registers `swarm node`. */
+export function registerNode(program: Command): void {
+  const node = program.command('node').description('manage nodes');
+  registerLs(node);
+  registerUpdate(node);
+  registerDrain(node);
+  addFormatOption(
+    node
+      .command('inspect <node...>')
+      .description('show detailed information on nodes ("self" is the connected manager)'),
+  ).action(
+    action<ListOptions>(async ({ connection, options, args }) => {
+      const found = args.map((name) => connection.client.call('getNode', { params: { node: name } }));
+      printObjects(await Promise.all(found), options);
+    }),
+  );
+  addTaskListOptions(
+    node.command('ps [node...]').description('list the tasks on nodes (default: self)'),
+  ).action(
+    action<TaskListOptions>(({ connection, options, args }) =>
+      printTasks(connection, { node: args.length === 0 ? ['self'] : [...args] }, options),
+    ),
+  );
+  for (const [verb, operation, description] of [
+    ['promote', 'promoteNode', 'promote workers to managers'],
+    ['demote', 'demoteNode', 'demote managers to workers'],
+  ] as const) {
+    node
+      .command(`${verb} <node...>`)
+      .description(description)
+      .action(
+        action(async ({ connection, args }) => {
+          for (const name of args) {
+            await connection.client.call(operation, { params: { node: name } });
+            print(`${name} ${verb}d`);
+          }
+          await warnOnEvenManagers(connection);
+        }),
+      );
+  }
+  registerNodeAdd(node);
+  registerNodeRm(node);
+}
+
+function registerLs(node: Command): void {
+  addListOptions(addFilterOption(node.command('ls').description('list nodes'), FILTERS)).action(
+    action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
+      const { role, 'node.label': nodeLabel, ...query } = toQuery(options.filter, FILTERS);
+      const { items } = await connection.client.call('listNodes', {
+        query: { ...query, ...(nodeLabel === undefined ? {} : { nodeLabel }) },
+      });
+      await printNodes(
+        connection,
+        items.filter(({ spec }) => role === undefined || role.includes(spec.role)),
+        options,
+      );
+    }),
+  );
+}
+
+function registerUpdate(node: Command): void {
+  node
+    .command('update <node>')
+    .description('update the labels, availability or role of a node')
+    .option(
+      '--availability <active|pause|drain>',
+      'availability: pause accepts no new tasks, drain also reschedules running tasks',
+    )
+    .option('--role <worker|manager>', 'role of the node')
+    .option('--label-add <key=value>', 'add or update a label (repeatable)', collect)
+    .option('--label-rm <key>', 'remove a label (repeatable)', collect)
+    .option('-y, --yes', YES_HELP)
+    .action(
+      action<UpdateOptions>(async ({ connection, options, args }) => {
+        const [name = ''] = args;
+        const labels: Record<string, string | null> = {};
+        for (const item of options.labelAdd ?? []) {
+          const [key, value = ''] = splitPair(item);
+          labels[key] = value;
+        }
+        for (const key of options.labelRm ?? []) {
+          labels[key] = null;
+        }
+        if (options.availability === 'drain') {
+          await confirmNodeData(connection, [name], { question: `Drain ${name} anyway?`, yes: options.yes });
+        }
+        await connection.client.call('patchNode', {
+          params: { node: name },
+          body: defined({
+            availability: options.availability,
+            role: options.role,
+            ...(Object.keys(labels).length === 0 ? {} : { labels }),
+          }),
+        });
+        print(name);
+      }),
+    );
+}
+
+function registerDrain(node: Command): void {
+  const drain = node
+    .command('drain <node...>')
+    .description('move tasks off nodes and stop scheduling new tasks on them')
+    .option('--move-volumes', 'move the volumes of their services first')
+    .option('--to <node>', 'with --move-volumes: target node (default: chosen by the scheduler)')
+    .option('--replace', 'with --move-volumes: overwrite unused copies on the target node')
+    .option('-y, --yes', YES_HELP);
+  addWaitFlags(drain, 'for the tasks to stop').action(
+    action<DrainOptions>(async ({ connection, options, args }) => {
+      await (options.moveVolumes === true ? drainWithVolumes : drainTasks)(connection, args, options);
+      const tasks = async () =>
+        (await connection.client.call('listTasks', { query: { node: [...args], limit: 10_000 } })).items;
+      await waitForTasksToStop(connection, { what: args.join(', '), tasks }, options);
+      args.forEach((name) => print(`${name} ${options.detach === true ? 'draining' : 'drained'}`));
+      await warnOnUnschedulable(connection);
+    }),
+  );
+  node
+    .command('activate <node...>')
+    .description('resume scheduling on drained or paused nodes')
+    .action(
+      action(async ({ connection, args }) => {
+        for (const name of args) {
+          await connection.client.call('patchNode', {
+            params: { node: name },
+            body: { availability: 'active' },
+          });
+          print(`${name} active`);
+        }
+      }),
+    );
+}
+
+async function drainTasks(
+  connection: Connection,
+  names: readonly string[],
+  options: DrainOptions,
+): Promise<void> {
+  if (options.to !== undefined || options.replace === true) {
+    throw new SwarmError('invalid_argument', '--to and --replace require --move-volumes');
+  }
+  await confirmNodeData(connection, names, {
+    question: `Drain ${names.join(', ')} anyway?`,
+    yes: options.yes,
+  });
+  for (const node of names) {
+    await connection.client.call('patchNode', { params: { node }, body: { availability: 'drain' } });
+  }
+}
+
+/** The leader drains each node when its moves have completed, even if this command has exited. */
+async function drainWithVolumes(
+  connection: Connection,
+  names: readonly string[],
+  options: DrainOptions,
+): Promise<void> {
+  const { client } = connection;
+  const { to, replace } = options;
+  if (to !== undefined && names.includes(to)) {
+    throw new SwarmError(
+      'invalid_argument',
+      `--to ${to}: the target node cannot be one of the drained nodes`,
+    );
+  }
+  await requirePlacements(client);
+  for (const node of names) {
+    const { items, warnings } = await client.call('moveNodeVolumes', {
+      params: { node },
+      body: { to, replace, drain: true },
+    });
+    noteWarnings(warnings);
+    await followTransfers(connection, items, options);
+  }
+}
+
+/** Warns about evicted tasks that no other node can run. */
+async function warnOnUnschedulable({ client }: Connection): Promise<void> {
+  const { items } = await client.call('listTasks', { query: { state: ['pending'], limit: 10_000 } });
+  const reason = findFirstProblem(items);
+  if (reason !== undefined) {
+    const text = formatProblem(reason, { reader: terminalReader(Date.now()) });
+    note(
+      `Warning: ${String(items.length)} ${items.length === 1 ? 'task' : 'tasks'} cannot be scheduled on another node: ${text}`,
+    );
+  }
+}

@@ -1,0 +1,135 @@
+import type { Command } from 'commander';
+
+import type { BodyOf } from '@skep/contract';
+import { defined, SwarmError } from '@skep/kernel';
+
+import { ago, print, printList, printObjects, shortId, type ListOptions } from '../../terminal/output.ts';
+import { action, addFormatOption, addListOptions, collect } from '../command.ts';
+import { addFilterOption, toQuery } from '../filters.ts';
+import { readBytes } from '../read-bytes.ts';
+import { registerRotate } from './rotate.ts';
+import { keyValues } from '../../flags/parse.ts';
+
+const FILTERS = ['name', 'id', 'label'];
+
+interface PayloadItem {
+  readonly id: string;
+  readonly spec: { readonly name: string };
+  readonly createdAtMs: number;
+  readonly updatedAtMs: number;
+}
+
+/** Registers `swarm secret` or `swarm config`, which share their subcommands. */
+export function registerPayload(program: Command, kind: 'secret' | 'config'): void {
+  const group = program.command(kind).description(`manage ${kind}s`);
+  group
+    .command('create <name> [file]')
+    .description(`create a ${kind} from a file, or from stdin if the file is - or omitted`)
+    .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
+    .option('--template-driver <golang|none>', 'render the content as a Go template for each task')
+    .action(
+      action<{ label?: string[]; templateDriver?: 'golang' | 'none' }>(
+        async ({ connection, options, args }) => {
+          const [name = '', file = '-'] = args;
+          const body = defined<BodyOf<'createConfig'>>({
+            name,
+            data: readBytes(file).toString('base64'),
+            labels: options.label && keyValues(options.label),
+            templating: options.templateDriver === 'golang' ? 'golang' : undefined,
+          });
+          const { item } = await connection.client.call(kind === 'secret' ? 'createSecret' : 'createConfig', {
+            body,
+          });
+          print(item.id);
+        },
+      ),
+    );
+  addListOptions(addFilterOption(group.command('ls').description(`list ${kind}s`), FILTERS)).action(
+    action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
+      const query = toQuery(options.filter, FILTERS);
+      const { items } = await connection.client.call(kind === 'secret' ? 'listSecrets' : 'listConfigs', {
+        query,
+      });
+      const nowMs = Date.now();
+      printList<PayloadItem>(
+        {
+          items,
+          header: ['ID', 'NAME', 'CREATED', 'UPDATED'],
+          row: (item) => [
+            shortId(item.id),
+            item.spec.name,
+            ago(item.createdAtMs, nowMs),
+            ago(item.updatedAtMs, nowMs),
+          ],
+          id: ({ id }) => id,
+        },
+        options,
+      );
+    }),
+  );
+  registerInspectAndRm(group, kind);
+  registerRotate(group, kind);
+  if (kind === 'secret') {
+    registerCompare(group);
+  }
+}
+
+function registerInspectAndRm(group: Command, kind: 'secret' | 'config'): void {
+  const inspect = group
+    .command('inspect <name...>')
+    .description(
+      kind === 'secret'
+        ? 'show detailed information on secrets, without their values'
+        : 'show detailed information on configs, with their data in base64',
+    );
+  addFormatOption(inspect).action(
+    action<ListOptions>(async ({ connection: { client }, options, args }) => {
+      printObjects(
+        await Promise.all(
+          args.map((name) =>
+            kind === 'secret'
+              ? client.call('getSecret', { params: { secret: name } })
+              : client.call('getConfig', { params: { config: name } }),
+          ),
+        ),
+        options,
+      );
+    }),
+  );
+  group
+    .command('rm <name...>')
+    .description(`remove ${kind}s that are not in use`)
+    .action(
+      action(async ({ connection: { client }, args }) => {
+        for (const name of args) {
+          await (kind === 'secret'
+            ? client.call('removeSecret', { params: { secret: name } })
+            : client.call('removeConfig', { params: { config: name } }));
+          print(name);
+        }
+      }),
+    );
+}
+
+/** Registers `swarm secret compare`. The manager compares the values, because a secret cannot be read back. */
+function registerCompare(group: Command): void {
+  group
+    .command('compare <name> [file]')
+    .description('compare a secret with a file, stdin or another secret; exit with code 1 if they differ')
+    .option('--with <name>', 'compare with another secret, or with a previous value such as db_password.1')
+    .action(
+      action<{ readonly with?: string }>(async ({ connection, options, args }) => {
+        const [name = '', file] = args;
+        const { with: other } = options;
+        if (other !== undefined && file !== undefined) {
+          throw new SwarmError('invalid_argument', 'a file and --with cannot be used together');
+        }
+        const { isEqual } = await connection.client.call('compareSecret', {
+          params: { secret: name },
+          body: other === undefined ? { data: readBytes(file ?? '-').toString('base64') } : { secret: other },
+        });
+        print(isEqual ? 'values match' : 'values differ');
+        process.exitCode = isEqual ? 0 : 1;
+      }),
+    );
+}

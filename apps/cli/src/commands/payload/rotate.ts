@@ -1,0 +1,101 @@
+import type { Command } from 'commander';
+
+import type { BodyOf, ResponseOf } from '@skep/contract';
+import { SwarmError } from '@skep/kernel';
+
+import type { Connection } from '../../connection/connection.ts';
+import { note, print } from '../../terminal/output.ts';
+import { action, collect } from '../command.ts';
+import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { readBytes } from '../read-bytes.ts';
+
+interface RotateFlags extends WaitFlags {
+  readonly service?: readonly string[];
+  readonly continue?: boolean;
+}
+
+type Rotated = Pick<ResponseOf<'rotateSecret'>, 'services' | 'outdatedServices'>;
+
+/** Registers `swarm secret rotate` or `swarm config rotate`. */
+export function registerRotate(group: Command, kind: 'secret' | 'config'): void {
+  const command = group
+    .command('rotate <name> [file]')
+    .description(`replace the value of a ${kind} from a file or stdin, and update its services one at a time`)
+    .option('--service <name>', 'update only this service (repeatable)', collect)
+    .option('--continue', 'resume a rotation: update the services that still use a previous value');
+  addWaitFlags(command, 'for each service before updating the next').action(
+    action<RotateFlags>(async ({ connection, options, args }) => {
+      const [name = '', file] = args;
+      if (options.continue === true && file !== undefined) {
+        throw new SwarmError(
+          'invalid_argument',
+          '--continue cannot be used with a file, because it does not set a new value',
+        );
+      }
+      const rotate = (body: BodyOf<'rotateSecret'>): Promise<Rotated> =>
+        requestRotation(connection, { kind, name, body });
+      const data = options.continue === true ? undefined : readBytes(file ?? '-').toString('base64');
+      const outdated =
+        data === undefined ? undefined : (await rotate({ data })).outdatedServices.map((each) => each.name);
+      if (data !== undefined) {
+        print(name);
+      }
+      const services = options.service ?? outdated ?? (await findOutdatedServices(connection, kind, name));
+      await updateSequentially(services, async (service) => {
+        const { services: updated } = await rotate({ services: [service] });
+        await waitForConvergence(connection, updated, options);
+      });
+    }),
+  );
+}
+
+/** Stops at the first service that fails with the new value, so that the others keep the old one. */
+async function updateSequentially(
+  services: readonly string[],
+  update: (service: string) => Promise<void>,
+): Promise<void> {
+  for (const [index, service] of services.entries()) {
+    try {
+      await update(service);
+    } catch (error) {
+      const rest = services.slice(index + 1);
+      if (rest.length > 0) {
+        note(
+          `these services still use the previous value: ${rest.join(', ')}; use --continue to update them`,
+        );
+      }
+      throw error;
+    }
+  }
+}
+
+function requestRotation(
+  { client }: Connection,
+  {
+    kind,
+    name,
+    body,
+  }: { readonly kind: 'secret' | 'config'; readonly name: string; readonly body: BodyOf<'rotateSecret'> },
+): Promise<Rotated> {
+  return kind === 'secret'
+    ? client.call('rotateSecret', { params: { secret: name }, body })
+    : client.call('rotateConfig', { params: { config: name }, body });
+}
+
+/** Returns the services that use a previous value. */
+async function findOutdatedServices(
+  { client }: Connection,
+  kind: 'secret' | 'config',
+  name: string,
+): Promise<readonly string[]> {
+  const query = { label: [`skep.former=${name}`], limit: 1000 };
+  const { items } = await client.call(kind === 'secret' ? 'listSecrets' : 'listConfigs', { query });
+  const previousIds = new Set(items.map(({ id }) => id));
+  const { items: services } = await client.call('listServices', { query: { limit: 10_000 } });
+  return services.flatMap(({ spec }) => {
+    const { secrets = [], configs = [] } = spec.task.container;
+    const ids =
+      kind === 'secret' ? secrets.map((each) => each.secretId) : configs.map((each) => each.configId);
+    return ids.some((id) => previousIds.has(id)) ? [spec.name] : [];
+  });
+}

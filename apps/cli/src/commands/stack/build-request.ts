@@ -1,0 +1,107 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { relative, resolve } from 'node:path';
+import { Readable } from 'node:stream';
+
+import { isRemoteContext, type BuildRecipe, type StackBuild } from '@skep/compose';
+import { SwarmError, defined } from '@skep/kernel';
+
+import type { Connection } from '../../connection/connection.ts';
+import { openContext, withDockerfile, type BuildContext } from '../build/context.ts';
+import { isRemoteSource, parseAgents, parseContexts } from '../../flags/build.ts';
+import { openBuildSession, type SessionResources } from '../build/session.ts';
+import { buildQuery, type BuildLine } from '../build/build.ts';
+
+/** Converts the `build` section of a Compose service to the query string of `POST /build`. */
+function stackBuildQuery(
+  { images, tags, recipe }: StackBuild,
+  context: Pick<BuildContext, 'remote' | 'dockerfile'>,
+  resources: { readonly session?: string | undefined; readonly contexts: ReadonlyMap<string, string> },
+): string {
+  const { args, labels, target, platform, network, cacheFrom, extraHosts, noCache, pull } = recipe;
+  const flags = defined({
+    tag: [...images, ...tags],
+    buildArg: pairs(args),
+    label: pairs(labels),
+    ...{ target, platform, network, pull, cacheFrom },
+    addHost: [...extraHosts],
+    cache: !noCache,
+    session: resources.session,
+    buildContext: [...resources.contexts].map(([name, source]) => `${name}=${source}`),
+  });
+  const query = new URLSearchParams(buildQuery(flags, context));
+  for (const [name, value] of limits(recipe)) {
+    query.set(name, value);
+  }
+  return query.toString();
+}
+
+const pairs = (values: Readonly<Record<string, string>>): string[] =>
+  Object.entries(values).map(([name, value]) => `${name}=${value}`);
+
+function limits({ shmBytes, ulimits }: BuildRecipe): [string, string][] {
+  const entries = ulimits.map(({ name, soft, hard }) => ({ Name: name, Soft: soft, Hard: hard }));
+  return [
+    ...(shmBytes === undefined ? [] : [['shmsize', String(shmBytes)] satisfies [string, string]]),
+    ...(entries.length === 0 ? [] : [['ulimits', JSON.stringify(entries)] satisfies [string, string]]),
+  ];
+}
+
+/** Runs one build of a Compose file on the local engine, and yields its output. */
+export async function* sendBuild(
+  connection: Connection,
+  build: StackBuild,
+  folder: string,
+): AsyncGenerator<BuildLine, void, undefined> {
+  const resources = sessionResources(build.recipe, folder);
+  const session = await openBuildSession(connection, resources);
+  try {
+    const context = await openBuild(build, folder);
+    const query = stackBuildQuery(build, context, { session: session?.id, contexts: resources.contexts });
+    yield* (await connection.engineStream(`/build?${query}`, context.archive)) as AsyncIterable<BuildLine>;
+  } finally {
+    session?.close();
+  }
+}
+
+/** Resolves the secrets, SSH agents and named contexts of a build on this host. */
+function sessionResources({ contexts, ssh, secrets }: BuildRecipe, folder: string): SessionResources {
+  const resolvePath = (path: string): string => resolve(folder, path.replace(/^~(?=\/|$)/, homedir()));
+  const sources = Object.entries(contexts).map(
+    ([name, source]) => `${name}=${isRemoteSource(source) ? source : resolvePath(source)}`,
+  );
+  return {
+    secrets: new Map(
+      secrets.map((secret) => [
+        secret.id,
+        'text' in secret ? { text: secret.text } : { path: requireSecretFile(resolvePath(secret.file)) },
+      ]),
+    ),
+    agents: parseAgents(ssh, process.env),
+    contexts: parseContexts(sources),
+    output: undefined,
+  };
+}
+
+function requireSecretFile(path: string): string {
+  if (!existsSync(path)) {
+    throw new SwarmError('invalid_argument', `build secret file ${path} not found`);
+  }
+  return path;
+}
+
+/** Opens the build context. The Dockerfile may be inline or outside the context. */
+async function openBuild({ recipe }: StackBuild, folder: string): Promise<BuildContext> {
+  const { context, dockerfile, dockerfileText } = recipe;
+  if (isRemoteContext(context)) {
+    return { remote: context, ...(dockerfile === undefined ? {} : { dockerfile }) };
+  }
+  const directory = resolve(folder, context.replace(/^~(?=\/|$)/, homedir()));
+  if (dockerfileText !== undefined) {
+    return withDockerfile(directory, dockerfileText);
+  }
+  const path = dockerfile === undefined ? undefined : resolve(directory, dockerfile);
+  return path !== undefined && relative(directory, path).startsWith('..')
+    ? withDockerfile(directory, readFileSync(path))
+    : openContext(directory, path, Readable.from([]));
+}

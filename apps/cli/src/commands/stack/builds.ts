@@ -1,0 +1,214 @@
+import {
+  STACK_IMAGES,
+  formatBuiltImages,
+  parseBuiltImages,
+  type BuiltImages,
+  type StackBuild,
+} from '@skep/compose';
+import type { BodyOf } from '@skep/contract';
+import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
+
+import type { Connection } from '../../connection/connection.ts';
+import { sanitizeKeepingColors } from '../../terminal/sanitize.ts';
+import { note } from '../../terminal/output.ts';
+import { BuildSteps } from '../build/steps.ts';
+import { pinnedReference, type FindImage } from './pinned-reference.ts';
+import { sendBuild } from './build-request.ts';
+import { isLegacyBuildWarning } from './legacy-warnings.ts';
+import type { StackInput, StackText } from './input.ts';
+
+/** A step that takes longer is shown even though its cache status is unknown. */
+const REVEAL_AFTER_MS = 1000;
+
+interface Deploy {
+  readonly connection: Connection;
+  readonly stack: string;
+  readonly input: StackInput;
+}
+
+/**
+ * Builds the images of a stack and returns its source with their digests. Plans the deploy first, so that a blocker
+ * fails before the builds.
+ */
+export async function withBuiltImages(
+  deploy: Deploy,
+  planOptions: Pick<BodyOf<'planStack'>, 'prune' | 'reset'>,
+  isQuiet: boolean,
+): Promise<StackText> {
+  const { connection, stack, input } = deploy;
+  if (input.builds.length === 0) {
+    return withExistingImages(deploy);
+  }
+  assertEngine(connection, input.builds);
+  await preflight(deploy, planOptions);
+  const present = await deployedImages(connection, stack);
+  const find = localImageFinder(connection);
+  const built = new Map<string, string>();
+  for (const build of input.builds) {
+    const id = await runBuild(connection, build, { folder: input.folder, isQuiet });
+    const image = await find(id);
+    for (const name of build.images) {
+      const reference = image && (await pinnedReference(name, { image, present: present.get(name) }, find));
+      if (reference === undefined) {
+        throw new SwarmError(
+          'failed_precondition',
+          `this host does not report the digest of the built image ${name}; upgrade Skep on this host, then deploy again`,
+        );
+      }
+      built.set(name, reference);
+    }
+  }
+  return withImages(input, built);
+}
+
+/** Returns the source with the digests of existing images: local ones first, then those that the stack runs. */
+export async function withExistingImages({ connection, stack, input }: Deploy): Promise<StackText> {
+  const names = new Set(input.builtNames.values());
+  if (names.size === 0) {
+    return textOf(input);
+  }
+  const present = await deployedImages(connection, stack);
+  const find =
+    connection.target.kind === 'socket' ? localImageFinder(connection) : () => Promise.resolve(undefined);
+  const found = new Map<string, string>();
+  for (const name of names) {
+    const image = await find(name);
+    const deployed = present.get(name);
+    const reference =
+      image === undefined ? undefined : await pinnedReference(name, { image, present: deployed }, find);
+    const pinned = reference ?? deployed;
+    if (pinned !== undefined) {
+      found.set(name, pinned);
+    }
+  }
+  return withImages(input, found);
+}
+
+/** Prints the builds that a deploy would run. */
+export function printPlannedBuilds({ builds }: StackInput): void {
+  for (const { services, images, recipe } of builds) {
+    note(`a deploy will build ${services.join(', ')} from ${recipe.context}: ${images.join(', ')}`);
+  }
+}
+
+const textOf = ({ source, variables, files }: StackText): StackText => ({ source, variables, files });
+
+function withImages(input: StackText, images: BuiltImages): StackText {
+  const { [STACK_IMAGES]: _given, ...variables } = input.variables;
+  const text = formatBuiltImages(images);
+  return {
+    ...textOf(input),
+    variables: text === '' ? variables : { ...variables, [STACK_IMAGES]: text },
+  };
+}
+
+function assertEngine({ target }: Connection, builds: readonly StackBuild[]): void {
+  if (target.kind !== 'socket') {
+    const services = builds.flatMap((build) => build.services).join(', ');
+    throw new SwarmError(
+      'failed_precondition',
+      `cannot build ${services} over a remote connection; run the command on a node, without --host and --context, or build and push the images and deploy with --no-build`,
+    );
+  }
+}
+
+const PLACEHOLDER_DIGEST = `sha256:${'0'.repeat(64)}`;
+
+/**
+ * Plans the deploy with placeholder digests. @throws SwarmError for a blocker, or if the managers are too old to run
+ * built images.
+ */
+async function preflight({ connection, stack, input }: Deploy, planOptions: object): Promise<void> {
+  const names = [...new Set(input.builtNames.values())];
+  const text = withImages(input, new Map(names.map((name) => [name, `${name}@${PLACEHOLDER_DIGEST}`])));
+  const { blockers, warnings } = await connection.client.call('planStack', {
+    params: { stack },
+    body: { ...text, ...planOptions },
+  });
+  if (blockers.length > 0) {
+    throw new SwarmError('failed_precondition', blockers.map(({ message }) => message).join('\n'));
+  }
+  if (warnings.some(isLegacyBuildWarning)) {
+    throw new SwarmError(
+      'failed_precondition',
+      'the managers are too old to run locally built images; upgrade them, or push the images and deploy with --no-build',
+    );
+  }
+}
+
+/** Returns the digest references that the stack's services run, by image name. */
+async function deployedImages({ client }: Connection, stack: string): Promise<BuiltImages> {
+  const { items } = await client.call('listServices', { query: { stack } });
+  return parseBuiltImages(items.map(({ spec }) => spec.task.container.image).join(' '));
+}
+
+interface InspectedImage {
+  readonly Id: string;
+  readonly RepoDigests: readonly string[];
+  readonly Descriptor?: { readonly digest: string };
+}
+
+function localImageFinder(connection: Connection): FindImage {
+  return async (reference) => {
+    try {
+      const path = `/images/${reference}/json?manifests=1`;
+      const { Id, RepoDigests, Descriptor } = (await connection.engine('GET', path)) as InspectedImage;
+      return { id: Id, manifest: Descriptor?.digest, digests: RepoDigests };
+    } catch (error) {
+      if (isSwarmError(error, 'not_found')) {
+        return undefined;
+      }
+      throw error;
+    }
+  };
+}
+
+/** Runs a build and returns the image ID. @throws SwarmError that names the service. */
+async function runBuild(
+  connection: Connection,
+  build: StackBuild,
+  { folder, isQuiet }: { readonly folder: string; readonly isQuiet: boolean },
+): Promise<string> {
+  const title = `${build.services.join(', ')} (${build.images.join(', ')})`;
+  const steps = new BuildSteps({ isQuiet });
+  const write = (text: string): void => {
+    process.stderr.write(process.stderr.isTTY ? sanitizeKeepingColors(text) : text);
+  };
+  if (!isQuiet) {
+    note(`building ${title}`);
+  }
+  let timer: NodeJS.Timeout | undefined;
+  try {
+    let id = '';
+    for await (const line of sendBuild(connection, build, folder)) {
+      clearTimeout(timer);
+      if (line.errorDetail !== undefined) {
+        throw new SwarmError('failed_precondition', line.errorDetail.message);
+      }
+      id = line.aux?.ID ?? id;
+      write(steps.take(line.stream ?? ''));
+      if (!isQuiet && !steps.isShown) {
+        timer = setTimeout(() => {
+          write(steps.reveal());
+        }, REVEAL_AFTER_MS);
+      }
+    }
+    if (id === '') {
+      throw new SwarmError('unavailable', 'the build ended without an image or an error');
+    }
+    if (!isQuiet && !steps.isShown) {
+      note('  up to date: all steps are cached');
+    }
+    return id;
+  } catch (error) {
+    write(steps.isShown ? '' : steps.reveal());
+    const code = isSwarmError(error) ? error.code : 'failed_precondition';
+    throw new SwarmError(
+      code,
+      `failed to build ${build.services.join(', ')}, so nothing was deployed: ${errorMessage(error)}`,
+      { cause: error },
+    );
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,262 @@
+import type { Command } from 'commander';
+
+import { describeUnset, parseEnvFile } from '@skep/compose';
+import type { BodyOf, StackGitDeployed, StackGitView } from '@skep/contract';
+import { SwarmError, defined, formatDurationMs, parseDurationMs } from '@skep/kernel';
+
+import type { Connection } from '../../connection/connection.ts';
+import { ago, note, print, printJson } from '../../terminal/output.ts';
+import { action, collect } from '../command.ts';
+import { variablesFromFlags, readText, type FileOptions } from './input.ts';
+import { renderPlan } from './plan.ts';
+
+/** The flags that locate a stack's Compose files in a Git repository. */
+export interface GitOptions {
+  readonly git?: string;
+  readonly path?: readonly string[];
+  readonly ref?: string;
+  readonly gitSecret?: string;
+  readonly pollInterval?: string;
+  readonly webhook?: boolean;
+}
+
+interface ChangeOptions extends Omit<GitOptions, 'pollInterval' | 'gitSecret'> {
+  /** False for `--no-poll-interval`. */
+  readonly pollInterval?: string | false;
+  readonly gitSecret?: string | false;
+  readonly sync?: boolean;
+  readonly reset?: boolean;
+  readonly stop?: boolean;
+  readonly forgetHostKey?: boolean;
+  readonly json?: boolean;
+}
+
+type Changes = BodyOf<'updateStackGit'>;
+
+/** Adds the Git source flags of `stack deploy` and `stack plan`. */
+export function addGitOptions(command: Command): Command {
+  return command
+    .option(
+      '--git <repository>',
+      'read the Compose files from a Git repository: https://... or git@host:path',
+    )
+    .option('--path <path>', 'with --git: Compose file in the repository (repeatable)', collect)
+    .option('--ref <name>', 'with --git: branch, tag or commit (default: the default branch)')
+    .option('--git-secret <name>', 'with --git: secret that contains user:token, a token or an SSH key');
+}
+
+export function addSyncOptions(command: Command): Command {
+  return command
+    .option(
+      '--poll-interval <duration>',
+      'with --git: check for new commits at this interval and deploy them, such as 5m',
+    )
+    .option('--webhook', 'with --git: create a webhook that deploys each push, and print its URL and secret');
+}
+
+/** Converts flags to a Git source, or returns undefined without `--git`. @throws SwarmError for conflicting flags. */
+export function parseGitSource(
+  options: GitOptions & FileOptions & { message?: string },
+): BodyOf<'planStackGit'> | undefined {
+  const { git, path, ref, gitSecret, pollInterval, webhook, composeFile, message, build } = options;
+  if (git === undefined) {
+    if ([path, ref, gitSecret, pollInterval, webhook].some((flag) => flag !== undefined)) {
+      throw new SwarmError(
+        'invalid_argument',
+        '--path, --ref, --git-secret, --poll-interval and --webhook require --git; to change the Git sync of a stack, use "swarm stack git"',
+      );
+    }
+    return undefined;
+  }
+  if (composeFile !== undefined) {
+    const message = '-c cannot be used with --git; use --path to select files in the repository';
+    throw new SwarmError('invalid_argument', message);
+  }
+  if (build === true) {
+    const message =
+      '--build cannot be used with --git, because managers do not build images; clone the repository and deploy with -c';
+    throw new SwarmError('invalid_argument', message);
+  }
+  if (message !== undefined) {
+    throw new SwarmError(
+      'invalid_argument',
+      '--message cannot be used with --git, because the commit provides the deploy message',
+    );
+  }
+  const variables = explicitVariables(options);
+  return defined({
+    address: git,
+    paths: path === undefined ? undefined : [...path],
+    ref,
+    secret: gitSecret,
+    variables: Object.keys(variables).length === 0 ? undefined : variables,
+  });
+}
+
+/** Returns only the variables that flags set, because this host's environment is not available to later syncs. */
+function explicitVariables(options: FileOptions): Record<string, string> {
+  const variables: Record<string, string> = {};
+  for (const file of options.envFile ?? []) {
+    const { values, unset } = parseEnvFile(readText(file), { valueOf: (key) => process.env[key] });
+    if (unset.length > 0) {
+      note(`warning: ${describeUnset(file, unset)}`);
+    }
+    Object.assign(variables, Object.fromEntries(values));
+  }
+  return { ...variables, ...variablesFromFlags(options) };
+}
+
+/** Converts flags to the auto-sync settings. */
+export function parseSyncOptions({
+  pollInterval,
+  webhook,
+}: GitOptions): Pick<BodyOf<'deployStackGit'>, 'pollIntervalMs' | 'webhook'> {
+  return defined({
+    pollIntervalMs: pollInterval === undefined ? undefined : parsePollInterval(pollInterval),
+    webhook,
+  });
+}
+
+/** Deploys a stack from a repository and sets up its Git sync. */
+export async function deployFromGit(
+  { client }: Connection,
+  stack: string,
+  body: BodyOf<'deployStackGit'>,
+): Promise<void> {
+  printDeployed(await client.call('deployStackGit', { params: { stack }, body }));
+}
+
+function printDeployed({ item, plan, webhook }: StackGitDeployed): void {
+  if (plan !== undefined) {
+    print(renderPlan(plan));
+  }
+  print(`commit ${commitOf(item)}`);
+  if (webhook !== undefined) {
+    print(`webhook: ${webhook.url}\nsecret:  ${webhook.secret}`);
+    note(
+      'The secret is shown only once. If the managers are behind a proxy, use the host of the proxy in the URL.',
+    );
+  }
+}
+
+/** Registers `swarm stack git`. */
+export function registerGit(stack: Command): void {
+  stack
+    .command('git <stack>')
+    .description('show or change the Git sync of a stack')
+    .option('--sync', 'check the repository now and deploy new commits')
+    .option('--reset', 'sync now and revert drift')
+    .option('--poll-interval <duration>', 'check for new commits at this interval, such as 5m')
+    .option('--no-poll-interval', 'disable polling')
+    .option('--ref <name>', 'set the branch, tag or commit')
+    .option('--path <path>', 'set the Compose files in the repository (repeatable)', collect)
+    .option('--git-secret <name>', 'set the secret that contains the Git credentials')
+    .option('--no-git-secret', 'access the repository without credentials')
+    .option('--webhook', 'create a webhook, or rotate the secret of the existing webhook')
+    .option('--no-webhook', 'remove the webhook')
+    .option('--forget-host-key', 'discard the stored SSH host key and trust the current key of the server')
+    .option('--stop', 'stop syncing; the stack keeps running')
+    .option('--json', 'print the Git sync status as JSON')
+    .action(
+      action<ChangeOptions>(async ({ connection: { client }, options, args }) => {
+        const params = { stack: args[0] ?? '' };
+        const changes = parseGitChanges(options);
+        if (options.stop === true) {
+          await client.call('removeStackGit', { params });
+          print(`Git sync stopped for ${params.stack}. The stack is unchanged.`);
+          return;
+        }
+        if (Object.keys(changes).length > 0) {
+          printDeployed(await client.call('updateStackGit', { params, body: changes }));
+        }
+        const { sync, reset } = options;
+        if (sync === true || reset === true) {
+          // Not syncStackGit: managers of 0.2.0 do not have it.
+          printDeployed(await client.call('lookAtStackGit', { params, body: defined({ reset }) }));
+        } else if (Object.keys(changes).length === 0) {
+          const { git } = await client.call('getStackGit', { params });
+          if (options.json === true) {
+            printJson(git);
+          } else {
+            print(git === null ? noSyncMessage(params.stack) : describeGit(git, Date.now()));
+          }
+        }
+      }),
+    );
+}
+
+function noSyncMessage(stack: string): string {
+  return `Stack ${stack} has no Git sync. To set it up, run "swarm stack deploy --git URL ${stack}".`;
+}
+
+/** Converts the flags of `swarm stack git` to a patch. */
+export function parseGitChanges(options: ChangeOptions): Changes {
+  const { pollInterval, ref, path, gitSecret, webhook, forgetHostKey } = options;
+  return defined({
+    pollIntervalMs:
+      pollInterval === undefined
+        ? undefined
+        : pollInterval === false
+          ? null
+          : parsePollInterval(pollInterval),
+    ref,
+    paths: path === undefined ? undefined : [...path],
+    secret: gitSecret === false ? null : gitSecret,
+    webhook,
+    forgetHostKey,
+  });
+}
+
+function parsePollInterval(text: string): number {
+  const parsed = parseDurationMs(text);
+  if (!parsed.ok || parsed.value < 60_000) {
+    throw new SwarmError(
+      'invalid_argument',
+      `--poll-interval "${text}" must be a duration of at least 1m, such as 5m`,
+    );
+  }
+  return parsed.value;
+}
+
+/** Describes the source, progress and last error of a Git sync. */
+export function describeGit(git: StackGitView, nowMs: number): string {
+  const lastPoll =
+    git.lastPollAtMs === undefined ? 'none since the last leader change' : ago(git.lastPollAtMs, nowMs);
+  const next =
+    git.nextPollAtMs === undefined
+      ? ''
+      : `, next in ${formatDurationMs(Math.max(1000, git.nextPollAtMs - nowMs))}`;
+  const interval =
+    git.pollIntervalMs === undefined ? undefined : `every ${formatDurationMs(git.pollIntervalMs)}`;
+  const lines: readonly (readonly [string, string | undefined])[] = [
+    ['repository', git.address],
+    ['ref', git.ref ?? 'default branch'],
+    ['files', git.paths.join(', ')],
+    ['commit', `${commitOf(git)}, deployed ${ago(git.deployedAtMs, nowMs)}`],
+    [
+      'auto-sync',
+      [interval, git.webhook && 'on webhook'].filter((trigger) => trigger !== undefined).join(' and ') ||
+        'off',
+    ],
+    ['last check', `${lastPoll}${next}`],
+    ['webhook', git.webhook?.path],
+    ['secret', git.secret],
+    ['variables', git.variables.length === 0 ? undefined : git.variables.join(', ')],
+    ['host keys', git.hostKeys?.join(', ')],
+    ['set up by', `${git.setBy}, ${ago(git.setAtMs, nowMs)}`],
+    ['error', git.error && `${git.error.message} (for ${formatDurationMs(nowMs - git.error.sinceMs)})`],
+    [
+      'note',
+      git.isReplaced
+        ? 'the stack was deployed from another source; the next commit or --sync replaces that deploy'
+        : undefined,
+    ],
+  ];
+  return lines
+    .flatMap(([title, text]) => (text === undefined ? [] : [`${`${title}:`.padEnd(12)}${text}`]))
+    .join('\n');
+}
+
+function commitOf({ commit }: Pick<StackGitView, 'commit'>): string {
+  return `${commit.id.slice(0, 7)} ${commit.subject}`;
+}

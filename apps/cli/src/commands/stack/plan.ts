@@ -1,0 +1,78 @@
+import { mergeServices, locateInTexts, type NamedText } from '@skep/compose';
+import type { FieldProblem, Plan, PlanAction } from '@skep/contract';
+
+import { note } from '../../terminal/output.ts';
+import { isLegacyBuildWarning } from './legacy-warnings.ts';
+
+/** A Compose warning that the CLI reports itself, with its file and line. */
+export interface LocalWarning extends Pick<FieldProblem, 'path' | 'message'> {
+  /** The line to print after the plan, whose warnings about data are more important. */
+  readonly deferred?: string;
+}
+
+export function printDeferred(warnings: readonly LocalWarning[]): void {
+  for (const line of warnings.flatMap(({ deferred }) => deferred ?? [])) {
+    note(line);
+  }
+}
+
+const SIGNS = { create: '+', update: '~', replace: '±', remove: '−', keep: '=' } as const;
+
+/**
+ * Renders a plan: one line per object with its changed fields, then the drift that is kept. Omits the managers'
+ * warnings that duplicate `localWarnings`.
+ */
+export function renderPlan(
+  plan: Plan,
+  localWarnings: readonly LocalWarning[] = [],
+  texts: readonly NamedText[] = [],
+): string {
+  const isReported = ({ path, message }: LocalWarning): boolean =>
+    localWarnings.some((warning) => warning.path === path && warning.message === message) ||
+    // The manager lists only the images that are not built yet, so its message can differ.
+    (isLegacyBuildWarning({ path, message }) && localWarnings.some(isLegacyBuildWarning));
+  const located = ({ line, message }: FieldProblem): string => {
+    const location = line === undefined || texts.length === 0 ? undefined : locateInTexts(texts, line);
+    return location === undefined ? message : `${message} (${location.name}:${String(location.line)})`;
+  };
+  const warnings = plan.warnings.filter((warning) => !isReported(warning)).map(({ message }) => message);
+  const unchanged = plan.blockers.length === 0 ? ['nothing to change'] : [];
+  const changed = plan.actions.filter(({ op }) => op !== 'keep').flatMap(renderAction);
+  const { tasksStarted, tasksRestarted, tasksStopped } = plan.impact;
+  return [
+    ...changed,
+    ...(changed.length === 0
+      ? unchanged
+      : [
+          `tasks: ${String(tasksStarted)} started, ${String(tasksRestarted)} restarted, ${String(tasksStopped)} stopped`,
+        ]),
+    ...renderDrift(plan.actions),
+    ...mergeServices(warnings).map((message) => `warning: ${message}`),
+    ...mergeServices(plan.blockers.map(located)).map((message) => `blocked: ${message}`),
+  ].join('\n');
+}
+
+function renderAction({ op, kind, name, changes }: PlanAction): string[] {
+  const shown = op === 'update' ? changes : [];
+  return [
+    `${SIGNS[op]} ${op} ${kind} ${name}`,
+    ...shown.map(({ path, before, after }) => `    ${path}: ${formatValue(before)} → ${formatValue(after)}`),
+  ];
+}
+
+function renderDrift(actions: readonly PlanAction[]): string[] {
+  const lines = actions.flatMap(({ name, drift = [] }) =>
+    drift.map(
+      ({ path, before, after }) =>
+        `    ${name} ${path}: ${formatValue(before)} (Compose file: ${formatValue(after)})`,
+    ),
+  );
+  return lines.length === 0
+    ? []
+    : ['drift since the last deploy is kept (use --reset to revert it):', ...lines];
+}
+
+function formatValue(value: unknown): string {
+  const text = value === undefined ? '(none)' : JSON.stringify(value);
+  return text.length > 60 ? `${text.slice(0, 59)}…` : text;
+}

@@ -1,0 +1,350 @@
+import type { Command } from 'commander';
+
+import type { Plan, ServiceView, StackRevisionView, StackView } from '@skep/contract';
+import { SwarmError, defined } from '@skep/kernel';
+
+import { ago, print, printRaw, printJson, printList, type ListOptions } from '../../terminal/output.ts';
+import { action, addListOptions, collect } from '../command.ts';
+import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
+import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { registerLogs } from '../task/logs.ts';
+import { serviceNotes, printServices } from '../service/service.ts';
+import {
+  deployFromGit,
+  parseSyncOptions,
+  parseGitSource,
+  registerGit,
+  addSyncOptions,
+  addGitOptions,
+  type GitOptions,
+} from './git.ts';
+import { printPlannedBuilds, withBuiltImages, withExistingImages } from './builds.ts';
+import { readInput, type FileOptions, type StackInput } from './input.ts';
+import { printDeferred, renderPlan } from './plan.ts';
+import {
+  readTemplate,
+  printGeneratedPasswords,
+  type TemplateInput,
+  type TemplateOptions,
+} from './template.ts';
+import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
+import { noteRemainingVolumes } from '../volume/placements.ts';
+
+interface PlanOptions extends FileOptions, GitOptions, TemplateOptions {
+  readonly prune?: boolean;
+  readonly reset?: boolean;
+}
+
+interface DeployOptions extends PlanOptions, WaitFlags {
+  readonly message?: string;
+}
+
+const REVISIONS_MAX = 100;
+
+/** Registers `swarm stack`. */
+export function registerStack(program: Command): void {
+  const stack = program.command('stack').description('manage stacks');
+  registerDeployAndPlan(stack);
+  registerRollback(stack);
+  registerLists(stack);
+  registerRevisions(stack);
+  registerGit(stack);
+  registerLogs(stack, 'stack');
+  const rm = stack.command('rm <stack...>').description('remove stacks and keep their volumes');
+  addWaitFlags(rm, 'for the tasks to stop').action(
+    action<WaitFlags>(async ({ connection, options, args }) => {
+      const removed: ServiceView[] = [];
+      const names: string[] = [];
+      try {
+        for (const name of args) {
+          const { items } = await connection.client.call('listServices', { query: { stack: name } });
+          await connection.client.call('removeStack', { params: { stack: name } });
+          removed.push(...items);
+          names.push(name);
+          print(name);
+        }
+      } finally {
+        // If a name is invalid, wait for the stacks before it and then report the error.
+        if (removed.length > 0) {
+          const tasks = tasksOfRemoved(connection, removed);
+          await waitForTasksToStop(connection, { what: names.join(', '), tasks, isRemoval: true }, options);
+          await noteRemainingVolumes(connection.client, removed);
+        }
+      }
+    }),
+  );
+}
+
+const RESET_HELP = 'revert drift: undo changes made outside the Compose file since the last deploy';
+
+function addFileOptions(command: Command): Command {
+  return command
+    .option(
+      '-c, --compose-file <path>',
+      'Compose file, or - for stdin; later files override earlier ones (repeatable; default: COMPOSE_FILE, or compose.yaml and compose.override.yaml)',
+      collect,
+    )
+    .option('--template <name>', 'use an application template instead of a file (see "swarm template ls")')
+    .option(
+      '-e, --env <name=value>',
+      'set a variable for interpolation; overrides the environment (repeatable)',
+      collect,
+    )
+    .option(
+      '--env-file <path>',
+      'read variables from a file (repeatable; default: .env in the directory of the Compose file)',
+      collect,
+    )
+    .option('--profile <name>', 'enable a Compose profile (repeatable)', collect)
+    .option('--build', 'build the images of services that have a build section, on this host (default)')
+    .option('--no-build', 'use existing images instead of building')
+    .option('--no-prune', 'keep services that are no longer in the Compose file')
+    .option('--reset', RESET_HELP);
+}
+
+/**
+ * The options that a plan and its deploy share. Defaults are omitted, because older managers do not know these fields.
+ */
+function planOptions({ prune, reset }: PlanOptions): { prune?: false; reset?: true } {
+  return { ...(prune === false ? { prune } : {}), ...(reset === true ? { reset } : {}) };
+}
+
+/** Reads the Compose source and its variables from a template or from files. */
+function inputOf(name: string, options: PlanOptions, template: TemplateInput | undefined): StackInput {
+  return template === undefined
+    ? readInput(name, options)
+    : {
+        ...{ source: template.source, variables: template.variables, files: {} },
+        ...{ told: [], folder: '.', builds: [], builtNames: new Map() },
+      };
+}
+
+function registerDeployAndPlan(stack: Command): void {
+  for (const verb of ['plan', 'diff']) {
+    addGitOptions(
+      addFileOptions(
+        stack
+          .command(`${verb} <stack>`)
+          .description(
+            verb === 'plan'
+              ? 'preview the changes of a deploy'
+              : 'preview the changes of a deploy (same as "stack plan")',
+          ),
+      ),
+    ).action(
+      action<PlanOptions>(async ({ connection, options, args }) => {
+        const [name = ''] = args;
+        const params = { stack: name };
+        const template = await readTemplate(connection, name, options);
+        const gitSource = parseGitSource(options);
+        if (gitSource !== undefined) {
+          const body = { ...gitSource, ...planOptions(options) };
+          printPlan(await connection.client.call('planStackGit', { params, body }));
+          return;
+        }
+        const input = inputOf(name, options, template);
+        printPlannedBuilds(input);
+        const text = await withExistingImages({ connection, stack: name, input });
+        const body = { ...text, ...planOptions(options) };
+        printPlan(await connection.client.call('planStack', { params, body }), input);
+      }),
+    );
+  }
+  const deploy = addSyncOptions(
+    addGitOptions(
+      addFileOptions(
+        stack
+          .command('deploy <stack>')
+          .description('create or update a stack from Compose files, a Git repository or a template'),
+      ),
+    ),
+  ).option('-m, --message <text>', 'deploy message for the stack history');
+  addWaitFlags(deploy, 'for the services to converge').action(
+    action<DeployOptions>(async ({ connection, options, args }) => {
+      const [name = ''] = args;
+      const template = await readTemplate(connection, name, options);
+      const gitSource = parseGitSource(options);
+      if (gitSource === undefined) {
+        const input = inputOf(name, options, template);
+        const deploy = { connection, stack: name, input };
+        const text = await withBuiltImages(deploy, planOptions(options), options.quiet === true);
+        const { plan } = await connection.client.call('deployStack', {
+          params: { stack: name },
+          body: {
+            ...text,
+            ...planOptions(options),
+            ...(options.message === undefined ? {} : { message: options.message }),
+          },
+        });
+        print(renderPlan(plan, input.told));
+        printDeferred(input.told);
+        if (template !== undefined) {
+          printGeneratedPasswords(template);
+        }
+      } else {
+        await deployFromGit(connection, name, {
+          ...gitSource,
+          ...planOptions(options),
+          ...parseSyncOptions(options),
+        });
+      }
+      const { items } = await connection.client.call('listServices', { query: { stack: name } });
+      await waitForConvergence(connection, items, options);
+    }),
+  );
+}
+
+interface RollbackOptions extends WaitFlags {
+  readonly revision?: string;
+  readonly dryRun?: boolean;
+  readonly message?: string;
+  readonly reset?: boolean;
+}
+
+function registerRollback(stack: Command): void {
+  const rollback = stack
+    .command('rollback <stack>')
+    .description('roll back a stack to an earlier revision')
+    .option(
+      '--revision <number>',
+      'revision, as listed by "swarm stack history" (default: the previous revision)',
+    )
+    .option('--dry-run', 'show the plan without applying it')
+    .option('-m, --message <text>', 'deploy message for the stack history')
+    .option('--reset', RESET_HELP);
+  addWaitFlags(rollback, 'for the services to converge').action(
+    action<RollbackOptions>(async ({ connection, options, args }) => {
+      const [name = ''] = args;
+      const { client } = connection;
+      const params = { stack: name };
+      const revision =
+        options.revision === undefined
+          ? revisionBefore(await client.call('getStack', { params }))
+          : parseRevision(options.revision);
+      const body = { revision, ...planOptions(options) };
+      if (options.dryRun === true) {
+        printPlan(await client.call('planStack', { params, body }));
+        return;
+      }
+      const { message } = options;
+      const { plan } = await client.call('deployStack', { params, body: defined({ ...body, message }) });
+      print(renderPlan(plan));
+      const { items } = await client.call('listServices', { query: { stack: name } });
+      await waitForConvergence(connection, items, options);
+    }),
+  );
+}
+
+function revisionBefore({ name, revision }: StackView): number {
+  if (revision === 1) {
+    throw new SwarmError('failed_precondition', `stack ${name} has no previous revision`);
+  }
+  return revision - 1;
+}
+
+function parseRevision(text: string): number {
+  const revision = Number(text);
+  if (!/^\d+$/.test(text) || revision < 1 || !Number.isSafeInteger(revision)) {
+    const message = `invalid --revision "${text}"; use a revision number from "swarm stack history"`;
+    throw new SwarmError('invalid_argument', message);
+  }
+  return revision;
+}
+
+function printPlan(plan: Plan, { told: warnings = [], texts }: Partial<StackInput> = {}): void {
+  print(renderPlan(plan, warnings, texts));
+  printDeferred(warnings);
+  process.exitCode = plan.blockers.length === 0 ? 0 : 2;
+}
+
+function registerLists(stack: Command): void {
+  addListOptions(stack.command('ls').description('list stacks'), 'names').action(
+    action<ListOptions>(async ({ connection, options }) => {
+      const { items } = await connection.client.call('listStacks', {});
+      const nowMs = Date.now();
+      printList<StackView>(
+        {
+          items,
+          header: ['NAME', 'SERVICES', 'TASKS', 'REVISION', 'DEPLOYED', 'BY'],
+          row: (item) => [
+            item.name,
+            String(item.services),
+            `${String(item.tasks.running)}/${String(item.tasks.desired)}`,
+            String(item.revision),
+            ago(item.updatedAtMs, nowMs),
+            item.deployedBy,
+          ],
+          id: ({ name }) => name,
+        },
+        options,
+      );
+    }),
+  );
+  addListOptions(stack.command('services <stack>').description('list the services of a stack')).action(
+    action<ListOptions>(async ({ connection, options, args }) => {
+      const { items } = await connection.client.call('listServices', { query: { stack: args[0] ?? '' } });
+      printServices(items, await serviceNotes(connection, items), options);
+    }),
+  );
+  addTaskListOptions(stack.command('ps <stack>').description('list the tasks of a stack')).action(
+    action<TaskListOptions>(({ connection, options, args }) =>
+      printTasks(connection, { stack: args[0] ?? '' }, options),
+    ),
+  );
+}
+
+function registerRevisions(stack: Command): void {
+  addListOptions(
+    stack.command('history <stack>').description('list the revisions of a stack'),
+    'revision numbers',
+  ).action(
+    action<ListOptions>(async ({ connection, options, args }) => {
+      const { items } = await connection.client.call('listStackRevisions', {
+        params: { stack: args[0] ?? '' },
+        query: { limit: REVISIONS_MAX },
+      });
+      const nowMs = Date.now();
+      printList<StackRevisionView>(
+        {
+          items,
+          header: ['REVISION', 'DEPLOYED', 'BY', 'MESSAGE'],
+          row: ({ revision, deployedAtMs, deployedBy, message }) => [
+            String(revision),
+            ago(deployedAtMs, nowMs),
+            deployedBy,
+            message ?? '',
+          ],
+          id: ({ revision }) => String(revision),
+        },
+        options,
+      );
+    }),
+  );
+  stack
+    .command('export <stack>')
+    .description('print the current state of a stack as a Compose file')
+    .action(
+      action(async ({ connection, args }) => {
+        const { source } = await connection.client.call('exportStack', { params: { stack: args[0] ?? '' } });
+        printRaw(source);
+      }),
+    );
+  stack
+    .command('config <stack>')
+    .description('print the Compose file that a stack was deployed from')
+    .option('--revision <number>', 'revision to print (default: the current revision)')
+    .option('--json', 'print the file and its deploy data as JSON')
+    .action(
+      action<{ revision?: string; json?: boolean }>(async ({ connection, options, args }) => {
+        const view = await connection.client.call('getStackSource', {
+          params: { stack: args[0] ?? '' },
+          query: options.revision === undefined ? {} : { revision: parseRevision(options.revision) },
+        });
+        if (options.json === true) {
+          printJson(view);
+        } else {
+          printRaw(view.source);
+        }
+      }),
+    );
+}

@@ -1,0 +1,160 @@
+import { randomBytes } from 'node:crypto';
+
+import { isCancel, text as askText } from '@clack/prompts';
+import type { Command } from 'commander';
+
+import { SwarmError, closest } from '@skep/kernel';
+import {
+  TEMPLATES,
+  defaultValues,
+  defaultDataNode,
+  missingParameters,
+  type TemplateParameter,
+  type Template,
+} from '@skep/templates';
+
+import type { Connection } from '../../connection/connection.ts';
+import { note, printRaw, printList, type ListOptions } from '../../terminal/output.ts';
+import { addListOptions } from '../command.ts';
+import { variablesFromFlags, type FileOptions } from './input.ts';
+
+export interface TemplateOptions {
+  readonly template?: string;
+}
+
+type Values = Readonly<Record<string, string>>;
+
+/** Registers `swarm template`. */
+export function registerTemplate(program: Command): void {
+  const template = program
+    .command('template')
+    .description('browse application templates for "swarm stack deploy --template"');
+  addListOptions(template.command('ls').description('list templates'), 'names').action(
+    (options: ListOptions) => {
+      printList<Template>(
+        {
+          items: TEMPLATES,
+          header: ['NAME', 'APPLICATION', 'DESCRIPTION'],
+          row: ({ name, title, about }) => [name, title, about.en],
+          id: ({ name }) => name,
+          // Template field of 0.2.0.
+          fields: ({ title }) => ({ Program: title }),
+        },
+        options,
+      );
+    },
+  );
+  template
+    .command('show <template>')
+    .description('print the Compose file and the parameters of a template')
+    .action((name: string) => {
+      printRaw(sourceWithParameters(findTemplate(name)));
+    });
+}
+
+export function findTemplate(name: string): Template {
+  const found = TEMPLATES.find((template) => template.name === name);
+  if (found === undefined) {
+    const similar = closest(
+      name,
+      TEMPLATES.map((template) => template.name),
+    );
+    const remedy = similar.length === 0 ? 'see "swarm template ls"' : `did you mean ${similar.join(' or ')}?`;
+    throw new SwarmError('not_found', `template "${name}" not found; ${remedy}`);
+  }
+  return found;
+}
+
+function sourceWithParameters({ about, questions, source }: Template): string {
+  const lines = questions.map(({ name, ask, kind, fallback, example }) => {
+    const value = fallback ?? (kind === 'secret' || kind === 'password' ? 'generated' : (example ?? ''));
+    return `#   ${name}: ${ask.en}${value === '' ? '' : ` (${value})`}`;
+  });
+  return `# ${about.en}\n${lines.join('\n')}\n${source}`;
+}
+
+export interface TemplateInput {
+  readonly source: string;
+  readonly variables: Record<string, string>;
+  /** One line for each password that was generated for this deploy. */
+  readonly told: readonly string[];
+}
+
+/**
+ * Resolves a template and its parameters, or returns undefined without `--template`. An existing stack keeps its values
+ * and secrets.
+ * @throws SwarmError for conflicting flags, and for missing parameters without a terminal.
+ */
+export async function readTemplate(
+  { client }: Connection,
+  stack: string,
+  options: TemplateOptions & FileOptions & { readonly git?: string },
+): Promise<TemplateInput | undefined> {
+  if (options.template === undefined) {
+    return undefined;
+  }
+  if (options.composeFile !== undefined || options.git !== undefined) {
+    throw new SwarmError('invalid_argument', '--template cannot be used with -c or --git');
+  }
+  const template = findTemplate(options.template);
+  const [nodes, stacks] = [await client.call('listNodes', {}), await client.call('listStacks', {})];
+  const exists = stacks.items.some(({ name }) => name === stack);
+  const current = exists
+    ? ((await client.call('getStackSource', { params: { stack } })).variables ?? {})
+    : {};
+  const defaults = defaultValues(template, { node: defaultDataNode(nodes.items), randomBytes });
+  const values = mergeParameters(template, {
+    made: defaults,
+    former: current,
+    given: variablesFromFlags(options),
+  });
+  const variables = { ...values, ...(await promptParameters(missingParameters(template, values))) };
+  const generatedPasswords = template.questions
+    .filter(({ name, kind }) => kind === 'password' && variables[name] === defaults[name])
+    .map(({ name, ask }) => `${ask.en}: ${variables[name] ?? ''}`);
+  return { source: template.source, variables, told: generatedPasswords };
+}
+
+/** Merges parameter values. Flags override the stack's current values, which override the defaults. */
+export function mergeParameters(
+  { questions }: Template,
+  {
+    made: defaults,
+    former: current,
+    given: flags,
+  }: { readonly made: Values; readonly former: Values; readonly given: Values },
+): Record<string, string> {
+  const names = new Set(questions.map(({ name }) => name));
+  const retained = Object.entries(current).filter(([name]) => names.has(name));
+  return { ...defaults, ...Object.fromEntries(retained), ...flags };
+}
+
+async function promptParameters(parameters: readonly TemplateParameter[]): Promise<Values> {
+  if (parameters.length > 0 && !process.stdin.isTTY) {
+    const lines = parameters.map(({ name, ask, example }) => `-e ${name}=${example ?? '...'}: ${ask.en}`);
+    throw new SwarmError(
+      'invalid_argument',
+      `required template parameters are missing:\n${lines.join('\n')}`,
+    );
+  }
+  const entries: [string, string][] = [];
+  for (const { name, ask, example } of parameters) {
+    const response = await askText({
+      message: ask.en,
+      ...(example === undefined ? {} : { placeholder: example }),
+      validate: (value) => ((value ?? '').trim() === '' ? 'a value is required' : undefined),
+    });
+    if (isCancel(response)) {
+      throw new SwarmError('cancelled', 'nothing was deployed');
+    }
+    entries.push([name, response.trim()]);
+  }
+  return Object.fromEntries(entries);
+}
+
+/** Prints generated passwords once, because a secret cannot be read back. */
+export function printGeneratedPasswords({ told: generatedPasswords }: TemplateInput): void {
+  generatedPasswords.forEach((line) => {
+    note(line);
+  });
+}

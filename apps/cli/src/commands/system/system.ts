@@ -1,0 +1,112 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import type { Command } from 'commander';
+
+import type { EventView } from '@skep/contract';
+import { SwarmError, errorMessage } from '@skep/kernel';
+import { describeEvent } from '@skep/reasons';
+
+import type { Connection } from '../../connection/connection.ts';
+import { hostInfo } from '../../connection/host-info.ts';
+import { sanitizeLine } from '../../terminal/sanitize.ts';
+import { print, printJson, printObject, type ListOptions } from '../../terminal/output.ts';
+import { action } from '../command.ts';
+import { terminalReader } from '../../terminal/locale.ts';
+import { VERSION } from '../../version.ts';
+import { runDoctor } from '../doctor/doctor.ts';
+import { registerTop } from './top.ts';
+
+interface EventsOptions {
+  readonly follow?: boolean;
+  readonly limit?: string;
+  readonly format?: string;
+}
+
+/** Registers `swarm events`, `top`, `version` and `doctor`. */
+export function registerSystem(program: Command): void {
+  addFormatFlag(
+    program
+      .command('events')
+      .description('show cluster events, oldest first')
+      .option('-f, --follow', 'follow new events')
+      .option('-n, --limit <count>', 'number of most recent events to show', '50'),
+    'table, json (one object per line), or a Go template',
+  ).action(action<EventsOptions>(({ connection, options }) => printEvents(connection, options)));
+  registerTop(program);
+  addFormatFlag(
+    program.command('version').description('show the client and server versions'),
+    'table, json, or a Go template',
+  ).action(action<ListOptions>(({ connection, options }) => printVersions(connection, options)));
+  program
+    .command('doctor')
+    .description('check the health of this host and the cluster; exit with code 1 if a check fails')
+    .action(action(({ connection }) => runDoctor(connection)));
+}
+
+function addFormatFlag(command: Command, formats: string): Command {
+  return command.option('--format <format>', `output format: ${formats}`, 'table');
+}
+
+async function printVersions(connection: Connection, { format = 'table' }: ListOptions): Promise<void> {
+  const server = await serverVersion(connection).catch((error: unknown) => ({ error: errorMessage(error) }));
+  const versions = { client: { version: VERSION }, server };
+  if (format !== 'table') {
+    printObject(versions, format);
+    return;
+  }
+  print(`Client: ${VERSION}`);
+  if ('error' in server) {
+    throw new SwarmError('unavailable', `cannot get the server version: ${server.error}`);
+  }
+  print(`Server: ${server.version} (${server.node})`);
+}
+
+/** Returns the version of the local swarmd, which need not be in a cluster, or of the manager in a remote context. */
+async function serverVersion(connection: Connection): Promise<{ version: string; node: string }> {
+  if (connection.target.kind === 'socket') {
+    const { version = '', hostname = '' } = await hostInfo(connection);
+    return { version, node: hostname };
+  }
+  const { build, node } = await connection.client.call('getHealth', {});
+  return { version: build, node: node.name };
+}
+
+async function printEvents(
+  connection: Connection,
+  { follow, limit = '50', format = 'table' }: EventsOptions,
+): Promise<void> {
+  let lastId = '';
+  for (;;) {
+    const count = lastId === '' ? Math.min(1000, Math.max(1, Number(limit))) : 1000;
+    const { items } = await connection.client.call('listEvents', { query: { limit: count } });
+    const fresh: typeof items = [];
+    for (const item of items) {
+      if (item.id === lastId) {
+        break;
+      }
+      fresh.push(item);
+    }
+    lastId = items[0]?.id ?? lastId;
+    for (const event of fresh.reverse()) {
+      printEvent(event, format);
+    }
+    if (follow !== true) {
+      return;
+    }
+    await delay(1000);
+  }
+}
+
+function printEvent(event: EventView, format: string): void {
+  if (format === 'json') {
+    printJson(event, 0);
+  } else if (format === 'table') {
+    const { atMs, severity, action: verb } = event;
+    const message = describeEvent(event, terminalReader(Date.now())) ?? event.message;
+    print(
+      `${new Date(atMs).toISOString()}  ${severity.padEnd(7)}  ${verb.padEnd(22)}  ${sanitizeLine(message)}`,
+    );
+  } else {
+    printObject(event, format);
+  }
+}

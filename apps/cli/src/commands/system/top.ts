@@ -1,0 +1,186 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import type { Command } from 'commander';
+
+import type { Client, NodeUsage } from '@skep/contract';
+import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
+
+import {
+  note,
+  print,
+  printList,
+  renderTable,
+  type ListOptions,
+  type Listing,
+} from '../../terminal/output.ts';
+import { action, addListOptions } from '../command.ts';
+import {
+  NODE_COLUMNS,
+  SERVICE_COLUMNS,
+  TASK_COLUMNS,
+  cellOf,
+  findColumn,
+  reservedPercent,
+  sortByColumn,
+  type Column,
+} from './top-columns.ts';
+import { showHistory } from './top-history.ts';
+
+const REFRESH_MS = 2_000;
+const TASKS_MAX = 1_000;
+/** ANSI sequences that redraw the screen in place. */
+const CURSOR_HOME = '\u001b[H';
+const CLEAR_BELOW = '\u001b[J';
+const CLEAR_LINE = '\u001b[K';
+
+interface TopOptions extends ListOptions {
+  readonly sort?: string;
+  readonly since?: string;
+  readonly stream: boolean;
+}
+
+/** Registers `swarm top`. */
+export function registerTop(program: Command): void {
+  addListOptions(
+    program
+      .command('top [nodes|services|tasks] [name...]')
+      .description('show live resource usage of nodes (default), services or tasks')
+      .option('--sort <column>', 'sort by a column, such as cpu or memory')
+      .option(
+        '--since <duration>',
+        'show the usage history for a period such as 24h, with recommended reservations',
+      )
+      .option('--no-stream', 'print once instead of refreshing'),
+    'names',
+  ).action(
+    action<TopOptions>(({ connection: { client }, options, args: [kind = 'nodes', ...names] }) => {
+      const { sort, since } = options;
+      return since === undefined
+        ? showTop(() => loadUsage(client, kind, { names, sort }), options)
+        : showHistory(client, kind, { names, sort, since }, options);
+    }),
+  );
+}
+
+async function showTop(read: () => Promise<UsageTable>, options: TopOptions): Promise<void> {
+  const { format = 'table', quiet, stream } = options;
+  const first = await read();
+  if (!stream || format !== 'table' || quiet === true || !process.stdout.isTTY) {
+    first.print(options);
+    return;
+  }
+  process.stdout.write('\u001b[2J');
+  for (let loaded = first, errorText = ''; ;) {
+    drawScreen(loaded.table(), errorText);
+    await delay(REFRESH_MS);
+    try {
+      loaded = await read();
+      errorText = '';
+    } catch (error: unknown) {
+      // An election may be in progress, so keep the last table on the screen.
+      errorText = errorMessage(error);
+    }
+  }
+}
+
+function drawScreen(table: string, errorText: string): void {
+  const { rows, columns } = process.stdout;
+  // A terminal may report a size of zero.
+  const lines = [...(errorText === '' ? [] : [errorText]), ...table.split('\n')].slice(0, (rows || 24) - 1);
+  process.stdout.write(CURSOR_HOME);
+  for (const line of lines) {
+    process.stdout.write(CLEAR_LINE);
+    print(line.slice(0, columns || 80));
+  }
+  process.stdout.write(CLEAR_BELOW);
+}
+
+/** A usage table of nodes, services or tasks. */
+export interface UsageTable {
+  readonly print: (options: ListOptions) => void;
+  readonly table: () => string;
+}
+
+interface UsageRequest {
+  readonly names: readonly string[];
+  readonly sort: string | undefined;
+}
+
+/** Fetches and sorts the requested usage. @throws SwarmError `invalid_argument` */
+export async function loadUsage(
+  client: Client,
+  kind: string,
+  { names, sort }: UsageRequest,
+): Promise<UsageTable> {
+  const query = names.length === 0 ? {} : { name: [...names] };
+  switch (kind) {
+    case 'nodes': {
+      const items = await readNodes(client, query);
+      return toUsageTable(sortByColumn(items, NODE_COLUMNS, sort ?? 'node'), NODE_COLUMNS, withLegacyFields);
+    }
+    case 'services': {
+      const { items } = await client.call('listServiceUsage', { query });
+      return toUsageTable(sortByColumn(items, SERVICE_COLUMNS, sort ?? 'cpu'), SERVICE_COLUMNS);
+    }
+    case 'tasks': {
+      const { figure } = findColumn(TASK_COLUMNS, sort ?? 'cpu');
+      const largest = figure === undefined ? {} : { sort: figure, limit: TASKS_MAX };
+      const { items } = await client.call('listTaskUsage', { query: { ...query, ...largest } });
+      return toUsageTable(sortByColumn(items, TASK_COLUMNS, sort ?? 'cpu'), TASK_COLUMNS);
+    }
+    default:
+      throw new SwarmError('invalid_argument', `swarm top "${kind}": use nodes, services or tasks`);
+  }
+}
+
+function toUsageTable<T extends { readonly name: string }>(
+  items: readonly T[],
+  columns: readonly Column<T>[],
+  toJson: (item: T) => T = (item) => item,
+): UsageTable {
+  const listing: Listing<T> = {
+    items: items.map(toJson),
+    header: columns.map(({ title }) => title),
+    row: (item) => columns.map((column) => cellOf(column, item)),
+    id: ({ name }) => name,
+  };
+  return {
+    print: (options) => {
+      printList(listing, options);
+    },
+    table: () => renderTable(listing.header, listing.items.map(listing.row)),
+  };
+}
+
+/** Adds the JSON fields of 0.1.0. */
+function withLegacyFields(item: NodeUsage): NodeUsage {
+  return Object.assign({ node: item.name, memoryReservedPercent: reservedPercent(item) }, item);
+}
+
+/** Falls back to reservations on a 0.1.0 manager, which reports no usage. */
+async function readNodes(client: Client, query: { readonly name?: string[] }): Promise<readonly NodeUsage[]> {
+  try {
+    return (await client.call('listNodeUsage', { query })).items;
+  } catch (error: unknown) {
+    if (!isSwarmError(error, 'not_found') && !isSwarmError(error, 'unimplemented')) {
+      throw error;
+    }
+    note(`node usage is unavailable until all managers are upgraded: ${errorMessage(error)}`);
+  }
+  const [nodes, tasks] = await Promise.all([
+    client.call('listNodes', { query }),
+    client.call('listTasks', { query: { state: ['running'], limit: 10_000 } }),
+  ]);
+  return nodes.items.map((node) => {
+    const nodeTasks = tasks.items.filter(({ nodeId }) => nodeId === node.id);
+    const reserved = nodeTasks.map(({ spec }) => spec.resources?.reservations?.memoryBytes ?? 0);
+    return {
+      id: node.id,
+      name: node.spec.name || (node.description?.hostname ?? node.id),
+      state: node.status.state,
+      tasks: nodeTasks.length,
+      memoryReservedBytes: reserved.reduce((sum, bytes) => sum + bytes, 0),
+      memoryTotalBytes: node.description?.resources.memoryBytes ?? 0,
+    };
+  });
+}

@@ -1,0 +1,44 @@
+import { SwarmError } from '@skep/kernel';
+import type { Task } from '@skep/model';
+
+import type { Connection } from '../../connection/connection.ts';
+
+/**
+ * Finds a task by ID, ID prefix, slot name (`web.1`) or service name (its first task).
+ * @throws SwarmError `not_found` if none matches.
+ */
+export async function findTask(
+  { client }: Connection,
+  name: string,
+  { isRunning }: { readonly isRunning: boolean },
+): Promise<Task> {
+  const { items } = await client.call('listTasks', {
+    query: { limit: 10_000, ...(isRunning ? { state: ['running' as const] } : {}) },
+  });
+  const found =
+    items.find(({ id }) => id === name) ??
+    items.find(({ id }) => name.length >= 4 && id.startsWith(name)) ??
+    items.find((task) => `${task.serviceName}.${String(task.slot)}` === name) ??
+    items.find(({ serviceName }) => serviceName === name);
+  if (found === undefined) {
+    const hint = (await scaleDownHint(client, name)) ?? '"swarm service ps" lists the tasks of a service';
+    throw new SwarmError('not_found', `no ${isRunning ? 'running ' : ''}task "${name}"; ${hint}`);
+  }
+  return found;
+}
+
+/** Explains a slot number beyond the replica count, or a task ID that no longer exists. */
+async function scaleDownHint(client: Connection['client'], name: string): Promise<string | undefined> {
+  const removed = 'scaling down removes tasks together with their logs';
+  const [, service, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
+  if (service === undefined) {
+    return /^[a-z\d]{12,}$/.test(name)
+      ? `${removed}, and so does the task history limit; "swarm service ps" lists the remaining tasks`
+      : undefined;
+  }
+  const { items } = await client.call('listServices', { query: { name: [service] } });
+  const mode = items.find(({ spec }) => spec.name === service)?.spec.mode;
+  return mode?.type === 'replicated' && Number(slot) > mode.replicas
+    ? `${service} is scaled to ${String(mode.replicas)}, and ${removed}`
+    : undefined;
+}

@@ -1,0 +1,192 @@
+import type { Command } from 'commander';
+
+import { allPages } from '@skep/contract';
+import { compareTaskStates, type Node, type Task } from '@skep/model';
+import { explainFinding, taskFacts, taskProblem, type NodeLookup, type Reader } from '@skep/reasons';
+
+import type { Connection } from '../../connection/connection.ts';
+import { ago, print, printList, printObjects, shortId, type ListOptions } from '../../terminal/output.ts';
+import { action, addFormatOption, addListOptions } from '../command.ts';
+import { terminalReader } from '../../terminal/locale.ts';
+import { lastLogLines } from '../../wait/last-lines.ts';
+import {
+  findCrashLoops,
+  slotName,
+  formatProblem,
+  type MessageContext,
+  type SlotProblem,
+} from '../../wait/slot-problems.ts';
+import { addFilterOption, toQuery } from '../filters.ts';
+import { imageTitle } from './image-title.ts';
+
+const FILTERS = ['desired-state', 'name', 'id', 'label', 'node', 'service'];
+/** Log lines are shown for this many crash loops, because the rest are usually alike. */
+const SHOWN_LOOPS_MAX = 3;
+
+export interface TaskListOptions extends ListOptions {
+  readonly filter?: readonly string[];
+  readonly trunc?: boolean;
+}
+
+export function addTaskListOptions(command: Command): Command {
+  return addListOptions(
+    addFilterOption(command, FILTERS).option('--no-trunc', 'show full IDs and raw errors'),
+  );
+}
+
+interface TaskQuery {
+  readonly service?: string[];
+  readonly node?: string[];
+  readonly stack?: string;
+}
+
+/** Prints tasks, newest first within each slot, with the error of those that are not running. */
+export async function printTasks(
+  connection: Connection,
+  query: TaskQuery,
+  options: TaskListOptions,
+): Promise<void> {
+  const isTruncated = options.trunc !== false;
+  const filters = toQuery(options.filter, FILTERS);
+  const { node: onNodes, service: ofServices, 'desired-state': states, ...others } = filters;
+  const [items, nodes] = await Promise.all([
+    allPages((paging) => connection.client.call('listTasks', { query: { ...query, ...others, ...paging } })),
+    allPages((paging) => connection.client.call('listNodes', { query: paging })),
+  ]);
+  const byId = new Map(nodes.map((node) => [node.id, node]));
+  const nodeById = (id: string): Node | undefined => byId.get(id);
+  const nodeOf = ({ nodeId = '' }: Task): string =>
+    nodeById(nodeId)?.description?.hostname ?? nodeById(nodeId)?.id ?? '';
+  const matches = (
+    filter: readonly string[] | undefined,
+    ...values: readonly (string | undefined)[]
+  ): boolean => filter === undefined || filter.some((text) => values.includes(text));
+  const tasks = items
+    .filter(
+      (task) =>
+        matches(onNodes, nodeOf(task), task.nodeId) &&
+        matches(ofServices, task.serviceName, task.serviceId) &&
+        (states === undefined || states.some((state) => isInState(task, state))),
+    )
+    .sort(bySlot);
+  const nowMs = Date.now();
+  const loops = findCrashLoops(tasks, nowMs);
+  // Scripts and --no-trunc get the engine's raw error.
+  const isRaw = !isTruncated || (options.format ?? 'table') !== 'table';
+  const reader = terminalReader(nowMs);
+  const errorOf = (task: Task): string =>
+    (isRaw ? undefined : describeProblem(task, { nodeOf: nodeById, nowMs, reader })) ?? task.status.err ?? '';
+  printList<Task>(
+    {
+      items: tasks,
+      header: ['ID', 'NAME', 'IMAGE', 'NODE', 'DESIRED STATE', 'CURRENT STATE', 'ERROR'],
+      row: (task) => [
+        isTruncated ? shortId(task.id) : task.id,
+        taskName(task, nodeOf(task)),
+        isRaw ? task.spec.container.image : imageTitle(task.spec.container.image),
+        nodeOf(task),
+        capitalize(task.desiredState),
+        `${capitalize(task.status.state)} ${ago(task.status.atMs, nowMs)}`,
+        errorOf(task),
+      ],
+      id: ({ id }) => (isTruncated ? shortId(id) : id),
+    },
+    options,
+  );
+  if (options.quiet !== true && (options.format ?? 'table') === 'table') {
+    await printCrashLoops(connection, loops.slice(0, SHOWN_LOOPS_MAX), { reader, nodeOf: nodeById });
+  }
+}
+
+/** Prints the restart count, start time and last log lines of each crash loop. */
+async function printCrashLoops(
+  connection: Connection,
+  loops: readonly SlotProblem[],
+  context: MessageContext,
+): Promise<void> {
+  for (const loop of loops) {
+    const lines = await lastLogLines(connection, loop.task);
+    print(`\n${formatProblem(loop, context)}`);
+    if (lines.length > 0) {
+      print(`  ${context.reader.texts.labels.lines}`);
+      lines.forEach((line) => print(`    ${line}`));
+    }
+  }
+}
+
+function taskName(task: Task, node: string): string {
+  return task.slot > 0 ? slotName(task) : `${task.serviceName}.${node === '' ? (task.nodeId ?? '') : node}`;
+}
+
+interface ProblemContext {
+  readonly nodeOf: NodeLookup;
+  readonly nowMs: number;
+  readonly reader: Reader;
+}
+
+/** Returns the headline of a task's problem. Crash loops are reported separately, below the table. */
+function describeProblem(
+  { loop: _loop, ...task }: Task,
+  { nodeOf, nowMs, reader }: ProblemContext,
+): string | undefined {
+  const finding = taskProblem(taskFacts(task), nodeOf, nowMs);
+  return finding === undefined ? undefined : explainFinding(finding, reader).headline;
+}
+
+function isInState(task: Task, state: string): boolean {
+  return state === 'running'
+    ? compareTaskStates(task.desiredState, 'running') <= 0
+    : task.desiredState === state;
+}
+
+function bySlot(a: Task, b: Task): number {
+  return a.serviceName < b.serviceName
+    ? -1
+    : a.serviceName > b.serviceName
+      ? 1
+      : a.slot - b.slot || b.createdAtMs - a.createdAtMs;
+}
+
+function capitalize(text: string): string {
+  return text.slice(0, 1).toUpperCase() + text.slice(1);
+}
+
+/** Registers `swarm task` and `swarm ps`. */
+export function registerTask(program: Command): void {
+  const task = program.command('task').description('list and inspect tasks');
+  addTaskListOptions(task.command('ls').description('list the tasks of the cluster')).action(
+    action<TaskListOptions>(({ connection, options }) => printTasks(connection, {}, options)),
+  );
+  addFormatOption(task.command('inspect <task...>').description('show detailed information on tasks')).action(
+    action<ListOptions>(async ({ connection, options, args }) => {
+      const tasks = args.map((id) => connection.client.call('getTask', { params: { task: id } }));
+      printObjects(await Promise.all(tasks), options);
+    }),
+  );
+  addTaskListOptions(
+    program
+      .command('ps [service...]')
+      .description('list the tasks of services (default: all tasks whose desired state is running)'),
+  ).action(
+    action<TaskListOptions>(async ({ connection, options, args }) => {
+      if (args.length > 0) {
+        await printServiceTasks(connection, args, options);
+        return;
+      }
+      const filter = options.filter ?? ['desired-state=running'];
+      await printTasks(connection, {}, { ...options, filter });
+    }),
+  );
+}
+
+/** @throws SwarmError `not_found` for an unknown service, which the task list would ignore. */
+export async function printServiceTasks(
+  connection: Connection,
+  services: readonly string[],
+  options: TaskListOptions,
+): Promise<void> {
+  for (const service of services) {
+    await connection.client.call('getService', { params: { service } });
+  }
+  await printTasks(connection, { service: [...services] }, options);
+}

@@ -1,0 +1,252 @@
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+
+import type { Node, Service, Task } from '@skep/model';
+
+import { terminalReader } from '../../terminal/locale.ts';
+
+const { connect } = vi.hoisted(() => ({ connect: vi.fn() }));
+vi.mock('../../connection/connection.ts', () => ({ connect, resolveTarget: () => ({}) }));
+
+const { createProgram } = await import('../../program.ts');
+const { createClient, API_PREFIX } = await import('@skep/contract');
+
+const meta = { version: 1, createdAtMs: 1, updatedAtMs: 1 };
+const service: Service = {
+  ...meta,
+  id: 'service-web',
+  spec: { name: 'web', task: { container: { image: 'web:1' } }, mode: { type: 'replicated', replicas: 1 } },
+  specVersion: 1,
+};
+const failed: Task = {
+  ...meta,
+  id: 'task-web-1',
+  serviceId: service.id,
+  serviceName: 'web',
+  slot: 1,
+  nodeId: 'node-1',
+  spec: service.spec.task,
+  specVersion: 1,
+  status: {
+    state: 'failed',
+    atMs: Date.now() - 180_000,
+    message: 'started',
+    err: 'task: non-zero exit (137): out of memory',
+    reason: { code: 'run.oom', params: { limit: '64 MiB' } },
+    container: { containerId: 'c1', exitCode: 137, oomKilled: true },
+  },
+  desiredState: 'running',
+  networks: [],
+};
+const node: Node = {
+  ...meta,
+  id: 'node-1',
+  spec: { role: 'worker', availability: 'active' },
+  status: { state: 'ready', addr: '10.0.0.1' },
+};
+
+/** A pending task whose constraint no node satisfies. */
+const waiting: Task = {
+  ...failed,
+  id: 'task-db-1',
+  serviceName: 'db',
+  serviceId: 'service-db',
+  nodeId: undefined,
+  status: {
+    state: 'pending',
+    atMs: Date.now() - 60_000,
+    message: '',
+    err: 'no suitable node (scheduling constraints not satisfied on 6 nodes)',
+    reason: { code: 'sched.constraint', params: { constraint: 'node.labels.disk==ssd' } },
+  },
+};
+const explained = {
+  name: 'db.1',
+  chain: [],
+  lines: [],
+  placement: {
+    nodes: [
+      { id: 'node-1', name: 'h1', reasons: ['Is drained.', 'Does not match node.labels.disk==ssd.'] },
+      ...['h2', 'h3', 'h4', 'h5', 'h6'].map((name) => ({
+        id: name,
+        name,
+        reasons: ['Does not match node.labels.disk==ssd.'],
+      })),
+    ],
+    change: "swarm service update --constraint-rm 'node.labels.disk==ssd' db",
+  },
+};
+
+const peer = (id: string, status: Partial<Node['status']> = {}): Node => ({
+  ...node,
+  id,
+  status: { state: 'ready', addr: '10.0.0.2', isDataPathProbed: true, ...status },
+});
+const running: Task = {
+  ...failed,
+  status: { state: 'running', atMs: 1, message: 'started' },
+  networks: [{ networkId: 'front', addresses: ['10.0.1.2/24'] }],
+};
+
+const raft = {
+  ...{ nodeId: 'node-1', leaderId: 'node-1', isLeader: true, term: 1, commitIndex: 1, appliedIndex: 1 },
+  ...{ disk: 'ok', members: [], summary: '', advice: [] },
+};
+
+let nodes = [node];
+let webTask = failed;
+let hasQuorum = true;
+let printed = '';
+/** Older managers lack the explain endpoint and return 404. */
+let canExplain = true;
+let requestedLanguage: string | undefined;
+
+beforeEach(() => {
+  printed = '';
+  canExplain = true;
+  [nodes, webTask, hasQuorum] = [[node], failed, true];
+  vi.stubEnv('LC_ALL', 'C');
+  vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
+    printed += String(text);
+    return true;
+  });
+});
+
+afterEach(() => {
+  vi.unstubAllEnvs();
+  vi.restoreAllMocks();
+});
+
+/** Responds as a manager with one service, one task and one node. */
+function respond(path: string): unknown {
+  const page = (items: readonly unknown[]) => ({ items, rev: 1 });
+  switch (path.slice(API_PREFIX.length).replace(/\?.*/, '')) {
+    case '/nodes':
+      return page(nodes);
+    case '/cluster/raft':
+      return { ...raft, hasQuorum };
+    case '/nodes/node-1':
+      return nodes[0];
+    case '/services/web':
+      return { ...service, tasks: { running: 0, desired: 1 } };
+    case '/tasks':
+      return page(path.includes('service=') ? [webTask] : [webTask, waiting]);
+    case '/tasks/task-db-1/explain':
+      return canExplain ? explained : undefined;
+    case '/logs':
+      return {
+        tasks: [{ id: failed.id, service: 'web', slot: 1, nodeId: 'node-1', node: 'node-1' }],
+        lines: [{ tsNs: '1000000', taskId: failed.id, stream: 'stdout', text: 'loading the cat' }],
+      };
+    default:
+      return undefined;
+  }
+}
+
+async function swarm(...args: string[]): Promise<string> {
+  connect.mockReturnValue({
+    client: createClient(({ path, headers }) => {
+      requestedLanguage = headers['accept-language'] ?? requestedLanguage;
+      const body = respond(path);
+      return Promise.resolve(
+        body === undefined
+          ? { status: 404, body: JSON.stringify({ status: 404, code: 'not_found', title: 'x', detail: 'x' }) }
+          : { status: 200, body: JSON.stringify(body) },
+      );
+    }),
+  });
+  await createProgram()
+    .exitOverride()
+    .parseAsync(['node', 'swarm', ...args]);
+  return printed;
+}
+
+describe('swarm why', () => {
+  test('reports the failure of a service with its age, remedy and last log lines', async () => {
+    const text = await swarm('why', 'web');
+    expect(text).toContain(
+      'web: Down, 0 of 1 running. Out of memory: the container exceeded its limit of 64 MiB.',
+    );
+    expect(text).toMatch(/Since +\d\d:\d\d \(3m/);
+    expect(text).toMatch(/Exit code +137, killed/);
+    expect(text).toMatch(/\n +swarm service update --limit-memory BYTES web\n/);
+    expect(text).toContain('loading the cat');
+  });
+  test('prints French in a French locale', async () => {
+    vi.stubEnv('LC_ALL', 'fr_FR.UTF-8');
+    expect(await swarm('why', 'web.1')).toMatch(/^web\.1: Mémoire insuffisante/);
+  });
+  test('reports a healthy node', async () => {
+    expect(await swarm('why', 'node-1')).toBe('node-1: No issues found.\n');
+  });
+  test.each(['node-1', 'web', 'web.1'])('reports a data path failure that affects %s', async (name) => {
+    const params = { peers: 'h1 (10.0.0.1)', peerIds: 'node-1', address: '10.0.0.2', port: '4789' };
+    const conditions = [{ kind: 'dataPathBlocked', params, sinceMs: 1 }];
+    [nodes, webTask] = [[peer('node-1'), peer('node-2', { conditions })], running];
+    expect(await swarm('why', name)).toContain('node-2 (10.0.0.2) receives no overlay traffic from h1');
+  });
+  test.each(['node-1', 'web'])('reports an unprobed data path of %s as not checked', async (name) => {
+    [nodes, webTask] = [[node, peer('node-2'), peer('node-3')], running];
+    expect(await swarm('why', name)).toMatch(/No failure found\.\n {2}Not checked: .* of node-1 /);
+  });
+  test('does not report healthy without a quorum', async () => {
+    hasQuorum = false;
+    expect(await swarm('why', 'node-1')).toContain('Not checked: the managers have no quorum');
+  });
+  test('does not report a starting task as healthy', async () => {
+    webTask = { ...running, status: { state: 'starting', atMs: Date.now(), message: '' } };
+    expect(await swarm('why', 'web.1')).toContain('(state: starting)');
+    expect(await swarm('why', 'web')).toContain('web: Down, 0 of 1 running.');
+  });
+  test('prints the report as JSON', async () => {
+    expect(JSON.parse(await swarm('why', '--format', 'json', 'web.1'))).toMatchObject({
+      name: 'web.1',
+      exitCode: 137,
+      why: { code: 'run.oom', command: 'swarm service update --limit-memory BYTES web' },
+    });
+  });
+  test('shows the per-node reasons and a suggested fix for a pending task', async () => {
+    vi.stubEnv('LC_ALL', 'fr_FR.UTF-8');
+    await swarm('why', 'db.1');
+    expect(requestedLanguage).toBe('fr');
+    vi.stubEnv('LC_ALL', 'C');
+    printed = '';
+    const text = await swarm('why', 'db.1');
+    expect(text).toMatch(/^db\.1: No node satisfies the constraint node\.labels\.disk==ssd\./);
+    expect(text).toMatch(
+      /\n +Suggested fix +swarm service update --constraint-rm 'node.labels.disk==ssd' db\n/,
+    );
+    expect(text).toMatch(
+      /Reasons by node\n +h2, h3, h4, h5 and 1 more {2}Does not match node.labels.disk==ssd.\n +h1 +Is drained. Does/,
+    );
+  });
+  test('prints only the headline when the manager is older', async () => {
+    canExplain = false;
+    const text = await swarm('why', 'db.1');
+    expect(text).toMatch(/^db\.1: No node satisfies/);
+    expect(text).not.toContain('Reasons by node');
+  });
+  test('names the object that was not found', async () => {
+    await expect(swarm('why', 'nobody')).rejects.toThrow(/no service, task or node named "nobody"/);
+  });
+});
+
+describe('swarm service ps', () => {
+  test('prints the headline, or the raw engine error with --no-trunc or a template', async () => {
+    expect(await swarm('service', 'ps', 'web')).toContain('Out of memory: the container exceeded');
+    printed = '';
+    const untruncated = await swarm('service', 'ps', '--no-trunc', 'web');
+    expect(untruncated).toContain('task: non-zero exit (137): out of memory');
+    expect(untruncated).not.toContain('the container exceeded');
+    printed = '';
+    expect(await swarm('service', 'ps', '--format', '{{.Error}}', 'web')).toBe(
+      'task: non-zero exit (137): out of memory\n',
+    );
+  });
+});
+
+test('times older than a day include the date', () => {
+  const nowMs = Date.UTC(2026, 0, 10, 12);
+  const { time } = terminalReader(nowMs, { LANG: 'en_US.UTF-8' });
+  expect(time(nowMs - 60_000)).toMatch(/^\d\d:\d\d$/);
+  expect(time(nowMs - 3 * 86_400_000)).toMatch(/Jan \d, 2026/);
+});

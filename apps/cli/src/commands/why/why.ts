@@ -1,0 +1,224 @@
+import type { Command } from 'commander';
+
+import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import type { Node, Service, Task } from '@skep/model';
+import {
+  conditionFindings,
+  dataPathFindings,
+  overlayNodeIds,
+  taskState,
+  nodeProblem,
+  portConflictFindings,
+  explainFinding,
+  serviceProblem,
+  summarise,
+  taskFacts,
+  taskProblem,
+  unprobedNodes,
+  type Finding,
+  type Reader,
+} from '@skep/reasons';
+import type { Client } from '@skep/contract';
+
+import type { Connection } from '../../connection/connection.ts';
+import { print, printObject } from '../../terminal/output.ts';
+import { action } from '../command.ts';
+import { terminalLanguage, terminalReader } from '../../terminal/locale.ts';
+import { lastLogLines } from '../../wait/last-lines.ts';
+import { slotName } from '../../wait/slot-problems.ts';
+import { findTask } from '../task/find-task.ts';
+import { renderReport, type Report } from './report.ts';
+import { formatNodeNames } from '../doctor/network.ts';
+
+const LOG_LINES = 20;
+const DATA_PATH_FINDINGS_MAX = 8;
+const STATE_NAMES: Readonly<Record<string, string>> = {
+  'service.zero': '0 replicas',
+  'service.jobRunning': 'job running',
+};
+
+/** An object's problem, and the task that shows its cause. */
+interface Diagnosis {
+  readonly name: string;
+  readonly finding: Finding | undefined;
+  readonly task?: Task | undefined;
+  /** Set if the object is not running normally. */
+  readonly state?: string | undefined;
+  /** The nodes whose data path it depends on. */
+  readonly overlayIds: ReadonlySet<string>;
+  /** Further conditions of a node. */
+  readonly others?: readonly Finding[];
+}
+
+/** Registers `swarm why`, which prints the console's diagnosis with the last log lines. */
+export function registerWhy(program: Command): void {
+  program
+    .command('why <name>')
+    .description('diagnose a service, task or node, and suggest a fix')
+    .option(
+      '--format <format>',
+      "output format: text, json, or a Go template such as '{{.why.headline}}'",
+      'text',
+    )
+    .action(
+      action<{ readonly format: string }>(async ({ connection, options, args }) => {
+        const nowMs = Date.now();
+        const reader = terminalReader(nowMs);
+        const nodes = (await connection.client.call('listNodes', {})).items;
+        const diagnosis = withDataPath(await diagnose(connection, args[0] ?? '', { nodes, nowMs }), nodes);
+        const report = await buildReport(connection, { ...diagnosis, nodes }, reader);
+        if (options.format === 'text') {
+          print(renderReport(report, reader, nowMs));
+        } else {
+          printObject(report, options.format);
+        }
+      }),
+    );
+}
+
+/** Diagnoses the service, task or node with this name, in that order. */
+async function diagnose(
+  connection: Connection,
+  name: string,
+  { nodes, nowMs }: { readonly nodes: readonly Node[]; readonly nowMs: number },
+): Promise<Diagnosis> {
+  const service = await ignoreNotFound(connection.client.call('getService', { params: { service: name } }));
+  if (service !== undefined) {
+    return diagnoseService(connection, service, { nodes, nowMs });
+  }
+  const task = await ignoreNotFound(findTask(connection, name, { isRunning: false }));
+  if (task !== undefined) {
+    const finding = taskProblem(taskFacts(task), (id) => nodes.find((node) => node.id === id), nowMs);
+    const state = stateOf(
+      taskState(
+        taskFacts(task),
+        nodes.find(({ id }) => id === task.nodeId),
+      ),
+    );
+    return { name: slotName(task), finding, task, state, overlayIds: overlayNodeIds([task]) };
+  }
+  const node = await ignoreNotFound(connection.client.call('getNode', { params: { node: name } }));
+  if (node === undefined) {
+    throw new SwarmError(
+      'not_found',
+      `no service, task or node named "${name}"; see "swarm service ls", "swarm ps" and "swarm node ls"`,
+    );
+  }
+  const finding = nodeProblem(node, nodes);
+  const others = conditionFindings(node).filter(({ code }) => code !== finding?.code);
+  return { name: node.description?.hostname ?? node.id, finding, others, overlayIds: new Set([node.id]) };
+}
+
+async function diagnoseService(
+  { client }: Connection,
+  service: Service,
+  { nodes, nowMs }: { readonly nodes: readonly Node[]; readonly nowMs: number },
+): Promise<Diagnosis> {
+  const { items } = await client.call('listTasks', { query: { service: [service.id], limit: 10_000 } });
+  const nodeOf = (id: string): Node | undefined => nodes.find((node) => node.id === id);
+  const summary = summarise(service, items.map(taskFacts), nodeOf, nowMs);
+  const task = items.find(({ id }) => id === summary.culprit?.id);
+  const problem = serviceProblem(service, summary, nodeOf);
+  const [conflict, ...others] = portConflictFindings(service, nodes);
+  const base = { name: service.spec.name, state: stateOf(summary.state), overlayIds: overlayNodeIds(items) };
+  return problem === undefined && conflict !== undefined
+    ? { ...base, finding: conflict, others }
+    : { ...base, finding: problem, task };
+}
+
+function stateOf({ family, label }: { readonly family: string; readonly label: string }): string | undefined {
+  return family === 'ok' ? undefined : (STATE_NAMES[label] ?? label.slice(label.indexOf('.') + 1));
+}
+
+/** Adds the data path failures that affect the object. Tasks can be running and still be unreachable. */
+function withDataPath(diagnosis: Diagnosis, nodes: readonly Node[]): Diagnosis {
+  const existing = [
+    ...(diagnosis.finding === undefined ? [] : [diagnosis.finding]),
+    ...(diagnosis.others ?? []),
+  ];
+  const failures = dataPathFindings(diagnosis.overlayIds, nodes).filter(
+    ({ code, params }) =>
+      !existing.some((each) => each.code === code && each.params['node'] === params['node']),
+  );
+  const [finding, ...others] = [...existing, ...failures.slice(0, DATA_PATH_FINDINGS_MAX)];
+  return {
+    ...diagnosis,
+    finding,
+    others,
+    task: diagnosis.finding === undefined ? undefined : diagnosis.task,
+  };
+}
+
+async function ignoreNotFound<T>(request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request;
+  } catch (error) {
+    if (isSwarmError(error, 'not_found')) {
+      return undefined;
+    }
+    throw error;
+  }
+}
+
+async function buildReport(
+  connection: Connection,
+  {
+    name,
+    finding,
+    task,
+    others = [],
+    state,
+    overlayIds,
+    nodes,
+  }: Diagnosis & { readonly nodes: readonly Node[] },
+  reader: Reader,
+): Promise<Report> {
+  if (finding === undefined) {
+    const unchecked = await uncheckedOf(connection.client, { ids: overlayIds, nodes }, reader);
+    return defined({ name, state, unchecked: unchecked.length === 0 ? undefined : unchecked });
+  }
+  const why = explainFinding(finding, reader);
+  if (task === undefined) {
+    return {
+      name,
+      why,
+      ...(others.length === 0 ? {} : { others: others.map((each) => explainFinding(each, reader)) }),
+    };
+  }
+  const { container, err } = task.status;
+  // A task that never had a container has no logs.
+  const hasRun = container?.containerId !== undefined || task.loop !== undefined;
+  return defined({
+    name,
+    why,
+    others: others.length === 0 ? undefined : others.map((each) => explainFinding(each, reader)),
+    task: task.id,
+    exitCode: container?.exitCode,
+    error: err,
+    lines: hasRun ? await lastLogLines(connection, task, LOG_LINES) : [],
+    placement: task.status.state === 'pending' ? await placementOf(connection, task) : undefined,
+  });
+}
+
+/** Returns the per-node reasons of a pending task, or undefined on older managers. */
+async function placementOf({ client }: Connection, task: Task): Promise<Report['placement']> {
+  const headers = { 'accept-language': terminalLanguage() };
+  const explained = await ignoreNotFound(client.call('explainTask', { params: { task: task.id }, headers }));
+  return explained?.placement;
+}
+
+/** Lists what `swarm why` could not verify for an object that runs on the nodes `ids`. */
+async function uncheckedOf(
+  client: Client,
+  { ids, nodes }: { readonly ids: ReadonlySet<string>; readonly nodes: readonly Node[] },
+  { texts: { labels } }: Reader,
+): Promise<string[]> {
+  const unprobed = unprobedNodes(nodes).filter(({ id }) => ids.has(id));
+  const { hasQuorum } = await client.call('getRaft', {});
+  return [
+    ...(hasQuorum ? [] : [labels.uncheckedQuorum]),
+    ...(unprobed.length === 0
+      ? []
+      : [labels.uncheckedDataPath.replace('{nodes}', () => formatNodeNames(unprobed))]),
+  ];
+}

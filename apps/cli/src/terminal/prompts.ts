@@ -1,0 +1,35 @@
+import { confirm, isCancel, password as askPassword } from '@clack/prompts';
+
+import { SwarmError } from '@skep/kernel';
+
+/** Whether a user can see a prompt and respond to it. */
+export function isInteractive(): boolean {
+  return process.stdin.isTTY && process.stderr.isTTY;
+}
+
+/** Prompts on a terminal, and continues without one. @throws SwarmError `cancelled` when the user declines. */
+export async function confirmOnTerminal(message: string): Promise<void> {
+  if (!isInteractive()) {
+    return;
+  }
+  const response = await confirm({ message, initialValue: false, output: process.stderr });
+  if (isCancel(response) || !response) {
+    throw new SwarmError('cancelled', 'cancelled at the prompt');
+  }
+}
+
+/** Prompts for a secret without echo. Without a terminal, reads the first line of stdin. */
+export async function promptSecret(message: string): Promise<string> {
+  if (!process.stdin.isTTY) {
+    const chunks: Buffer[] = [];
+    for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
+      chunks.push(chunk);
+    }
+    return Buffer.concat(chunks).toString().split('\n')[0]?.trim() ?? '';
+  }
+  const response = await askPassword({ message });
+  if (isCancel(response)) {
+    throw new SwarmError('cancelled', 'cancelled at the prompt');
+  }
+  return response;
+}

@@ -1,0 +1,27 @@
+import { LOGS_PATH } from './logs.ts';
+import type { Access } from '../schemas/permission.ts';
+import { STREAM_PATH } from './stream.ts';
+
+/**
+ * The WebSocket close codes of a manager. Exec and log sockets first get the message in an `err` or `error` frame. A
+ * browser cannot see why an upgrade was rejected, so its connection is accepted and then closed.
+ */
+export const SOCKET_CLOSE = {
+  /** The session or token is no longer valid, or the user is disabled. The client must sign in again. */
+  signedOut: 4401,
+  /** The role lacks the permission or has changed. The client can reconnect with its current permissions. */
+  forbidden: 4403,
+  /** Too many sockets are open. */
+  full: 4429,
+} as const;
+
+/** The path and required access of each WebSocket. Paths are relative to `/api/v1`. */
+export const SOCKETS = {
+  stream: { path: STREAM_PATH, access: 'signed-in' },
+  logs: { path: LOGS_PATH, access: 'task.logs' },
+  /** Uses the frames of `logs`, with an empty `select`. */
+  containerLogs: { path: '/nodes/:node/containers/:container/logs/stream', access: 'container.logs' },
+  exec: { path: '/tasks/:task/exec', access: 'task.exec' },
+  /** Uses the frames of `exec`. */
+  containerExec: { path: '/nodes/:node/containers/:container/exec', access: 'container.exec' },
+} as const satisfies Record<string, { readonly path: string; readonly access: Access }>;
