@@ -17,7 +17,8 @@ import { Bytes } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import express, { type NextFunction, type Request, type Response } from 'express';
 
-import { AppModule, type AppParts } from './app.module.ts';
+import { AppModule } from './app.module.ts';
+import type { AppParts } from './parts.module.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { deployerRightsIn } from './access/standing.ts';
 import { jsonBody } from './request/body.ts';

@@ -9,9 +9,10 @@ import {
   type PlanAction,
   type RequestOf,
 } from '@skep/contract';
+import type { Type } from '@nestjs/common';
 import { defined, isSwarmError } from '@skep/kernel';
 
-import { CONTROLLERS } from '../src/app.module.ts';
+import { AppModule } from '../src/app.module.ts';
 import { OPERATION_KEY } from '../src/request/endpoint.decorator.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
@@ -36,15 +37,48 @@ afterAll(async () => {
   await edge.stop();
 });
 
+/** Returns the methods of the controllers that a module declares itself. */
+function handlersOf(module: Type): object[] {
+  const controllers = (Reflect.getMetadata('controllers', module) ?? []) as Type[];
+  return controllers.flatMap(({ prototype }) =>
+    Object.entries(Object.getOwnPropertyDescriptors(prototype))
+      .filter(([name]) => name !== 'constructor')
+      .map(([, { value }]) => value as object),
+  );
+}
+
+function modulesOf(module: Type): Type[] {
+  const imports = (Reflect.getMetadata('imports', module) ?? []) as Type[];
+  return [...new Set([module, ...imports.flatMap(modulesOf)])];
+}
+
 test('every operation of the table has one handler', () => {
-  const handled = CONTROLLERS.flatMap((controller) => {
-    const methods = Object.getOwnPropertyNames(controller.prototype) as (keyof typeof controller.prototype)[];
-    return methods.flatMap((name) => {
-      const operation: unknown = Reflect.getMetadata(OPERATION_KEY, controller.prototype[name]);
-      return typeof operation === 'string' ? [operation] : [];
-    });
-  });
+  const handled = modulesOf(AppModule)
+    .flatMap(handlersOf)
+    .map((handler): unknown => Reflect.getMetadata(OPERATION_KEY, handler))
+    .filter((operation) => typeof operation === 'string');
   expect(handled.sort()).toEqual(Object.keys(ENDPOINTS).sort());
+});
+
+test('no request matches routes of two modules, so the order of the modules does not matter', () => {
+  const routes = modulesOf(AppModule).flatMap((module) =>
+    handlersOf(module).flatMap((handler) => {
+      const path = Reflect.getMetadata('path', handler) as string | undefined;
+      const method = Reflect.getMetadata('method', handler) as number;
+      return path === undefined ? [] : [{ module, method, path, segments: path.split('/').filter(Boolean) }];
+    }),
+  );
+  const overlap = (a: readonly string[], b: readonly string[]): boolean =>
+    a.length === b.length &&
+    a.every((each, i) => each === b[i] || each.startsWith(':') || b[i]?.startsWith(':'));
+  const conflicts = routes.flatMap((a) =>
+    routes
+      .filter((b) => a.module !== b.module && a.method === b.method && overlap(a.segments, b.segments))
+      .map((b) => `${a.path} and ${b.path}`),
+  );
+  expect(routes.length).toBeGreaterThan(Object.keys(ENDPOINTS).length);
+  expect(routes.filter(({ path }) => /[*{]/.test(path))).toEqual([]);
+  expect(conflicts).toEqual([]);
 });
 
 describe('bad input', () => {

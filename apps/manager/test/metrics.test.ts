@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { SwarmError } from '@skep/kernel';
 import type { NodeState, TaskStatus } from '@skep/model';
 
-import { NAMED_MAX } from '../src/http/system/cluster-samples.ts';
+import { NAMED_MAX } from '../src/http/system/series-limit.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 

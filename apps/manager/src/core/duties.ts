@@ -1,7 +1,13 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import type { ControlPlane, DutyRole, DutySet, LeaderDuty } from '@skep/controlplane';
+import type { ControlPlane, ControllerPorts, DutyRole, DutySet, LeaderDuty } from '@skep/controlplane';
 
-import { CONTROL_PLANE } from './tokens.ts';
+import { CONTROLLER_PORTS, CONTROL_PLANE } from './tokens.ts';
+
+/** The ports that the controllers of this manager have in common. */
+export interface DutyPorts extends ControllerPorts, Pick<ControlPlane, 'nodeId' | 'view' | 'update'> {
+  readonly hostname: string;
+  readonly newId: () => string;
+}
 
 /** Ties duties to the lifetime of the Nest application: none starts before all providers exist, or outlives them. */
 @Injectable()
@@ -9,7 +15,10 @@ export class Duties implements OnApplicationBootstrap, OnApplicationShutdown {
   readonly #duties: { readonly duty: LeaderDuty; readonly role: DutyRole }[] = [];
   #removers: (() => void)[] = [];
 
-  constructor(@Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane) {}
+  constructor(
+    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(CONTROLLER_PORTS) readonly ports: DutyPorts,
+  ) {}
 
   /** Registers a duty and returns it. Call it from a constructor or a provider factory. */
   add<D extends LeaderDuty>(duty: D, role: DutyRole = 'leader'): D {

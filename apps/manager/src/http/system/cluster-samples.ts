@@ -5,9 +5,7 @@ import type { Kind, ReadTx } from '@skep/store';
 import { nodeName } from '../../core/lookup.ts';
 import { countTasks, expectedTasks } from '../../views/views.ts';
 import type { Sample } from './gauges.ts';
-
-/** Series of their own for so many nodes and so many services, by name; totals hold all of them. */
-export const NAMED_MAX = 1000;
+import { firstByName } from './series-limit.ts';
 
 const KINDS = [
   'node',
@@ -124,15 +122,4 @@ function tally<T>(values: readonly T[]): ReadonlyMap<T, number> {
   const counts = new Map<T, number>();
   values.forEach((value) => counts.set(value, (counts.get(value) ?? 0) + 1));
   return counts;
-}
-
-/** The same ones on each manager, however many there are. */
-export function firstByName<T>(items: readonly T[], nameOf: (item: T) => string): readonly T[] {
-  return items.length <= NAMED_MAX
-    ? items
-    : items
-        .map((item) => ({ item, name: nameOf(item) }))
-        .sort((a, b) => (a.name < b.name ? -1 : 1))
-        .slice(0, NAMED_MAX)
-        .map(({ item }) => item);
 }

@@ -3,7 +3,7 @@ import { defined } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 
 import { nodeName, taskName } from '../../core/lookup.ts';
-import { firstByName } from './cluster-samples.ts';
+import { firstByName } from './series-limit.ts';
 import { isRunning } from '../usage/current-usage.ts';
 
 /** Names of metrics by what they tell; docs/operations/monitoring.md explains each to its readers. */

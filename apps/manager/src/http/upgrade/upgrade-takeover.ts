@@ -1,33 +1,25 @@
 import type { FactoryProvider } from '@nestjs/common';
-import { ControllerLoop, type ControlPlane, type ControllerPorts } from '@skep/controlplane';
+import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
 import { UpgradeTakeover, type TakeoverPorts } from '@skep/controlplane/upgrades';
 
 import { localPrincipal } from '../../access/principal.ts';
-import type { ManagerConfig } from '../../core/config.ts';
-import { Duties } from '../../core/duties.ts';
-import { Ids } from '../../core/ids.ts';
-import { CONFIG, CONTROLLER_PORTS, CONTROL_PLANE } from '../../core/tokens.ts';
+import { Duties, type DutyPorts } from '../../core/duties.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { FROM_HEADER } from '../../request/request-context.ts';
 
-type Dependencies = [ControlPlane, ControllerPorts, Duties, ManagerConfig, Ids];
-
-export const UPGRADE_TAKEOVER: FactoryProvider = {
-  provide: Symbol('UPGRADE_TAKEOVER'),
-  inject: [CONTROL_PLANE, CONTROLLER_PORTS, Duties, CONFIG, Ids],
-  useFactory: (...[controlPlane, ports, duties, { hostname }, { newId }]: Dependencies) => {
-    const takeover = takeoverPorts(controlPlane, { hostname, newId, log: ports.log });
-    return duties.add(new ControllerLoop(ports, () => new UpgradeTakeover(takeover)), 'follower');
+export const upgradeTakeoverProvider: FactoryProvider = {
+  provide: Symbol('UpgradeTakeover'),
+  inject: [CONTROL_PLANE, Duties],
+  useFactory: (controlPlane: ControlPlane, duties: Duties) => {
+    const takeover = takeoverPorts(controlPlane, duties.ports);
+    return duties.add(new ControllerLoop(duties.ports, () => new UpgradeTakeover(takeover)), 'follower');
   },
 };
 
 /** Connects the takeover controller to a manager. It uses the REST API, where a 0.1.0 leader accepts a transfer request. */
 export function takeoverPorts(
   controlPlane: ControlPlane,
-  {
-    hostname,
-    newId,
-    log,
-  }: { readonly hostname: string; readonly newId: () => string; readonly log: TakeoverPorts['log'] },
+  { hostname, newId, log }: Pick<DutyPorts, 'hostname' | 'newId' | 'log'>,
 ): TakeoverPorts {
   const { nodeId } = controlPlane;
   return {

@@ -1,0 +1,23 @@
+import { Module } from '@nestjs/common';
+
+import { Authenticator } from './authenticator.ts';
+import { PasswordLinks } from './password-links.ts';
+import { PasswordHasher } from './password.ts';
+import { SessionKeeper } from './session-keeper.ts';
+import { SessionService } from './session.service.ts';
+import { SetupService } from './setup.service.ts';
+import { SignInThrottle } from './sign-in-throttle.ts';
+
+@Module({
+  providers: [
+    Authenticator,
+    PasswordHasher,
+    PasswordLinks,
+    SessionKeeper,
+    SessionService,
+    SetupService,
+    SignInThrottle,
+  ],
+  exports: [Authenticator, PasswordHasher, PasswordLinks, SessionKeeper, SessionService, SetupService],
+})
+export class AuthModule {}

@@ -1,0 +1,13 @@
+import { Module } from '@nestjs/common';
+
+import { AgentsModule } from '../../agents/agents.module.ts';
+import { ContainersController } from './containers.controller.ts';
+import { ImagesController } from './images.controller.ts';
+import { PruneController } from './prune.controller.ts';
+import { VolumesController } from './volumes.controller.ts';
+
+@Module({
+  imports: [AgentsModule],
+  controllers: [ContainersController, ImagesController, PruneController, VolumesController],
+})
+export class HostsModule {}

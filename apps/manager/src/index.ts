@@ -1,1 +1,0 @@
-export { AppModule, CONTROLLERS, type AppParts } from './app.module.ts';

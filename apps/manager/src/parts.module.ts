@@ -1,0 +1,84 @@
+import {
+  Inject,
+  Module,
+  type DynamicModule,
+  type OnApplicationShutdown,
+  type Provider,
+} from '@nestjs/common';
+import type { ControlPlane } from '@skep/controlplane';
+import { ComposeReader } from '@skep/controlplane/stacks';
+import { UsageHistory } from '@skep/controlplane/usage-history';
+import { processTimers } from '@skep/io/timers';
+import type { Clock, RandomBytes, Timers } from '@skep/kernel';
+import type { Logger } from 'pino';
+
+import type { ManagerConfig } from './core/config.ts';
+import { Duties, type DutyPorts } from './core/duties.ts';
+import { Ids } from './core/ids.ts';
+import { LeaderDoor } from './core/leader-gate.ts';
+import * as tokens from './core/tokens.ts';
+import type { Database } from './history/database.ts';
+import type { Projector } from './history/projector.ts';
+
+/** What is made outside of Nest and given to it. */
+export interface AppParts {
+  readonly controlPlane: ControlPlane;
+  readonly config: ManagerConfig;
+  readonly database: Database;
+  readonly projector: Projector;
+  readonly clock: Clock;
+  /** Timers of the background controllers. Default: those of the process. */
+  readonly timers?: Timers | undefined;
+  readonly logger: Logger;
+  readonly randomBytes: RandomBytes;
+  /** Build of the console that is served, or of the manager. */
+  readonly build: string;
+  /** What was used before this manager started; nothing when left out. */
+  readonly usageHistory?: UsageHistory | undefined;
+  /** Default: a new reader, with a new worker thread. */
+  readonly composeReader?: ComposeReader;
+}
+
+/** Provides the {@link AppParts} and the services of `core/` to all modules. It starts first and stops last. */
+@Module({})
+export class PartsModule implements OnApplicationShutdown {
+  constructor(@Inject(ComposeReader) private readonly composeReader: ComposeReader) {}
+
+  static with(parts: AppParts): DynamicModule {
+    const providers: Provider[] = [
+      { provide: tokens.CONTROL_PLANE, useValue: parts.controlPlane },
+      { provide: tokens.CONFIG, useValue: parts.config },
+      { provide: tokens.DATABASE, useValue: parts.database },
+      { provide: tokens.PROJECTOR, useValue: parts.projector },
+      { provide: tokens.CLOCK, useValue: parts.clock },
+      { provide: tokens.LOGGER, useValue: parts.logger },
+      { provide: tokens.RANDOM_BYTES, useValue: parts.randomBytes },
+      { provide: tokens.USAGE_HISTORY, useValue: parts.usageHistory ?? new UsageHistory() },
+      { provide: tokens.CONSOLE_BUILD, useValue: parts.build },
+      { provide: tokens.CONTROLLER_PORTS, inject: [Ids], useFactory: (ids: Ids) => dutyPorts(parts, ids) },
+      { provide: ComposeReader, useValue: parts.composeReader ?? new ComposeReader(parts.logger) },
+      Duties,
+      Ids,
+      LeaderDoor,
+    ];
+    return { module: PartsModule, global: true, providers, exports: providers };
+  }
+
+  /** Runs after the duties have stopped. */
+  onApplicationShutdown(): Promise<void> {
+    return this.composeReader.close();
+  }
+}
+
+function dutyPorts({ controlPlane, config, clock, timers, logger }: AppParts, { newId }: Ids): DutyPorts {
+  return {
+    clock,
+    newId,
+    timers: timers ?? processTimers,
+    log: logger,
+    nodeId: controlPlane.nodeId,
+    hostname: config.hostname,
+    view: (fn) => controlPlane.view(fn),
+    update: (context, fn) => controlPlane.update(context, fn),
+  };
+}

@@ -1,0 +1,66 @@
+import { Inject, Module } from '@nestjs/common';
+import type { ControlPlane } from '@skep/controlplane';
+import {
+  ComposeReader,
+  ServicePlanner,
+  StackDeployer,
+  sourceMigration,
+  type StackAuthorizer,
+  type StackPorts,
+} from '@skep/controlplane/stacks';
+import { defined } from '@skep/kernel';
+
+import { hostRemarks, withinHostRights } from '../access/host-rights.ts';
+import { assertStanding } from '../access/standing.ts';
+import { AgentsModule } from '../agents/agents.module.ts';
+import { Writer } from '../audit/writer.ts';
+import { Duties } from '../core/duties.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
+import { HistoryReader } from '../history/history-reader.ts';
+import { HistoryModule } from '../history/history.module.ts';
+import { isMaskedFor, withCurrentValues } from '../masking/mask.ts';
+import type { Caller } from '../request/request-context.ts';
+import { ImagePins } from './image-pins.ts';
+
+type Ports = StackPorts<Caller>;
+type Dependencies = [ControlPlane, Duties, ComposeReader, HistoryReader, ImagePins, Writer];
+
+const PORTS = Symbol('StackPorts');
+
+const authorizer: StackAuthorizer<Caller> = {
+  assertMayDeploy: (tx, { principal }) => {
+    assertStanding(tx, principal, { access: 'stack.write', nowMs: tx.nowMs });
+  },
+  withinHostRights: (tx, { principal }, change) => withinHostRights(tx, principal.role, change),
+  reviewHostAccess: (tx, { principal: { role } }, before, places) => {
+    const { warnings, blockers } = hostRemarks(tx, defined({ before, role, places }));
+    return { warnings: [...warnings], blockers: [...blockers] };
+  },
+  maskFor: (tx, { principal }) => (isMaskedFor(tx, principal.role) ? withCurrentValues : undefined),
+};
+
+function stackPorts(...[controlPlane, { ports }, compose, history, images, writer]: Dependencies): Ports {
+  const appliedRev = (): number => controlPlane.appliedRev();
+  return { ...ports, appliedRev, compose, history, images, writer, authorizer };
+}
+
+/** Connects the planners of the control plane to authorization, the audit log and the history. */
+@Module({
+  imports: [AgentsModule, HistoryModule],
+  providers: [
+    ImagePins,
+    {
+      provide: PORTS,
+      inject: [CONTROL_PLANE, Duties, ComposeReader, HistoryReader, ImagePins, Writer],
+      useFactory: stackPorts,
+    },
+    { provide: StackDeployer, inject: [PORTS], useFactory: (ports: Ports) => new StackDeployer(ports) },
+    { provide: ServicePlanner, inject: [PORTS], useFactory: (ports: Ports) => new ServicePlanner(ports) },
+  ],
+  exports: [ImagePins, ServicePlanner, StackDeployer],
+})
+export class PlanningModule {
+  constructor(@Inject(Duties) duties: Duties, @Inject(ComposeReader) compose: ComposeReader) {
+    duties.add(sourceMigration({ ...duties.ports, compose }));
+  }
+}

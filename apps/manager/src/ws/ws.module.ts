@@ -1,0 +1,35 @@
+import { Module } from '@nestjs/common';
+
+import { AgentsModule } from '../agents/agents.module.ts';
+import { AuthModule } from '../auth/auth.module.ts';
+import { HealthModule } from '../health/health.module.ts';
+import { ContainerExecGateway } from './container-exec.gateway.ts';
+import { ContainerLogsGateway } from './container-logs.gateway.ts';
+import { ExecAuditor } from './exec-auditor.ts';
+import { ExecGateway } from './exec.gateway.ts';
+import { LogCollector } from './log-collector.ts';
+import { LogSources } from './log-sources.ts';
+import { LogsGateway } from './logs.gateway.ts';
+import { OpenSockets } from './open-sockets.ts';
+import { SocketAdapter } from './socket-adapter.ts';
+import { StateFeed } from './state-feed.ts';
+import { StreamGateway } from './stream.gateway.ts';
+
+@Module({
+  imports: [AgentsModule, AuthModule, HealthModule],
+  providers: [
+    ContainerExecGateway,
+    ContainerLogsGateway,
+    ExecAuditor,
+    ExecGateway,
+    LogCollector,
+    LogSources,
+    LogsGateway,
+    OpenSockets,
+    SocketAdapter,
+    StateFeed,
+    StreamGateway,
+  ],
+  exports: [ExecAuditor, LogCollector, SocketAdapter],
+})
+export class WebSocketModule {}
