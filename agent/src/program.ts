@@ -13,9 +13,9 @@ import { fileURLToPath } from 'node:url';
 
 import { pino, type Logger } from 'pino';
 
+import { trustSystemCas } from '@skep/io/system-cas';
 import { DELAY_MAX_MS, processTimers } from '@skep/io/timers';
 import { INVARIANT_EXIT_CODE, SwarmError, errorMessage, isJournal, journalLine, logFile } from '@skep/kernel';
-import { trustSystemCas } from '@skep/oci';
 
 import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
 import { CONFIG_FILE, readConfigFile } from './config/config-file.ts';

@@ -5,12 +5,12 @@ import { cpus, release, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
+import { WriteRetry } from '@skep/io/write-retry';
 import { newObjectId } from '@skep/kernel';
 import {
   ArchivePool,
   DEFAULT_DOMAIN,
   ImageStore,
-  WriteRetry,
   platformFromNodeArch,
   type IdMap,
   type RegistryConfig,

@@ -4,8 +4,8 @@ import { pathToFileURL } from 'node:url';
 
 import type { Logger } from 'pino';
 
+import { WriteRetry } from '@skep/io/write-retry';
 import { errorMessage } from '@skep/kernel';
-import { WriteRetry } from '@skep/oci';
 
 /** How long to wait for the lock. A killed swarmd may still be exiting when the next one starts. */
 const LOCK_TIMEOUT_MS = 10_000;

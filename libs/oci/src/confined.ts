@@ -1,8 +1,5 @@
 // A separate entry point for the confined thread pool, so that a worker thread does not load the registry client.
 export { ConfinedPool, type JobHooks } from './io/confined/confined-pool.ts';
 export { ConfinedWorker } from './io/confined/confined-worker.ts';
-export { chrootThread, decodeDevice, encodeDevice, getXattr, makeNode, setXattr } from './io/native.ts';
-export { isDiskFull } from './io/archive/no-space.ts';
 export { trackStreamedBytes } from './io/archive/buffer-gc.ts';
 export { packArchive, readXattrs } from './io/archive/pack-archive.ts';
-export { rawPath, readLink, readNames } from './io/raw-path.ts';

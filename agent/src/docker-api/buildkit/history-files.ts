@@ -2,8 +2,8 @@ import { mkdir, readFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { FrameReader, HISTORY, frameMessage, type HistoryRecord } from '@skep/buildkit';
+import { writeFileAtomically } from '@skep/io/fs';
 import { sha256Hex } from '@skep/kernel';
-import { writeFileAtomically } from '@skep/oci';
 
 /** Stores each completed build in its own directory. Only root can read it, because records hold build arguments. */
 export class HistoryFiles {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
+import { isErrno } from '@skep/io/fs';
 import { parseProcStat } from '@skep/kernel';
-import { isErrno } from '@skep/oci';
 
 /** Limits the work for a tree that keeps growing because another process resumes its members. */
 const ROUNDS_MAX = 20;

@@ -2,8 +2,8 @@ import { closeSync, readSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { PassThrough, Writable } from 'node:stream';
 
+import { isErrno } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
-import { isErrno } from '@skep/oci';
 
 import { whenAccepted } from './accepted-peer.ts';
 import { connectSeqPacket, duplicate } from './system-calls.ts';

@@ -2,9 +2,9 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable, type Writable } from 'node:stream';
 
+import { isErrno } from '@skep/io/fs';
 import { spawn, type ChildProcess } from '@skep/io/process';
 import { SwarmError, assert } from '@skep/kernel';
-import { isErrno } from '@skep/oci';
 
 import type { StartedExec } from '../api/exec-api.ts';
 import { openAttachSocket } from './attach-socket.ts';

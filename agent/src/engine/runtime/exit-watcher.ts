@@ -2,7 +2,7 @@ import { readFileSync, rmSync, statSync, watch, type FSWatcher } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { isErrno } from '@skep/oci';
+import { isErrno } from '@skep/io/fs';
 
 const SWEEP_INTERVAL_MS = 2000;
 

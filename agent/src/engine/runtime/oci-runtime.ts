@@ -12,9 +12,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { isErrno } from '@skep/io/fs';
 import { run } from '@skep/io/process';
 import { SwarmError, parseProcStat } from '@skep/kernel';
-import { isErrno } from '@skep/oci';
 
 import { cgroupDirectory, type CgroupHost } from './cgroup-host.ts';
 import { cleanRuntimeMessage, type OciRuntime } from './conmon.ts';

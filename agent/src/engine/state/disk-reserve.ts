@@ -1,6 +1,6 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 
-import { isErrno } from '@skep/oci';
+import { isErrno } from '@skep/io/fs';
 
 const RESERVE_BYTES = 3 * 1024 * 1024;
 

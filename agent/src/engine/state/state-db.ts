@@ -1,8 +1,8 @@
 import { closeSync, fdatasync, fdatasyncSync, openSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 
+import { isDiskFull } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
-import { isDiskFull } from '@skep/oci';
 
 import {
   StateDatabase,

@@ -1,8 +1,9 @@
 import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
+import { isDiskFull } from '@skep/io/fs';
+import { WriteRetry } from '@skep/io/write-retry';
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { WriteRetry, isDiskFull } from '@skep/oci';
 import { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
 import { z } from 'zod';
 

@@ -15,9 +15,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import type { Logger } from 'pino';
 
+import { isDiskFull } from '@skep/io/fs';
 import { runChecked, spawn } from '@skep/io/process';
 import { SwarmError, defined, shellQuote } from '@skep/kernel';
-import { isDiskFull } from '@skep/oci';
 
 import { SEMI_SPACE_FLAG } from '../heap/heap-flags.ts';
 import { findExitReason } from './exit-reason.ts';

@@ -2,7 +2,7 @@ import { existsSync, opendirSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
-import { isErrno, syncDirectory } from '@skep/oci';
+import { isErrno, syncDirectory } from '@skep/io/fs';
 
 /** Identifies one volume of one move or restore. */
 export interface TransferredVolume {

@@ -8,9 +8,9 @@ import { pipeline } from 'node:stream/promises';
 
 import type { Logger } from 'pino';
 
+import { isDiskFull } from '@skep/io/fs';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { Labels } from '@skep/model';
-import { isDiskFull } from '@skep/oci/confined';
 import {
   TreeRecordReader,
   encodeTreeRecord,

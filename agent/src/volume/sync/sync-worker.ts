@@ -2,8 +2,10 @@ import { createHmac, randomUUID } from 'node:crypto';
 import { closeSync, openSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { isDiskFull } from '@skep/io/fs';
+import { chrootThread } from '@skep/io/syscalls';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import { ConfinedWorker, chrootThread, trackStreamedBytes, isDiskFull } from '@skep/oci/confined';
+import { ConfinedWorker, trackStreamedBytes } from '@skep/oci/confined';
 import type { TreeRecord } from '@skep/wire';
 import { TreeRecordReader, decodeTreeEntry } from '@skep/wire/tree-codec';
 

@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 
 import { ERRNO, errnoName, lastErrno } from '@skep/io/libc/errno';
 import * as libc from '@skep/io/libc/file';
-import { encodeDevice } from '@skep/oci/confined';
+import { encodeDevice } from '@skep/io/syscalls';
 import type { TreeEntry } from '@skep/wire';
 
 /*

@@ -4,9 +4,9 @@ import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { KeyedMutex } from '@skep/io/concurrency';
+import { isDiskFull, isErrno, syncDirectory } from '@skep/io/fs';
+import { syncFilesystem } from '@skep/io/syscalls';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
-import { isErrno, syncDirectory, syncFilesystem } from '@skep/oci';
-import { isDiskFull } from '@skep/oci/confined';
 
 import type { LocalVolumes } from '../local/local-volumes.ts';
 import {

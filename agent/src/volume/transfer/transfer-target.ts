@@ -4,9 +4,9 @@ import { mkdir, readFile, rm } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 
+import { writeFileAtomically } from '@skep/io/fs';
 import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
-import { writeFileAtomically } from '@skep/oci';
 import type { HostResponse, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 
 import { sourceNode } from '../../images/node-identity.ts';

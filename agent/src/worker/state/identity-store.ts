@@ -4,8 +4,9 @@ import { chmod, chown, mkdir, open, readFile, rename, rm } from 'node:fs/promise
 import { join } from 'node:path';
 
 import { Mutex } from '@skep/io/concurrency';
+import { isDiskFull } from '@skep/io/fs';
+import { WriteRetry } from '@skep/io/write-retry';
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { WriteRetry, isDiskFull } from '@skep/oci';
 import { ManagerAddress, NODE_FILE, type BootstrapSettings } from '@skep/wire';
 import { z } from 'zod';
 

@@ -3,9 +3,9 @@ import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { Mutex } from '@skep/io/concurrency';
-import { isDiskFull, isErrno, moveAside, writeFileAtomically } from '@skep/oci';
 import { z } from 'zod';
 
+import { isDiskFull, isErrno, moveAside, writeFileAtomically } from '@skep/io/fs';
 import { directoryBytes } from '../../../volume/local/local-volumes.ts';
 import type { BuildCacheRecord } from '../../api/build-api.ts';
 

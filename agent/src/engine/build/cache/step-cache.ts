@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises';
 
 import { Mutex } from '@skep/io/concurrency';
-import { chainIds, isErrno, writeFileAtomically, type ImageStore } from '@skep/oci';
+import { isErrno, writeFileAtomically } from '@skep/io/fs';
+import { chainIds, type ImageStore } from '@skep/oci';
 import type { Logger } from 'pino';
 import { z } from 'zod';
 

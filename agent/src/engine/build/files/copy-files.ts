@@ -12,8 +12,10 @@ import {
   type Stats,
 } from 'node:fs';
 
+import { rawPath, readLink } from '@skep/io/raw-path';
+import { decodeDevice, makeNode, setXattr } from '@skep/io/syscalls';
 import { SwarmError } from '@skep/kernel';
-import { decodeDevice, makeNode, rawPath, readLink, readXattrs, setXattr } from '@skep/oci/confined';
+import { readXattrs } from '@skep/oci/confined';
 
 import { parseModeChange, type ModeChange } from '../../dockerfile/file-mode.ts';
 import type { CopyTarget, SelectedFiles } from './file-job.ts';

@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
 
-import { getXattr, rawPath, readLink, readXattrs, setXattr } from '@skep/oci/confined';
+import { rawPath, readLink } from '@skep/io/raw-path';
+import { getXattr, setXattr } from '@skep/io/syscalls';
+import { readXattrs } from '@skep/oci/confined';
 
 import type { SelectedFiles } from './file-job.ts';
 import { selectFiles, type FileEntry } from './select-files.ts';

@@ -1,7 +1,7 @@
 import { chmodSync, lchownSync, lstatSync, mkdirSync, type Stats } from 'node:fs';
 
+import { rawPath, readLink } from '@skep/io/raw-path';
 import { SwarmError } from '@skep/kernel';
-import { rawPath, readLink } from '@skep/oci/confined';
 
 import type { Owner } from './file-job.ts';
 

@@ -1,8 +1,8 @@
 import { lstatSync, type Stats } from 'node:fs';
 import { posix } from 'node:path';
 
+import { rawPath, readNames } from '@skep/io/raw-path';
 import { SwarmError } from '@skep/kernel';
-import { rawPath, readNames } from '@skep/oci/confined';
 
 import { IgnorePatterns } from '../../dockerfile/ignore-patterns.ts';
 import { hasWildcard, nameMatcher } from '../../dockerfile/wildcards.ts';

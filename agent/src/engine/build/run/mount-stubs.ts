@@ -1,7 +1,6 @@
 import { lstatSync, rmdirSync, unlinkSync, utimesSync } from 'node:fs';
 
-import { rawPath, readNames } from '@skep/oci/confined';
-
+import { rawPath, readNames } from '@skep/io/raw-path';
 import { makeDirectories, missingPaths, parentOf, resolveInRoot, statOf } from '../files/root-path.ts';
 
 /** Returns the paths that exist only for the sake of mounts, the innermost first. */

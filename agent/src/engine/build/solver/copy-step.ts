@@ -1,9 +1,9 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 
+import { rawPath } from '@skep/io/raw-path';
 import { defined, isSwarmError } from '@skep/kernel';
 import { decompress, decompressArchive, detectCompression } from '@skep/oci';
-import { rawPath } from '@skep/oci/confined';
 
 import { readUserDatabase } from '../../container/process/container-spec.ts';
 import type { CopyOperation } from '../../dockerfile/build-plan.ts';

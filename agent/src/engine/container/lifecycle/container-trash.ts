@@ -4,8 +4,7 @@ import { join } from 'node:path';
 
 import type { Logger } from 'pino';
 
-import { isDiskFull } from '@skep/oci';
-
+import { isDiskFull } from '@skep/io/fs';
 import { reapLater, startProgram } from '../../../process/posix-spawn.ts';
 
 /** Containers are often removed in bursts. */

@@ -1,6 +1,6 @@
 import { open, stat, type FileHandle } from 'node:fs/promises';
 
-import { isErrno } from '@skep/oci';
+import { isErrno } from '@skep/io/fs';
 
 const READ_BYTES = 64 * 1024;
 const ROTATED_MAX = 1000;

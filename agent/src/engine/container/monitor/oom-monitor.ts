@@ -1,8 +1,7 @@
 import { rmSync, statSync, watch } from 'node:fs';
 import { join } from 'node:path';
 
-import { isErrno } from '@skep/oci';
-
+import { isErrno } from '@skep/io/fs';
 import { cgroupDirectory } from '../../runtime/cgroup-host.ts';
 import { readOomKills } from '../../runtime/container-usage.ts';
 import type { ContainerEntry, RunState } from '../../state/container-record.ts';

@@ -1,9 +1,9 @@
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { isErrno } from '@skep/io/fs';
 import { runChecked } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { isErrno } from '@skep/oci';
 
 import type { ProcessTable } from '../../api/container-api.ts';
 import { cgroupDirectory, type CgroupHost } from '../../runtime/cgroup-host.ts';

@@ -2,8 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { cpus, totalmem } from 'node:os';
 import { join } from 'node:path';
 
-import { isErrno } from '@skep/oci';
-
+import { isErrno } from '@skep/io/fs';
 import type { ContainerStats, InterfaceStats } from '../../api/container-api.ts';
 import { cgroupDirectory, type CgroupHost } from '../../runtime/cgroup-host.ts';
 

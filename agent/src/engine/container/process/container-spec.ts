@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { release } from 'node:os';
 
+import { isErrno } from '@skep/io/fs';
 import { SwarmError, defined, unwrap } from '@skep/kernel';
-import { isErrno } from '@skep/oci';
 
 import type { ContainerConfig, GpuRequest } from '../../api/container-config.ts';
 import type { OciRuntime } from '../../runtime/conmon.ts';

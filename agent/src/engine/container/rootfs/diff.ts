@@ -1,8 +1,7 @@
 import { lstat, readdir, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { getXattr } from '@skep/oci';
-
+import { getXattr } from '@skep/io/syscalls';
 import type { FilesystemChange } from '../../api/container-api.ts';
 
 const CHANGES_MAX = 200_000;

@@ -1,7 +1,6 @@
 import { closeSync, constants, openSync } from 'node:fs';
 
-import { isErrno } from '@skep/oci';
-
+import { isErrno } from '@skep/io/fs';
 import { closeInBackground, unmount, unmountInBackground } from '../../runtime/system-calls.ts';
 import { isAlive, type ContainerRecord } from '../../state/container-record.ts';
 import type { EngineContext } from '../../state/engine-context.ts';

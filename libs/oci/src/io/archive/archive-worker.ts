@@ -13,6 +13,7 @@ import {
   statSync,
 } from 'node:fs';
 import { Transform, type Readable } from 'node:stream';
+import { chrootThread } from '@skep/io/syscalls';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import { cleanEntryPath } from '../../core/layer-entry.ts';
 import { detectCompression } from '../../core/media-types.ts';
@@ -31,7 +32,6 @@ import type {
 import { ConfinedWorker } from '../confined/confined-worker.ts';
 import { decompress } from './decompress.ts';
 import { ArchiveExtractor } from './extract-archive.ts';
-import { chrootThread } from '../native.ts';
 import { packArchive } from './pack-archive.ts';
 import { trackStreamedBytes } from './buffer-gc.ts';
 import { listDirectory, readContent, replaceFile } from './volume-files.ts';

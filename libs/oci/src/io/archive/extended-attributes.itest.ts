@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { getXattr, listXattrs } from '@skep/io/syscalls';
 import { ArchivePool } from './archive-pool.ts';
 import type { UnpackResult } from './archive-job.ts';
 import { buildTar, type ImageFile } from '../../testing/image-builder.ts';
-import { getXattr, listXattrs } from '../native.ts';
 
 /*
  * A layer must unpack even if the host rejects some extended attributes, but file capabilities must never be lost

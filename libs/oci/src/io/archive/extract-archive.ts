@@ -15,15 +15,15 @@ import {
   writeSync,
   type Stats,
 } from 'node:fs';
+import { rawPath } from '@skep/io/raw-path';
+import { S_IFBLK, S_IFCHR, S_IFIFO, makeNode, setXattr } from '@skep/io/syscalls';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { capabilityToHost } from '../../core/file-capability.ts';
 import { toHostId, toHostOwner, type IdMap } from '../../core/id-map.ts';
 import { cleanEntryPath, classifyEntry } from '../../core/layer-entry.ts';
 import type { TarEntry } from '../../core/tar-entry.ts';
 import type { TarSink } from '../../core/tar-reader.ts';
-import { S_IFBLK, S_IFCHR, S_IFIFO, makeNode, setXattr } from '../native.ts';
 import { noSpaceError } from './no-space.ts';
-import { rawPath } from '../raw-path.ts';
 
 const OPAQUE_XATTR = 'trusted.overlay.opaque';
 const CAPABILITY_XATTR = 'security.capability';

@@ -2,9 +2,9 @@ import { openSync } from 'node:fs';
 import { PassThrough, type Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { parentPort, type MessagePort } from 'node:worker_threads';
+import { restoreRoot, unshareFilesystem } from '@skep/io/syscalls';
 import { SwarmError, assert, toErrorRecord } from '@skep/kernel';
 import { CHUNK_WINDOW, type FromWorker, type ToWorker } from './confined-messages.ts';
-import { unshareFilesystem, restoreRoot } from '../native.ts';
 
 function cancelled(): SwarmError {
   return new SwarmError('cancelled', 'the transfer was cancelled');

@@ -13,11 +13,11 @@ import {
 } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { isDiskFull, isErrno, moveAside, syncDirectory } from '@skep/io/fs';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import { isDigest, parseDigest, type Digest } from '../../core/digest.ts';
-import { syncDirectory } from '../atomic-file.ts';
 import { BlockWriter } from './block-writer.ts';
-import { describeDiskError, isDiskFull, moveAside } from '../archive/no-space.ts';
+import { describeDiskError } from '../archive/no-space.ts';
 
 /** Size limit for manifests and configurations, the same as in registries. */
 export const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
@@ -395,9 +395,4 @@ async function append(transfer: {
       `the transfer of ${blob.digest} was interrupted after ${String(offset)} of ${String(blob.size)} bytes`,
     );
   }
-}
-
-/** Whether `error` is a system error with this code. */
-export function isErrno(error: unknown, code: string): boolean {
-  return error instanceof Error && 'code' in error && error.code === code;
 }

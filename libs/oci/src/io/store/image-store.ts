@@ -1,6 +1,8 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Mutex } from '@skep/io/concurrency';
+import { isErrno, writeFileAtomically } from '@skep/io/fs';
+import { WriteRetry } from '@skep/io/write-retry';
 import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 import { isDigest, type Digest } from '../../core/digest.ts';
@@ -15,11 +17,9 @@ import {
   repositoryName,
 } from '../../core/reference.ts';
 import { ArchivePool } from '../archive/archive-pool.ts';
-import { writeFileAtomically } from '../atomic-file.ts';
-import { ContentStore, isErrno } from './content-store.ts';
+import { ContentStore } from './content-store.ts';
 import { LayerStore, chainIds, type UnpackedLayer } from './layer-store.ts';
 import { describeDiskError } from '../archive/no-space.ts';
-import { WriteRetry } from '../write-retry.ts';
 
 const ID_PREFIX_PATTERN = /^(?:sha256:)?([0-9a-f]{1,64})$/;
 

@@ -4,14 +4,14 @@ import { mkdir, open, readFile, readdir, rename, rm, type FileHandle } from 'nod
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { Mutex, limitConcurrency } from '@skep/io/concurrency';
+import { moveAside, syncDirectory, writeFileAtomically } from '@skep/io/fs';
+import { syncFilesystem } from '@skep/io/syscalls';
 import { SwarmError, defined } from '@skep/kernel';
 import { z } from 'zod';
 import { isDigest, type Digest } from '../../core/digest.ts';
 import type { ArchivePool } from '../archive/archive-pool.ts';
-import { syncDirectory, writeFileAtomically } from '../atomic-file.ts';
 import { DiskSync } from './disk-sync.ts';
-import { syncFilesystem } from '../native.ts';
-import { describeDiskError, moveAside } from '../archive/no-space.ts';
+import { describeDiskError } from '../archive/no-space.ts';
 
 const LAYER_ID_DIGITS = 12;
 

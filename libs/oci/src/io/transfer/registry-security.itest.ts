@@ -131,7 +131,8 @@ test('verifies the certificate against the configured CA, unless the registry is
 test('trusts a system CA only after trustSystemCas', async () => {
   const name = `${secureDomain(await start({ tls: certificates }))}/none:1`;
   const program = `
-    import { RegistryClient, trustSystemCas, parseReference } from '${new URL('../../index.ts', import.meta.url).href}';
+    import { trustSystemCas } from '@skep/io/system-cas';
+    import { RegistryClient, parseReference } from '${new URL('../../index.ts', import.meta.url).href}';
     if (process.argv[1] === 'believe') trustSystemCas();
     const client = new RegistryClient(parseReference('${name}').value);
     await client.getManifest('1').catch((error) => console.log(error.message));

@@ -1,7 +1,7 @@
-import { ERRNO, callInBackground, errnoName, lastErrno } from '@skep/io/libc/errno';
-import { lgetxattr, llistxattr, lsetxattr, mknod, syncfs } from '@skep/io/libc/file';
-import { chdir, chroot, fchdir, unshare } from '@skep/io/libc/mount';
 import { SwarmError } from '@skep/kernel';
+import { ERRNO, callInBackground, errnoName, lastErrno } from './libc/errno.ts';
+import { lgetxattr, llistxattr, lsetxattr, mknod, syncfs } from './libc/file.ts';
+import { chdir, chroot, fchdir, unshare } from './libc/mount.ts';
 import { rawPath, type RawPath } from './raw-path.ts';
 
 /*

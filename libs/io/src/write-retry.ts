@@ -1,4 +1,4 @@
-import { isDiskFull } from './archive/no-space.ts';
+import { isDiskFull } from './fs.ts';
 
 const RETRY_MS = 1_000;
 
