@@ -34,7 +34,7 @@ const RULES: readonly SkipRule[] = [
     appliesTo: ({ hasCgroupV1 }) => !hasCgroupV1,
   },
   {
-    file: 'agent/src/worker/state/identity-store.test.ts',
+    file: 'agent/src/cluster/identity-store.test.ts',
     reason: 'needs root',
     appliesTo: ({ isRoot }) => !isRoot,
   },

@@ -10,7 +10,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 
 import { StateFile } from '../network/state/state-file.ts';
-import { IdentityStore, type MembershipState } from '../worker/state/identity-store.ts';
+import { IdentityStore, type MembershipState } from '../cluster/identity-store.ts';
 import { WorkerStore } from '../worker/state/worker-store.ts';
 import { EngineFixture } from './testing/engine-fixture.ts';
 

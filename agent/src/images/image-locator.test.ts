@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import { RPC_TABLE, decodeFrame, type RpcRequest } from '@skep/wire';
 import { afterAll, expect, test } from 'vitest';
 
-import { FakeManagers, refusing } from '../worker/testing/fake-managers.ts';
+import { FakeManagers, refusing } from '../cluster/testing/fake-managers.ts';
 import { ImageLocator } from './image-locator.ts';
 
 const ports = new FakeManagers();

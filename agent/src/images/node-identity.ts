@@ -4,7 +4,7 @@ import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { SwarmError } from '@skep/kernel';
 
 import type { ImageSourceNode } from '../engine/api/shared-images.ts';
-import type { NodeTls } from '../worker/state/identity-store.ts';
+import type { NodeTls } from '../cluster/identity-store.ts';
 
 const NODE_UNITS: readonly unknown[] = ['swarm-manager', 'swarm-worker'];
 

@@ -14,8 +14,8 @@ import type {
   ResolvedImage,
   SharedImages,
 } from '../engine/api/shared-images.ts';
-import type { MembershipState, NodeTls } from '../worker/state/identity-store.ts';
-import { managerClient } from '../worker/rpc/manager-client.ts';
+import type { MembershipState, NodeTls } from '../cluster/identity-store.ts';
+import { managerClient } from '../cluster/manager-client.ts';
 import { PeerImageServer, type NodeRoute } from './peer-image-server.ts';
 import { ImageLocator } from './image-locator.ts';
 import { ImageReporter } from './image-reporter.ts';

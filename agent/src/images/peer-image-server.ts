@@ -9,7 +9,7 @@ import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kerne
 import { REGISTRY_NAMES_HEADER } from '@skep/oci';
 
 import type { LocalBlob, SharedImages } from '../engine/api/shared-images.ts';
-import type { NodeTls } from '../worker/state/identity-store.ts';
+import type { NodeTls } from '../cluster/identity-store.ts';
 import { parseBlobRequest, parseRange, type BlobRequest, type ByteRange } from './blob-request.ts';
 import { BandwidthLimiter } from './bandwidth-limiter.ts';
 import { nodeIdOf } from './node-identity.ts';

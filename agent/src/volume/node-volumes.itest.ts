@@ -21,7 +21,7 @@ import { PeerImageServer } from '../images/peer-image-server.ts';
 import { ClusterCertificates } from '../images/testing/cluster-certificates.ts';
 import { FailingProxy } from '../images/testing/image-host.ts';
 import { HostQueryHandler } from '../worker/host-queries.ts';
-import type { NodeTls } from '../worker/state/identity-store.ts';
+import type { NodeTls } from '../cluster/identity-store.ts';
 import { TASK_ID_LABEL } from '../worker/task/task-container.ts';
 import { loadImage, saveImage } from './image-archives.ts';
 import { NodeVolumes } from './node-volumes.ts';

@@ -6,7 +6,7 @@ import type { Logger } from 'pino';
 
 import type { Engine } from '../engine/engine.ts';
 import type { NodeRoute } from '../images/peer-image-server.ts';
-import type { NodeTls } from '../worker/state/identity-store.ts';
+import type { NodeTls } from '../cluster/identity-store.ts';
 import { TASK_ID_LABEL } from '../worker/task/task-container.ts';
 import { runBackupHook } from './backup-hook.ts';
 import { DirectoryFinder } from './find-directory.ts';

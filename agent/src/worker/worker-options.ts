@@ -9,10 +9,10 @@ import type { NodeImages } from '../images/node-images.ts';
 import type { NetworkApi } from '../network/api/network-api.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
-import type { MembershipState, NodeTls } from './state/identity-store.ts';
-import type { DialManager } from './rpc/manager-client.ts';
+import type { MembershipState, NodeTls } from '../cluster/identity-store.ts';
+import type { DialManager } from '../cluster/manager-client.ts';
 import type { NodeConditions } from './report/node-conditions.ts';
-import type { Welcome } from './rpc/session-client.ts';
+import type { Welcome } from './session/session-client.ts';
 import type { WorkerStore } from './state/worker-store.ts';
 
 /** The worker's clock, randomness and transport. The simulator replaces them. */

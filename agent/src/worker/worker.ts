@@ -16,11 +16,11 @@ import {
   type AssignmentState,
 } from './state/assignment-state.ts';
 import { ImagePuller, type ImagePullerOptions } from './pull/image-puller.ts';
-import { dialManager, managerClient } from './rpc/manager-client.ts';
+import { dialManager, managerClient } from '../cluster/manager-client.ts';
 import { NetworkFollower } from './network-follower.ts';
 import { portConflictParams } from './report/node-conditions.ts';
 import { StatusReporter } from './report/status-reporter.ts';
-import { SessionClient } from './rpc/session-client.ts';
+import { SessionClient } from './session/session-client.ts';
 import { TASK_ID_LABEL } from './task/task-container.ts';
 import type { TaskNode } from './task/task-files.ts';
 import { TaskRunner, observe, type RunnerPorts } from './task/task-runner.ts';

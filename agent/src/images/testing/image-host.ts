@@ -12,7 +12,7 @@ import { pino } from 'pino';
 
 import { ImageExchange } from '../../engine/image/image-exchange.ts';
 import { EventBus } from '../../engine/state/event-bus.ts';
-import type { NodeTls } from '../../worker/state/identity-store.ts';
+import type { NodeTls } from '../../cluster/identity-store.ts';
 import { PeerImageServer } from '../peer-image-server.ts';
 
 const log = pino({ level: 'silent' });

@@ -12,7 +12,7 @@ import type { Logger } from 'pino';
 
 import type { NodeRoute } from '../../images/peer-image-server.ts';
 import { sourceNode } from '../../images/node-identity.ts';
-import type { NodeTls } from '../../worker/state/identity-store.ts';
+import type { NodeTls } from '../../cluster/identity-store.ts';
 
 const PATH = '/manager-address/';
 const TICK_MS = 1_000;

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { defined, errorMessage, every, type Timers } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import type { IdentityStore } from '../../worker/state/identity-store.ts';
+import type { IdentityStore } from '../../cluster/identity-store.ts';
 import { AddressRecord, bindingOf, successorsOf } from './address-binding.ts';
 import { resolveAddress, type HostAddress, type NodeAddresses } from './address.ts';
 

@@ -3,7 +3,7 @@ import { SwarmError, errorMessage, formatHostPort, hostOf, parseHostPort, parseI
 import type { ManagerAddress } from '@skep/wire';
 
 import { closeFd, openSocket } from '../../network/kernel/libc.ts';
-import type { MembershipState } from '../../worker/state/identity-store.ts';
+import type { MembershipState } from '../../cluster/identity-store.ts';
 import type { Worker } from '../../worker/worker.ts';
 import { AddressAnnouncer } from '../address/address-announcer.ts';
 import { AddressFollower } from '../address/address-follower.ts';

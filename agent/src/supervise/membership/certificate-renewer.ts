@@ -2,9 +2,9 @@ import type { Logger } from 'pino';
 
 import { errorMessage } from '@skep/kernel';
 
-import { renewCertificate, type IssuedIdentity } from '../../worker/rpc/certificate-client.ts';
-import { generateKeyAndCsr } from '../../worker/rpc/certificate-request.ts';
-import { certificateTimes, type IdentityStore } from '../../worker/state/identity-store.ts';
+import { renewCertificate, type IssuedIdentity } from '../../cluster/certificate-client.ts';
+import { generateKeyAndCsr } from '../../cluster/certificate-request.ts';
+import { certificateTimes, type IdentityStore } from '../../cluster/identity-store.ts';
 
 const CHECK_MS = 60_000;
 /** Shorter interval for an expired certificate, which cuts this host off from the cluster. */

@@ -1,6 +1,6 @@
 import { SwarmError, formatHostPort } from '@skep/kernel';
 
-import type { MembershipState } from '../../worker/state/identity-store.ts';
+import type { MembershipState } from '../../cluster/identity-store.ts';
 import type { NodeAddresses } from '../address/address.ts';
 import type { ManagerOrigin } from '../manager/manager-process.ts';
 

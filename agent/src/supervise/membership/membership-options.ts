@@ -3,8 +3,8 @@ import type { Logger } from 'pino';
 import type { NodeRole } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 
-import type { IdentityStore, MembershipState } from '../../worker/state/identity-store.ts';
-import type { Welcome } from '../../worker/rpc/session-client.ts';
+import type { IdentityStore, MembershipState } from '../../cluster/identity-store.ts';
+import type { Welcome } from '../../worker/session/session-client.ts';
 import type { Worker } from '../../worker/worker.ts';
 import type { AnnouncementTargets } from '../address/address-announcer.ts';
 import type { ManagerProcess } from '../manager/manager-process.ts';

@@ -5,9 +5,9 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { NodeRole } from '@skep/model';
 import type { Logger } from 'pino';
 
-import { joinWithToken } from '../../worker/rpc/certificate-client.ts';
-import { generateKeyAndCsr } from '../../worker/rpc/certificate-request.ts';
-import type { IdentityStore, MembershipState } from '../../worker/state/identity-store.ts';
+import { joinWithToken } from '../../cluster/certificate-client.ts';
+import { generateKeyAndCsr } from '../../cluster/certificate-request.ts';
+import type { IdentityStore, MembershipState } from '../../cluster/identity-store.ts';
 import type { Worker } from '../../worker/worker.ts';
 import { AddressChange, withAnnounced, withOwnManager } from './address-change.ts';
 import {

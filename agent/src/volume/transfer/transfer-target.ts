@@ -10,7 +10,7 @@ import { SwarmError } from '@skep/kernel';
 import type { HostResponse, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 
 import { sourceNode } from '../../images/node-identity.ts';
-import type { NodeTls } from '../../worker/state/identity-store.ts';
+import type { NodeTls } from '../../cluster/identity-store.ts';
 import type { LocalVolumes } from '../local/local-volumes.ts';
 import type { ApplyProgress } from '../sync/sync-job.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';

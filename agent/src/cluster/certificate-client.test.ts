@@ -4,7 +4,7 @@ import { newJoinToken } from '@skep/wire';
 import { afterAll, expect, test } from 'vitest';
 
 import { joinWithToken } from './certificate-client.ts';
-import { FakeManagers } from '../testing/fake-managers.ts';
+import { FakeManagers } from './testing/fake-managers.ts';
 
 const ports = new FakeManagers();
 afterAll(() => {

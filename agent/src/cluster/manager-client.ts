@@ -7,7 +7,7 @@ import { processTimers } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 import { FRAME_BYTES_MAX, RpcClient, type RpcEndpoint, type RpcSocket } from '@skep/wire';
 
-import type { NodeTls } from '../state/identity-store.ts';
+import type { NodeTls } from './identity-store.ts';
 
 /** Starts to connect with this node's certificate. The simulator replaces it. */
 export type DialManager = (addr: string, tls: NodeTls, endpoint: RpcEndpoint) => RpcSocket;

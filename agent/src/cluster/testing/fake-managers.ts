@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { encodeFrame, toWireError, type RpcClient } from '@skep/wire';
 import { WebSocketServer } from 'ws';
 
-import type { NodeTls } from '../state/identity-store.ts';
-import { managerClient } from '../rpc/manager-client.ts';
+import type { NodeTls } from '../identity-store.ts';
+import { managerClient } from '../manager-client.ts';
 
 /** Returns a responder that fails every request with `error`. */
 export const refusing = (error: Error) => (): object => ({ t: 'refused', error: toWireError(error) });

@@ -14,7 +14,7 @@ import {
   type RpcSocket,
 } from '@skep/wire';
 
-import type { NodeTls } from '../state/identity-store.ts';
+import type { NodeTls } from '../../cluster/identity-store.ts';
 import { SessionClient } from './session-client.ts';
 
 const DESCRIPTION: NodeDescription = {

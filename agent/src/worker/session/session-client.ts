@@ -14,9 +14,9 @@ import {
   type RpcSocket,
 } from '@skep/wire';
 
-import type { NodeTls } from '../state/identity-store.ts';
+import type { NodeTls } from '../../cluster/identity-store.ts';
 import { fallbackAddresses, searchLeader, type LeaderResponse } from './leader-search.ts';
-import { dialManager, type DialManager } from './manager-client.ts';
+import { dialManager, type DialManager } from '../../cluster/manager-client.ts';
 
 /**
  * Timeout from dialing to the welcome. The welcome requires a Raft commit, so a leader without quorum never sends it.

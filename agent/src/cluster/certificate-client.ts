@@ -13,7 +13,7 @@ import {
   type RpcResponse,
 } from '@skep/wire';
 
-import type { NodeTls } from '../state/identity-store.ts';
+import type { NodeTls } from './identity-store.ts';
 import { managerTlsOptions, openManagerSocket } from './manager-client.ts';
 
 export type IssuedIdentity = RpcResponse<'join'>;

@@ -3,7 +3,7 @@ import type { UpgradeReport } from '@skep/model';
 import { RPC_TABLE, decodeFrame, type RpcRequest } from '@skep/wire';
 import { afterAll, expect, test } from 'vitest';
 
-import { FakeManagers, refusing } from '../testing/fake-managers.ts';
+import { FakeManagers, refusing } from './testing/fake-managers.ts';
 
 const ports = new FakeManagers();
 afterAll(() => {
