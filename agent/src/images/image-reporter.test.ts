@@ -10,7 +10,12 @@ let sent: ImageReport[];
 let reporter: ImageReporter;
 
 const anImage = (id: string): NodeImage => ({
-  ...{ id, manifest: id, names: [], digests: [], platform: 'linux/amd64', sizeBytes: 1 },
+  id,
+  manifest: id,
+  names: [],
+  digests: [],
+  platform: 'linux/amd64',
+  sizeBytes: 1,
 });
 
 beforeEach(() => {

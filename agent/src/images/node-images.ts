@@ -59,7 +59,7 @@ export interface NodeImagesOptions {
 export class NodeImages implements ClusterImages {
   readonly #options: NodeImagesOptions;
   #reporter: ImageReporter | undefined;
-  #listener: { readonly door: PeerImageServer; readonly host: string; readonly port: number } | undefined;
+  #listener: { readonly server: PeerImageServer; readonly host: string; readonly port: number } | undefined;
   readonly #opening = new Mutex();
   #isRunning = false;
   #hasWarned = false;
@@ -104,7 +104,7 @@ export class NodeImages implements ClusterImages {
     this.#reporter?.disconnected();
     this.#options.engine.shared.join(undefined);
     await this.#opening.idle();
-    await this.#listener?.door.close();
+    await this.#listener?.server.close();
     this.#listener = undefined;
   }
 
@@ -297,24 +297,24 @@ export class NodeImages implements ClusterImages {
     const tls = await identity();
     const host = state().advertiseAddr;
     if (this.#listener?.host === host) {
-      this.#listener.door.renew(tls);
+      this.#listener.server.renew(tls);
       return;
     }
     // The advertised address has changed.
-    await this.#listener?.door.close();
+    await this.#listener?.server.close();
     this.#listener = undefined;
     const newServer = (): PeerImageServer =>
       new PeerImageServer(tls, { images: engine.shared, bytesPerSecond, timers, nowMs, log, routes });
     const server = newServer();
     try {
-      this.#listener = { door: server, host, port: await server.listen(port, host) };
+      this.#listener = { server, host, port: await server.listen(port, host) };
     } catch (error) {
       if (!(error instanceof Error && 'code' in error && error.code === 'EADDRNOTAVAIL')) {
         throw error;
       }
       // The advertised address is not local, as behind NAT, so listen on all addresses.
       const fallback = newServer();
-      this.#listener = { door: fallback, host, port: await fallback.listen(port) };
+      this.#listener = { server: fallback, host, port: await fallback.listen(port) };
     }
     this.#hasWarned = false;
     this.#reporter?.changed();

@@ -76,7 +76,10 @@ class TestNode {
 
   #newVolumes(): NodeVolumes {
     return new NodeVolumes({
-      ...{ engine: this.fixture.engine, nodeId: () => this.nodeId, timers: processTimers, log },
+      engine: this.fixture.engine,
+      nodeId: () => this.nodeId,
+      timers: processTimers,
+      log,
       identity: () => Promise.resolve(this.#tls),
       port: () => Promise.resolve(this.#port),
     });

@@ -53,7 +53,11 @@ export class NodeVolumes {
     this.#options = options;
     this.#store = store;
     this.#source = new TransferSource({
-      ...{ volumes, store, sync, port, log },
+      volumes,
+      store,
+      sync,
+      port,
+      log,
       checkUnused: (name, how) => this.#checkUnused(name, how),
     });
     this.#target = new TransferTarget({ volumes, store, sync, identity });

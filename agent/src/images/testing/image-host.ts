@@ -40,7 +40,11 @@ export class ImageHost {
     const root = await mkdtemp(join(tmpdir(), `skep-${nodeId}-`));
     const host = new ImageHost(nodeId, tls, { root, store: await ImageStore.open(join(root, 'images')) });
     const server = new PeerImageServer(tls, {
-      ...{ images: host.exchange, bytesPerSecond, timers: processTimers, nowMs: () => Date.now(), log },
+      images: host.exchange,
+      bytesPerSecond,
+      timers: processTimers,
+      nowMs: () => Date.now(),
+      log,
     });
     host.#door = server;
     host.addr = `127.0.0.1:${String(await server.listen(0, '127.0.0.1'))}`;

@@ -34,8 +34,13 @@ const FIRST_SERVICE = 16;
 function taskAt(index: number, serial: number): WireEndpoint {
   const id = `task${String(serial)}`;
   return {
-    ...{ id, taskId: id, taskName: id, networkId: 'large', isServing: true },
-    ...{ serviceId: `service${String(index % services)}`, nodeId: `n${String(index % HOSTS)}` },
+    id,
+    taskId: id,
+    taskName: id,
+    networkId: 'large',
+    isServing: true,
+    serviceId: `service${String(index % services)}`,
+    nodeId: `n${String(index % HOSTS)}`,
     address: address(FIRST_SERVICE + services + serial),
   };
 }
@@ -45,16 +50,25 @@ const empty: ClusterNetworkState = {
   self: { nodeId: 'self', dataPathAddr: '10.0.0.1', dataPathPort: 4789 },
   networks: [
     {
-      ...{ id: 'large', name: 'large', vni: 4097, isInternal: false, isIngress: false, isAttachable: true },
+      id: 'large',
+      name: 'large',
+      vni: 4097,
+      isInternal: false,
+      isIngress: false,
+      isAttachable: true,
       subnets: [{ subnet: '10.64.0.0/12', gateway: '10.64.0.1' }],
     },
   ],
   peers: numbers(HOSTS).map((index) => ({
-    ...{ nodeId: `n${String(index)}`, hostname: `n${String(index)}`, isReady: true },
+    nodeId: `n${String(index)}`,
+    hostname: `n${String(index)}`,
+    isReady: true,
     addr: `10.0.0.${String(index + 2)}`,
   })),
   services: numbers(services).map((index) => ({
-    ...{ id: `service${String(index)}`, name: `service${String(index)}`, mode: 'vip' as const },
+    id: `service${String(index)}`,
+    name: `service${String(index)}`,
+    mode: 'vip' as const,
     virtualIps: [{ networkId: 'large', address: address(FIRST_SERVICE + index) }],
     ingressPorts: [],
     aliases: [],
@@ -78,7 +92,8 @@ async function measured(work: () => Promise<void>): Promise<{ readonly ms: numbe
 
 const root = mkdtempSync(join(tmpdir(), 'skep-change-bench-'));
 const manager = await NetworkManager.open({
-  ...{ stateDir: join(root, 'state'), runDir: join(root, 'run') },
+  stateDir: join(root, 'state'),
+  runDir: join(root, 'run'),
   logger: pino({ level: 'warn' }, pino.destination(2)),
 });
 try {
@@ -86,9 +101,17 @@ try {
   await manager.setClusterState({ ...empty, services: [] });
   const containerId = newHexId(randomBytes);
   await manager.provider.prepare({
-    ...{ containerId, containerName: 'one', hostname: 'one', mode: 'large' },
+    containerId,
+    containerName: 'one',
+    hostname: 'one',
+    mode: 'large',
     attachments: [{ network: 'large', ipv4Address: '10.79.0.2' }],
-    ...{ publications: [], publishAllPorts: false, exposedPorts: [], dns: {}, labels: {}, sysctls: {} },
+    publications: [],
+    publishAllPorts: false,
+    exposedPorts: [],
+    dns: {},
+    labels: {},
+    sysctls: {},
   });
   const endpoints = numbers(services * TASKS).map((index) => taskAt(index, index));
   const applyState = (): Promise<void> => manager.setClusterState({ ...empty, endpoints: [...endpoints] });

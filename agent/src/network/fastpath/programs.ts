@@ -71,14 +71,20 @@ const UDP_BIT = 0x80000000;
 const LEARNED = { timeNs: 0, device: 8, generation: 12, addresses: 16, isToPeer: 28 } as const;
 
 export const FLOWS_MAP: BpfMap = {
-  ...{ name: 'skep_flows', type: 'lruHash', entriesMax: 16_384 },
-  ...{ keyBytes: 16, valueBytes: 32 },
+  name: 'skep_flows',
+  type: 'lruHash',
+  entriesMax: 16_384,
+  keyBytes: 16,
+  valueBytes: 32,
 };
 
 /** Holds one counter. Flows learned under another value are invalid. */
 export const GENERATION_MAP: BpfMap = {
-  ...{ name: 'skep_generation', type: 'array', entriesMax: 1 },
-  ...{ keyBytes: 4, valueBytes: 4 },
+  name: 'skep_generation',
+  type: 'array',
+  entriesMax: 1,
+  keyBytes: 4,
+  valueBytes: 4,
 };
 
 /** Descriptors of both maps. */

@@ -1,7 +1,6 @@
 import { containsIp, formatIp, parseIp, parsePrefix, type IpAddress } from '@skep/kernel';
 import type { WireNetwork } from '@skep/wire';
 
-import type { ObservedHost } from './host-network.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
 
 /**
@@ -10,7 +9,7 @@ import type { ClusterNetworkState } from '../state/state.ts';
  */
 export function subnetConflicts(
   cluster: ClusterNetworkState,
-  host: ObservedHost,
+  host: { readonly gateways?: readonly string[]; readonly resolvers?: readonly string[] },
 ): ReadonlyMap<string, string> {
   const needed = [
     ...[cluster.self.dataPathAddr, ...cluster.peers.map(({ addr }) => addr)].map(named('the host')),

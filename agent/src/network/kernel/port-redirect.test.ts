@@ -37,7 +37,14 @@ test('NAT mode uses one rule per protocol', () => {
   const redirect = { protocol: 'udp', address: requireIp('127.0.0.11'), port: 53, toPort: 65_053 } as const;
   const requests = redirectPorts('dns', [redirect, { ...redirect, protocol: 'tcp' }], 'translating');
   expect(requests.map(({ type }) => type.toString(16))).toEqual([
-    ...['10', 'a00', 'a02', 'a00', 'a03', 'a06', 'a06', '11'],
+    '10',
+    'a00',
+    'a02',
+    'a00',
+    'a03',
+    'a06',
+    'a06',
+    '11',
   ]);
   expect(requests[5]?.body.includes('nat\0')).toBe(true);
 });

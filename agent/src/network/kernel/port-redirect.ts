@@ -177,8 +177,12 @@ function changePort(
     isEqual(portBytes(port.from)),
     setRegister(portBytes(port.to)),
     expression('payload', [
-      ...[number(5, REGISTER), number(2, PAYLOAD.transport), number(3, offset), number(4, 2)],
-      ...[number(6, INET_CHECKSUM), number(7, PROTOCOL[protocol].checksum)],
+      number(5, REGISTER),
+      number(2, PAYLOAD.transport),
+      number(3, offset),
+      number(4, 2),
+      number(6, INET_CHECKSUM),
+      number(7, PROTOCOL[protocol].checksum),
     ]),
   ];
 }

@@ -5,7 +5,10 @@ import type { KernelOp } from './reconcile.ts';
 import { routeRequests } from './route-messages.ts';
 
 const route = (more: Partial<Extract<KernelObject, { kind: 'route' }>>): KernelObject => ({
-  ...{ kind: 'route', table: 5300, destination: '10.0.1.12/32', type: 'unicast' },
+  kind: 'route',
+  table: 5300,
+  destination: '10.0.1.12/32',
+  type: 'unicast',
   ...more,
 });
 const remote = route({ device: 'skx1001', via: '10.88.0.2' });

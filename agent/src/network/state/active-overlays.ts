@@ -25,13 +25,13 @@ export function activeOverlays(input: PlanInput, problems: string[]): ActiveOver
   if (input.cluster === undefined) {
     return [];
   }
-  const attachments = groupBy(
+  const attachments = Map.groupBy(
     input.containers
       .flatMap((container) => container.attachments)
       .filter((attachment): attachment is Ipv4Attachment => attachment.address !== undefined),
     (attachment) => attachment.networkId,
   );
-  const endpoints = groupBy(input.cluster.endpoints, (endpoint) => endpoint.networkId);
+  const endpoints = Map.groupBy(input.cluster.endpoints, (endpoint) => endpoint.networkId);
   const active: ActiveOverlay[] = [];
   for (const network of [...input.cluster.networks].sort((a, b) => (a.id < b.id ? -1 : 1))) {
     const local = attachments.get(network.id) ?? [];
@@ -51,20 +51,6 @@ export function activeOverlays(input: PlanInput, problems: string[]): ActiveOver
     }
   }
   return active;
-}
-
-function groupBy<T>(items: readonly T[], keyOfItem: (item: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const key = keyOfItem(item);
-    const group = groups.get(key);
-    if (group === undefined) {
-      groups.set(key, [item]);
-    } else {
-      group.push(item);
-    }
-  }
-  return groups;
 }
 
 function validSubnets(network: WireNetwork, problems: string[]): ActiveOverlay['subnets'] {
