@@ -25,7 +25,7 @@ export class ImageHost {
   readonly exchange: ImageExchange;
   readonly #root: string;
   readonly #cleanups: (() => Promise<void>)[] = [];
-  #door: PeerImageServer | undefined;
+  #imageServer: PeerImageServer | undefined;
   addr = '';
 
   private constructor(nodeId: string, tls: NodeTls, { root, store }: { root: string; store: ImageStore }) {
@@ -46,7 +46,7 @@ export class ImageHost {
       nowMs: () => Date.now(),
       log,
     });
-    host.#door = server;
+    host.#imageServer = server;
     host.addr = `127.0.0.1:${String(await server.listen(0, '127.0.0.1'))}`;
     host.#cleanups.push(() => server.close());
     return host;
@@ -72,7 +72,7 @@ export class ImageHost {
   }
 
   renew(tls: NodeTls): void {
-    this.#door?.renew(tls);
+    this.#imageServer?.renew(tls);
   }
 
   /** Opens a proxy to the server that fails permanently after `bytesMax` bytes. */
