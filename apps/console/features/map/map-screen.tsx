@@ -68,7 +68,7 @@ function Tiles() {
   const [group, setGroup] = useQueryState('group', 'role');
   const by = isColourBy(colour) ? colour : 'state';
   // Deferred, so that rendering the tiles does not block typing.
-  const lens = useMapView(by, useDeferredValue(filter));
+  const view = useMapView(by, useDeferredValue(filter));
   const groupings = useMemo(() => groupingsOf(nodes), [nodes]);
   const grouping = groupings.includes(group) ? group : 'role';
   const groups = useMemo(() => groupNodes(nodes, grouping), [nodes, grouping]);
@@ -83,7 +83,7 @@ function Tiles() {
     <TileInteractions onFilter={setFilter}>
       <Toolbar>
         <FilterBox value={filter} onChange={setFilter} label={t('filter')} example={t('filterHint')} />
-        <TaskCount lens={lens} nodes={nodes.length} />
+        <TaskCount lens={view} nodes={nodes.length} />
         <span className="flex flex-1 flex-wrap items-center gap-2 sm:justify-end">
           {groupings.length > 1 ? (
             <Select
@@ -110,7 +110,7 @@ function Tiles() {
         </span>
       </Toolbar>
       <Legend by={by} />
-      <UnplacedTray lens={lens} />
+      <UnplacedTray lens={view} />
       {groups.map(({ key, nodes: members }) => (
         <section key={key ?? ''} aria-label={nameOf(key)} className="px-4 pb-5 sm:px-6">
           <h2 className="pb-2 font-semibold">
@@ -118,7 +118,7 @@ function Tiles() {
           </h2>
           <ul className="grid grid-cols-[repeat(auto-fill,minmax(min(100%,252px),1fr))] gap-2">
             {members.map((node) => (
-              <NodeCard key={node.id} node={node} use={usage.of(node.id)?.usage} lens={lens} />
+              <NodeCard key={node.id} node={node} use={usage.of(node.id)?.usage} lens={view} />
             ))}
           </ul>
         </section>
@@ -128,14 +128,14 @@ function Tiles() {
 }
 
 /** Returns a filter predicate that caches its result until the task or its node changes. */
-function memoizedFilter(lens: MapView): (task: TaskRow, node: NodeRow | undefined) => boolean {
+function memoizedFilter(view: MapView): (task: TaskRow, node: NodeRow | undefined) => boolean {
   const cache = new WeakMap<TaskRow, { readonly node: NodeRow | undefined; readonly isShown: boolean }>();
   return (task, node) => {
     const cached = cache.get(task);
     if (cached !== undefined && cached.node === node) {
       return cached.isShown;
     }
-    const isShown = matchesView(task, node, lens, taskStateAt(task, node, lens.nowMs));
+    const isShown = matchesView(task, node, view, taskStateAt(task, node, view.nowMs));
     cache.set(task, { node, isShown });
     return isShown;
   };

@@ -10,7 +10,7 @@ import { countFacts } from '../../ui/lists/chips.ts';
 import { parseFilter } from '../../ui/lists/filter.ts';
 import { LEGEND, SCALES, isSameTile, stepOf, tilesOf, type MapView, type Tile } from './tiles.ts';
 
-const LENS: MapView = {
+const VIEW: MapView = {
   by: 'state',
   terms: [],
   names: new Map(),
@@ -38,8 +38,8 @@ function row(id: string, part: { readonly state?: string; readonly [key: string]
   } as unknown as TaskRow;
 }
 
-const tileOf = (task: TaskRow, lens: Partial<MapView> = {}): Tile | undefined =>
-  tilesOf([task], undefined, { ...LENS, ...lens })[0];
+const tileOf = (task: TaskRow, view: Partial<MapView> = {}): Tile | undefined =>
+  tilesOf([task], undefined, { ...VIEW, ...view })[0];
 
 test('sorts tiles by service and slot, regardless of state', () => {
   const tasks = [
@@ -47,7 +47,7 @@ test('sorts tiles by service and slot, regardless of state', () => {
     row('a', { serviceName: 'a', slot: 1 }),
     row('b1', { serviceName: 'b', slot: 2, state: 'starting' }),
   ];
-  expect(tilesOf(tasks, undefined, LENS).map(({ id }) => id)).toEqual(['a', 'b1', 'b2']);
+  expect(tilesOf(tasks, undefined, VIEW).map(({ id }) => id)).toEqual(['a', 'b1', 'b2']);
 });
 
 test('the glyph shows the state, and the color of a healthy task follows the color mode', () => {
@@ -88,7 +88,7 @@ test('the legend covers every glyph that a tile can have', () => {
     row(state, { state, loop: { count: 4, sinceMs: 40_000, lastMs: 99_000 } }),
     row(state, { state, nodeId: 'n' }),
   ]);
-  const tiles = [...tilesOf(tasks, undefined, LENS), ...tilesOf(tasks, lost, LENS)];
+  const tiles = [...tilesOf(tasks, undefined, VIEW), ...tilesOf(tasks, lost, VIEW)];
   const glyphs = new Set(tiles.map(({ glyph, family }) => `${glyph} ${family}`));
   expect([...glyphs].toSorted()).toEqual(listed.toSorted());
 });
@@ -110,7 +110,7 @@ test('an exact node name in the filter does not match nodes that share its prefi
   const names = countFacts([{ node: 'worker-1' }, { node: 'worker-10' }], ['node']);
   const isDim = (node: string, text: string): boolean | undefined =>
     tilesOf([row('a')], { spec: { name: node }, status: { state: 'ready' } } as unknown as NodeRow, {
-      ...LENS,
+      ...VIEW,
       names,
       terms: parseFilter(text),
     })[0]?.isDim;
@@ -161,7 +161,7 @@ test('re-renders only the cards and tiles whose tasks changed', () => {
   store.commit();
   const drawn: string[] = [];
   const tilesNow = (node: string) =>
-    tilesOf(store.indexed('tasksByNode', node) as unknown as TaskRow[], undefined, LENS);
+    tilesOf(store.indexed('tasksByNode', node) as unknown as TaskRow[], undefined, VIEW);
   const shown = new Map(nodes.map((node) => [node, tilesNow(node)]));
   nodes.forEach((node) => store.subscribe(`index:tasksByNode/${node}`, () => drawn.push(node)));
   expect([...shown.values()].flat()).toHaveLength(1000);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { inverseOf, type AppliedChange, type Inverse, type CurrentState } from './inverse.ts';
 
-function now(changes: {
+function clusterState(changes: {
   readonly replicas?: number;
   readonly state?: string;
   readonly availability?: 'active' | 'pause' | 'drain';
@@ -25,22 +25,32 @@ const resumed: AppliedChange = { kind: 'rollout', id: 'web', verb: 'resume' };
 const changed = { act: 'nothing', because: 'changed' } as const;
 
 test.each<[string, AppliedChange, CurrentState, Inverse]>([
-  ['a scale', scaled, now({}), { act: 'scale', id: 'web', replicas: 3 }],
-  ['a scale that was changed again', scaled, now({ replicas: 9 }), changed],
-  ['a drain', drained, now({}), { act: 'availability', id: 'n1', availability: 'active' }],
-  ['a drain of a reactivated node', drained, now({ availability: 'active' }), changed],
-  ['a pause', paused, now({ state: 'paused' }), { act: 'rollout', id: 'web', verb: 'resume' }],
+  ['a scale', scaled, clusterState({}), { act: 'scale', id: 'web', replicas: 3 }],
+  ['a scale that was changed again', scaled, clusterState({ replicas: 9 }), changed],
+  ['a drain', drained, clusterState({}), { act: 'availability', id: 'n1', availability: 'active' }],
+  ['a drain of a reactivated node', drained, clusterState({ availability: 'active' }), changed],
+  ['a pause', paused, clusterState({ state: 'paused' }), { act: 'rollout', id: 'web', verb: 'resume' }],
   [
     'a pause of a rollback',
     paused,
-    now({ state: 'rollback_paused' }),
+    clusterState({ state: 'rollback_paused' }),
     { act: 'rollout', id: 'web', verb: 'resume' },
   ],
-  ['a pause that a new deploy replaced', paused, now({}), changed],
-  ['a resume', resumed, now({}), { act: 'rollout', id: 'web', verb: 'pause' }],
-  ['a resume of a completed update', resumed, now({ state: 'completed' }), changed],
-  ['a scale of a removed service', { ...scaled, id: 'x' }, now({}), { act: 'nothing', because: 'gone' }],
-  ['a drain of a removed node', { ...drained, id: 'x' }, now({}), { act: 'nothing', because: 'gone' }],
+  ['a pause that a new deploy replaced', paused, clusterState({}), changed],
+  ['a resume', resumed, clusterState({}), { act: 'rollout', id: 'web', verb: 'pause' }],
+  ['a resume of a completed update', resumed, clusterState({ state: 'completed' }), changed],
+  [
+    'a scale of a removed service',
+    { ...scaled, id: 'x' },
+    clusterState({}),
+    { act: 'nothing', because: 'gone' },
+  ],
+  [
+    'a drain of a removed node',
+    { ...drained, id: 'x' },
+    clusterState({}),
+    { act: 'nothing', because: 'gone' },
+  ],
 ])('undoes %s only if nothing has superseded it', (_what, done, present, inverse) => {
   expect(inverseOf(done, present)).toEqual(inverse);
 });
@@ -52,8 +62,8 @@ test('reverts labels individually and keeps those that were changed since', () =
     before: { zone: 'east', rack: null, disk: 'ssd' },
     after: { zone: 'west', rack: 'r1', disk: null },
   };
-  const present = now({ labels: { zone: 'north', rack: 'r1', team: 'shop' } });
+  const present = clusterState({ labels: { zone: 'north', rack: 'r1', team: 'shop' } });
   expect(inverseOf(done, present)).toEqual({ act: 'labels', id: 'n1', labels: { rack: null, disk: 'ssd' } });
-  const others = now({ labels: { zone: 'north', rack: 'r2', disk: 'hdd' } });
+  const others = clusterState({ labels: { zone: 'north', rack: 'r2', disk: 'hdd' } });
   expect(inverseOf(done, others)).toEqual(changed);
 });

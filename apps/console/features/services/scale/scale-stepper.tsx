@@ -34,7 +34,7 @@ interface SlotsProps {
 }
 
 /** Shows the slot bar and the task count. The layout keeps the counts aligned with and without buttons. */
-function Slots({ summary, wanted, less, more }: SlotsProps) {
+function Slots({ summary, wanted: target, less, more }: SlotsProps) {
   const t = useTranslations('services');
   const { bar, healthy, desired } = summary;
   return (
@@ -50,10 +50,10 @@ function Slots({ summary, wanted, less, more }: SlotsProps) {
           {healthy}
           <span
             className={
-              wanted === undefined ? 'text-muted' : 'animate-pulse-soft font-semibold text-accent underline'
+              target === undefined ? 'text-muted' : 'animate-pulse-soft font-semibold text-accent underline'
             }
           >
-            /{wanted ?? desired}
+            /{target ?? desired}
           </span>
         </span>
         {more}
