@@ -277,7 +277,7 @@ module.exports = {
         path: '^(libs|apps)/[^/]+/src/(?!index\\.ts$)',
         pathNot: [
           '^$1/$2/',
-          '^libs/controlplane/src/driver/raft-thread\\.ts$',
+          '^libs/controlplane/src/driver/thread/raft-thread\\.ts$',
           '^libs/controlplane/src/(parts|[^/]+/index)\\.ts$',
           '^libs/orchestrator/src/checkers/index\\.ts$',
           '^libs/oci/src/confined\\.ts$',

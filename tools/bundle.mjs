@@ -46,7 +46,7 @@ const PROGRAMS = {
     folder: 'apps/manager',
     entries: {
       manager: 'src/main.ts',
-      'raft-thread': '../../libs/controlplane/src/driver/raft-thread.ts',
+      'raft-thread': '../../libs/controlplane/src/driver/thread/raft-thread.ts',
       'compose-worker': '../../libs/controlplane/src/stacks/compose-worker.ts',
       'prisma-client': 'src/history/prisma-client.ts',
     },

@@ -34,7 +34,7 @@ const SINGLE = {
     },
   },
   raft: {
-    entry: 'libs/controlplane/src/driver/bench/raft-bench.ts',
+    entry: 'libs/controlplane/src/bench/raft/raft-bench.ts',
     summary: 'Compare three Raft members with etcd: writes, linearizable reads, election time',
     options: {
       json,
@@ -64,7 +64,7 @@ const SINGLE = {
     options: { json: alwaysJson },
   },
   agents: {
-    entry: 'libs/controlplane/src/dispatcher/bench/agents-bench.ts',
+    entry: 'libs/controlplane/src/bench/agents/agents-bench.ts',
     summary: "Measure one manager's CPU time and traffic with 1,000 simulated agents and 20,000 tasks",
     options: {
       json,

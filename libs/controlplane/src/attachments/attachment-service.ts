@@ -8,8 +8,8 @@ import {
   type WireNetwork,
 } from '@skep/wire';
 
-import type { ComponentPorts } from '../control-plane-options.ts';
-import { systemContext } from '../dispatcher/node-status.ts';
+import type { ComponentPorts } from '../api/control-plane-options.ts';
+import { systemContext } from '../dispatcher/nodes/node-status.ts';
 import { toWireNetwork } from '../dispatcher/wire-objects.ts';
 import type { RpcContext } from '../transport/rpc-server.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { credentialEntry, type CredentialUse } from '../credential-audit.ts';
+import { credentialEntry, type CredentialUse } from '../credentials/credential-audit.ts';
 import { auditedStorage } from './audited-storage.ts';
 
 test('requests to a bucket are audited with endpoint and outcome, without the secret key', async () => {

@@ -1,6 +1,6 @@
 import type { BackupDestinationSpec } from '@skep/model';
 
-import type { CredentialUse } from '../credential-audit.ts';
+import type { CredentialUse } from '../credentials/credential-audit.ts';
 import type { BackupStorage } from './backup-storage.ts';
 
 /** Reports each request to a bucket as a use of its access key. Folders have no credentials. */

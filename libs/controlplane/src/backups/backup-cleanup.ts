@@ -12,8 +12,8 @@ import {
 } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import type { UpdateContext } from '../control-plane-api.ts';
-import { leaderContext } from '../leader-context.ts';
+import type { UpdateContext } from '../api/control-plane-api.ts';
+import { leaderContext } from '../state/leader-context.ts';
 import type { DestinationContents, PruneRequest } from './backup-destination.ts';
 import { isRecovering, recordsIn, type BackupOperation } from './backup-ports.ts';
 

@@ -3,7 +3,7 @@ import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { formatBackupDestination, type BackupPlan, type BackupRecord } from '@skep/model';
 import { dueBackup, newBackupName, nextBackupTime, resolveNode, requireCluster } from '@skep/orchestrator';
 
-import type { Controller, Term } from '../controller.ts';
+import type { Controller, Term } from '../leadership/controller.ts';
 import {
   applyRetention,
   namesIn,

@@ -12,8 +12,8 @@ import {
 } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import type { EventDraft } from '../control-plane-api.ts';
-import { leaderContext } from '../leader-context.ts';
+import type { EventDraft } from '../api/control-plane-api.ts';
+import { leaderContext } from '../state/leader-context.ts';
 import type { ImageToSave } from './backup-destination.ts';
 import { backupEvent, type BackupLoopPorts, type BackupOperation } from './backup-ports.ts';
 

@@ -7,7 +7,7 @@ import { defaultClusterSpec } from '@skep/model';
 import { createCluster, type StoredVolumeCopy } from '@skep/orchestrator';
 import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
 
-import type { UpdateContext } from '../control-plane-api.ts';
+import type { UpdateContext } from '../api/control-plane-api.ts';
 import type { BackupDestination } from './backup-destination.ts';
 import { BackupLoop } from './backup-loop.ts';
 

@@ -1,7 +1,7 @@
 import { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError } from '@skep/kernel';
 
-import { ControllerLoop } from '../controller.ts';
+import { ControllerLoop } from '../leadership/controller.ts';
 import type { RemoveBackupOptions } from './backup-cleanup.ts';
 import { BackupController, type BackupJobRequest } from './backup-controller.ts';
 import type { BackupLoopPorts } from './backup-ports.ts';

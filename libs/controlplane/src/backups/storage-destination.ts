@@ -4,10 +4,10 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { BackupDestinationSpec, BackupVolumes, SavedHistory, SavedImage } from '@skep/model';
 import { backupNamePrefix, isOwnBackup, type BackupDamage } from '@skep/orchestrator';
 
-import type { Backup } from '../control-plane-api.ts';
-import { inspectBackup } from '../recovery/inspect-backup.ts';
-import type { NodeVolumes } from '../recovery/node-volumes.ts';
-import type { ReadsState } from '../state-access.ts';
+import type { Backup } from '../api/control-plane-api.ts';
+import { inspectBackup } from './format/inspect-backup.ts';
+import type { NodeVolumes } from '../broker/node-volumes.ts';
+import type { ReadsState } from '../state/state-access.ts';
 import { headerOf } from './archive/archive-files.ts';
 import { headNames } from './archive/archive-names.ts';
 import { VolumeArchive } from './archive/volume-archive.ts';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { ErrorRecordSchema } from '@skep/wire';
 
-import { Bytes, StreamInputMessage, StreamItem, StreamRequest } from '../stream-api.ts';
+import { Bytes, StreamInputMessage, StreamItem, StreamRequest } from './stream-api.ts';
 
 /** The maximum body size of a forwarded request or its response. */
 export const FORWARD_BODY_BYTES_MAX = 10 * 1024 * 1024;

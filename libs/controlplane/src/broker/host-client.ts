@@ -9,7 +9,7 @@ import {
   type HostStreamOpen,
 } from '@skep/wire';
 
-import type { StreamChannel, StreamRequest } from '../stream-api.ts';
+import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import { unwrapNodeError, readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
 
 /** The maximum size of a node's response, such as a container list. */

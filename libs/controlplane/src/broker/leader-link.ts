@@ -2,7 +2,7 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { decodeFrame, encodeFrame, fromWireError } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import type { ForwardedResponse, ForwardedRequest } from '../control-plane-api.ts';
+import type { ForwardedResponse, ForwardedRequest } from '../api/control-plane-api.ts';
 import type { Channel } from '../transport/channel.ts';
 import { FORWARD_BODY_BYTES_MAX, LeaderMessage, type FollowerMessage } from './channel-messages.ts';
 

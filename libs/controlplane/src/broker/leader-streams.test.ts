@@ -2,7 +2,7 @@ import { createService } from '@skep/orchestrator';
 import type { StreamOpen } from '@skep/wire';
 import { expect, test, vi } from 'vitest';
 
-import { AgentStream } from '../dispatcher/session-streams.ts';
+import { AgentStream } from '../dispatcher/session/session-streams.ts';
 import { MiniCluster, aSpec } from '../loops/testing/mini-cluster.ts';
 import { LeaderStreams } from './leader-streams.ts';
 

@@ -2,8 +2,8 @@ import type { SwarmError } from '@skep/kernel';
 import { defined, toErrorRecord } from '@skep/kernel';
 import type { LogLine, StreamPart } from '@skep/wire';
 
-import type { AgentStream } from '../dispatcher/session-streams.ts';
-import type { StreamChannel, StreamInput, StreamItem } from '../stream-api.ts';
+import type { AgentStream } from '../dispatcher/session/session-streams.ts';
+import type { StreamChannel, StreamInput, StreamItem } from './stream-api.ts';
 
 /** One input of a {@link MergedStream}. */
 export interface StreamSource {

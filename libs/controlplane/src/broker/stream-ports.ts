@@ -1,8 +1,8 @@
 import type { AppliedEntry } from '@skep/store';
 import type { StreamOpen } from '@skep/wire';
 
-import type { AgentStream } from '../dispatcher/session-streams.ts';
-import type { ReadsState } from '../state-access.ts';
+import type { AgentStream } from '../dispatcher/session/session-streams.ts';
+import type { ReadsState } from '../state/state-access.ts';
 
 /** The dependencies for opening streams on the leader. */
 export interface LeaderStreamPorts extends ReadsState {

@@ -3,9 +3,9 @@ import { DEFAULT_NODE_CERT_EXPIRY_NS, type Cluster, type NodeRole } from '@skep/
 import { digestOfToken, type ManagerAddress, type RpcRequest, type RpcResponse } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import { effectiveRole } from '../dispatcher/registration.ts';
-import { notLeader } from '../not-leader.ts';
-import type { ChangesState } from '../state-access.ts';
+import { effectiveRole } from '../dispatcher/nodes/registration.ts';
+import { notLeader } from '../leadership/leader-errors.ts';
+import type { ChangesState } from '../state/state-access.ts';
 import type { Channel } from '../transport/channel.ts';
 import { issueNodeCertificate, mayRenewExpired, type IssuedCertificate } from './authority.ts';
 import { roleOfToken } from './role-of-token.ts';

@@ -1,8 +1,8 @@
 import type { Clock, Timers } from '@skep/kernel';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
-import type { ReadsState } from '../state-access.ts';
-import type { AgentSession } from './agent-session.ts';
+import type { ReadsState } from '../state/state-access.ts';
+import type { AgentSession } from './session/agent-session.ts';
 import type { ChangedObject } from './assignment-view.ts';
 import { SubscriberIndex } from './subscriber-index.ts';
 import { NetworkIndex, assignmentView } from './network-index.ts';

@@ -5,7 +5,7 @@ import { SESSION_PROTOCOL_VERSION, encodeFrame, type AgentMessage, type ManagerM
 import { pino } from 'pino';
 import { describe, expect, test } from 'vitest';
 
-import type { UpdateContext, UpdateResult } from '../control-plane-api.ts';
+import type { UpdateContext, UpdateResult } from '../api/control-plane-api.ts';
 import { MiniCluster } from '../loops/testing/mini-cluster.ts';
 import type { Channel } from '../transport/channel.ts';
 import { Dispatcher } from './dispatcher.ts';

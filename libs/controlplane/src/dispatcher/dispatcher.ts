@@ -16,24 +16,24 @@ import type { Logger } from 'pino';
 
 import { ImageIndex } from '../images/image-index.ts';
 import { Listeners } from '../listeners.ts';
-import type { ChangesStateInBatches } from '../state-access.ts';
+import type { ChangesStateInBatches } from '../state/state-access.ts';
 import type { Channel } from '../transport/channel.ts';
 import { VolumeReports } from '../volumes/volume-reports.ts';
 import { readAgentFrame } from './agent-frame.ts';
-import { AgentSession } from './agent-session.ts';
+import { AgentSession } from './session/agent-session.ts';
 import { AssignmentPublisher } from './assignment-publisher.ts';
-import { CloneGuard } from './clone-guard.ts';
-import { storeDataPath } from './data-path.ts';
-import { ConditionReports } from './node-conditions.ts';
-import { NodeLiveness, reconnectTimeoutMs } from './node-liveness.ts';
-import { recordExecEnd, storeDescription } from './node-records.ts';
-import { applyReports, heartbeatMs, markDown, gracePeriodMs, systemContext } from './node-status.ts';
-import { registerNode, effectiveRole, type Hello } from './registration.ts';
+import { CloneGuard } from './nodes/clone-guard.ts';
+import { storeDataPath } from './nodes/data-path.ts';
+import { ConditionReports } from './nodes/node-conditions.ts';
+import { NodeLiveness, reconnectTimeoutMs } from './nodes/node-liveness.ts';
+import { recordExecEnd, storeDescription } from './nodes/node-records.ts';
+import { applyReports, heartbeatMs, markDown, gracePeriodMs, systemContext } from './nodes/node-status.ts';
+import { registerNode, effectiveRole, type Hello } from './nodes/registration.ts';
 import { leaderReply, sendWelcome } from './session-replies.ts';
-import type { AgentStream } from './session-streams.ts';
+import type { AgentStream } from './session/session-streams.ts';
 import { TimeSlicedQueue } from './time-sliced-queue.ts';
-import { StatusBatcher, type PendingReport } from './status-batcher.ts';
-import { UsageCache, type UsageView } from './usage-cache.ts';
+import { StatusBatcher, type PendingReport } from './nodes/status-batcher.ts';
+import { UsageCache, type UsageView } from './nodes/usage-cache.ts';
 
 const SWEEP_MS = 200;
 

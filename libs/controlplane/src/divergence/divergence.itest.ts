@@ -5,7 +5,7 @@ import { errorMessage, isSwarmError } from '@skep/kernel';
 import { Store } from '@skep/store';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
-import type { ControlPlane, UpdateContext } from '../control-plane-api.ts';
+import type { ControlPlane, UpdateContext } from '../api/control-plane-api.ts';
 import { TestCluster, eventually } from '../testing/test-cluster.ts';
 import { findDiverged } from './verdict.ts';
 

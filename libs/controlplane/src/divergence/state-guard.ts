@@ -6,8 +6,8 @@ import type { AppliedEntry, Store } from '@skep/store';
 import type { FollowerServer } from '../broker/follower-server.ts';
 import type { LeaderLink } from '../broker/leader-link.ts';
 import type { RaftHandle } from '../driver/raft-handle.ts';
-import type { Leadership } from '../leadership.ts';
-import type { Autolock } from '../recovery/autolock.ts';
+import type { Leadership } from '../leadership/leadership.ts';
+import type { Autolock } from '../autolock/autolock.ts';
 import { DigestCheck } from './digest-check.ts';
 import { saveDiagnostics } from './diagnostics.ts';
 

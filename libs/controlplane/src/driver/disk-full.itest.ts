@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { until } from '@skep/kernel/testing';
 import { afterEach, expect, test } from 'vitest';
 
-import { TestGroup } from './testing/test-group.ts';
+import { TestGroup } from '../testing/test-group.ts';
 
 let group: TestGroup | undefined;
 let mounted = '';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { until } from '@skep/kernel/testing';
 import { afterEach, describe, expect, test } from 'vitest';
 
-import { TestGroup, type TestMember } from './testing/test-group.ts';
+import { TestGroup, type TestMember } from '../testing/test-group.ts';
 
 let group: TestGroup | undefined;
 afterEach(async () => {

@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 
 import { SwarmError, defined, errorMessage, fromErrorRecord, present, type ErrorRecord } from '@skep/kernel';
 
-import { BridgedChannels } from '../transport/bridged-channel.ts';
+import { BridgedChannels } from '../transport/bridge/bridged-channel.ts';
 import type {
   CommittedBatch,
   MembershipRequest,
@@ -382,7 +382,7 @@ class RaftClient implements RaftHandle {
   }
 }
 
-/** The thread's script is next to this file and has the same extension. */
+/** The thread's script has the same extension as this file (source or compiled). */
 function defaultThreadUrl(): URL {
-  return new URL(`./raft-thread.${/\.(\w+)$/.exec(import.meta.url)?.[1] ?? 'mjs'}`, import.meta.url);
+  return new URL(`./thread/raft-thread.${/\.(\w+)$/.exec(import.meta.url)?.[1] ?? 'mjs'}`, import.meta.url);
 }

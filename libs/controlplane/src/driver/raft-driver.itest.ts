@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 
 import type { SwarmError } from '@skep/kernel';
 
-import { TestGroup } from './testing/test-group.ts';
+import { TestGroup } from '../testing/test-group.ts';
 
 let group: TestGroup | undefined;
 afterEach(async () => {

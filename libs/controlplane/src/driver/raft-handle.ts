@@ -1,7 +1,7 @@
 import type { MembershipChange, Member, Role } from '@skep/raft';
 
 import type { ChannelServer } from '../transport/channel.ts';
-import type { DiskState } from './disk-health.ts';
+import type { DiskState } from './storage/disk-health.ts';
 
 /** The certificate, key and root CA, in PEM format. */
 export interface TlsMaterial {

@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-import type { ControllerPorts } from '../controller.ts';
+import type { ControllerPorts } from '../leadership/controller.ts';
 
 /** The time that a git server has. What this manager does itself in between does not count. */
 export class FetchTimeout {

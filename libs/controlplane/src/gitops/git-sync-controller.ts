@@ -3,7 +3,7 @@ import { withTimeout } from '@skep/io/timers';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
 
-import type { Controller, Term } from '../controller.ts';
+import type { Controller, Term } from '../leadership/controller.ts';
 import type { DeployResult } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';

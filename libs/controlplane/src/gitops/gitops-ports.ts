@@ -1,10 +1,10 @@
 import type { StackGitOwner } from '@skep/model';
 
-import type { ControllerPorts } from '../controller.ts';
-import type { CredentialUse } from '../credential-audit.ts';
+import type { ControllerPorts } from '../leadership/controller.ts';
+import type { CredentialUse } from '../credentials/credential-audit.ts';
 import type { StackDeployer } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
-import type { ChangesState } from '../state-access.ts';
+import type { ChangesState } from '../state/state-access.ts';
 import type { AddressCheck } from './git/git-proxy.ts';
 import type { GitRepository, GitSource } from './git/git-repository.ts';
 

@@ -4,7 +4,7 @@ import { supports } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import type { ReadsState } from '../state-access.ts';
+import type { ReadsState } from '../state/state-access.ts';
 import { readyCopies, type ImageIndex } from './image-index.ts';
 import { resolveTag } from './tag-resolution.ts';
 import { fullTag, parseImageName, type ImageName } from './image-name.ts';

@@ -2,7 +2,7 @@ import { backoffMs, type Clock, type Timers } from '@skep/kernel';
 import { AddressAllocator, ORPHAN_AFTER_MS, removeExpiredSessions } from '@skep/orchestrator';
 import type { AppliedEntry, WriteTx } from '@skep/store';
 
-import type { ReadsState } from '../state-access.ts';
+import type { ReadsState } from '../state/state-access.ts';
 import { runPass, type PassResult } from './reconcile-pass.ts';
 import { WakeTimes } from './wake-times.ts';
 import { WorkQueue } from './work-queue.ts';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { ServiceSpec, Task } from '@skep/model';
 import { createService, rollbackService, updateService } from '@skep/orchestrator';
 
-import { replaceConditions } from '../dispatcher/node-conditions.ts';
+import { replaceConditions } from '../dispatcher/nodes/node-conditions.ts';
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 
 const ON_N1: ServiceSpec['task'] = {

@@ -2,8 +2,8 @@ import { processTimers } from '@skep/io/timers';
 import { errorMessage, isSwarmError, type Timers } from '@skep/kernel';
 import type { Actor } from '@skep/model';
 
-import type { LoopPorts } from '../control-plane-options.ts';
-import type { LeaderDuty } from '../leadership.ts';
+import type { LoopPorts } from '../api/control-plane-options.ts';
+import type { LeaderDuty } from '../leadership/leadership.ts';
 import { ControlLoops } from './control-loops.ts';
 
 const ACTOR: Actor = { name: 'system', from: 'leader', via: 'system' };

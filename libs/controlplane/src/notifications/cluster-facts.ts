@@ -2,8 +2,8 @@ import { missingBackupParts } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import { certificateExpiryMs } from '../ca/certificate-expiry.ts';
-import type { UsageView } from '../dispatcher/usage-cache.ts';
-import { serviceSummary } from '../service-summary.ts';
+import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
+import { serviceSummary } from '../state/service-summary.ts';
 import type { ClusterFacts } from './conditions.ts';
 import { incidentOf, type VolumeEvent } from './volume-events.ts';
 

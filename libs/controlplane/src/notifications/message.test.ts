@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { readerFor } from '../utc-reader.ts';
+import { readerFor } from './utc-reader.ts';
 import type { Notice } from './decide.ts';
 import { renderMessage, filterNotice } from './message.ts';
 import { plainText, webhookBody } from './senders/webhook-bodies.ts';

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import type { EventRecord, Service } from '@skep/model';
 import { summarise, type TaskFacts } from '@skep/reasons';
 
-import type { ControlPlane } from '../control-plane-api.ts';
-import { readerFor } from '../utc-reader.ts';
+import type { ControlPlane } from '../api/control-plane-api.ts';
+import { readerFor } from './utc-reader.ts';
 import { EVENT_MAX_AGE_MS, evaluateConditions, type ClusterFacts } from './conditions.ts';
 import { decide, type AlertState } from './decide.ts';
 import { renderMessage, type Message } from './message.ts';

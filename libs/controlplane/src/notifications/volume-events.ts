@@ -2,8 +2,8 @@ import type { EventRecord } from '@skep/model';
 import { stackOf } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import type { ControlPlane } from '../control-plane-api.ts';
-import type { LeaderDuty } from '../leadership.ts';
+import type { ControlPlane } from '../api/control-plane-api.ts';
+import type { LeaderDuty } from '../leadership/leadership.ts';
 import { EVENT_MAX_AGE_MS, type VolumeIncident } from './conditions.ts';
 
 const ACTIONS: ReadonlySet<string> = new Set([

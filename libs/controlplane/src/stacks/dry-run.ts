@@ -2,7 +2,7 @@ import type { StackSpecs } from '@skep/compose';
 import type { FieldProblem, Plan } from '@skep/contract';
 import { isSwarmError, type SwarmError } from '@skep/kernel';
 import type { WriteTx } from '@skep/store';
-import type { ChangesState } from '../state-access.ts';
+import type { ChangesState } from '../state/state-access.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 
 /** Aborts a transaction and carries its result. */

@@ -1,9 +1,9 @@
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import type { Stack } from '@skep/model';
 
-import { ControllerLoop, type ControllerPorts } from '../controller.ts';
-import type { LeaderDuty } from '../leadership.ts';
-import type { ChangesState } from '../state-access.ts';
+import { ControllerLoop, type ControllerPorts } from '../leadership/controller.ts';
+import type { LeaderDuty } from '../leadership/leadership.ts';
+import type { ChangesState } from '../state/state-access.ts';
 import type { ComposeReader } from './compose-reader.ts';
 
 export interface MigrationPorts extends ChangesState, ControllerPorts {

@@ -13,9 +13,9 @@ import { z } from 'zod';
 import { reservePort } from '@skep/kernel/testing';
 import { encodeFrame, decodeFrame, ErrorRecordSchema, RPC_TABLE, type RpcRequest } from '@skep/wire';
 
-import type { ControlPlane } from '../control-plane-api.ts';
-import type { ControlPlaneOptions } from '../control-plane-options.ts';
-import { createControlPlane } from '../control-plane.ts';
+import type { ControlPlane } from '../api/control-plane-api.ts';
+import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
+import { createControlPlane } from '../manager/control-plane.ts';
 import type { TlsMaterial } from '../driver/raft-handle.ts';
 
 export const silentLog = pino({ level: process.env['SKEP_TEST_LOG'] ?? 'silent' });

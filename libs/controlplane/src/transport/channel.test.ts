@@ -5,7 +5,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import type { SwarmError } from '@skep/kernel';
 import { RPC_ENDPOINTS } from '@skep/wire';
 
-import { TestAuthority, TestGroup, type TestMember } from '../driver/testing/test-group.ts';
+import { TestAuthority, TestGroup, type TestMember } from '../testing/test-group.ts';
 import { HIGH_WATER_BYTES, type Channel } from './channel.ts';
 import { dialChannel } from './dial-channel.ts';
 import { contextOptions } from './tls-options.ts';

@@ -4,7 +4,7 @@ import { latestUpgrade } from '@skep/orchestrator';
 import type { ManagerAddress, RpcClient } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import type { ReadsState } from '../state-access.ts';
+import type { ReadsState } from '../state/state-access.ts';
 import type { PackageStore } from './package-store.ts';
 import { isActive } from './upgrade-controller.ts';
 

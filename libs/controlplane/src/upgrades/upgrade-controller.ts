@@ -12,10 +12,10 @@ import {
 } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import type { EventDraft } from '../control-plane-api.ts';
-import type { Controller } from '../controller.ts';
+import type { EventDraft } from '../api/control-plane-api.ts';
+import type { Controller } from '../leadership/controller.ts';
 import type { LoopLog } from '../loops/control-loops.ts';
-import type { ChangesState } from '../state-access.ts';
+import type { ChangesState } from '../state/state-access.ts';
 import type { PackageStore } from './package-store.ts';
 
 const INTERVAL_MS = 1_000;

@@ -2,8 +2,8 @@ import { SwarmError } from '@skep/kernel';
 import { orderFor, latestUpgrade } from '@skep/orchestrator';
 import { PACKAGE_PART_BYTES, type RpcRequest, type RpcResponse } from '@skep/wire';
 
-import { notLeader } from '../not-leader.ts';
-import type { ReadsState } from '../state-access.ts';
+import { notLeader } from '../leadership/leader-errors.ts';
+import type { ReadsState } from '../state/state-access.ts';
 import type { PackageStore } from './package-store.ts';
 import { isActive, type UpgradeController } from './upgrade-controller.ts';
 

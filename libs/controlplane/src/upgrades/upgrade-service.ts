@@ -2,7 +2,7 @@ import { errorMessage } from '@skep/kernel';
 import { latestUpgrade } from '@skep/orchestrator';
 import type { AppliedEntry } from '@skep/store';
 
-import { ControllerLoop, type ControllerPorts } from '../controller.ts';
+import { ControllerLoop, type ControllerPorts } from '../leadership/controller.ts';
 import type { PackageStore } from './package-store.ts';
 import { UpgradeController, isActive, type UpgradeControllerPorts } from './upgrade-controller.ts';
 import { UpgradeServer } from './upgrade-server.ts';

@@ -1,9 +1,9 @@
 import { errorMessage } from '@skep/kernel';
 import { isUnknownToLeader } from '@skep/orchestrator';
 
-import type { Controller } from '../controller.ts';
+import type { Controller } from '../leadership/controller.ts';
 import type { LoopLog } from '../loops/control-loops.ts';
-import type { ReadsState } from '../state-access.ts';
+import type { ReadsState } from '../state/state-access.ts';
 
 const INTERVAL_MS = 3_000;
 

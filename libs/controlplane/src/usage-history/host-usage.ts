@@ -2,7 +2,7 @@ import type { NodeUsage } from '@skep/contract';
 import { defined } from '@skep/kernel';
 import type { HostMetrics } from '@skep/wire';
 
-import type { Measured } from '../dispatcher/usage-cache.ts';
+import type { Measured } from '../dispatcher/nodes/usage-cache.ts';
 
 /** Converts the latest report of a node to the metrics that the API and the history use. */
 export function hostUsage(measured: Measured<HostMetrics>): NodeUsage['usage'] {

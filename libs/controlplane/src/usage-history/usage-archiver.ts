@@ -1,4 +1,4 @@
-import type { Controller, ControllerPorts } from '../controller.ts';
+import type { Controller, ControllerPorts } from '../leadership/controller.ts';
 import { USAGE_METRICS, type UsageKind } from './layout.ts';
 import type { UsageHistory } from './usage-history.ts';
 import { yieldTo, type UsageReplica } from './usage-replica.ts';

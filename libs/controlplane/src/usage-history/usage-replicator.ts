@@ -1,4 +1,4 @@
-import type { Controller, Term } from '../controller.ts';
+import type { Controller, Term } from '../leadership/controller.ts';
 import type { UsageChanges } from './usage-history.ts';
 import type { ChangesRequest, UsageReplica } from './usage-replica.ts';
 

@@ -1,7 +1,7 @@
 import type { Node } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import type { UsageView } from '../dispatcher/usage-cache.ts';
+import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
 import { hostUsage } from './host-usage.ts';
 import { USAGE_METRICS, type UsageMetric, type UsageKind } from './layout.ts';
 import type { UsageHistory } from './usage-history.ts';

@@ -1,5 +1,5 @@
-import type { ControlPlane } from '../control-plane-api.ts';
-import type { Controller, ControllerPorts, Term } from '../controller.ts';
+import type { ControlPlane } from '../api/control-plane-api.ts';
+import type { Controller, ControllerPorts, Term } from '../leadership/controller.ts';
 import { yieldTo, type UsageReplica } from './usage-replica.ts';
 import { UsageSample } from './usage-sample.ts';
 

@@ -9,8 +9,8 @@ import {
   type TransferStep,
 } from '@skep/orchestrator';
 
-import type { Controller, Term } from '../controller.ts';
-import { leaderContext } from '../leader-context.ts';
+import type { Controller, Term } from '../leadership/controller.ts';
+import { leaderContext } from '../state/leader-context.ts';
 import { TransferWork, type TransferPorts } from './transfer-work.ts';
 
 const SWEEP_MS = 10_000;

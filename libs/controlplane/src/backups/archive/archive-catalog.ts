@@ -1,6 +1,6 @@
 import { isSwarmError } from '@skep/kernel';
 
-import type { ArchiveHead } from '../../recovery/backup-file.ts';
+import type { ArchiveHead } from '../format/backup-file.ts';
 import { isDataLoss, type ArchiveFiles } from './archive-files.ts';
 import { dataFilesOf, headFileName, headNames, scopeOfDataFile, type HeadName } from './archive-names.ts';
 import { isTarCopyComplete } from './tar-copies.ts';

@@ -9,7 +9,7 @@ import {
   type ArchiveHead,
   type BackupHeader,
   type BackupKey,
-} from '../../recovery/backup-file.ts';
+} from '../format/backup-file.ts';
 import type { BackupStorage } from '../backup-storage.ts';
 import { dataFileName, describeCopy, headFileName, scopeOf, type CopyId } from './archive-names.ts';
 

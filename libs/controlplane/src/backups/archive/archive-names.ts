@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 import { backupNamePrefix } from '@skep/orchestrator';
 
-import type { ArchiveHead } from '../../recovery/backup-file.ts';
+import type { ArchiveHead } from '../format/backup-file.ts';
 
 export type CopyId = Pick<ArchiveHead, 'kind' | 'backup' | 'node' | 'name'>;
 

@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 import { CHUNK_BYTES, decodeTreeEntry, type TreeRecord } from '@skep/wire';
 
-import type { ArchiveHead } from '../../recovery/backup-file.ts';
+import type { ArchiveHead } from '../format/backup-file.ts';
 import type { ArchiveFiles } from './archive-files.ts';
 import { describeCopy, type CopyId } from './archive-names.ts';
 import {

@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 import { HOST_RESPONSES, type HostResponse, type HostRequest, type HostStreamOpen } from '@skep/wire';
 
-import type { NodeVolumes } from '../../recovery/node-volumes.ts';
+import type { NodeVolumes } from '../../broker/node-volumes.ts';
 import { readPipe, writePipe, type BytePipe } from '../../transport/byte-pipe.ts';
 
 const REQUEST_TIMEOUT_MS = 60_000;

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 
-import { encryptBackup, type ArchiveRole, type BackupKey } from '../../recovery/backup-file.ts';
+import { encryptBackup, type ArchiveRole, type BackupKey } from '../format/backup-file.ts';
 import type { ArchiveFiles, BackupStamp, OpenedHead } from './archive-files.ts';
 import { dataFileName, headFileName, headNames, scopeOf, type CopyId } from './archive-names.ts';
 import { PACK_BYTES, PACK_CHUNKS_MAX, decodePack, encodePack, hashChunk, type Chunk } from './pack.ts';

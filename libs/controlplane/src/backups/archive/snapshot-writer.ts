@@ -7,7 +7,7 @@ import {
   type TreeRecord,
 } from '@skep/wire';
 
-import type { ArchiveHead } from '../../recovery/backup-file.ts';
+import type { ArchiveHead } from '../format/backup-file.ts';
 import type { ArchiveFiles, BackupStamp } from './archive-files.ts';
 import { dataFilesOf, headFileName, type CopyId } from './archive-names.ts';
 import { ManifestEncoder, kindOf, type HeadContent, type ManifestItem, type Run } from './manifest.ts';

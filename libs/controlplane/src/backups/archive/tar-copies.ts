@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-import { openVolumePart, encryptBackup } from '../../recovery/backup-file.ts';
+import { openVolumePart, encryptBackup } from '../format/backup-file.ts';
 import { headerOf, isDataLoss, wrapDataLoss, type ArchiveFiles, type BackupStamp } from './archive-files.ts';
 import { progressTitle } from './pack-writer.ts';
 import { volumeFileName, type TarCopy, type TarFiles } from './tar-names.ts';

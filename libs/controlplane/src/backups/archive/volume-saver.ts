@@ -2,8 +2,8 @@ import { errorMessage, isSwarmError } from '@skep/kernel';
 import type { BackupVolumes, SavedVolume } from '@skep/model';
 import { TreeRecordReader } from '@skep/wire';
 
-import type { NodeVolumes } from '../../recovery/node-volumes.ts';
-import type { ReadsState } from '../../state-access.ts';
+import type { NodeVolumes } from '../../broker/node-volumes.ts';
+import type { ReadsState } from '../../state/state-access.ts';
 import type { ArchiveFiles, BackupStamp } from './archive-files.ts';
 import type { NodeClient } from './node-client.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';

@@ -36,4 +36,4 @@ fs.write = ((...args: WriteArguments) => {
 }) as typeof fs.write;
 syncBuiltinESMExports();
 
-await import('../raft-thread.ts');
+await import('../thread/raft-thread.ts');

@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL, type BackupVolumes } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { nodeVolumes } from '../../../recovery/node-volumes.ts';
+import { nodeVolumes } from '../../../broker/node-volumes.ts';
 import type { BackupStorage } from '../../backup-storage.ts';
 import { VolumeArchive } from '../volume-archive.ts';
 import { FakeNode, digestOf } from './fake-node.ts';

@@ -12,7 +12,7 @@ import {
   type TreeRecord,
 } from '@skep/wire';
 
-import { SessionStreams, partBytes } from '../../../dispatcher/session-streams.ts';
+import { SessionStreams, partBytes } from '../../../dispatcher/session/session-streams.ts';
 
 export interface FakeFile {
   readonly entry: TreeEntry;

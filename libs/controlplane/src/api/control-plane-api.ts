@@ -1,0 +1,202 @@
+import type { Actor, AuditRecord, EventRecord, HistoryEntry } from '@skep/model';
+import type { Subscription, WatchOptions } from '@skep/store';
+
+import type { ClusterBackups } from '../backups/cluster-backups.ts';
+import type { DiskState } from '../driver/storage/disk-health.ts';
+import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
+import type { ImageResolver } from '../images/image-resolver.ts';
+import type { DutyRole, LeaderDuty } from '../leadership/leadership.ts';
+import type { NodeVolumes } from '../broker/node-volumes.ts';
+import type { ChangesState } from '../state/state-access.ts';
+import type { StreamChannel, StreamRequest } from '../broker/stream-api.ts';
+import type { PackageStore } from '../upgrades/package-store.ts';
+
+/** An {@link AuditRecord} without the fields that the update fills in. */
+export interface AuditDraft extends Omit<AuditRecord, 'type' | 'atMs' | 'actor' | 'requestId' | 'outcome'> {
+  /** Defaults to `ok`. */
+  readonly outcome?: AuditRecord['outcome'];
+}
+
+/** An event. It gets the timestamp of the update. */
+export type EventDraft = Omit<EventRecord, 'type' | 'atMs'>;
+
+/** The actor of an update, and the history records that are committed in the same Raft entry. */
+export interface UpdateContext<T> {
+  readonly actor: Actor;
+  readonly requestId: string;
+  /** The function form receives the update's return value, such as the ID of a created object. */
+  readonly audit?: AuditDraft | ((value: T) => AuditDraft);
+  readonly events?: readonly EventDraft[] | ((value: T) => readonly EventDraft[]);
+  /** How long to wait for a quorum. Defaults to 10 s. */
+  readonly timeoutMs?: number;
+}
+
+export interface UpdateResult<T> {
+  readonly value: T;
+  /** The Raft index of the change. It is visible on every manager that has applied this index. */
+  readonly rev: number;
+}
+
+export interface ManagerInfo {
+  readonly nodeId: string;
+  readonly raftId: number;
+  /** host:port of the manager port. */
+  readonly addr: string;
+  readonly apiUrl?: string;
+  /** The highest replicated log index. Only the leader knows it. */
+  readonly matchIndex?: number;
+  /** A learner is still catching up and does not count toward the quorum. */
+  readonly isLearner?: boolean;
+}
+
+/** The state of this manager's local Raft log. */
+export interface LogStatus {
+  /** Entries since the last snapshot. */
+  readonly entries: number;
+  /** The highest latency of the last 100 writes. Absent before the first write. */
+  readonly slowestWriteMs?: number;
+}
+
+export interface ControlPlaneStatus {
+  readonly nodeId: string;
+  readonly clusterId: string;
+  readonly raftId: number;
+  readonly role: 'leader' | 'follower' | 'candidate' | 'learner';
+  readonly term: number;
+  readonly isLeader: boolean;
+  /** True on a leader whose loops and dispatcher run, and on a follower that knows a leader. */
+  readonly isReady: boolean;
+  readonly leader?: ManagerInfo;
+  readonly managers: readonly ManagerInfo[];
+  readonly appliedRev: number;
+  readonly commitRev: number;
+  /** The health of the WAL disk. A manager with a slow or full disk transfers leadership if it can. */
+  readonly disk: DiskState;
+  readonly log: LogStatus;
+  /** This manager was removed from the Raft group. It accepts no changes, and its state is stale. */
+  readonly isLeftBehind?: boolean;
+}
+
+/** A REST request that a follower forwards to the leader. */
+export interface ForwardedRequest {
+  readonly method: string;
+  /** Includes the query string. */
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array;
+  /** The caller, as authenticated by the follower. A JSON value whose form the edge defines. */
+  readonly principal?: unknown;
+}
+
+export interface ForwardedResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Uint8Array;
+}
+
+/** `fromNodeId` comes from the certificate of the forwarding follower. */
+export type ForwardedRequestHandler = (
+  request: ForwardedRequest,
+  fromNodeId: string,
+) => Promise<ForwardedResponse>;
+
+/** The TLS certificate and key of this node, for the HTTPS port. */
+export interface ServerCertificate {
+  readonly certificatePem: string;
+  readonly keyPem: string;
+  readonly caPem: string;
+}
+
+/** An encrypted copy of the cluster state. */
+export interface Backup {
+  /** The log index of the state. */
+  readonly rev: number;
+  readonly file: Uint8Array;
+}
+
+/** The interface of a manager's control plane to its edge (REST, WebSocket, history). */
+export interface ControlPlane extends ChangesState {
+  readonly nodeId: string;
+
+  /** Resolves when this manager has loaded its state and joined Raft. There may be no leader yet. */
+  start(): Promise<void>;
+  /** Transfers leadership if this manager has it, then stops the loops, sessions and Raft. Idempotent. */
+  stop(): Promise<void>;
+
+  /** Runs a duty whenever this manager has the role, `leader` by default. Returns a function that stops and removes it. */
+  addDuty(duty: LeaderDuty, role?: DutyRole): () => void;
+
+  appliedRev(): number;
+  /** @throws SwarmError `deadline_exceeded`. */
+  waitApplied(rev: number, timeoutMs: number): Promise<void>;
+  /**
+   * Waits until {@link view} reflects every change that any manager acknowledged before this call (a linearizable
+   * read).
+   * @throws SwarmError `unavailable` without a leader, `deadline_exceeded`.
+   */
+  catchUp(): Promise<void>;
+  status(): ControlPlaneStatus;
+  /** Subscribes to changes of role, leader, term or membership. Returns a function that unsubscribes. */
+  onStatus(callback: (status: ControlPlaneStatus) => void): () => void;
+  /** Subscribes to newly applied entries. A reader that falls too far behind must resync. See {@link Subscription}. */
+  watch(options?: WatchOptions): Subscription;
+  /** Returns the untrimmed history records after log index `afterIndex`, in order. Used by the projector. */
+  historyAfter(afterIndex: number, limit?: number): HistoryEntry[];
+
+  /**
+   * Forwards an API request to the leader. If the response has an `x-skep-rev` header, waits until that revision is
+   * applied locally (read-your-writes). Each body is limited to 10 MiB, and the timeout is 30 s.
+   * @throws SwarmError `unavailable` when no leader is known, `deadline_exceeded`, `too_large`.
+   */
+  forward(request: ForwardedRequest): Promise<ForwardedResponse>;
+  /** Sets the handler for requests that followers forward to this manager. */
+  onForwardedRequest(handler: ForwardedRequestHandler): void;
+
+  /** Returns the current resource usage that nodes and tasks report to the leader. Empty on a follower. */
+  usage(): UsageView;
+
+  /** Resolves the names of images that exist only on nodes, using the inventories reported to the leader. */
+  readonly images: ImageResolver;
+
+  /** The upgrade packages uploaded to this manager. The leader serves them to the nodes. */
+  readonly packages: PackageStore;
+
+  /** Opens logs, exec or stats of tasks anywhere in the cluster, from any manager. */
+  openStream(request: StreamRequest): Promise<StreamChannel>;
+
+  /**
+   * Changes the desired role of a node (leader only). Certificates, processes and Raft membership converge
+   * asynchronously.
+   * @throws SwarmError `failed_precondition` if the quorum would be lost or the node is the last manager.
+   */
+  promoteNode(context: UpdateContext<void>, nodeId: string): Promise<UpdateResult<void>>;
+  demoteNode(context: UpdateContext<void>, nodeId: string): Promise<UpdateResult<void>>;
+  /** Removes a node that is down (or any with `force`); a manager must be demoted first unless forced. */
+  removeNode(
+    context: UpdateContext<void>,
+    nodeId: string,
+    options?: { readonly force?: boolean },
+  ): Promise<UpdateResult<void>>;
+  /** Transfers leadership to `nodeId`, or to the most up-to-date manager. */
+  transferLeadership(nodeId?: string): Promise<void>;
+  /** Replaces the join token of a role and returns the new token. The old token becomes invalid. */
+  rotateJoinToken(context: UpdateContext<string>, role: 'worker' | 'manager'): Promise<UpdateResult<string>>;
+
+  /**
+   * Returns the complete state, encrypted with a passphrase. With a quorum it includes every change acknowledged before
+   * the call. Without one, it is this manager's applied state. `history` is included as opaque bytes.
+   * @throws SwarmError `invalid_argument` if the passphrase is too short.
+   */
+  backup(passphrase: string, history?: Uint8Array): Promise<Backup>;
+  /** Scheduled backups, their jobs, and the volume copies in their destination; on the leader only. */
+  readonly backups: ClusterBackups;
+  /** Access to the volume data on nodes, for backups; on the leader only. */
+  readonly volumes: NodeVolumes;
+
+  /** Returns the progress of a volume move or restore. Undefined on a follower. */
+  transferProgress(transferId: string): { readonly bytes: number; readonly totalBytes?: number } | undefined;
+
+  serverCertificate(): ServerCertificate;
+  /** Subscribes to renewals of this node's certificate. Returns a function that unsubscribes. */
+  onCertificate(callback: (certificate: ServerCertificate) => void): () => void;
+}

@@ -1,0 +1,61 @@
+import type { Clock } from '@skep/kernel';
+import type { AppliedEntry } from '@skep/store';
+import { type BootstrapSettings, type ManagerAddress } from '@skep/wire';
+import type { Logger } from 'pino';
+
+import type { RaftOrigin } from '../driver/raft-handle.ts';
+import type { LeaderDuty } from '../leadership/leadership.ts';
+import type { ChangesStateInBatches } from '../state/state-access.ts';
+
+/** The dependencies of the control loops. */
+export interface LoopPorts extends ChangesStateInBatches {
+  readonly log: Logger;
+  readonly clock: Clock;
+  readonly newId: () => string;
+  /** Returns a function that unsubscribes. */
+  onApplied(callback: (applied: AppliedEntry) => void): () => void;
+  onRestored(callback: () => void): () => void;
+}
+
+export interface ControlPlaneOptions {
+  /** `<data root>/node`: the node's key, certificate and root CA. Read-only for the control plane. */
+  readonly nodeDir: string;
+  /** `<data root>/raft`: created with mode 0700. */
+  readonly raftDir: string;
+  readonly listen: { readonly host: string; readonly port: number };
+  /** `host` or `host:port` at which agents and other managers reach this one. */
+  readonly advertiseAddr: string;
+  /** `https://host:port` of the REST API, advertised to the other managers. */
+  readonly apiUrl?: string;
+  /** Called when the node advertises another IP address. Returns the new `apiUrl`. */
+  readonly onAddressChanged?: (ip: string) => string;
+  /** What to do when there is no state on disk. */
+  readonly origin: RaftOrigin;
+  /** Decrypts the data key of a locked manager. */
+  readonly keyEncryptionKey?: Uint8Array;
+  /** Settings of a new cluster. Defaults to `<data root>/node/bootstrap.json`. */
+  readonly bootstrap?: BootstrapSettings;
+  readonly log: Logger;
+  readonly clock?: Clock;
+  /** Overrides the control loops that run on the leader. */
+  readonly loops?: (ports: LoopPorts) => LeaderDuty;
+  /** Decodes a stack revision that the edge has packed. Images that a revision references are not pruned. */
+  readonly readStackCopy?: (packed: string) => string;
+  /** Called when the process must exit: an entry cannot be applied, or the Raft thread failed. */
+  readonly onFatal: (error: unknown) => void;
+  /** The script of the Raft thread in a bundled build. */
+  readonly raftThreadUrl?: URL;
+  /** Number of log entries between state digest comparisons. Defaults to 1,000. */
+  readonly digestEveryEntries?: number;
+  /** The Raft tick interval, for tests. Defaults to 50 ms. */
+  readonly raftTickMs?: number;
+}
+
+/** The dependencies that all control plane components share. */
+export interface ComponentPorts extends ChangesStateInBatches {
+  readonly clock: Clock;
+  readonly newId: () => string;
+  managers(): readonly ManagerAddress[];
+  leaderAddr(): string | undefined;
+  isLeader(): boolean;
+}

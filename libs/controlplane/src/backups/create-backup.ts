@@ -1,0 +1,32 @@
+import type { Clock } from '@skep/kernel';
+
+import { catchUp } from '../state/catch-up.ts';
+import type { Backup } from '../api/control-plane-api.ts';
+import type { RaftHandle } from '../driver/raft-handle.ts';
+import type { Replica } from '../state/replica.ts';
+import { encryptBackup } from './format/backup-file.ts';
+
+/** Creates an encrypted backup of the state. With a quorum, it first waits for all acknowledged changes. */
+export async function createBackup(
+  parts: {
+    readonly raft: Pick<RaftHandle, 'status' | 'readIndex'>;
+    readonly replica: Replica;
+    readonly clusterId: string;
+    readonly clock: Clock;
+  },
+  passphrase: string,
+  history?: Uint8Array,
+): Promise<Backup> {
+  const { raft, replica, clusterId, clock } = parts;
+  if (raft.status().hasQuorum) {
+    await catchUp(raft, replica);
+  }
+  const rev = replica.appliedRev;
+  const metadata = {
+    clusterId,
+    logIndex: rev,
+    createdAtMs: clock.nowMs(),
+    ...(history === undefined ? {} : { history }),
+  };
+  return { rev, file: await encryptBackup(replica.store.snapshot(), metadata, passphrase) };
+}

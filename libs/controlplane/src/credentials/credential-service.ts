@@ -1,0 +1,108 @@
+import { SwarmError, type Clock } from '@skep/kernel';
+import {
+  imagesOf,
+  compareTaskStates,
+  isTerminalState,
+  type Login,
+  type RegistryCredentials,
+} from '@skep/model';
+import { credentialsFor } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
+import type { RpcRequest, RpcResponse } from '@skep/wire';
+import type { Logger } from 'pino';
+
+import type { CredentialUse } from './credential-audit.ts';
+
+/** A helper's result is cached for this long, so that concurrent pulls share it. */
+const HELPER_CACHE_MS = 30_000;
+
+export interface CredentialPorts {
+  readonly clock: Clock;
+  readonly log: Logger;
+  view<T>(fn: (tx: ReadTx) => T): T;
+  /** @throws SwarmError if the helper has no credentials. */
+  askHelper(name: string, registry: string): Promise<RegistryCredentials>;
+  audit(use: CredentialUse): void;
+}
+
+interface CachedCredentials {
+  readonly credentials: Promise<RegistryCredentials>;
+  readonly untilMs: number;
+}
+
+/** Gives a node the registry credentials that one of its tasks needs, and no others. */
+export class CredentialService {
+  readonly #ports: CredentialPorts;
+  readonly #helperCache = new Map<string, CachedCredentials>();
+
+  constructor(ports: CredentialPorts) {
+    this.#ports = ports;
+  }
+
+  /**
+   * Returns the first credentials for the image that the registry has not rejected.
+   * @throws SwarmError `permission_denied` if no task of the node needs the image, or a credential helper's error
+   *   if no other credentials are left.
+   */
+  async nextCredentials(
+    request: RpcRequest<'pullCredentials'>,
+    nodeId: string,
+  ): Promise<RpcResponse<'pullCredentials'>> {
+    const logins = this.#loginsOf(nodeId, request);
+    const failures: unknown[] = [];
+    for (const login of logins) {
+      const use = {
+        target: { kind: 'registryLogin', id: login.id, name: login.registry },
+        sentTo: `node ${nodeId} for ${login.registry}`,
+      };
+      try {
+        const credentials = login.credentials ?? (await this.#fromHelper(login));
+        this.#ports.log.debug(
+          { nodeId, taskId: request.taskId, loginId: login.id },
+          'sent registry credentials',
+        );
+        this.#ports.audit(use);
+        return { t: 'login', login: { id: login.id, credentials } };
+      } catch (error) {
+        this.#ports.audit({ ...use, error });
+        failures.push(error);
+      }
+    }
+    if (failures.length > 0) {
+      throw failures[0];
+    }
+    return { t: 'login' };
+  }
+
+  #loginsOf(nodeId: string, { taskId, image, refused }: RpcRequest<'pullCredentials'>): readonly Login[] {
+    return this.#ports.view((tx) => {
+      const task = tx.get('task', taskId);
+      const isNeeded =
+        task?.nodeId === nodeId &&
+        imagesOf(task.spec.container).includes(image) &&
+        !isTerminalState(task.status.state) &&
+        compareTaskStates(task.desiredState, 'running') <= 0;
+      if (!isNeeded) {
+        throw new SwarmError('permission_denied', `no task on this node currently needs ${image}`);
+      }
+      return credentialsFor(tx, { serviceId: task.serviceId, image }).filter(
+        ({ id }) => !refused.includes(id),
+      );
+    });
+  }
+
+  #fromHelper({ helper = '', registry }: Login): Promise<RegistryCredentials> {
+    const key = `${helper} ${registry}`;
+    const nowMs = this.#ports.clock.monotonicMs();
+    const cached = this.#helperCache.get(key);
+    if (cached !== undefined && cached.untilMs > nowMs) {
+      return cached.credentials;
+    }
+    const credentials = this.#ports.askHelper(helper, registry);
+    this.#helperCache.set(key, { credentials, untilMs: nowMs + HELPER_CACHE_MS });
+    credentials.catch(() => {
+      this.#helperCache.delete(key);
+    });
+    return credentials;
+  }
+}

@@ -1,0 +1,300 @@
+import { systemClock } from '@skep/io/timers';
+import { SwarmError, defined, errorMessage, formatHostPort, hostOf, withPort } from '@skep/kernel';
+import type { HistoryEntry, NodeRole } from '@skep/model';
+import type { ReadTx, Subscription, WatchOptions, WriteTx } from '@skep/store';
+
+import { watchAddress } from './address-watch.ts';
+import type { ClusterBackups } from '../backups/cluster-backups.ts';
+import { readOrCreateIdentity, type Bootstrap } from '../startup/bootstrap.ts';
+import { openRemoteStream } from '../broker/stream-relay.ts';
+import type { NodeIdentity } from '../ca/identity-files.ts';
+import { catchUp } from '../state/catch-up.ts';
+import { watchCertificate } from './certificate-watch.ts';
+import type {
+  Backup,
+  ControlPlane,
+  ControlPlaneStatus,
+  ForwardedResponse,
+  ForwardedRequest,
+  ForwardedRequestHandler,
+  ServerCertificate,
+  UpdateContext,
+  UpdateResult,
+} from '../api/control-plane-api.ts';
+import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
+import { assertNotDiverged } from '../divergence/diagnostics.ts';
+import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
+import type { RaftStatus } from '../driver/raft-handle.ts';
+import type { ImageResolver } from '../images/image-resolver.ts';
+import type { DutyRole, LeaderDuty } from '../leadership/leadership.ts';
+import { Listeners } from '../listeners.ts';
+import { remoteLeader, notLeaderError } from '../membership/manager-list.ts';
+import { ManagerComponents, type ManagerConfig } from './manager-components.ts';
+import { NodeAdmin, rotateToken } from '../membership/node-admin.ts';
+import { objectIds } from '../state/object-ids.ts';
+import { finishStart } from '../startup/finish-start.ts';
+import { createBackup } from '../backups/create-backup.ts';
+import { nodeVolumes, type NodeVolumes } from '../broker/node-volumes.ts';
+import { serveChannels } from './serve-channels.ts';
+import type { StreamChannel, StreamRequest } from '../broker/stream-api.ts';
+import type { PackageStore } from '../upgrades/package-store.ts';
+
+const REPLAY_TIMEOUT_MS = 10 * 60_000;
+
+/**
+ * Creates the control plane of a manager. Reads its identity from disk, or creates one on bootstrap. Nothing runs
+ * before `start`.
+ * @throws SwarmError `failed_precondition` if the key or certificate is missing.
+ */
+export async function createControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
+  assertNotDiverged(options.raftDir);
+  const clock = options.clock ?? systemClock;
+  const newId = objectIds();
+  const { identity, bootstrap } = await readOrCreateIdentity({ ...options, clock, newId });
+  return new Manager({ options: { ...options, clock }, identity, newId }, bootstrap);
+}
+
+class Manager implements ControlPlane {
+  readonly nodeId: string;
+  readonly #config: ManagerConfig;
+  readonly #bootstrap: Bootstrap | undefined;
+  readonly #components: ManagerComponents;
+  readonly #nodeAdmin: NodeAdmin;
+  readonly #onCertificate = new Listeners<ServerCertificate>();
+  #stopWatchingCertificate: () => void = () => undefined;
+  #stopWatchingAddress: () => void = () => undefined;
+  #isStarted = false;
+  #isStopped = false;
+
+  constructor(config: ManagerConfig, bootstrap: Bootstrap | undefined) {
+    this.#config = config;
+    this.#bootstrap = bootstrap;
+    this.nodeId = config.identity.nodeId;
+    this.#components = new ManagerComponents(config);
+    this.#nodeAdmin = new NodeAdmin({ nodeId: this.nodeId, raft: this.#components.raft, cluster: this });
+  }
+
+  async start(): Promise<void> {
+    const { options, newId } = this.#config;
+    const { listen, log, nodeDir, raftDir, origin, keyEncryptionKey } = options;
+    const { raft, identity } = this.#components;
+    serveChannels(this.#components, log);
+    raft.onStatus((status) => {
+      this.#observe(status);
+    });
+    raft.onFailure((error) => {
+      if (!this.#isStopped) {
+        options.onFatal(error);
+      }
+    });
+    await raft.start(
+      defined({
+        dataDir: raftDir,
+        nodeId: this.nodeId,
+        clusterId: identity.clusterId,
+        listen,
+        advertiseAddr: withPort(options.advertiseAddr, listen.port),
+        tls: identity.tls,
+        origin,
+        admission: 'named',
+        keyEncryptionKey,
+        threadUrl: options.raftThreadUrl,
+        tickMs: options.raftTickMs,
+      }),
+    );
+    this.#isStarted = true;
+    this.#components.admitManagers();
+    this.#observe(raft.status());
+    // Until the stored log is replayed, a read would show the state of the last snapshot.
+    await this.waitApplied(raft.status().commit, REPLAY_TIMEOUT_MS);
+    await finishStart(this, { ...options, bootstrap: this.#bootstrap, newId });
+    this.#components.membership.check();
+    this.#stopWatchingCertificate = watchCertificate({
+      nodeDir,
+      log,
+      onRenewed: (renewed) => this.#useCertificate(renewed),
+    });
+    this.#stopWatchingAddress = watchAddress({
+      nodeDir,
+      initial: hostOf(options.advertiseAddr),
+      log,
+      onChanged: async (ip) => {
+        await raft.setAddress(formatHostPort(ip, listen.port));
+        this.#components.setApiUrl(options.onAddressChanged?.(ip));
+      },
+    });
+  }
+
+  #observe(status: RaftStatus): void {
+    if (this.#isStarted && !this.#isStopped) {
+      this.#components.observe(status);
+    }
+  }
+
+  async stop(): Promise<void> {
+    if (this.#isStopped) {
+      return;
+    }
+    this.#isStopped = true;
+    this.#stopWatchingCertificate();
+    this.#stopWatchingAddress();
+    if (
+      this.#isStarted &&
+      this.#components.leadership.isLeading &&
+      this.#components.raft.status().members.length > 1
+    ) {
+      await this.#components.raft.transferLeadership().catch((error: unknown) => {
+        this.#config.options.log.info({ err: errorMessage(error) }, 'failed to transfer leadership');
+      });
+    }
+    this.#components.leadership.stop();
+    this.#components.dispatcher.stop();
+    this.#components.leaderLink.stop();
+    await this.#components.raft.stop();
+  }
+
+  view<T>(fn: (tx: ReadTx) => T): T {
+    return this.#components.view(fn);
+  }
+
+  update<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>> {
+    if (!this.#components.leadership.isLeading) {
+      return Promise.reject(notLeaderError(this.#isStarted ? this.status() : undefined));
+    }
+    return this.#components.replica.update(context, fn);
+  }
+
+  addDuty(duty: LeaderDuty, role?: DutyRole): () => void {
+    return this.#components.leadership.add(duty, role);
+  }
+
+  appliedRev(): number {
+    return this.#components.replica.appliedRev;
+  }
+
+  waitApplied(rev: number, timeoutMs: number): Promise<void> {
+    return this.#components.replica.waitApplied(rev, timeoutMs);
+  }
+
+  status(): ControlPlaneStatus {
+    return this.#components.status();
+  }
+
+  onStatus(callback: (status: ControlPlaneStatus) => void): () => void {
+    return this.#components.onStatus.add(callback);
+  }
+
+  watch(options?: WatchOptions): Subscription {
+    return this.#components.replica.store.watch(options);
+  }
+
+  historyAfter(afterIndex: number, limit?: number): HistoryEntry[] {
+    return this.#components.replica.store.historyAfter(afterIndex, limit);
+  }
+
+  async forward(request: ForwardedRequest): Promise<ForwardedResponse> {
+    if (this.#components.leadership.isLeading && this.#components.handler !== undefined) {
+      return this.#components.handler(request, this.nodeId);
+    }
+    const response = await this.#components.forwarder.forward(request);
+    const rev = Number(response.headers['x-skep-rev'] ?? 0);
+    if (Number.isSafeInteger(rev) && rev > 0) {
+      await this.waitApplied(rev, 10_000);
+    }
+    return response;
+  }
+
+  onForwardedRequest(handler: ForwardedRequestHandler): void {
+    this.#components.handler = handler;
+  }
+
+  get packages(): PackageStore {
+    return this.#components.packages;
+  }
+
+  get images(): ImageResolver {
+    return this.#components.imageNames;
+  }
+
+  usage(): UsageView {
+    return this.#components.dispatcher.usage;
+  }
+
+  async openStream(request: StreamRequest): Promise<StreamChannel> {
+    if (this.#components.leadership.isLeading) {
+      return this.#components.streams.open(request);
+    }
+    const leader = remoteLeader(this.#components.raft.status(), this.nodeId);
+    if (leader === undefined) {
+      throw new SwarmError('unavailable', 'the cluster has no leader; try again in a moment');
+    }
+    return openRemoteStream(await this.#components.dial(leader, 'relay'), request);
+  }
+
+  promoteNode(context: UpdateContext<void>, nodeId: string): Promise<UpdateResult<void>> {
+    return this.#nodeAdmin.promote(context, nodeId);
+  }
+
+  demoteNode(context: UpdateContext<void>, nodeId: string): Promise<UpdateResult<void>> {
+    return this.#nodeAdmin.demote(context, nodeId);
+  }
+
+  removeNode(
+    context: UpdateContext<void>,
+    nodeId: string,
+    options: { readonly force?: boolean } = {},
+  ): Promise<UpdateResult<void>> {
+    return this.#nodeAdmin.remove(context, nodeId, options);
+  }
+
+  transferLeadership(nodeId?: string): Promise<void> {
+    return this.#components.raft.transferLeadership(nodeId);
+  }
+
+  rotateJoinToken(context: UpdateContext<string>, role: NodeRole): Promise<UpdateResult<string>> {
+    return this.update(context, (tx) => rotateToken(tx, role));
+  }
+
+  catchUp(): Promise<void> {
+    return catchUp(this.#components.raft, this.#components.replica);
+  }
+
+  backup(passphrase: string, history?: Uint8Array): Promise<Backup> {
+    const { raft, replica, identity } = this.#components;
+    const { clock } = this.#config.options;
+    return createBackup({ raft, replica, clusterId: identity.clusterId, clock }, passphrase, history);
+  }
+
+  get backups(): ClusterBackups {
+    return this.#components.backups;
+  }
+
+  get volumes(): NodeVolumes {
+    return nodeVolumes({
+      view: (fn) => this.view(fn),
+      openOnNode: (nodeId, open) => this.#components.dispatcher.openStream(nodeId, open),
+    });
+  }
+
+  transferProgress(transferId: string): ReturnType<ControlPlane['transferProgress']> {
+    return this.#components.transfers.current?.progressOf(transferId);
+  }
+
+  serverCertificate(): ServerCertificate {
+    return this.#components.identity.tls;
+  }
+
+  onCertificate(callback: (certificate: ServerCertificate) => void): () => void {
+    return this.#onCertificate.add(callback);
+  }
+
+  async #useCertificate(identity: NodeIdentity): Promise<void> {
+    if (identity.tls.certificatePem === this.#components.identity.tls.certificatePem) {
+      return;
+    }
+    this.#components.identity = identity;
+    await this.#components.raft.setTls(identity.tls);
+    this.#config.options.log.info({ expiresAtMs: identity.expiresAtMs }, 'loaded the renewed certificate');
+    this.#onCertificate.tell(identity.tls);
+  }
+}

@@ -1,0 +1,410 @@
+import { join } from 'node:path';
+
+import { processTimers } from '@skep/io/timers';
+import { MANAGER_LEVEL } from '@skep/model';
+import type { Logger } from 'pino';
+
+import { type Clock } from '@skep/kernel';
+import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+import { RPC_TABLE, type RpcStreamName } from '@skep/wire';
+
+import { AttachmentService } from '../attachments/attachment-service.ts';
+import { ClusterBackups } from '../backups/cluster-backups.ts';
+import { FollowerServer } from '../broker/follower-server.ts';
+import { LeaderLink, type LeaderAddress } from '../broker/leader-link.ts';
+import { LeaderStreams } from '../broker/leader-streams.ts';
+import { Forwarder } from '../broker/forwarder.ts';
+import { RequestOutcomes } from '../broker/request-outcomes.ts';
+import { CertificateService } from '../ca/certificate-service.ts';
+import type { NodeIdentity } from '../ca/identity-files.ts';
+import { catchUp } from '../state/catch-up.ts';
+import type {
+  ControlPlaneStatus,
+  ForwardedRequestHandler,
+  ManagerInfo,
+  UpdateContext,
+} from '../api/control-plane-api.ts';
+import type { ControlPlaneOptions, ComponentPorts } from '../api/control-plane-options.ts';
+import type { ControllerLoop } from '../leadership/controller.ts';
+import { StateGuard } from '../divergence/state-guard.ts';
+import { Dispatcher } from '../dispatcher/dispatcher.ts';
+import { createRaftHandle } from '../driver/raft-client.ts';
+import type { RaftHandle, RaftStatus } from '../driver/raft-handle.ts';
+import { Leadership, type LeaderDuty } from '../leadership/leadership.ts';
+import { Listeners } from '../listeners.ts';
+import { leaderLoops } from '../loops/leader-loops.ts';
+import { MembershipController } from '../membership/membership-controller.ts';
+import {
+  remoteLeader,
+  isBehind,
+  managerIds,
+  managersOf,
+  toControlPlaneStatus,
+  toManagerAddress,
+} from '../membership/manager-list.ts';
+import { ImageResolver } from '../images/image-resolver.ts';
+import { ImageService } from '../images/image-service.ts';
+import { getHelperCredentials } from '../credentials/credential-helper.ts';
+import { systemCredentialAudit } from '../credentials/credential-audit.ts';
+import { CredentialService } from '../credentials/credential-service.ts';
+import { Autolock } from '../autolock/autolock.ts';
+import { createBackup } from '../backups/create-backup.ts';
+import { nodeVolumes } from '../broker/node-volumes.ts';
+import { Replica } from '../state/replica.ts';
+import type { Channel } from '../transport/channel.ts';
+import { dialChannel, peerClient } from '../transport/dial-channel.ts';
+import { PackageCopier } from '../upgrades/package-copier.ts';
+import { PackageStore } from '../upgrades/package-store.ts';
+import { UpgradeService } from '../upgrades/upgrade-service.ts';
+import type { TransferController } from '../volumes/transfer-controller.ts';
+import { volumeDuties } from './volume-duties.ts';
+
+export interface ManagerConfig {
+  readonly options: ControlPlaneOptions & { readonly clock: Clock };
+  readonly identity: NodeIdentity;
+  readonly newId: () => string;
+}
+
+/** Creates the components of a manager and wires them together. `control-plane.ts` exposes them. */
+export class ManagerComponents {
+  readonly nodeId: string;
+  readonly raft: RaftHandle;
+  readonly replica: Replica;
+  readonly dispatcher: Dispatcher;
+  readonly membership: MembershipController;
+  readonly certificates: CertificateService;
+  readonly logins: CredentialService;
+  readonly attachments: AttachmentService;
+  readonly images: ImageService;
+  readonly imageNames: ImageResolver;
+  readonly packages: PackageStore;
+  readonly upgrades: UpgradeService;
+  readonly streams: LeaderStreams;
+  readonly leaderLink: LeaderLink;
+  readonly followers: FollowerServer;
+  readonly forwarder: Forwarder;
+  readonly leadership: Leadership;
+  readonly backups: ClusterBackups;
+  readonly transfers: ControllerLoop<TransferController>;
+  readonly onStatus = new Listeners<ControlPlaneStatus>();
+  readonly #options: ManagerConfig['options'];
+  #apiUrl: string | undefined;
+  readonly #log: Logger;
+  readonly #newId: () => string;
+  readonly #outcomes = new RequestOutcomes();
+  readonly #guard: StateGuard;
+  readonly #keyLock: Autolock;
+  identity: NodeIdentity;
+  /** Handles requests that followers forward. */
+  handler: ForwardedRequestHandler | undefined;
+
+  constructor({ options, identity, newId }: ManagerConfig) {
+    const { log, keyEncryptionKey } = options;
+    this.#options = options;
+    this.#apiUrl = options.apiUrl;
+    this.#log = log;
+    this.#newId = newId;
+    this.identity = identity;
+    this.nodeId = identity.nodeId;
+    this.raft = createRaftHandle({ logger: log.child({ component: 'raft' }) });
+    this.replica = this.#newReplica();
+    const ports = this.#componentPorts();
+    this.dispatcher = new Dispatcher({
+      ...ports,
+      nodeId: this.nodeId,
+      log: log.child({ component: 'dispatcher' }),
+    });
+    this.membership = this.#newMembership();
+    this.certificates = new CertificateService({ ...ports, log: log.child({ component: 'ca' }) });
+    const audit = systemCredentialAudit({ ...ports, nodeId: this.nodeId, log });
+    this.logins = new CredentialService({
+      ...ports,
+      log: log.child({ component: 'logins' }),
+      askHelper: getHelperCredentials,
+      audit,
+    });
+    this.attachments = new AttachmentService(ports);
+    this.images = new ImageService({
+      ...ports,
+      book: this.dispatcher.images,
+      random: () => Math.random(),
+      readCopy: options.readStackCopy ?? (() => ''),
+    });
+    this.imageNames = new ImageResolver({ ...ports, book: this.dispatcher.images });
+    this.packages = new PackageStore(join(options.raftDir, 'packages'));
+    const upgradePorts = { ...ports, log: log.child({ component: 'upgrade' }), packages: this.packages };
+    const copier = new PackageCopier({
+      ...upgradePorts,
+      nodeId: this.nodeId,
+      clientOf: ({ addr, nodeId }) => peerClient([addr], { ...this.identity, nodeId }),
+    });
+    this.upgrades = new UpgradeService({
+      ...upgradePorts,
+      timers: processTimers,
+      copyPackages: () => copier.look(),
+      isBehind: (nodeId) => isBehind(this.raft.status(), nodeId),
+      notify: (nodeId) => {
+        this.dispatcher.callToUpgrade(nodeId);
+      },
+    });
+    this.dispatcher.onSession((nodeId) => {
+      this.upgrades.loop.current?.onSession(nodeId);
+    });
+    this.streams = new LeaderStreams({
+      view: (fn) => this.view(fn),
+      openOnNode: (nodeId, open) => this.dispatcher.openStream(nodeId, open),
+      onApplied: (callback) => this.replica.store.onApplied(callback),
+      onSession: (callback) => this.dispatcher.onSession(callback),
+    });
+    this.leaderLink = new LeaderLink({
+      log: log.child({ component: 'broker' }),
+      dial: (leader) => this.dial(leader, 'forward'),
+      apiUrl: options.apiUrl,
+      diverged: (logIndex, digest) => {
+        this.#guard.diverged(logIndex, digest);
+      },
+    });
+    this.forwarder = new Forwarder({
+      link: this.leaderLink,
+      fates: this.#outcomes,
+      term: () => this.raft.status().term,
+      newId,
+    });
+    this.#keyLock = new Autolock({ log, raft: this.raft, replica: this.replica }, keyEncryptionKey);
+    this.followers = this.#newFollowerServer();
+    this.backups = this.#newBackups(ports);
+    const volumes = volumeDuties({ ...ports, log: log.child({ component: 'volumes' }) }, this);
+    this.transfers = volumes.transfers;
+    this.leadership = new Leadership([...this.#leaderDuties(ports), volumes.inventory, volumes.transfers]);
+    this.#guard = this.#newStateGuard();
+  }
+
+  view<T>(fn: (tx: ReadTx) => T): T {
+    return fn(this.replica.store.view());
+  }
+
+  status(): ControlPlaneStatus {
+    return toControlPlaneStatus({
+      raft: this.raft.status(),
+      nodeId: this.nodeId,
+      clusterId: this.identity.clusterId,
+      isLeading: this.leadership.isLeading,
+      appliedRev: this.replica.appliedRev,
+      managers: this.#managers(),
+    });
+  }
+
+  /** Propagates a Raft status change to the components. */
+  observe(status: RaftStatus): void {
+    this.leadership.observe({ isElected: status.role === 'leader', term: status.term });
+    this.leaderLink.setLeader(status.role === 'leader' ? undefined : remoteLeader(status, this.nodeId));
+    this.membership.check();
+    this.dispatcher.managersChanged();
+    this.#keyLock.check();
+    this.#emitStatus();
+  }
+
+  #newReplica(): Replica {
+    return new Replica({
+      raft: this.raft,
+      clock: this.#options.clock,
+      newId: this.#newId,
+      log: this.#log.child({ component: 'replica' }),
+      termOf: (requestId) => this.followers.termOf(requestId),
+      onBatch: (term) => {
+        if (term !== undefined) {
+          this.leadership.applied(term);
+          this.#outcomes.reachedTerm(term);
+        }
+      },
+      onFatal: this.#options.onFatal,
+    });
+  }
+
+  #newBackups(ports: ComponentPorts): ClusterBackups {
+    const { raft, replica, dispatcher, nodeId } = this;
+    const { clusterId } = this.identity;
+    return new ClusterBackups({
+      ...ports,
+      nodeId,
+      clusterId,
+      timers: processTimers,
+      log: this.#log.child({ component: 'backups' }),
+      imageBook: dispatcher.images,
+      onApplied: (callback) => replica.store.onApplied(callback),
+      // A deposed leader learns of its successor here, which stops the loop.
+      confirmLeadership: () => catchUp(raft, replica),
+      nodes: () => nodeVolumes({ ...ports, openOnNode: (id, open) => dispatcher.openStream(id, open) }),
+      sealState: (passphrase, history) =>
+        createBackup({ raft, replica, clusterId, clock: ports.clock }, passphrase, history),
+    });
+  }
+
+  #newMembership(): MembershipController {
+    return new MembershipController({
+      log: this.#log.child({ component: 'membership' }),
+      nodeId: this.nodeId,
+      newId: this.#newId,
+      isLeading: () => this.leadership.isLeading,
+      raftStatus: () => this.raft.status(),
+      changeMembership: (request) => this.raft.changeMembership(request),
+      transferLeadership: (nodeId) => this.raft.transferLeadership(nodeId),
+      view: (fn) => this.view(fn),
+      update: (context, fn) => this.replica.update(context, fn),
+    });
+  }
+
+  #newFollowerServer(): FollowerServer {
+    return new FollowerServer({
+      log: this.#log.child({ component: 'broker' }),
+      isLeader: () => this.leadership.isLeading,
+      term: () => this.raft.status().term,
+      handler: () => this.handler,
+      openStream: (request) => this.streams.open(request),
+      announced: (nodeId, announcement) => {
+        this.membership.announced(nodeId, announcement);
+      },
+      digest: (nodeId, logIndex, digest) => {
+        this.#guard.note(nodeId, logIndex, digest);
+      },
+    });
+  }
+
+  #componentPorts(): ComponentPorts {
+    return {
+      clock: this.#options.clock,
+      newId: this.#newId,
+      view: <T>(fn: (tx: ReadTx) => T): T => this.view(fn),
+      update: <T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T) => this.replica.update(context, fn),
+      updateInBatches: <T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T) =>
+        this.replica.updateInBatches(context, fn),
+      managers: () => this.#managers().map(toManagerAddress),
+      leaderAddr: () => this.raft.status().leader?.addr,
+      isLeader: () => this.leadership.isLeading,
+    };
+  }
+
+  #leaderDuties(ports: ComponentPorts): LeaderDuty[] {
+    const loops = (this.#options.loops ?? leaderLoops)({
+      ...ports,
+      log: this.#log.child({ component: 'loops' }),
+      onApplied: (callback) => this.replica.store.onApplied(callback),
+      onRestored: (callback) => this.replica.store.onRestored(callback),
+    });
+    this.replica.store.onApplied((applied) => {
+      this.#onApplied(applied);
+    });
+    this.replica.store.onRestored(() => {
+      this.#outcomes.restored();
+      this.admitManagers();
+      this.#applySnapshotPolicy();
+      this.dispatcher.resync();
+    });
+    return [
+      {
+        start: () => {
+          this.#log.info({ term: this.raft.status().term }, 'this manager became the leader');
+          this.dispatcher.leadershipGained();
+        },
+        stop: () => {
+          this.dispatcher.leadershipLost();
+          this.#log.info({ term: this.raft.status().term }, 'this manager is no longer the leader');
+        },
+      },
+      loops,
+      this.upgrades.loop,
+      this.backups,
+      {
+        start: () => {
+          this.membership.announced(this.nodeId, { apiUrl: this.#apiUrl, level: MANAGER_LEVEL });
+          this.membership.start();
+          this.#emitStatus();
+        },
+        stop: () => {
+          this.membership.stop();
+          this.#emitStatus();
+        },
+      },
+    ];
+  }
+
+  setApiUrl(apiUrl: string | undefined): void {
+    this.#apiUrl = apiUrl;
+    this.leaderLink.setApiUrl(apiUrl);
+    this.membership.announced(this.nodeId, { apiUrl, level: MANAGER_LEVEL });
+  }
+
+  #onApplied(applied: AppliedEntry): void {
+    this.#outcomes.applied(applied);
+    this.dispatcher.onApplied(applied);
+    this.upgrades.onApplied(applied);
+    if (applied.events.some(({ kind }) => kind === 'node')) {
+      this.admitManagers();
+      this.membership.check();
+    }
+    this.#guard.applied(applied);
+    if (applied.events.some(({ kind }) => kind === 'cluster')) {
+      this.#keyLock.check();
+      this.#applySnapshotPolicy();
+    }
+  }
+
+  #newStateGuard(): StateGuard {
+    const { clock, raftDir, onFatal } = this.#options;
+    return new StateGuard(
+      {
+        log: this.#log,
+        clock,
+        nodeId: this.nodeId,
+        raftDir,
+        onFatal,
+        store: this.replica.store,
+        raft: this.raft,
+        leadership: this.leadership,
+        leaderLink: this.leaderLink,
+        followers: this.followers,
+        keyLock: this.#keyLock,
+      },
+      this.#options.digestEveryEntries,
+    );
+  }
+
+  /** Updates the manager allowlist from the store, because a manager certificate remains valid after a demotion. */
+  admitManagers(): void {
+    this.raft.admit(this.view((tx) => managerIds(tx)));
+  }
+
+  #applySnapshotPolicy(): void {
+    const settings = this.view((tx) => tx.cluster()?.spec.raft);
+    if (settings !== undefined) {
+      this.raft.setSnapshotPolicy({
+        intervalEntries: settings.snapshotInterval,
+        keepEntries: settings.logEntriesForSlowFollowers ?? 0,
+        keepOldSnapshots: settings.keepOldSnapshots,
+      });
+    }
+  }
+
+  #emitStatus(): void {
+    this.onStatus.tell(this.status());
+  }
+
+  #managers(): ManagerInfo[] {
+    return this.view((tx) =>
+      managersOf(tx, this.raft.status(), { nodeId: this.nodeId, apiUrl: this.#apiUrl }),
+    );
+  }
+
+  dial({ addr, nodeId }: LeaderAddress, stream: Exclude<RpcStreamName, 'session'>): Promise<Channel> {
+    const { endpoint, kind } = RPC_TABLE[stream];
+    const { tls, clusterId } = this.identity;
+    return dialChannel({
+      addr,
+      endpoint,
+      query: { kind, level: String(MANAGER_LEVEL) },
+      nodeId,
+      tls,
+      clusterId,
+    });
+  }
+}

@@ -1,0 +1,41 @@
+import type { Logger } from 'pino';
+
+import { processTimers } from '@skep/io/timers';
+
+import type { ManagerComponents } from './manager-components.ts';
+import { notLeader } from '../leadership/leader-errors.ts';
+import { serveRpc, type RpcHandlers } from '../transport/rpc-server.ts';
+
+/** The session's message loop and the Raft thread serve these calls. */
+type ServedElsewhere = 'findLeader' | 'addMember' | 'setMemberAddress';
+
+/** Registers the handler of each call and stream on the manager port. */
+export function serveChannels(components: ManagerComponents, log: Logger): void {
+  const { raft, dispatcher, followers, certificates, logins, attachments, images, upgrades } = components;
+  const handlers: Omit<RpcHandlers, ServedElsewhere> = {
+    session: (channel) => dispatcher.accept(channel),
+    forward: (channel) => followers.acceptRequests(channel),
+    relay: (channel) => followers.acceptStream(channel),
+    join: (request, { channel }) => certificates.join(request, channel.remoteAddress),
+    renewCertificate: (request, { channel }) => certificates.renew(request, channel),
+    pullCredentials: (request, { nodeId }) => logins.nextCredentials(request, nodeId),
+    setAttachments: (request, context) => attachments.set(request, context),
+    findNetwork: ({ network }) => ({ t: 'network', network: attachments.find(network) }),
+    findImage: (request, context) => images.find(request, context),
+    resolveImage: (request, { nodeId }) => images.resolve(request, nodeId),
+    spareImages: (request, { nodeId }) => images.spare(request, nodeId),
+    reportUpgrade: (request, { nodeId }) => upgrades.server.report(request, nodeId),
+    readPackage: (request, { nodeId }) => upgrades.server.readPackage(request, nodeId),
+  };
+  serveRpc(raft.channels, handlers, {
+    log,
+    timers: processTimers,
+    isClone: (channel) => dispatcher.clones.isKnownClone(channel),
+    isManager: (nodeId) => components.view((tx) => tx.get('node', nodeId))?.spec.role === 'manager',
+    assertLeader: () => {
+      if (!components.leadership.isLeading) {
+        throw notLeader(raft.status().leader?.addr);
+      }
+    },
+  });
+}

@@ -1,0 +1,69 @@
+import { processTimers } from '@skep/io/timers';
+import { SwarmError } from '@skep/kernel';
+import type { Logger } from 'pino';
+
+import { HostClient } from '../broker/host-client.ts';
+import type { LeaderStreams } from '../broker/leader-streams.ts';
+import type { ControlPlane } from '../api/control-plane-api.ts';
+import type { ComponentPorts } from '../api/control-plane-options.ts';
+import { ControllerLoop } from '../leadership/controller.ts';
+import type { Dispatcher } from '../dispatcher/dispatcher.ts';
+import type { Replica } from '../state/replica.ts';
+import { InventoryController, type InventoryPorts } from '../volumes/inventory-controller.ts';
+import { TransferController } from '../volumes/transfer-controller.ts';
+import type { StageRequest, StagedVolume, TransferPorts } from '../volumes/transfer-work.ts';
+
+const REQUEST_TIMEOUT_MS = 30_000;
+
+interface Parts {
+  readonly replica: Replica;
+  readonly dispatcher: Dispatcher;
+  readonly streams: LeaderStreams;
+  readonly backups: Pick<ControlPlane['backups'], 'listCopies' | 'stage'>;
+}
+
+/** Connects the volume controllers to the sessions, the store and the backups of a real manager. */
+export function volumeDuties(
+  base: ComponentPorts & { readonly log: Logger },
+  parts: Parts,
+): {
+  readonly inventory: ControllerLoop<InventoryController>;
+  readonly transfers: ControllerLoop<TransferController>;
+} {
+  const { replica, dispatcher } = parts;
+  const client = new HostClient({ openStream: (request) => Promise.resolve(parts.streams.open(request)) });
+  const ports: InventoryPorts & TransferPorts = {
+    ...base,
+    timers: processTimers,
+    reports: dispatcher.volumes,
+    onApplied: (callback) => replica.store.onApplied(callback),
+    onRestored: (callback) => replica.store.onRestored(callback),
+    ask: (nodeId, request) => client.ask(nodeId, request, REQUEST_TIMEOUT_MS),
+    connectedNodeIds: () => dispatcher.connectedNodeIds(),
+    stage: (request) => stage(parts.backups, request),
+  };
+  return {
+    inventory: new ControllerLoop(ports, (term) => new InventoryController(ports, term)),
+    transfers: new ControllerLoop(ports, (term) => new TransferController(ports, term)),
+  };
+}
+
+async function stage(backups: Parts['backups'], request: StageRequest): Promise<StagedVolume> {
+  const { backup, sourceName, to, signal, onProgress } = request;
+  const copy = (await backups.listCopies()).find(
+    (each) => each.backup === backup.name && each.node === backup.node && each.name === sourceName,
+  );
+  if (copy === undefined) {
+    throw new SwarmError(
+      'not_found',
+      `volume ${sourceName} on ${backup.node} is no longer in ${backup.name}`,
+    );
+  }
+  return backups.stage(copy, to, {
+    ...(backup.passphrase === undefined ? {} : { passphrase: backup.passphrase }),
+    signal,
+    onProgress: (bytes) => {
+      onProgress(bytes, copy.sizeBytes);
+    },
+  });
+}

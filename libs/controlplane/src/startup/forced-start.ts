@@ -1,0 +1,38 @@
+import type { Logger } from 'pino';
+
+import type { ControlPlane } from '../api/control-plane-api.ts';
+import { demoteLostManagers } from './lost-managers.ts';
+import { waitForLeadership } from './until-leading.ts';
+
+/** Completes a forced new cluster once Raft has a single member: demotes the lost managers to workers. Idempotent. */
+export async function finishForcedStart(
+  manager: Pick<ControlPlane, 'nodeId' | 'status' | 'view' | 'update'>,
+  options: { readonly newId: () => string; readonly log: Logger },
+): Promise<void> {
+  await waitForLeadership(manager);
+  const hasLost = manager.view((tx) =>
+    tx.list('node').some(({ id, spec }) => id !== manager.nodeId && spec.role === 'manager'),
+  );
+  if (!hasLost) {
+    return;
+  }
+  const { value } = await manager.update(
+    {
+      actor: { name: 'system', from: manager.nodeId, via: 'system' },
+      requestId: options.newId(),
+      audit: (names: string) => ({
+        action: 'cluster.force-new',
+        target: { kind: 'cluster' },
+        detail: `removed managers: ${names}`,
+      }),
+    },
+    (tx) =>
+      demoteLostManagers(tx, manager.nodeId)
+        .map(({ id, description }) => description?.hostname ?? id)
+        .join(', '),
+  );
+  options.log.warn(
+    { givenUp: value },
+    'forced a new cluster with this manager only; removed the other managers',
+  );
+}

@@ -1,0 +1,314 @@
+import { Mutex } from '@skep/io/concurrency';
+import { processTimers } from '@skep/io/timers';
+import { SwarmError, errorMessage, type Clock, type Timers } from '@skep/kernel';
+import type { HistoryRecord } from '@skep/model';
+import {
+  Store,
+  encodeEntry,
+  toEntries,
+  toEntry,
+  type AppliedEntry,
+  type Entry,
+  type Planned,
+  type WriteTx,
+} from '@skep/store';
+import type { Logger } from 'pino';
+
+import { ApplyQueue } from './apply-queue.ts';
+import type { UpdateContext, UpdateResult } from '../api/control-plane-api.ts';
+import type { CommittedEntry, RaftHandle } from '../driver/raft-handle.ts';
+
+/** Maximum attempts of a change that conflicts with concurrent changes. */
+const ATTEMPTS_MAX = 12;
+const DEFAULT_TIMEOUT_MS = 10_000;
+
+/** The part of {@link RaftHandle} that replication needs. */
+export type ReplicationPort = Pick<
+  RaftHandle,
+  'propose' | 'onCommitted' | 'applied' | 'snapshotNeeded' | 'status'
+>;
+
+export interface ReplicaOptions {
+  readonly raft: ReplicationPort;
+  readonly clock: Clock;
+  /** Defaults to the process timers. */
+  readonly timers?: Timers;
+  readonly newId: () => string;
+  readonly log: Logger;
+  /** Returns the only term in which a request's changes may be proposed. Undefined allows any term. */
+  readonly termOf?: (requestId: string) => number | undefined;
+  /** Called after some entries were applied, with the term of the last. */
+  readonly onBatch: (term: number | undefined) => void;
+  /** Called when an entry cannot be applied. The process must exit. */
+  readonly onFatal: (error: unknown) => void;
+}
+
+interface PendingEntry {
+  readonly resolve: (applied: AppliedEntry) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+type Attempt<T> =
+  | { readonly result: UpdateResult<T>; readonly error?: undefined }
+  | { readonly result: undefined; readonly error: SwarmError };
+
+interface Waiter {
+  readonly rev: number;
+  readonly resolve: () => void;
+}
+
+/**
+ * The replicated state machine: applies committed entries to the store, and proposes changes as entries.
+ *
+ * Updates use optimistic concurrency. Each is planned on the applied state and proposed immediately. If an object that
+ * it depends on has changed, the entry is rejected when it is applied, and the update is retried. Updates of different
+ * objects therefore never wait for each other, and Raft can batch their writes.
+ */
+export class Replica {
+  readonly store = new Store();
+  readonly #options: ReplicaOptions;
+  readonly #pending = new Map<string, PendingEntry>();
+  #waiters: Waiter[] = [];
+  readonly #retries = new Mutex();
+
+  constructor(options: ReplicaOptions) {
+    this.#options = options;
+    const committed = new ApplyQueue({
+      clock: options.clock,
+      timers: options.timers ?? processTimers,
+      restore: (snapshot) => {
+        this.#restore(snapshot);
+      },
+      apply: (entry) => {
+        this.#apply(entry);
+      },
+      onStretch: (term) => {
+        this.#onSliceApplied(term);
+      },
+      onError: (error) => {
+        const fields = { err: errorMessage(error), logIndex: this.appliedRev };
+        options.log.fatal(fields, 'failed to apply a log entry');
+        options.onFatal(error);
+      },
+    });
+    options.raft.onCommitted((batch) => {
+      committed.add(batch);
+    });
+    options.raft.snapshotNeeded((logIndex) => this.#snapshot(logIndex));
+  }
+
+  get appliedRev(): number {
+    return this.store.logIndex;
+  }
+
+  /** Plans a change, proposes it, and resolves when it is applied locally. See `ChangesState.update`. */
+  async update<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>> {
+    const deadlineMs = this.#options.clock.monotonicMs() + (context.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    const first = await this.#attempt(context, fn, deadlineMs);
+    if (first.result !== undefined) {
+      return first.result;
+    }
+    // Retries are serialized, so that one of the conflicting updates succeeds in each round.
+    return this.#retries.run(() => this.#retry(context, fn, deadlineMs));
+  }
+
+  async #retry<T>(
+    context: UpdateContext<T>,
+    fn: (tx: WriteTx) => T,
+    deadlineMs: number,
+  ): Promise<UpdateResult<T>> {
+    for (let attempt = 2; ; attempt += 1) {
+      const { result, error } = await this.#attempt(context, fn, deadlineMs);
+      if (result !== undefined) {
+        return result;
+      }
+      if (attempt >= ATTEMPTS_MAX) {
+        throw error;
+      }
+      this.#options.log.debug(
+        { requestId: context.requestId, attempt, code: error.code, err: error.message },
+        'change conflicted with another change; retrying',
+      );
+    }
+  }
+
+  async #attempt<T>(
+    context: UpdateContext<T>,
+    fn: (tx: WriteTx) => T,
+    deadlineMs: number,
+  ): Promise<Attempt<T>> {
+    const planned = this.plan(context, fn);
+    if (planned.actions.length === 0 && planned.history.length === 0) {
+      return { result: { value: planned.value, rev: this.appliedRev } };
+    }
+    const entry = toEntry(planned, { newId: this.#options.newId, requestId: context.requestId });
+    const applied = await this.propose(entry, Math.max(1, deadlineMs - this.#options.clock.monotonicMs()));
+    return applied.error === undefined
+      ? { result: { value: planned.value, rev: applied.logIndex } }
+      : { result: undefined, error: applied.error };
+  }
+
+  /**
+   * Like {@link update}, for many independent changes (status reports, control loops). It may use several entries.
+   * Entries that conflict are dropped, and the caller's next pass sees that.
+   */
+  async updateInBatches<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>> {
+    const planned = this.plan(context, fn);
+    const entries = toEntries(planned, { newId: this.#options.newId, requestId: context.requestId });
+    const applied = await Promise.all(
+      entries.map((entry) => this.propose(entry, context.timeoutMs ?? DEFAULT_TIMEOUT_MS)),
+    );
+    for (const { error } of applied) {
+      if (error !== undefined) {
+        this.#options.log.debug(
+          { requestId: context.requestId, err: error.message },
+          'a batch of changes conflicted with another change',
+        );
+      }
+    }
+    const rev = applied.reduce((last, { logIndex }) => Math.max(last, logIndex), this.appliedRev);
+    return { value: planned.value, rev };
+  }
+
+  /** Plans a change without proposing it. Includes the history records of `fn` and of the context. */
+  plan<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Planned<T> {
+    const nowMs = this.#options.clock.nowMs();
+    return this.store.plan(
+      (tx) => {
+        const value = fn(tx);
+        historyOf(context, value, nowMs).forEach((record) => {
+          tx.record(record);
+        });
+        return value;
+      },
+      { nowMs },
+    );
+  }
+
+  /**
+   * Proposes an entry and resolves when it is applied locally, even if the store rejects it.
+   * @throws SwarmError `not_leader`, `unavailable` (outcome unknown), `deadline_exceeded`, `too_large`.
+   */
+  async propose(entry: Entry, timeoutMs: number): Promise<AppliedEntry> {
+    const bytes = encodeEntry(entry);
+    const applied = new Promise<AppliedEntry>((resolve, reject) => {
+      this.#pending.set(entry.id, { resolve, reject });
+    });
+    // Avoids an unhandled rejection if the proposal below fails first.
+    applied.catch(() => undefined);
+    try {
+      // Once the entry is applied locally its outcome is known, even if leadership is lost.
+      const term = this.#options.termOf?.(entry.requestId ?? '');
+      const proposed = this.#options.raft.propose(bytes, { timeoutMs, term }).then(() => applied);
+      return await Promise.race([applied, proposed]);
+    } finally {
+      this.#pending.delete(entry.id);
+    }
+  }
+
+  /** @throws SwarmError `deadline_exceeded`. */
+  async waitApplied(rev: number, timeoutMs: number): Promise<void> {
+    if (this.appliedRev >= rev) {
+      return;
+    }
+    await new Promise<void>((resolve, reject) => {
+      const waiter: Waiter = {
+        rev,
+        resolve: () => {
+          clearTimeout(timer);
+          resolve();
+        },
+      };
+      const timer = setTimeout(() => {
+        this.#waiters = this.#waiters.filter((candidate) => candidate !== waiter);
+        reject(
+          new SwarmError(
+            'deadline_exceeded',
+            `this manager has not applied revision ${String(rev)} within ${String(timeoutMs)} ms`,
+          ),
+        );
+      }, timeoutMs);
+      this.#waiters.push(waiter);
+    });
+  }
+
+  #apply({ logIndex, data }: CommittedEntry): void {
+    const applied = data.byteLength === 0 ? this.store.skip(logIndex) : this.store.apply(data, logIndex);
+    this.#pending.get(applied.entryId)?.resolve(applied);
+  }
+
+  #onSliceApplied(term: number | undefined): void {
+    this.#options.raft.applied(this.appliedRev);
+    this.#resolveWaiters();
+    this.#options.onBatch(term);
+  }
+
+  #restore(data: Uint8Array): void {
+    this.store.restore(data);
+    const unknown = new SwarmError(
+      'unavailable',
+      'the outcome of the change is unknown; check the current state before retrying',
+    );
+    this.#pending.forEach(({ reject }) => {
+      reject(unknown);
+    });
+    this.#options.log.info({ logIndex: this.appliedRev }, 'state restored from a snapshot');
+  }
+
+  #snapshot(logIndex: number): Promise<Uint8Array> {
+    const image = this.store.capture();
+    if (image.logIndex !== logIndex) {
+      return Promise.reject(
+        new SwarmError(
+          'internal',
+          `a snapshot of log index ${String(logIndex)} was requested at log index ${String(image.logIndex)}`,
+        ),
+      );
+    }
+    return encodeImage(image.parts());
+  }
+
+  #resolveWaiters(): void {
+    if (this.#waiters.length === 0) {
+      return;
+    }
+    const due = this.#waiters.filter(({ rev }) => rev <= this.appliedRev);
+    this.#waiters = this.#waiters.filter(({ rev }) => rev > this.appliedRev);
+    due.forEach(({ resolve }) => {
+      resolve();
+    });
+  }
+}
+
+/** Encodes a snapshot, yielding to the event loop after each part. */
+async function encodeImage(parts: Iterable<Uint8Array>): Promise<Uint8Array> {
+  const encoded: Uint8Array[] = [];
+  for (const part of parts) {
+    encoded.push(part);
+    await new Promise<void>((resolve) => {
+      setImmediate(resolve);
+    });
+  }
+  return Buffer.concat(encoded);
+}
+
+/** Returns the audit and event records that a context adds to a change. */
+function historyOf<T>(context: UpdateContext<T>, value: T, nowMs: number): HistoryRecord[] {
+  const records: HistoryRecord[] = [];
+  const audit = typeof context.audit === 'function' ? context.audit(value) : context.audit;
+  if (audit !== undefined) {
+    records.push({
+      ...audit,
+      type: 'audit',
+      atMs: nowMs,
+      actor: context.actor,
+      requestId: context.requestId,
+      outcome: audit.outcome ?? 'ok',
+    });
+  }
+  const events = typeof context.events === 'function' ? context.events(value) : (context.events ?? []);
+  for (const event of events) {
+    records.push({ ...event, type: 'event', atMs: nowMs });
+  }
+  return records;
+}

@@ -1,0 +1,72 @@
+import type { Member } from '@skep/raft';
+
+import { CLOSE_POLICY } from '../channel.ts';
+import { RAFT_WIRE_VERSION } from './raft-wire.ts';
+
+/** The close code that notifies a manager of its removal from the cluster. */
+export const CLOSE_REMOVED = 4003;
+/** Close code for a second host that connects as a member whose connection is alive. */
+export const CLOSE_CLONED = 4009;
+export const REMOVED_REASON = 'this member was removed from the cluster';
+
+/** The identity that a manager claims when it connects to a peer. */
+export interface PeerHello {
+  readonly version: string | undefined;
+  readonly nodeId: string;
+  readonly from: number;
+  readonly to: number;
+  /**
+   * The peer's cluster epoch: the time of the last forced recovery or restore, or 0 if there was none. Undefined if the
+   * peer has just joined or is too old to send it.
+   */
+  readonly begunMs: number | undefined;
+}
+
+/** The state of the manager that accepts the connection. */
+export interface LocalMember {
+  readonly raftId: number;
+  readonly isClosed: boolean;
+  readonly members: readonly Member[];
+  readonly removed: readonly number[];
+  readonly begunMs: number | undefined;
+}
+
+export type Admission =
+  | { readonly isWelcome: false; readonly code: number; readonly reason: string }
+  | {
+      readonly isWelcome: true;
+      /** Set if the peer has a newer cluster epoch, which this member must adopt. */
+      readonly begunMs?: number;
+    };
+
+const reject = (code: number, reason: string): Admission => ({ isWelcome: false, code, reason });
+
+/**
+ * Decides whether to accept a Raft connection. When a group has split, the newer cluster epoch wins: a member that
+ * exists only in the older group could roll the newer one back.
+ */
+export function admit(peer: PeerHello, local: LocalMember): Admission {
+  const { from, begunMs } = peer;
+  if (local.isClosed) {
+    return reject(CLOSE_POLICY, 'this manager is stopping');
+  }
+  if (peer.version !== String(RAFT_WIRE_VERSION)) {
+    return reject(CLOSE_POLICY, `this manager requires Raft protocol version ${String(RAFT_WIRE_VERSION)}`);
+  }
+  if (!Number.isSafeInteger(from) || from <= 0) {
+    return reject(CLOSE_POLICY, '"from" is not a valid raft id');
+  }
+  const member = local.members.find((member) => member.raftId === from);
+  const isOfOlderGroup = begunMs !== undefined && begunMs < (local.begunMs ?? 0) && member === undefined;
+  if (isOfOlderGroup || local.removed.includes(from)) {
+    return reject(CLOSE_REMOVED, REMOVED_REASON);
+  }
+  if (peer.to !== local.raftId) {
+    return reject(CLOSE_POLICY, 'this address belongs to another member');
+  }
+  if (member !== undefined && member.nodeId !== peer.nodeId) {
+    return reject(CLOSE_POLICY, 'the certificate does not belong to this member');
+  }
+  const isNewerEpoch = begunMs !== undefined && (local.begunMs === undefined || begunMs > local.begunMs);
+  return isNewerEpoch ? { isWelcome: true, begunMs } : { isWelcome: true };
+}

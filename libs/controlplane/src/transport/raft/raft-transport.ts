@@ -1,0 +1,327 @@
+import type { Logger } from 'pino';
+
+import { errorMessage } from '@skep/kernel';
+import type { Member, Message, MessageOf, SnapshotMeta } from '@skep/raft';
+
+import type { TlsMaterial } from '../../driver/raft-handle.ts';
+import { startKeepalive } from '../keepalive.ts';
+import type { AcceptedSocket } from '../manager-server.ts';
+import { CLOSE_CLONED, CLOSE_REMOVED, REMOVED_REASON, admit, type Admission } from './admission.ts';
+import { firstAlive, conflictingSockets } from './clone-probe.ts';
+import { PeerLink } from './peer-link.ts';
+import {
+  SNAPSHOT_PART_BYTES,
+  decodeRaftFrame,
+  encodeRaftFrame,
+  linkClassOf,
+  type LinkClass,
+} from './raft-wire.ts';
+import { SnapshotReceiver } from './snapshot-receiver.ts';
+import { CLOSE_POLICY } from '../channel.ts';
+
+export interface RaftTransportOptions {
+  readonly clusterId: string;
+  /** Returns this member with its current address. */
+  readonly self: () => Member;
+  readonly tls: TlsMaterial;
+  /** Whether to accept expired peer certificates, in both directions. */
+  readonly takesExpired: () => boolean;
+  readonly logger: Logger;
+  readonly onMessages: (messages: readonly Message[]) => void;
+  readonly onUnreachable: (raftId: number) => void;
+  readonly onSnapshotSent: (raftId: number, hasArrived: boolean) => void;
+  readonly onRemoved: () => void;
+  /** Returns this member's cluster epoch. See `PeerHello`. */
+  readonly begunMs: () => number | undefined;
+  /** Called when a peer reports a newer cluster epoch. */
+  readonly onBegunAnew: (begunMs: number) => void;
+  /** Loads the data of a local snapshot. */
+  readonly loadSnapshot: (meta: SnapshotMeta) => Uint8Array;
+}
+
+/** The maximum number of addresses learned from incoming connections. */
+const LEARNED_MAX = 64;
+
+interface Peer {
+  readonly member: Member;
+  readonly links: Readonly<Record<LinkClass, PeerLink>>;
+}
+
+/**
+ * The Raft transport. Each member opens two connections to every peer, one for votes and heartbeats and one for entries
+ * and snapshots. It sends only on outgoing connections.
+ */
+export class RaftTransport {
+  readonly #options: RaftTransportOptions;
+  #tls: TlsMaterial;
+  readonly #peers = new Map<number, Peer>();
+  /** Addresses that peers announced when they connected. They override the membership until it has them too. */
+  readonly #learned = new Map<number, Member>();
+  /** Accepted connections, by Raft ID. */
+  readonly #incoming = new Map<number, Set<AcceptedSocket>>();
+  #members: readonly Member[] = [];
+  #removed: readonly number[] = [];
+  #isClosed = false;
+
+  constructor(options: RaftTransportOptions) {
+    this.#options = options;
+    this.#tls = options.tls;
+  }
+
+  /** Updates the connections to match the membership. */
+  setMembers(members: readonly Member[], removed: readonly number[]): void {
+    this.#members = members;
+    this.#removed = removed;
+    for (const member of members) {
+      if (this.#learned.get(member.raftId)?.addr === member.addr) {
+        this.#learned.delete(member.raftId);
+      }
+    }
+    for (const raftId of removed) {
+      this.#learned.delete(raftId);
+      for (const { socket } of this.#incoming.get(raftId) ?? []) {
+        socket.close(CLOSE_REMOVED, REMOVED_REASON);
+      }
+    }
+    this.#syncPeers();
+  }
+
+  #syncPeers(): void {
+    if (this.#isClosed) {
+      return;
+    }
+    const desired = new Map(this.#members.map((member) => [member.raftId, member]));
+    for (const [raftId, member] of this.#learned) {
+      desired.set(raftId, member);
+    }
+    desired.delete(this.#options.self().raftId);
+    for (const [raftId, peer] of this.#peers) {
+      const member = desired.get(raftId);
+      if (member?.addr !== peer.member.addr || member.nodeId !== peer.member.nodeId) {
+        this.#drop(raftId, peer);
+      }
+    }
+    for (const member of desired.values()) {
+      if (!this.#peers.has(member.raftId)) {
+        this.#peers.set(member.raftId, {
+          member,
+          links: { control: this.#dial(member, 'control'), bulk: this.#dial(member, 'bulk') },
+        });
+      }
+    }
+  }
+
+  #dial(member: Member, linkClass: LinkClass): PeerLink {
+    const { clusterId, self, begunMs, takesExpired, logger, onRemoved } = this.#options;
+    return new PeerLink({
+      clusterId,
+      from: self,
+      begunMs,
+      to: member,
+      linkClass,
+      tls: () => this.#tls,
+      takesExpired,
+      logger,
+      onRemoved,
+    });
+  }
+
+  #drop(raftId: number, peer: Peer): void {
+    peer.links.control.close();
+    peer.links.bulk.close();
+    this.#peers.delete(raftId);
+  }
+
+  setTls(tls: TlsMaterial): void {
+    this.#tls = tls;
+    this.reconnect();
+  }
+
+  /** Reconnects to all peers, so that they learn this member's current certificate and address. */
+  reconnect(): void {
+    for (const peer of this.#peers.values()) {
+      peer.links.control.reconnect();
+      peer.links.bulk.reconnect();
+    }
+  }
+
+  /** The local IP address of a peer connection. Undefined while none is up. */
+  get localAddress(): string | undefined {
+    return [...this.#peers.values()].map((peer) => peer.links.control.localAddress).find(Boolean);
+  }
+
+  /** Sends messages, batched into one frame per link. Undeliverable messages are dropped and reported. */
+  send(messages: readonly Message[]): void {
+    const batches = new Map<PeerLink, Message[]>();
+    for (const message of messages) {
+      const peer = this.#peers.get(message.to);
+      if (peer === undefined) {
+        this.#reportUnsent(message);
+      } else if (message.type === 'snapshot') {
+        void this.#sendSnapshot(peer, message);
+      } else {
+        const link = peer.links[linkClassOf(message)];
+        const batch = batches.get(link);
+        if (batch === undefined) {
+          batches.set(link, [message]);
+        } else {
+          batch.push(message);
+        }
+      }
+    }
+    for (const [link, batch] of batches) {
+      if (!link.send(encodeRaftFrame({ kind: 'messages', messages: batch })) && link.linkClass === 'bulk') {
+        this.#options.onUnreachable(link.raftId);
+      }
+    }
+  }
+
+  #reportUnsent(message: Message): void {
+    if (message.type === 'snapshot') {
+      this.#options.onSnapshotSent(message.to, false);
+    } else if (message.type === 'append') {
+      this.#options.onUnreachable(message.to);
+    }
+  }
+
+  async #sendSnapshot(peer: Peer, message: MessageOf<'snapshot'>): Promise<void> {
+    const link = peer.links.bulk;
+    const { meta } = message.snapshot;
+    const fields = { peer: peer.member.nodeId, logIndex: meta.logIndex };
+    try {
+      const data = this.#options.loadSnapshot(meta);
+      const announced: Message = { ...message, snapshot: { meta, data: new Uint8Array(0) } };
+      await link.sendAndFlush(
+        encodeRaftFrame({ kind: 'snapshotBegin', message: announced, sizeBytes: data.length }),
+      );
+      for (let at = 0; at < data.length; at += SNAPSHOT_PART_BYTES) {
+        const part = data.subarray(at, at + SNAPSHOT_PART_BYTES);
+        await link.sendAndFlush(encodeRaftFrame({ kind: 'snapshotPart', data: part }));
+      }
+      await link.sendAndFlush(encodeRaftFrame({ kind: 'snapshotEnd' }));
+      this.#options.logger.info({ ...fields, sizeBytes: data.length }, 'sent a snapshot to a manager');
+      this.#options.onSnapshotSent(message.to, true);
+    } catch (error) {
+      this.#options.logger.warn({ ...fields, err: error }, 'failed to send a snapshot to a manager');
+      this.#options.onSnapshotSent(message.to, false);
+    }
+  }
+
+  /**
+   * Accepts a connection to `/raft`, unless it is from a clone, which could vote twice and take over the member's
+   * address.
+   */
+  accept(accepted: AcceptedSocket): void {
+    const { socket, query, peer, remoteAddress } = accepted;
+    const conflicting = conflictingSockets(accepted, this.#incoming.get(Number(query['from'])) ?? []);
+    if (conflicting.length === 0) {
+      this.#serve(accepted);
+      return;
+    }
+    socket.pause();
+    void firstAlive(conflicting).then((original) => {
+      socket.resume();
+      if (original !== undefined) {
+        const fields = { peer: peer?.nodeId, addr: original.remoteAddress, cloneAddr: remoteAddress };
+        this.#options.logger.warn(fields, 'rejected a second host with the identity of a manager');
+        socket.close(CLOSE_CLONED, `this manager is already connected from ${original.remoteAddress}`);
+      } else if (socket.readyState === socket.OPEN) {
+        this.#serve(accepted);
+      }
+    });
+  }
+
+  #serve(accepted: AcceptedSocket): void {
+    const { socket, query, peer } = accepted;
+    const admission = this.#admit(query, peer?.nodeId ?? '');
+    if (!admission.isWelcome) {
+      this.#options.logger.warn(
+        { peer: peer?.nodeId, reason: admission.reason },
+        'rejected a connection from a manager',
+      );
+      socket.close(admission.code, admission.reason);
+      return;
+    }
+    if (admission.begunMs !== undefined) {
+      this.#options.onBegunAnew(admission.begunMs);
+    }
+    this.#learn(query, peer?.nodeId ?? '');
+    startKeepalive(socket);
+    this.#track(Number(query['from']), accepted);
+    const snapshots = new SnapshotReceiver();
+    const from = Number(query['from']);
+    socket.on('message', (data: Buffer) => {
+      try {
+        const frame = decodeRaftFrame(data);
+        const messages =
+          frame.kind === 'messages' ? frame.messages : [snapshots.add(frame)].filter((m) => m !== undefined);
+        this.#options.onMessages(messages.filter((message) => this.#isAddressed(message, from)));
+      } catch (error) {
+        this.#options.logger.warn(
+          { peer: peer?.nodeId, err: error },
+          'received a malformed frame from a manager',
+        );
+        socket.close(CLOSE_POLICY, errorMessage(error).slice(0, 100));
+      }
+    });
+  }
+
+  #track(from: number, accepted: AcceptedSocket): void {
+    const sockets = this.#incoming.get(from) ?? new Set<AcceptedSocket>();
+    this.#incoming.set(from, sockets.add(accepted));
+    accepted.socket.once('close', () => {
+      sockets.delete(accepted);
+      if (sockets.size === 0) {
+        this.#incoming.delete(from);
+      }
+    });
+  }
+
+  /** A connection may only carry messages from its own member to this one. */
+  #isAddressed(message: Message, from: number): boolean {
+    return message.from === from && message.to === this.#options.self().raftId;
+  }
+
+  #admit(query: AcceptedSocket['query'], nodeId: string): Admission {
+    const { self, begunMs } = this.#options;
+    return admit(
+      {
+        version: query['v'],
+        nodeId,
+        from: Number(query['from']),
+        to: Number(query['to']),
+        begunMs: query['begun'] === undefined ? undefined : Number(query['begun']),
+      },
+      {
+        raftId: self().raftId,
+        isClosed: this.#isClosed,
+        members: this.#members,
+        removed: this.#removed,
+        begunMs: begunMs(),
+      },
+    );
+  }
+
+  #learn(query: AcceptedSocket['query'], nodeId: string): void {
+    const raftId = Number(query['from']);
+    const addr = query['addr'] ?? '';
+    const existing = this.#members.find((member) => member.raftId === raftId);
+    if (addr !== '' && existing?.addr !== addr && this.#learned.size < LEARNED_MAX) {
+      this.#learned.set(raftId, { raftId, nodeId, addr });
+      this.#syncPeers();
+    }
+  }
+
+  /** Whether the bulk link to a member is up. */
+  isConnected(raftId: number): boolean {
+    return this.#peers.get(raftId)?.links.bulk.isOpen === true;
+  }
+
+  /** Closes the transport permanently. Later connections are rejected. */
+  close(): void {
+    this.#isClosed = true;
+    for (const [raftId, peer] of this.#peers) {
+      this.#drop(raftId, peer);
+    }
+  }
+}
