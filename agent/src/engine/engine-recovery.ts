@@ -3,14 +3,14 @@ import { readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import type { ContainerLifecycle } from './container/lifecycle/container-lifecycle.ts';
-import { teardown } from './container/process/teardown.ts';
+import { startsWithEngine } from './container/lifecycle/restart-policy.ts';
 import { unmountImages } from './container/mounts/image-mounts.ts';
 import { mergeAttachments } from './container/network/references.ts';
+import { teardown } from './container/process/teardown.ts';
 import { detachRootfs } from './container/rootfs/root-references.ts';
-import { startsWithEngine } from './container/lifecycle/restart-policy.ts';
 import { isMounted } from './container/rootfs/rootfs.ts';
-import { killInterruptedStart, cleanUpOrphanedExecs } from './runtime/orphaned-processes.ts';
 import { deleteContainer, processStartTicks, startFifoPath } from './runtime/oci-runtime.ts';
+import { killInterruptedStart, cleanUpOrphanedExecs } from './runtime/orphaned-processes.ts';
 import { unmount } from './runtime/system-calls.ts';
 import { isAlive, type ContainerEntry } from './state/container-record.ts';
 import type { EngineContext } from './state/engine-context.ts';

@@ -9,8 +9,8 @@ import { buildTar } from '@skep/oci/testing';
 import { afterEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 
-import { StateFile } from '../network/state/state-file.ts';
 import { IdentityStore, type MembershipState } from '../cluster/identity-store.ts';
+import { StateFile } from '../network/state/state-file.ts';
 import { WorkerStore } from '../worker/state/worker-store.ts';
 import { EngineFixture } from './testing/engine-fixture.ts';
 

@@ -4,14 +4,14 @@ import { parsePlatform, platformFromNodeArch, type StoredImage } from '@skep/oci
 import { contextPaths } from '../dockerfile/build-plan.ts';
 import { parseDockerfile } from '../dockerfile/parse-dockerfile.ts';
 import { contextName, findTarget, type PlanOptions } from '../dockerfile/planner.ts';
-import { resolveBaseImage } from './sources/base-images.ts';
-import { openMainContext, openSource, type OpenedContext } from './sources/build-context.ts';
-import { memoized, type Build } from './session/build.ts';
-import { CacheImport } from './solver/cache-import.ts';
 import { cacheKey } from './cache/cache-key.ts';
 import { exportImage, type ExportedImage } from './export-image.ts';
 import { planWithChecks } from './inspect-build.ts';
+import { memoized, type Build } from './session/build.ts';
+import { CacheImport } from './solver/cache-import.ts';
 import { Solver } from './solver/solver.ts';
+import { resolveBaseImage } from './sources/base-images.ts';
+import { openMainContext, openSource, type OpenedContext } from './sources/build-context.ts';
 
 /** Parses, plans, solves and exports one build. */
 export async function buildImage(build: Build): Promise<ExportedImage> {

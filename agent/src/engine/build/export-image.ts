@@ -3,11 +3,11 @@ import { hash } from 'node:crypto';
 import { registerImage, renderImageConfig, type StoredImage } from '@skep/oci';
 
 import type { BuildPlan } from '../dockerfile/build-plan.ts';
-import type { Build } from './session/build.ts';
 import { writeInlineCache } from './cache/inline-cache.ts';
 import type { Layer } from './cache/step-result.ts';
-import { archiveLayer, unpackLayers } from './solver/execute-step.ts';
+import type { Build } from './session/build.ts';
 import { diffIdsOf, formatTime, type Snapshot } from './session/snapshot.ts';
+import { archiveLayer, unpackLayers } from './solver/execute-step.ts';
 
 export interface ExportedImage {
   readonly image: StoredImage;

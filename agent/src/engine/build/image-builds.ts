@@ -19,7 +19,6 @@ import type {
 import type { BuildCall, BuildReport } from '../api/build-report.ts';
 import { removeCgroups } from '../runtime/cgroup-host.ts';
 import { buildImage, planOptions } from './build-image.ts';
-import type { Build, Builder } from './session/build.ts';
 import { CacheMounts } from './cache/cache-mounts.ts';
 import { ContextCopies } from './cache/context-copies.ts';
 import { planCachePrune } from './cache/plan-prune.ts';
@@ -27,10 +26,11 @@ import { StepCache } from './cache/step-cache.ts';
 import { FilePool } from './files/file-pool.ts';
 import { ImageViews } from './image-files.ts';
 import { inspectBuild } from './inspect-build.ts';
-import { BuildProgress } from './session/progress.ts';
-import { removeRunDirectories } from './session/run-directory.ts';
 import { buildCgroups } from './run/run-spec.ts';
 import { removeBuildCgroup } from './run/run-step.ts';
+import type { Build, Builder } from './session/build.ts';
+import { BuildProgress } from './session/progress.ts';
+import { removeRunDirectories } from './session/run-directory.ts';
 import { Workspace, removeWorkspaces } from './session/workspace.ts';
 
 /** A full cache is reduced to this share of its limits, so that not every build has to prune it. */

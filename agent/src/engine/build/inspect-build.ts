@@ -5,8 +5,8 @@ import { listTargets, outlineOf } from '../dockerfile/checks/outline.ts';
 import { runChecks } from '../dockerfile/checks/run-checks.ts';
 import { parseDockerfile, type Dockerfile } from '../dockerfile/parse-dockerfile.ts';
 import { planBuild, type PlanOptions } from '../dockerfile/planner.ts';
-import { openMainContext } from './sources/build-context.ts';
 import type { Build } from './session/build.ts';
+import { openMainContext } from './sources/build-context.ts';
 
 /** Plans a build, and runs the build checks if the client shows their warnings. */
 export async function planWithChecks(

@@ -18,6 +18,7 @@ import { chooseCgroupMode } from '../spec/cgroup-mode.ts';
 import { resolveDisks } from '../spec/host-devices.ts';
 import { buildResources, buildRlimits } from '../spec/oci-resources.ts';
 import { parseSecurityOptions } from '../spec/oci-spec.ts';
+import { publishContainerEvent } from '../state/container-events.ts';
 import { generateName, parseContainerName } from '../state/container-names.ts';
 import {
   INITIAL_STATE,
@@ -30,18 +31,17 @@ import { mergeConfig } from '../state/effective-config.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { parsePublications } from '../state/port-checks.ts';
 import { hostRoot } from '../state/user-namespaces.ts';
-import { storeFiles } from './mounts/managed-files.ts';
-import { checkLinks } from './network/links.ts';
-import { observeHostLimits } from './config/host-limits.ts';
-import { resolveImageMount } from './mounts/image-mounts.ts';
-import { withInitLayer } from './rootfs/init-layer.ts';
 import { profileRequest } from './config/apparmor-options.ts';
+import { bindSourceOf } from './config/docker-socket.ts';
+import { observeHostLimits } from './config/host-limits.ts';
 import { findInitProgram } from './config/init-program.ts';
 import { checkLimits, checkLogging } from './config/limit-checks.ts';
-import { mergeAttachments } from './network/references.ts';
 import { checkUserMode } from './config/userns-mode.ts';
-import { bindSourceOf } from './config/docker-socket.ts';
-import { publishContainerEvent } from '../state/container-events.ts';
+import { resolveImageMount } from './mounts/image-mounts.ts';
+import { storeFiles } from './mounts/managed-files.ts';
+import { checkLinks } from './network/links.ts';
+import { mergeAttachments } from './network/references.ts';
+import { withInitLayer } from './rootfs/init-layer.ts';
 
 const NAME_ATTEMPTS_MAX = 20;
 

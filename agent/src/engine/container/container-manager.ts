@@ -30,29 +30,29 @@ import type {
 } from '../api/network-provider.ts';
 import { readUsage } from '../runtime/container-usage.ts';
 import { updateContainer } from '../runtime/oci-runtime.ts';
+import { closesLinesAtExit } from '../runtime/program-versions.ts';
 import { buildResources } from '../spec/oci-resources.ts';
+import { publishContainerEvent, publishNetworkEvents } from '../state/container-events.ts';
 import { parseContainerName } from '../state/container-names.ts';
 import { isAlive, type ContainerEntry } from '../state/container-record.ts';
-import { closesLinesAtExit } from '../runtime/program-versions.ts';
 import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { Attachments } from './attachments.ts';
-import { FileAccessor } from './file-accessor.ts';
-import { getArchive, putArchive, statArchivePath } from './rootfs/archive.ts';
-import { exitStatusOf } from './process/control.ts';
-import { createContainer } from './container-creator.ts';
-import { listChanges } from './rootfs/diff.ts';
-import { writeNetworkFiles } from './mounts/managed-files.ts';
-import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
-import { linkedHosts } from './network/links.ts';
-import { readLogs, writeControl } from './logs/log-reader.ts';
-import { readStats } from './monitor/stats.ts';
 import { profileRequest } from './config/apparmor-options.ts';
-import { toDetails, toSummary } from './container-views.ts';
 import { observeHostLimits } from './config/host-limits.ts';
+import { createContainer } from './container-creator.ts';
 import { acceptUpdate, liftPidsLimit } from './container-update.ts';
-import { publishContainerEvent, publishNetworkEvents } from '../state/container-events.ts';
-import { canonicalReference, mergeAttachments } from './network/references.ts';
+import { toDetails, toSummary } from './container-views.ts';
+import { FileAccessor } from './file-accessor.ts';
+import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
+import { readLogs, writeControl } from './logs/log-reader.ts';
 import { cgroupPids, readProcessTable } from './monitor/process-table.ts';
+import { readStats } from './monitor/stats.ts';
+import { writeNetworkFiles } from './mounts/managed-files.ts';
+import { linkedHosts } from './network/links.ts';
+import { canonicalReference, mergeAttachments } from './network/references.ts';
+import { exitStatusOf } from './process/control.ts';
+import { getArchive, putArchive, statArchivePath } from './rootfs/archive.ts';
+import { listChanges } from './rootfs/diff.ts';
 
 /** Implements {@link ContainerApi} on top of the lifecycle, file access, logs and attachments. */
 export class ContainerManager implements ContainerApi {

@@ -3,11 +3,11 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { SwarmError } from '@skep/kernel';
 
 import type { ContainerUpdate } from '../api/container-config.ts';
-import type { ContainerRecord } from '../state/container-record.ts';
 import { cgroupDirectories } from '../runtime/cgroup-host.ts';
+import type { ContainerRecord } from '../state/container-record.ts';
 import { cgroupsPathOf, type EngineContext } from '../state/engine-context.ts';
-import { conflict } from './process/control.ts';
 import { checkLimits, checkUpdate, type AcceptedLimits, type HostLimits } from './config/limit-checks.ts';
+import { conflict } from './process/control.ts';
 
 /** Validates an update and returns the merged limits. @throws SwarmError if they conflict or exceed the host. */
 export function acceptUpdate(

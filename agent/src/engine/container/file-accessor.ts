@@ -3,15 +3,15 @@ import type { Readable } from 'node:stream';
 import { unwrap } from '@skep/kernel';
 
 import { mountFlagsOf } from '../runtime/system-calls.ts';
-import { resolveUser, type ResolvedUser } from '../state/user-lookup.ts';
 import type { ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
-import type { ArchiveRoot } from './rootfs/archive.ts';
+import { resolveUser, type ResolvedUser } from '../state/user-lookup.ts';
 import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
+import { openMountOfPath } from './mounts/stopped-mounts.ts';
 import { readUserDatabase } from './process/container-spec.ts';
 import { discardPreparedProcess } from './process/prepared-processes.ts';
+import type { ArchiveRoot } from './rootfs/archive.ts';
 import { releaseHostMount, acquireHostMount, rootOfProcess } from './rootfs/root-references.ts';
-import { openMountOfPath } from './mounts/stopped-mounts.ts';
 
 interface RootLease {
   readonly at: ArchiveRoot;

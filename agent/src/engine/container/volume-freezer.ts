@@ -3,11 +3,11 @@ import { DELAY_MAX_MS, resolvesWithin } from '@skep/io/timers';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 
 import { unlessAborted } from '../../volume/local/volume-gate.ts';
+import { publishContainerEvent } from '../state/container-events.ts';
 import { isAlive, volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
-import { freeze, thaw } from './process/control.ts';
 import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
-import { publishContainerEvent } from '../state/container-events.ts';
+import { freeze, thaw } from './process/control.ts';
 
 /** The key of the ids of the frozen containers in the state database. */
 const MARKER = 'frozen-containers';

@@ -7,21 +7,21 @@ import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, defined, newHexId } from '@skep/kernel';
 
 import type { ExecApi, ExecConfig, ExecDetails, StartedExec } from '../api/exec-api.ts';
-import { requireRunning } from '../container/process/control.ts';
 import { writeControl } from '../container/logs/log-reader.ts';
 import { cgroupPids } from '../container/monitor/process-table.ts';
+import { readUserDatabase } from '../container/process/container-spec.ts';
+import { requireRunning } from '../container/process/control.ts';
 import { startFailureExitCode } from '../container/process/runtime-errors.ts';
 import { runConmonExec, runPipedExec, type RunningExec } from '../runtime/exec-session.ts';
 import type { OciProcess, OciSpec } from '../runtime/oci-types.ts';
 import { statInRoot } from '../runtime/system-calls.ts';
+import { publishContainerEvent } from '../state/container-events.ts';
 import { volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
 import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { BoundedOutput } from './bounded-output.ts';
 import { buildExecProcess } from './exec-process.ts';
 import { checkExecutable } from './executable-lookup.ts';
 import { killTree, signalTree, type ProcessTree } from './process-tree.ts';
-import { publishContainerEvent } from '../state/container-events.ts';
-import { readUserDatabase } from '../container/process/container-spec.ts';
 
 const EXECS_MAX = 10_000;
 const EXITED_RETENTION_MS = 5 * 60_000;

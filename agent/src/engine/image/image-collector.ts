@@ -1,8 +1,8 @@
 import { statfs } from 'node:fs/promises';
 
+import { imageIdsOf } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { nextToCollect, usedPercent, type CollectableImage, type Watermarks } from './gc-policy.ts';
-import { imageIdsOf } from '../state/container-record.ts';
 
 /** Returns the images whose local copy the cluster does not need, or undefined if no leader responds. */
 type SpareImages = (imageIds: readonly string[]) => Promise<ReadonlySet<string> | undefined>;

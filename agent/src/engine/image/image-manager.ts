@@ -44,6 +44,7 @@ import type {
 } from '../api/image-api.ts';
 import type { ResolvedImage } from '../api/shared-images.ts';
 import { mountPointPaths } from '../container/rootfs/diff.ts';
+import { publishContainerEvent } from '../state/container-events.ts';
 import { imageIdsOf, isAlive } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { commitConfig } from './commit-config.ts';
@@ -51,9 +52,8 @@ import type { ImageExchange } from './image-exchange.ts';
 import { addImageLayer } from './image-layer.ts';
 import { planRemoval } from './image-removal.ts';
 import { toImageDetails, toImageSummary } from './image-views.ts';
-import { withDownload } from './url-source.ts';
 import { platformsOf, registryVolumes } from './remote-config.ts';
-import { publishContainerEvent } from '../state/container-events.ts';
+import { withDownload } from './url-source.ts';
 
 const SAVED_IMAGES_MAX = 10_000;
 const CONFIG_TIMEOUT_MS = 10_000;

@@ -5,9 +5,9 @@ import { PassThrough, Writable } from 'node:stream';
 import { isErrno } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 
+import type { AttachedStreams } from '../api/container-api.ts';
 import { whenAccepted } from './accepted-peer.ts';
 import { connectSeqPacket, duplicate } from './system-calls.ts';
-import type { AttachedStreams } from '../api/container-api.ts';
 
 /** The size of conmon's socket buffer. Larger packets would be truncated. */
 const PACKET_BYTES_MAX = 32 * 1024;

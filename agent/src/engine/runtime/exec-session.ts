@@ -9,8 +9,8 @@ import { SwarmError, assert } from '@skep/kernel';
 import type { StartedExec } from '../api/exec-api.ts';
 import { openAttachSocket } from './attach-socket.ts';
 import { readConmonResponse, runtimeArguments, type OciRuntime } from './conmon.ts';
-import { ENDS_WITH_ENGINE } from './orphaned-processes.ts';
 import { ExitWatcher } from './exit-watcher.ts';
+import { ENDS_WITH_ENGINE } from './orphaned-processes.ts';
 
 const SYNC_FD = 3;
 const START_FD = 4;

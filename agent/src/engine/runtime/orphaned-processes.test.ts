@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { ENDS_WITH_ENGINE, killInterruptedStart, cleanUpOrphanedExecs } from './orphaned-processes.ts';
 import { processStartTicks } from './oci-runtime.ts';
+import { ENDS_WITH_ENGINE, killInterruptedStart, cleanUpOrphanedExecs } from './orphaned-processes.ts';
 
 /* conmon is faked by a shell that has its arguments and a long-running child. */
 

@@ -1,7 +1,7 @@
 import type { AttachedInterface } from '../api/network-provider.ts';
 import type { ContainerEntry, ContainerRecord } from './container-record.ts';
-import type { EventBus } from './event-bus.ts';
 import type { EngineContext } from './engine-context.ts';
+import type { EventBus } from './event-bus.ts';
 
 /** Publishes a container event with the container's labels, name and image. */
 export function publishContainerEvent(

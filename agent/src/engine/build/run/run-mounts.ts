@@ -5,11 +5,11 @@ import { SwarmError, present } from '@skep/kernel';
 
 import type { FileAccess, Mount } from '../../dockerfile/build-plan.ts';
 import type { OciMount } from '../../runtime/oci-types.ts';
-import { memoized, type Build } from '../session/build.ts';
 import { cacheKey } from '../cache/cache-key.ts';
 import { resolveInRoot } from '../files/root-path.ts';
-import type { OpenedInput } from '../sources/step-inputs.ts';
+import { memoized, type Build } from '../session/build.ts';
 import { forwardSshAgent } from '../session/ssh-socket.ts';
+import type { OpenedInput } from '../sources/step-inputs.ts';
 
 const SECRET_BYTES_MAX = 1024 * 1024;
 const ROOT = { uid: 0, gid: 0 };

@@ -9,10 +9,10 @@ import {
 } from '@skep/oci';
 
 import { readRemoteImage } from '../../image/remote-config.ts';
-import type { Build } from '../session/build.ts';
-import { layersOf } from '../session/snapshot.ts';
 import { readInlineCache } from '../cache/inline-cache.ts';
 import type { Layer, StepResult } from '../cache/step-result.ts';
+import type { Build } from '../session/build.ts';
+import { layersOf } from '../session/snapshot.ts';
 
 const METADATA_TIMEOUT_MS = 30_000;
 

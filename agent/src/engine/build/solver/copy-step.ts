@@ -9,9 +9,9 @@ import { readUserDatabase } from '../../container/process/container-spec.ts';
 import type { CopyOperation } from '../../dockerfile/build-plan.ts';
 import { IgnorePatterns } from '../../dockerfile/ignore-patterns.ts';
 import { resolveUser } from '../../state/user-lookup.ts';
-import type { Build } from '../session/build.ts';
 import type { Owner } from '../files/file-job.ts';
 import { makeDirectories, resolveInRoot, statOf } from '../files/root-path.ts';
+import type { Build } from '../session/build.ts';
 import type { OpenedInput } from '../sources/step-inputs.ts';
 
 const TAR_HEADER_BYTES = 512;

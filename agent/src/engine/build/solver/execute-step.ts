@@ -4,12 +4,12 @@ import { SwarmError } from '@skep/kernel';
 import { MEDIA_TYPES } from '@skep/oci';
 
 import type { Operation } from '../../dockerfile/build-plan.ts';
-import type { Build } from '../session/build.ts';
 import type { Layer } from '../cache/step-result.ts';
-import { copyInputs, resolveOwner } from './copy-step.ts';
 import { makeDirectories } from '../files/root-path.ts';
 import { runCommand, type RunEnvironment } from '../run/run-step.ts';
+import type { Build } from '../session/build.ts';
 import { diffIdsOf } from '../session/snapshot.ts';
+import { copyInputs, resolveOwner } from './copy-step.ts';
 
 /** Docker cannot run an image with more layers. */
 const LAYERS_MAX = 125;

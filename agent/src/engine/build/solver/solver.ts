@@ -14,16 +14,16 @@ import {
 } from '../../dockerfile/build-plan.ts';
 import { atLines } from '../../dockerfile/errors.ts';
 import { withoutCredentials } from '../../dockerfile/plan-copy.ts';
-import { memoized, withLocks, type Build } from '../session/build.ts';
-import type { CacheImport } from './cache-import.ts';
 import { cacheKey } from '../cache/cache-key.ts';
-import { StepKeys } from './step-keys.ts';
 import type { StepResult } from '../cache/step-result.ts';
-import { executeStep, unpackLayers } from './execute-step.ts';
-import type { StepProgress } from '../session/progress.ts';
 import { StageNetwork } from '../run/stage-network.ts';
+import { memoized, withLocks, type Build } from '../session/build.ts';
+import type { StepProgress } from '../session/progress.ts';
 import { SCRATCH, snapshotOf, topChainId, withStep, type Snapshot } from '../session/snapshot.ts';
 import { StepInputs, type OpenedInput, type Trees } from '../sources/step-inputs.ts';
+import type { CacheImport } from './cache-import.ts';
+import { executeStep, unpackLayers } from './execute-step.ts';
+import { StepKeys } from './step-keys.ts';
 
 const DESCRIPTION_LENGTH_MAX = 300;
 

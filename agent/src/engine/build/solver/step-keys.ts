@@ -10,8 +10,8 @@ import {
   type Step,
 } from '../../dockerfile/build-plan.ts';
 import { atLines } from '../../dockerfile/errors.ts';
-import { memoized } from '../session/build.ts';
 import { cacheKey } from '../cache/cache-key.ts';
+import { memoized } from '../session/build.ts';
 
 /** Increase it when the same operation starts to produce a different layer. */
 const VERSION = 1;

@@ -10,11 +10,11 @@ import { decompressArchive, hasArchiveHeader } from '@skep/oci';
 import type { BuildSource, ClientDirectory, ListedFile } from '../../api/build-api.ts';
 import { ignoreLines } from '../../dockerfile/ignore-patterns.ts';
 import { decodeBuildFile } from '../../dockerfile/parse-dockerfile.ts';
-import type { Build } from '../session/build.ts';
+import { fetchSource, parseSourceUrl } from '../../image/url-source.ts';
 import { cacheKey } from '../cache/cache-key.ts';
 import { contextChanges, type ContextCopy } from '../cache/context-copies.ts';
+import type { Build } from '../session/build.ts';
 import { checkOut } from './remote-inputs.ts';
-import { fetchSource, parseSourceUrl } from '../../image/url-source.ts';
 
 const CONTEXT_BYTES_MAX = 256 * 1024 ** 3;
 const DOCKERFILE_BYTES_MAX = 1024 * 1024;

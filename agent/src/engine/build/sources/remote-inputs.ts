@@ -8,14 +8,14 @@ import { proxyFor } from '@skep/io/proxy';
 import { SwarmError, unwrap } from '@skep/kernel';
 
 import type { Input } from '../../dockerfile/build-plan.ts';
-import type { Build } from '../session/build.ts';
+import { fetchSource, parseSourceUrl } from '../../image/url-source.ts';
 import { cacheKey } from '../cache/cache-key.ts';
 import { resolveInRoot, statOf } from '../files/root-path.ts';
-import { fetchGitSource } from './git-source.ts';
-import { parseGitUrl } from './git-url.ts';
+import type { Build } from '../session/build.ts';
 import { newRunDirectory } from '../session/run-directory.ts';
 import { forwardSshAgent } from '../session/ssh-socket.ts';
-import { fetchSource, parseSourceUrl } from '../../image/url-source.ts';
+import { fetchGitSource } from './git-source.ts';
+import { parseGitUrl } from './git-url.ts';
 
 export interface FetchedInput {
   readonly directory: string;

@@ -2,12 +2,12 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { Input, Selection, Source } from '../../dockerfile/build-plan.ts';
-import type { OpenedContext } from './build-context.ts';
-import { memoized, type Build } from '../session/build.ts';
 import { cacheKey } from '../cache/cache-key.ts';
 import type { SelectedFiles } from '../files/file-job.ts';
-import { checkOut, download, type FetchedInput } from './remote-inputs.ts';
+import { memoized, type Build } from '../session/build.ts';
 import type { Snapshot } from '../session/snapshot.ts';
+import type { OpenedContext } from './build-context.ts';
+import { checkOut, download, type FetchedInput } from './remote-inputs.ts';
 
 /** Provides the trees that inputs refer to. */
 export interface Trees {

@@ -3,9 +3,12 @@ import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { InjectedFile } from '../../api/container-config.ts';
+import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
 import { isAlive, volumeNamesOf, type ContainerEntry } from '../../state/container-record.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
 import { parseSignal } from '../../state/signals.ts';
+import { oomStateAtExit, unreportedOomMs } from '../monitor/oom-monitor.ts';
+import { storeFiles } from '../mounts/managed-files.ts';
 import {
   SIGKILL,
   isTerminationSignal,
@@ -18,16 +21,13 @@ import {
   signalContainer,
   thaw,
 } from '../process/control.ts';
-import { storeFiles } from '../mounts/managed-files.ts';
-import { ContainerRemoval } from './container-removal.ts';
+import { prepareProcess, takeProcess, discardPreparedProcess } from '../process/prepared-processes.ts';
+import { startFailureExitCode } from '../process/runtime-errors.ts';
 import { startProcess } from '../process/start.ts';
 import { teardown } from '../process/teardown.ts';
+import { ContainerRemoval } from './container-removal.ts';
 import { ExitWaiters } from './exit-waiters.ts';
-import { prepareProcess, takeProcess, discardPreparedProcess } from '../process/prepared-processes.ts';
-import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
-import { oomStateAtExit, unreportedOomMs } from '../monitor/oom-monitor.ts';
 import { decideRestart } from './restart-policy.ts';
-import { startFailureExitCode } from '../process/runtime-errors.ts';
 
 const STARTS_MAX = 6;
 const KILL_DEADLINE_MS = 15_000;

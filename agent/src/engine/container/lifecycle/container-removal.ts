@@ -1,14 +1,14 @@
 import { rmSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
+import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
 import type { ContainerEntry } from '../../state/container-record.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
+import { removeAnonymousVolumes } from '../mounts/volumes.ts';
 import { exitStatusOf } from '../process/control.ts';
 import { killProcesses, releaseResources, removeBundle, teardown } from '../process/teardown.ts';
 import { ContainerTrash } from './container-trash.ts';
-import { removeAnonymousVolumes } from '../mounts/volumes.ts';
 import type { ExitWaiters } from './exit-waiters.ts';
-import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
 
 /** Removes containers and the resources that they own. */
 export class ContainerRemoval {

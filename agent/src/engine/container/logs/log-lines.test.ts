@@ -7,8 +7,8 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import type { LogOptions, LogRecord } from '../../api/container-api.ts';
-import { readLogs, type LogSource } from './log-reader.ts';
 import { LINE_BYTES_MAX, LogLineJoiner } from './log-line-joiner.ts';
+import { readLogs, type LogSource } from './log-reader.ts';
 
 let directory = '';
 let path = '';

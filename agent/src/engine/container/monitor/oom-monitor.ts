@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { isErrno } from '@skep/io/fs';
 import { cgroupDirectory } from '../../runtime/cgroup-host.ts';
 import { readOomKills } from '../../runtime/container-usage.ts';
+import { publishContainerEvent } from '../../state/container-events.ts';
 import type { ContainerEntry, RunState } from '../../state/container-record.ts';
 import { cgroupsPathOf, type EngineContext } from '../../state/engine-context.ts';
-import { publishContainerEvent } from '../../state/container-events.ts';
 
 const OOM_FILE = 'oom';
 /** One kill causes several notifications. */

@@ -8,9 +8,9 @@ import { mountFlagsOf } from '../../runtime/system-calls.ts';
 import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
 import { runtimeOf, type EngineContext } from '../../state/engine-context.ts';
 import { bindOptions } from './bind-options.ts';
+import { mountImage } from './image-mounts.ts';
 import { injectedFileMounts } from './managed-files.ts';
 import { acquireVolume, publishVolumeEvent } from './volumes.ts';
-import { mountImage } from './image-mounts.ts';
 
 /** Prepares a container's volumes, image mounts, bind mounts, secrets and configs, and returns their OCI mounts. */
 export async function prepareMounts(

@@ -5,8 +5,8 @@ import { SwarmError } from '@skep/kernel';
 
 import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
-import { acquireVolume } from './volumes.ts';
 import { mountImage, unmountImages } from './image-mounts.ts';
+import { acquireVolume } from './volumes.ts';
 
 /** Returns the innermost mount, other than a tmpfs, that contains a container path. */
 export function mountOfPath(mounts: readonly ResolvedMount[], path: string): ResolvedMount | undefined {

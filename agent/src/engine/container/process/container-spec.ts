@@ -8,19 +8,19 @@ import type { ContainerConfig, GpuRequest } from '../../api/container-config.ts'
 import type { OciRuntime } from '../../runtime/conmon.ts';
 import type { OciMount, OciSpec } from '../../runtime/oci-types.ts';
 import { readInRoot } from '../../runtime/system-calls.ts';
-import { chooseGpus, mergeDeviceEdits, type DeviceEdits } from '../../spec/cdi.ts';
 import { readCdiFiles } from '../../spec/cdi-files.ts';
+import { chooseGpus, mergeDeviceEdits, type DeviceEdits } from '../../spec/cdi.ts';
 import { allDevices, resolveDevices, resolveDisks } from '../../spec/host-devices.ts';
 import type { GrantedDevice } from '../../spec/oci-resources.ts';
 import { buildOciSpec } from '../../spec/oci-spec.ts';
 import type { ContainerRecord } from '../../state/container-record.ts';
 import { cgroupsPathOf, runtimeOf, type EngineContext } from '../../state/engine-context.ts';
 import { resolveUser, type UserDatabase } from '../../state/user-lookup.ts';
+import { prepareProfile } from '../config/apparmor-options.ts';
+import { findInitProgram } from '../config/init-program.ts';
 import { networkFileMounts } from '../mounts/managed-files.ts';
 import { linkedEnvironment } from '../network/links.ts';
 import { chooseNamespaces, prepareShm, type PreparedNamespaces } from './namespaces.ts';
-import { prepareProfile } from '../config/apparmor-options.ts';
-import { findInitProgram } from '../config/init-program.ts';
 
 const PASSWD_BYTES_MAX = 1024 * 1024;
 /** crun(1): a base64 BPF program that is used in place of the profile. */

@@ -1,11 +1,11 @@
 import { SwarmError } from '@skep/kernel';
+import { isErrno } from '@skep/oci';
 
 import type { ExitStatus } from '../../api/container-api.ts';
 import { processStartTicks, setFrozen } from '../../runtime/oci-runtime.ts';
 import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
 import { cgroupsPathOf, type EngineContext } from '../../state/engine-context.ts';
 import { parseSignal } from '../../state/signals.ts';
-import { isErrno } from '@skep/oci';
 
 export const SIGKILL = 9;
 /** INT, QUIT, ABRT, KILL and TERM request termination. Other signals may have application-defined meanings. */

@@ -10,18 +10,18 @@ import { unmount } from '../../runtime/system-calls.ts';
 import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
 import { runtimeOf, type EngineContext } from '../../state/engine-context.ts';
 import { allowTraversal } from '../../state/user-namespaces.ts';
-import { createNetworkFiles, writeNetworkFiles } from '../mounts/managed-files.ts';
-import { linkedHosts } from '../network/links.ts';
-import { prepareMounts } from '../mounts/prepare-mounts.ts';
-import { prepareNamespaces, type PreparedNamespaces } from './namespaces.ts';
-import { makeSpec, requireFilter } from './container-spec.ts';
-import { teardown } from './teardown.ts';
 import { hardLimit, logLimits } from '../logs/log-rotation.ts';
+import { unmountImages } from '../mounts/image-mounts.ts';
+import { createNetworkFiles, writeNetworkFiles } from '../mounts/managed-files.ts';
+import { prepareMounts } from '../mounts/prepare-mounts.ts';
+import { linkedHosts } from '../network/links.ts';
 import { requireMountPoints } from '../rootfs/init-layer.ts';
 import { detachRootfs } from '../rootfs/root-references.ts';
 import { mountRootfs } from '../rootfs/rootfs.ts';
+import { makeSpec, requireFilter } from './container-spec.ts';
+import { prepareNamespaces, type PreparedNamespaces } from './namespaces.ts';
 import { translateRuntimeError } from './runtime-errors.ts';
-import { unmountImages } from '../mounts/image-mounts.ts';
+import { teardown } from './teardown.ts';
 
 /** A container process that is created and waits for `start`. */
 export interface CreatedProcess {

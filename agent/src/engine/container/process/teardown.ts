@@ -7,10 +7,10 @@ import { deleteContainer, removeExitedContainer } from '../../runtime/oci-runtim
 import { unmount } from '../../runtime/system-calls.ts';
 import type { ContainerEntry } from '../../state/container-record.ts';
 import { cgroupsPathOf, type EngineContext } from '../../state/engine-context.ts';
-import { networkRequest } from './namespaces.ts';
+import { unmountImages } from '../mounts/image-mounts.ts';
 import { releaseVolumes } from '../mounts/volumes.ts';
 import { releaseRootfs } from '../rootfs/root-references.ts';
-import { unmountImages } from '../mounts/image-mounts.ts';
+import { networkRequest } from './namespaces.ts';
 
 /**
  * Undoes `createProcess`: processes, cgroup, mounts, network and bundle. Idempotent. Logs failures and continues,
