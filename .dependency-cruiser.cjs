@@ -174,6 +174,9 @@ const rooms = {
     'exec',
     'build',
   ],
+  'agent/src/worker': ['state', 'session', 'stream', 'exec', 'pull', 'task', 'report'],
+  'agent/src/supervise': ['heap', 'host', 'address', 'systemd', 'manager', 'membership'],
+  'libs/oci/src/io': ['confined', 'archive', 'store', 'registry', 'transfer'],
   'agent/src/network': [
     'address',
     'state',

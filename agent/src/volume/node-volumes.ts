@@ -4,10 +4,10 @@ import { SwarmError, errorMessage, type Timers } from '@skep/kernel';
 import type { HostResponse, VolumeReport, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 import type { Logger } from 'pino';
 
+import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { NodeRoute } from '../images/peer-image-server.ts';
 import type { NodeTls } from '../cluster/identity-store.ts';
-import { TASK_ID_LABEL } from '../worker/task/task-container.ts';
 import { runBackupHook } from './backup-hook.ts';
 import { DirectoryFinder } from './find-directory.ts';
 import { isMountNeeded } from './local/mount-options.ts';

@@ -20,8 +20,17 @@ const state = {
 };
 
 const container = (id: string, labels: Record<string, string>) => ({
-  ...{ id, name: id, image: 'busybox', imageId: 'i1', command: ['sh'], createdAtMs: 1, state, labels },
-  ...{ networkMode: 'bridge', interfaces: [], exposedPorts: [] },
+  id,
+  name: id,
+  image: 'busybox',
+  imageId: 'i1',
+  command: ['sh'],
+  createdAtMs: 1,
+  state,
+  labels,
+  networkMode: 'bridge',
+  interfaces: [],
+  exposedPorts: [],
   ports: [{ containerPort: 80, protocol: 'tcp', hostAddress: '0.0.0.0', hostPort: 8080 }],
   mounts: [
     {
@@ -56,8 +65,16 @@ function aHost() {
     list: () =>
       Promise.resolve([
         {
-          ...{ id: 'i1', tags: ['busybox:latest'], digests: [], createdAtMs: 1, sizeBytes: 4, labels: {} },
-          ...{ chain: [{ chainId: 'l1', sizeBytes: 4 }], architecture: 'amd64', os: 'linux', containers: 2 },
+          id: 'i1',
+          tags: ['busybox:latest'],
+          digests: [],
+          createdAtMs: 1,
+          sizeBytes: 4,
+          labels: {},
+          chain: [{ chainId: 'l1', sizeBytes: 4 }],
+          architecture: 'amd64',
+          os: 'linux',
+          containers: 2,
         },
       ]),
   };

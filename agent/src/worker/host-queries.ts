@@ -11,6 +11,7 @@ import {
   type VolumeFile,
 } from '@skep/wire';
 
+import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { ContainerApi, ContainerSummary } from '../engine/api/container-api.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { ImageApi, ImageSummary } from '../engine/api/image-api.ts';
@@ -20,7 +21,6 @@ import type { NodeVolumes } from '../volume/node-volumes.ts';
 import type { VolumeDetails } from '../volume/local/volume-api.ts';
 import { PullTracker, type Tagging } from './pull/pull-tracker.ts';
 import { ensureTaggedImage, listManifestDigests } from './pull/tagged-image.ts';
-import { TASK_ID_LABEL } from './task/task-container.ts';
 import { tryCredentials } from './pull/try-credentials.ts';
 
 type Engine = Pick<EngineApi, 'containers' | 'images' | 'volumes'>;

@@ -1,6 +1,6 @@
 // Entry point for the simulator, which supplies the engine, connections, timers and store.
 export { applyAssignments, emptyAssignmentState, type AssignmentState } from './state/assignment-state.ts';
 export type { DialManager } from '../cluster/manager-client.ts';
-export { TASK_ID_LABEL } from './task/task-container.ts';
+export { TASK_ID_LABEL } from '../cluster/task-label.ts';
 export type { WorkerStorage, WorkerOptions, WorkerRuntime } from './worker-options.ts';
 export { Worker } from './worker.ts';

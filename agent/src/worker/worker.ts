@@ -6,6 +6,7 @@ import { defined, errorMessage, hostOf } from '@skep/kernel';
 import { compareTaskStates, isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
 import { SESSION_PROTOCOL_VERSION, type Assignments, type ManagerMessage } from '@skep/wire';
 
+import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { ContainerSummary } from '../engine/api/container-api.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 import { AgentStreams } from './agent-streams.ts';
@@ -21,7 +22,6 @@ import { NetworkFollower } from './network-follower.ts';
 import { portConflictParams } from './report/node-conditions.ts';
 import { StatusReporter } from './report/status-reporter.ts';
 import { SessionClient } from './session/session-client.ts';
-import { TASK_ID_LABEL } from './task/task-container.ts';
 import type { TaskNode } from './task/task-files.ts';
 import { TaskRunner, observe, type RunnerPorts } from './task/task-runner.ts';
 import { UsageReporter } from './report/usage-reporter.ts';
@@ -247,7 +247,10 @@ export class Worker {
       containers: engine.containers,
       execs: engine.execs,
       puller: new ImagePuller(engine.images, {
-        ...{ log, nowMs, timers, obtain: images?.obtain },
+        log,
+        nowMs,
+        timers,
+        obtain: images?.obtain,
         ...this.#credentialsSource(),
       }),
       starts: limitConcurrency(parallelStarts),

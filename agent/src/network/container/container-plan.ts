@@ -38,9 +38,6 @@ export type JoinableNetwork =
 
 const LINK_LOCAL = requirePrefix('169.254.0.0/16');
 
-/** Docker's label for the task that a container belongs to. */
-export const TASK_ID_LABEL = 'com.docker.swarm.task.id';
-
 /** Returns the local and overlay networks in one list. */
 export function joinableNetworks(
   local: Iterable<LocalNetwork>,

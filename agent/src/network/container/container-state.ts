@@ -1,5 +1,6 @@
 import { defined, parseIp, type IpFamily } from '@skep/kernel';
 
+import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
 import { defaultRouteLine } from './interface-setup.ts';
 import type { InterfacePlan } from './interface-setup.ts';

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
+import type { ResponseOf } from '@skep/contract';
 import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
-import type { ResponseOf } from '@skep/contract';
 
 import { decideRestart, type Cluster } from './restart-schedule.ts';
 

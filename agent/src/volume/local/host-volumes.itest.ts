@@ -3,10 +3,10 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
+import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { ContainerConfig, VolumeMountConfig } from '../../engine/api/container-config.ts';
 import { StateDb } from '../../engine/state/state-db.ts';
 import { EngineFixture } from '../../engine/testing/engine-fixture.ts';
-import { TASK_ID_LABEL } from '../../worker/task/task-container.ts';
 import type { VolumeRecord } from './volume-records.ts';
 
 let fixture: EngineFixture;

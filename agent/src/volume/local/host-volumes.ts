@@ -1,11 +1,11 @@
 import { SwarmError } from '@skep/kernel';
 import { STACK_LABEL, isHostVolume } from '@skep/model';
 
+import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { ContainerConfig, VolumeMountConfig } from '../../engine/api/container-config.ts';
 import type { VolumeSpec } from './volume-api.ts';
 import type { VolumeRecord } from './volume-records.ts';
 
-const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 const COMPOSE_LABEL = 'com.docker.compose.project';
 
 /** The node sets this label on the container of each task, after the labels of the spec. */

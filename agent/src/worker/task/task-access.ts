@@ -31,7 +31,9 @@ export function toResources(task: Task): ResourceConfig {
     blkioWeight: tuning.blkioWeight,
     blockIoLimits: tuning.diskLimits,
     devices: hostAccess.devices?.map(({ hostPath, containerPath, permissions }): DeviceMapping => ({
-      ...{ pathOnHost: hostPath, pathInContainer: containerPath, permissions },
+      pathOnHost: hostPath,
+      pathInContainer: containerPath,
+      permissions,
     })),
     gpus: hostAccess.gpus?.map((gpu) => defined<GpuRequest>(gpu)),
     deviceCgroupRules: hostAccess.deviceRules,

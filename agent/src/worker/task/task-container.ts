@@ -9,6 +9,7 @@ import {
   type TemplateContext,
 } from '@skep/model';
 
+import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type {
   ContainerConfig,
   HealthcheckConfig,
@@ -21,9 +22,6 @@ import { injectedFilesOf, templateContextOf, type TaskNode, type Payloads } from
 
 const NS_PER_MS = 1_000_000;
 const NS_PER_SECOND = 1_000_000_000;
-
-/** Label that identifies a task's container after a restart. */
-export const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 
 function propagationOf(
   mount: Mount,

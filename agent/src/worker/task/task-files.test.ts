@@ -19,8 +19,18 @@ const container: ContainerSpec = {
   ],
 };
 const task: Task = {
-  ...{ id: 't1', version: 1, createdAtMs: 0, updatedAtMs: 0, serviceId: 's1', serviceName: 'web', slot: 3 },
-  ...{ nodeId: 'n1', spec: { container }, specVersion: 1, desiredState: 'running', networks: [] },
+  id: 't1',
+  version: 1,
+  createdAtMs: 0,
+  updatedAtMs: 0,
+  serviceId: 's1',
+  serviceName: 'web',
+  slot: 3,
+  nodeId: 'n1',
+  spec: { container },
+  specVersion: 1,
+  desiredState: 'running',
+  networks: [],
   status: { state: 'assigned', atMs: 0, message: '' },
   labels: { 'a.b': 'c' },
 };

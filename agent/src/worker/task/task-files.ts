@@ -49,11 +49,15 @@ interface Reference {
 function referencesOf({ secrets = [], configs = [] }: Task['spec']['container']): Reference[] {
   return [
     ...secrets.map(({ secretId, secretName, file }) => ({
-      ...{ kind: 'secret' as const, id: secretId, name: secretName },
+      kind: 'secret' as const,
+      id: secretId,
+      name: secretName,
       file,
     })),
     ...configs.map(({ configId, configName, file }) => ({
-      ...{ kind: 'config' as const, id: configId, name: configName },
+      kind: 'config' as const,
+      id: configId,
+      name: configName,
       file,
     })),
   ];

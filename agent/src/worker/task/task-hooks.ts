@@ -4,6 +4,7 @@ import { defined, errorMessage, type Timers } from '@skep/kernel';
 import { effectiveStopGraceNs, type ContainerHook, type Task, type TaskStatus } from '@skep/model';
 
 import type { ExecApi, ExecConfig } from '../../engine/api/exec-api.ts';
+import { lastLines } from '../../process/last-lines.ts';
 import { isPostStartDone } from './legacy-status.ts';
 import { hookReason, type TaskFailure } from './task-reason.ts';
 
@@ -14,8 +15,6 @@ const SIGNAL_MS = 2_000;
 /** Extra time for a timed-out hook to be killed and its exit observed. */
 const KILL_MS = 250;
 const TITLE_CHARS_MAX = 80;
-const LAST_LINES = 5;
-const LINE_CHARS_MAX = 200;
 
 /** The progress of the post_start hooks. A failure fails the task. */
 export type PostStart = 'due' | 'running' | 'done' | TaskFailure;
@@ -157,10 +156,4 @@ interface HookFailure {
   readonly why: string;
   readonly exitCode?: number;
   readonly output?: string;
-}
-
-/** The last lines of a command's output, shortened for an error message. */
-export function lastLines(output: string): string[] {
-  const lines = output.split('\n').flatMap((line) => line.trim() || []);
-  return lines.slice(-LAST_LINES).map((line) => line.slice(0, LINE_CHARS_MAX));
 }

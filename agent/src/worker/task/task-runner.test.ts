@@ -101,7 +101,9 @@ class FakeHost {
       return result === undefined
         ? new Promise(() => undefined)
         : Promise.resolve({
-            ...{ exitCode: result.exitCode, output: Buffer.from(result.output), isTimedOut: false },
+            exitCode: result.exitCode,
+            output: Buffer.from(result.output),
+            isTimedOut: false,
           });
     };
     return {

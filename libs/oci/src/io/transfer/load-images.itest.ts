@@ -70,7 +70,9 @@ describe('a multi-platform archive', () => {
     schemaVersion: 2,
     mediaType: MEDIA_TYPES.ociIndex,
     manifests: [amd64, arm64].map(({ manifestDigest: digest }, index) => ({
-      ...{ mediaType: MEDIA_TYPES.ociManifest, digest, size: 1 },
+      mediaType: MEDIA_TYPES.ociManifest,
+      digest,
+      size: 1,
       platform: { os: 'linux', architecture: index === 0 ? 'amd64' : 'arm64' },
     })),
   });

@@ -64,7 +64,10 @@ function push(
     const events: PullProgress[] = [];
     try {
       await pushImage({
-        ...{ image: store.get(image.imageId), reference: target, client, store },
+        image: store.get(image.imageId),
+        reference: target,
+        client,
+        store,
         onProgress: (progress) => events.push(progress),
       });
     } finally {

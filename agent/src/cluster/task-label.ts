@@ -1,0 +1,2 @@
+/** The label that marks a container as a task's, and identifies the task after a restart. */
+export const TASK_ID_LABEL = 'com.docker.swarm.task.id';
