@@ -36,10 +36,10 @@ describe('a configuration file', () => {
   });
 
   test.each([
-    ['with a mark and Windows line ends', Buffer.from('\uFEFFhostname: h1\r\nlog-level: warn\r\n')],
-    ['UTF-16, little end first', Buffer.from('\uFEFFhostname: h1\nlog-level: warn\n', 'utf16le')],
-    ['UTF-16 without a mark', Buffer.from('hostname: h1\nlog-level: warn\n', 'utf16le')],
-    ['UTF-16, big end first', Buffer.from('\uFEFFhostname: h1\nlog-level: warn\n', 'utf16le').swap16()],
+    ['UTF-8 with a BOM and CRLF', Buffer.from('\uFEFFhostname: h1\r\nlog-level: warn\r\n')],
+    ['UTF-16LE', Buffer.from('\uFEFFhostname: h1\nlog-level: warn\n', 'utf16le')],
+    ['UTF-16LE without a BOM', Buffer.from('hostname: h1\nlog-level: warn\n', 'utf16le')],
+    ['UTF-16BE', Buffer.from('\uFEFFhostname: h1\nlog-level: warn\n', 'utf16le').swap16()],
   ])('decodes a file: %s', async (_how, bytes) => {
     expect(await effective(bytes)).toMatchObject({ hostname: 'h1', logLevel: 'warn' });
   });

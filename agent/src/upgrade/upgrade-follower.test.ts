@@ -164,7 +164,7 @@ describe('UpgradeFollower', () => {
 });
 
 test.each([
-  ['a host with a command of its own', '/anywhere', '/bin/upgrade', [], 'command'],
+  ['a host with a custom command', '/anywhere', '/bin/upgrade', [], 'command'],
   [
     'a Debian package',
     '/usr/lib/skep/agent/dist/swarmd.mjs',

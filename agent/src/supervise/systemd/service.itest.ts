@@ -39,7 +39,7 @@ async function until(what: string, condition: () => boolean | Promise<boolean>):
   const end = performance.now() + 30_000;
   while (!(await condition())) {
     if (performance.now() > end) {
-      throw new Error(`${what} did not come to be`);
+      throw new Error(`timed out waiting for ${what}`);
     }
     await delay(20);
   }
@@ -86,7 +86,7 @@ test.skipIf(!existsSync(ACTIVATE))(
       expect(statSync(docker).ino).toBe(ino);
       expect(existsSync(local)).toBe(true);
     } catch (error) {
-      throw new Error(`swarmd said: ${stderr.slice(-2000)}`, { cause: error });
+      throw new Error(`swarmd log: ${stderr.slice(-2000)}`, { cause: error });
     } finally {
       swarmd.kill('SIGKILL');
       systemd.close();
@@ -114,7 +114,7 @@ test('stops containers gracefully on host shutdown, and restarts them at the nex
     const processes = [host.pid, ...pids.split('\n').map(Number)].map(recordProcess);
     systemd.take();
     process.kill(host.pid, 'SIGTERM');
-    await until('the end of all', () => !processes.some(isProcessAlive));
+    await until('the exit of all processes', () => !processes.some(isProcessAlive));
     expect(systemd.take()).toEqual(
       expect.arrayContaining(['STOPPING=1', 'EXTEND_TIMEOUT_USEC=30000000', 'WATCHDOG=1']),
     );

@@ -71,7 +71,7 @@ describe.skipIf(skipReason !== undefined)('under systemd', () => {
     const inode = (): string =>
       execFileSync('stat', ['-c', '%i', '/run/skep/docker.sock'], { encoding: 'utf8' });
     const socket = inode();
-    await until('a cgroup of their own', () =>
+    await until('the monitor cgroup', () =>
       processes('conmon').every(({ cgroup }) => cgroup === '0::/skep/monitors'),
     );
     expect(processes('conmon')).toHaveLength(2);
@@ -81,7 +81,7 @@ describe.skipIf(skipReason !== undefined)('under systemd', () => {
       // The socket stays open, so an immediate request waits for the next swarmd.
       expect([await pidOf('lasting'), await pidOf('client')], end.join(' ')).toEqual(before);
       await until('the next swarmd', async () => !['0', swarmd].includes(await property('skep', 'MainPID')));
-      await until('its start', async () => (await property('skep', 'ActiveState')) === 'active');
+      await until('the active state', async () => (await property('skep', 'ActiveState')) === 'active');
     }
     expect(inode()).toBe(socket);
     expect(await docker('exec', 'lasting', 'echo', 'alive')).toBe('alive');
@@ -97,7 +97,7 @@ describe.skipIf(skipReason !== undefined)('under systemd', () => {
     const postgres = database();
     expect(readFileSync(`/proc/${manager}/status`, 'utf8')).toMatch(/^CapEff:\s+0+$/m);
     await systemctl('kill', 'skep.service');
-    await until('the swarm again', async () => (await docker('node', 'ls')).includes('Leader'));
+    await until('the leader', async () => (await docker('node', 'ls')).includes('Leader'));
     expect(await property('skep-manager', 'MainPID')).toBe(manager);
     expect(database()).toBe(postgres);
     const journal = await journalOf('skep-manager');
@@ -111,7 +111,7 @@ describe.skipIf(skipReason !== undefined)('under systemd', () => {
       'the new manager',
       async () => ![manager, '0'].includes(await property('skep-manager', 'MainPID')),
     );
-    await until('the swarm again', async () => (await docker('node', 'ls')).includes('Leader'));
+    await until('the leader', async () => (await docker('node', 'ls')).includes('Leader'));
     expect(await journalOf('skep')).toContain('manager stopped for an upgrade');
   });
 

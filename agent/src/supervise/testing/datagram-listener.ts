@@ -20,7 +20,7 @@ export class DatagramListener {
     this.#fd = socket(AF_UNIX, SOCK_DGRAM, 0) as number;
     const address = unixAddress(name);
     if ((bind(this.#fd, address, address.length) as number) !== 0) {
-      throw new Error(`no socket can be made at ${name}`);
+      throw new Error(`cannot bind a socket at ${name}`);
     }
   }
 

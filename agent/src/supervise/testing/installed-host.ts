@@ -49,10 +49,10 @@ WantedBy=sysinit.target
 /** Returns why Skep cannot be installed on this machine for a test, or undefined if it can. */
 export function installSkipReason(): string | undefined {
   if (readFileSync('/proc/1/comm', 'utf8').trim() !== 'systemd') {
-    return 'no systemd runs this machine; npm run vm has one that does';
+    return 'this machine does not run systemd; use npm run vm';
   }
   if (existsSync(LIBRARY)) {
-    return `${LIBRARY} is there: an installed Skep would be replaced`;
+    return `${LIBRARY} exists: the test would replace an installed Skep`;
   }
   const parts = [UNITS, join(ROOT, 'agent/dist/swarmd.mjs'), join(ROOT, 'apps/manager/dist/manager.mjs')];
   const missing = parts.find((path) => !existsSync(path));
@@ -88,7 +88,7 @@ export async function until(what: string, condition: () => Promise<boolean> | bo
       const journal = await journalOf('skep');
       const manager = await journalOf('skep-manager');
       throw new Error(
-        `${what} did not come to be; swarmd said:\n${journal.slice(-5000)}\nand the manager:\n${manager.slice(-3000)}`,
+        `timed out waiting for ${what}; swarmd log:\n${journal.slice(-5000)}\nmanager log:\n${manager.slice(-3000)}`,
       );
     }
     await delay(250);
@@ -112,7 +112,7 @@ export async function install(settings: string): Promise<void> {
   await systemctl('daemon-reload');
   await systemctl('enable', '--now', 'skep-test-link.service');
   await systemctl('enable', '--now', 'skep.socket', 'skep.service').catch(async (cause: unknown) => {
-    throw new Error(`skep.service does not start; swarmd said:\n${await journalOf('skep')}`, { cause });
+    throw new Error(`skep.service failed to start; swarmd log:\n${await journalOf('skep')}`, { cause });
   });
   writeFileSync(ARCHIVE, buildArchive(buildBusyboxImage({}), ['busybox:latest']));
   await docker('load', '-i', ARCHIVE);

@@ -73,7 +73,7 @@ test.each([
     /log in: swarm registry login --username NAME registry.example.com$/,
   ],
   [
-    'refused',
+    'rejected',
     { accepts: [], logins: ['a'] },
     'image.auth',
     /rejected the credentials .* --with-registry-auth web$/,

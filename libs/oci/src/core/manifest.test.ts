@@ -34,9 +34,9 @@ describe('parseManifest', () => {
 
   test.each([
     ['schema 1', { schemaVersion: 1, name: 'x', fsLayers: [] }, 'schema 1'],
-    ['no JSON', undefined, 'not valid JSON'],
+    ['invalid JSON', undefined, 'not valid JSON'],
     [
-      'a digest that is none',
+      'an invalid digest',
       { schemaVersion: 2, config: { ...descriptor, digest: 'md5:1' }, layers: [] },
       'config.digest',
     ],

@@ -53,10 +53,7 @@ function load(
 
 test.each([
   ['itself', { [fakeDigest(1)]: indexOf(fakeDigest(1)) }],
-  [
-    'the one that names it',
-    { [fakeDigest(1)]: indexOf(fakeDigest(2)), [fakeDigest(2)]: indexOf(fakeDigest(1)) },
-  ],
+  ['its parent', { [fakeDigest(1)]: indexOf(fakeDigest(2)), [fakeDigest(2)]: indexOf(fakeDigest(1)) }],
 ])('rejects an index that refers to %s', async (_which, blobs) => {
   await expect(load(blobs)).rejects.toMatchObject({ code: 'invalid_argument' });
 });
