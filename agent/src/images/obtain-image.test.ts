@@ -65,55 +65,63 @@ async function run({
 }
 
 test.each<[string, Scenario, readonly string[]]>([
-  ['nodes have it', { answers: [nodes('a', 'b')] }, ['ask', 'fetch from a,b', 'fetched']],
-  ['nobody can be asked', { answers: [] }, ['ask', 'pull', 'pulled']],
-  ['it is our turn at the registry', { answers: [REGISTRY] }, ['ask', 'pull', 'pulled']],
   [
-    'another node asks the registry',
+    'pulls from the nodes that have the image',
+    { answers: [nodes('a', 'b')] },
+    ['ask', 'fetch from a,b', 'fetched'],
+  ],
+  ['uses the registry without a leader', { answers: [] }, ['ask', 'pull', 'pulled']],
+  ['uses the registry when it gets the pull lease', { answers: [REGISTRY] }, ['ask', 'pull', 'pulled']],
+  [
+    'waits while another node holds the pull lease',
     { answers: [{ t: 'wait', afterMs: 500 }, nodes('a')] },
     ['ask', 'wait 500', 'ask', 'fetch from a', 'fetched'],
   ],
   [
-    'the nodes fail, and others have it',
+    'tries other nodes after a failure',
     { answers: [nodes('a', 'b'), nodes('b', 'c')], broken: ['a', 'b'] },
     ['ask', 'fetch from a,b', 'ask without a,b', 'fetch from c', 'fetched'],
   ],
   [
-    'the leader names only nodes that failed',
+    'uses the registry if the leader names only failed nodes',
     { answers: [nodes('a'), nodes('a')], broken: ['a'] },
     ['ask', 'fetch from a', 'ask without a', 'pull', 'pulled'],
   ],
   [
-    'the registry fails, and a node has it',
+    'falls back to a node if the registry fails',
     { answers: [REGISTRY, nodes('a')], registry: MISSING },
     ['ask', 'pull', 'ask without registry', 'fetch from a', 'fetched'],
   ],
   [
-    'nobody has it',
+    'returns the registry error if no source has the image',
     { answers: [REGISTRY, REGISTRY], registry: MISSING },
     ['ask', 'pull', 'ask without registry', 'no such manifest'],
   ],
   [
-    'the leader is gone after the registry failed',
+    'returns the registry error if the leader is lost',
     { answers: [REGISTRY, undefined], registry: MISSING },
     ['ask', 'pull', 'ask without registry', 'no such manifest'],
   ],
   [
-    'it was only on nodes that are gone',
+    'returns the leader error for a digest that only lost nodes had',
     { image: `app@${MANIFEST}`, answers: [REGISTRY, GONE], registry: MISSING },
     ['ask', 'pull', 'ask without registry', 'no node has it any more'],
   ],
   [
-    'there never was such a tag',
+    'returns the registry error for an unknown tag',
     { answers: [REGISTRY, GONE], registry: MISSING },
     ['ask', 'pull', 'ask without registry', 'no such manifest'],
   ],
   [
-    'the registry wants a login, and no node has it',
+    'returns an authentication error of the registry',
     { answers: [REGISTRY, GONE], registry: PRIVATE },
     ['ask', 'pull', 'ask without registry', 'log in'],
   ],
-  ['our disk is full', { answers: [nodes('a')], disk: FULL }, ['ask', 'fetch from a', 'no space left']],
+  [
+    'stops if the local disk is full',
+    { answers: [nodes('a')], disk: FULL },
+    ['ask', 'fetch from a', 'no space left'],
+  ],
 ])('%s', async (_, scenario, expected) => {
   expect(await run(scenario)).toEqual(expected);
 });

@@ -116,7 +116,7 @@ async function failures(scenarios: readonly string[]): Promise<string[]> {
 
 beforeAll(async () => {
   hosts = await TestHosts.make(2);
-  // Stands for the kernel's default of 60 seconds, which the network manager must raise.
+  // Simulates the kernel's default of 60 seconds, which the network manager must raise.
   await setTimeouts(1, 'close_wait');
   await Promise.all([hosts.host(1).start(), hosts.host(2).start('5.4.0', 'nftables v1.0.2')]);
   shells.set('client', (command) => hosts.client(command));

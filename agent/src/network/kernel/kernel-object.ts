@@ -88,7 +88,7 @@ export interface Route {
   readonly device?: string;
   /** The next hop, treated as on-link. */
   readonly via?: string;
-  readonly madeAs?: RouteProtocol;
+  readonly protocol?: RouteProtocol;
 }
 
 export interface PolicyRule {
@@ -98,7 +98,7 @@ export interface PolicyRule {
   readonly action:
     | { readonly type: 'lookup'; readonly table: number }
     | { readonly type: 'goto'; readonly priority: number };
-  readonly madeAs?: RouteProtocol;
+  readonly protocol?: RouteProtocol;
 }
 
 /**

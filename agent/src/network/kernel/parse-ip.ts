@@ -270,8 +270,8 @@ function ruleObject(naming: Naming, rule: z.infer<typeof RuleEntry>): KernelObje
   ];
 }
 
-function protocolField(protocol: string | undefined): { readonly madeAs?: string } {
-  return protocol === undefined || protocol === 'kernel' ? {} : { madeAs: protocol };
+function protocolField(protocol: string | undefined): { readonly protocol?: string } {
+  return protocol === undefined || protocol === 'kernel' ? {} : { protocol };
 }
 
 function groupOf(link: LinkEntry): number {

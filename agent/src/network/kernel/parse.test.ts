@@ -170,8 +170,8 @@ describe('kernel listings', () => {
 
   test('include the protocol of a route or rule unless it is kernel', () => {
     const protocols = parseListings(DEFAULT_NAMING, LISTINGS).flatMap((object) =>
-      (object.kind === 'route' || object.kind === 'rule') && object.madeAs !== undefined
-        ? [[keyOf(object), object.madeAs]]
+      (object.kind === 'route' || object.kind === 'rule') && object.protocol !== undefined
+        ? [[keyOf(object), object.protocol]]
         : [],
     );
     expect(protocols).toEqual([
