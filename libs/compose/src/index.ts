@@ -23,9 +23,9 @@ export { formatBuiltImages, parseBuiltImages, type BuiltImages } from './specs/b
 export type { BuildRecipe, StackBuild } from './specs/builds.ts';
 export { FILE_LABEL } from './specs/bundled-files.ts';
 export type { StackNetwork } from './specs/networks.ts';
-export type { PayloadSpec } from './specs/payloads.ts';
+export type { PayloadSpec } from './specs/payload-spec.ts';
 export { parseShortPort } from './specs/short-syntax.ts';
-export { STACK_IMAGE_LABEL } from './specs/stack-context.ts';
+export { STACK_IMAGE_LABEL } from './specs/names.ts';
 export { UNCHANGED, withoutSecrets, type StoredText } from './stored-text.ts';
 export { decodeText } from './text/decode-text.ts';
 export { describeUnset, parseEnvFile, withoutComment } from './text/env-file.ts';

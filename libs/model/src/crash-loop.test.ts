@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
-import { recordExit, type CrashLoop } from './crash-loop.ts';
-import { crashLoopOf } from './looping.ts';
+import { recordExit, crashLoopOf } from './crash-loop.ts';
+import type { CrashLoop } from './task.ts';
 
 /** The crash loop state of a slot whose containers exited at these times. */
 function after(seconds: readonly number[], exitCode = 0): CrashLoop | undefined {

@@ -1,21 +1,35 @@
-import { defined } from '@skep/kernel';
-import { z } from 'zod';
+import type { CrashLoop } from './task.ts';
 
-import { EXIT_INTERVAL_MS_MAX } from './looping.ts';
+// This file imports no schemas, so that the console can load it without them.
+
+/** Consecutive exits after which a slot is in a crash loop. */
+export const CRASH_LOOP_COUNT_MIN = 3;
+
+/** Consecutive exits after which a deploy no longer expects the slot to recover. */
+export const CRASH_LOOP_COUNT_FAILED = 5;
+
+/** Exits that are further apart than this are not consecutive. */
+const EXIT_INTERVAL_MS_MAX = 600_000;
+
+/** A slot is stable again after three times the mean interval between exits, but not sooner than this. */
+const STABLE_MS_MIN = 30_000;
 
 /**
- * Consecutive container exits of one slot in quick succession, with any exit code. They are counted separately from
- * {@link Task.restarts}, whose window belongs to the restart policy and may be unlimited.
+ * Returns the current crash loop of a task's slot, if any. A running container ends the loop only after it has run
+ * clearly longer than the previous ones.
  */
-export const CrashLoop = z.strictObject({
-  count: z.int().positive(),
-  /** The times of the first and the last exit. */
-  sinceMs: z.int(),
-  lastMs: z.int(),
-  /** The last exit code. Absent if that container never ran. */
-  exitCode: z.int().optional(),
-});
-export type CrashLoop = z.infer<typeof CrashLoop>;
+export function crashLoopOf(
+  task: { readonly loop?: CrashLoop | undefined },
+  nowMs: number,
+): CrashLoop | undefined {
+  const { loop } = task;
+  if (loop === undefined || loop.count < CRASH_LOOP_COUNT_MIN) {
+    return undefined;
+  }
+  const meanIntervalMs = (loop.lastMs - loop.sinceMs) / (loop.count - 1);
+  const stableMs = Math.min(Math.max(3 * meanIntervalMs, STABLE_MS_MIN), EXIT_INTERVAL_MS_MAX);
+  return nowMs - loop.lastMs < stableMs ? loop : undefined;
+}
 
 /** Records an unrequested exit. Returns the state for the replacement task. */
 export function recordExit(
@@ -23,10 +37,10 @@ export function recordExit(
   exit: { readonly atMs: number; readonly exitCode: number | undefined },
 ): CrashLoop {
   const isConsecutive = previous !== undefined && exit.atMs - previous.lastMs <= EXIT_INTERVAL_MS_MAX;
-  return defined({
+  return {
     count: isConsecutive ? previous.count + 1 : 1,
     sinceMs: isConsecutive ? previous.sinceMs : exit.atMs,
     lastMs: exit.atMs,
-    exitCode: exit.exitCode,
-  });
+    ...(exit.exitCode === undefined ? {} : { exitCode: exit.exitCode }),
+  };
 }

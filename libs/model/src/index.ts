@@ -43,7 +43,7 @@ export {
   Ulimit,
 } from './container-spec.ts';
 export { ContainerTuning, DiskLimit } from './container-tuning.ts';
-export { CrashLoop, recordExit } from './crash-loop.ts';
+export { CRASH_LOOP_COUNT_FAILED, CRASH_LOOP_COUNT_MIN, crashLoopOf, recordExit } from './crash-loop.ts';
 export {
   DEFAULT_ADDRESS_POOLS,
   DEFAULT_DATA_PATH_PORT,
@@ -130,6 +130,7 @@ export {
 } from './resources.ts';
 export { Secret, SecretSpec, SECRET_BYTES_MAX } from './secret.ts';
 export {
+  DependencyWait,
   EndpointSpec,
   LogDriver,
   NetworkAttachmentConfig,
@@ -160,7 +161,7 @@ export { stopSettingsOf, withStopSettings } from './stop-settings.ts';
 export { slotOrNodeOf, taskNameOf } from './task-name.ts';
 export { expandTemplate, payloadTemplate, type TemplateContext } from './task-template.ts';
 export { TASK_STATE_ORDER, TaskState, compareTaskStates, isTerminalState } from './task-state.ts';
-export { ContainerStatus, NetworkAttachment, Task, TaskReason, TaskStatus } from './task.ts';
+export { ContainerStatus, CrashLoop, NetworkAttachment, Task, TaskReason, TaskStatus } from './task.ts';
 export {
   PackageDigest,
   UPGRADE_LABEL,
@@ -184,9 +185,7 @@ export {
   UserRole,
   isLoginToken,
 } from './user.ts';
-export { CRASH_LOOP_COUNT_FAILED, CRASH_LOOP_COUNT_MIN, crashLoopOf } from './looping.ts';
 export { canonicalSpec, canonicalTaskSpec, isSameSpec } from './canonical-spec.ts';
-export { DependencyWait } from './service.ts';
 export {
   ObservedVolume,
   StaleVolume,

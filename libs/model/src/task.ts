@@ -1,6 +1,5 @@
 import { z } from 'zod';
 
-import { CrashLoop } from './crash-loop.ts';
 import { objectMetaShape } from './meta.ts';
 import { GenericResource } from './resources.ts';
 import { PortConfig, TaskSpec } from './service.ts';
@@ -44,6 +43,20 @@ export const NetworkAttachment = z.strictObject({
   aliases: z.array(z.string()).optional(),
 });
 export type NetworkAttachment = z.infer<typeof NetworkAttachment>;
+
+/**
+ * Consecutive container exits of one slot in quick succession, with any exit code. They are counted separately from
+ * {@link Task.restarts}, whose window belongs to the restart policy and may be unlimited.
+ */
+export const CrashLoop = z.strictObject({
+  count: z.int().positive(),
+  /** The times of the first and the last exit. */
+  sinceMs: z.int(),
+  lastMs: z.int(),
+  /** The last exit code. Absent if that container never ran. */
+  exitCode: z.int().optional(),
+});
+export type CrashLoop = z.infer<typeof CrashLoop>;
 
 export const Task = z.strictObject({
   ...objectMetaShape,

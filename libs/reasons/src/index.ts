@@ -1,6 +1,6 @@
 export { dependencyFinding } from './findings.ts';
 export { failedSlots, isOfCurrentRun, mayComplete } from './service-state.ts';
-export { crashLoopOf } from '@skep/model/looping';
+export { crashLoopOf } from '@skep/model/crash-loop';
 
 export { problemsOf, verdictOf, type Cluster, type Problem, type SummarisedService } from './attention.ts';
 export { detailPartsOf, storedDetail, describeDetail, type DetailCode } from './detail.ts';

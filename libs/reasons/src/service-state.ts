@@ -1,4 +1,4 @@
-import { crashLoopOf } from '@skep/model/looping';
+import { crashLoopOf } from '@skep/model/crash-loop';
 
 import { stackOf, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 import { legacyFailedSlots, legacyPausedBy } from './legacy-status.ts';

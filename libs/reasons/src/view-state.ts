@@ -1,4 +1,4 @@
-import { crashLoopOf } from '@skep/model/looping';
+import { crashLoopOf } from '@skep/model/crash-loop';
 
 import type { NodeFacts, TaskFacts } from './facts.ts';
 

@@ -12,7 +12,7 @@ import {
 } from '@skep/model';
 
 import { CONDITIONS } from '../specs/service.ts';
-import { STACK_IMAGE_LABEL, keyInStack } from '../specs/stack-context.ts';
+import { STACK_IMAGE_LABEL, keyInStack } from '../specs/names.ts';
 import { exportDeploy } from './export-deploy.ts';
 import { exportRuntime } from './export-runtime.ts';
 import type { ObjectKeys } from './object-keys.ts';

@@ -3,7 +3,7 @@ import { Document, visit } from 'yaml';
 import { defined, escapeControls } from '@skep/kernel';
 import { STACK_LABEL, type NetworkSpec, type ServiceSpec } from '@skep/model';
 
-import { keyInStack } from '../specs/stack-context.ts';
+import { keyInStack } from '../specs/names.ts';
 import { UNCHANGED } from '../stored-text.ts';
 import { hasUnicodeSpaces } from '../text/unicode-spaces.ts';
 import { exportService } from './export-service.ts';

@@ -1,4 +1,4 @@
-import { keyInStack, scopedName } from '../specs/stack-context.ts';
+import { keyInStack, scopedName } from '../specs/names.ts';
 
 /** Assigns unique Compose keys to the networks, secrets or configs of an exported stack. */
 export class ObjectKeys {

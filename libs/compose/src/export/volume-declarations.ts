@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
 import { STACK_LABEL, type Mount } from '@skep/model';
 
-import { keyInStack } from '../specs/stack-context.ts';
+import { keyInStack } from '../specs/names.ts';
 import { withoutLabels } from './format.ts';
 
 /** Collects the volumes of a stack's mounts, for the top-level `volumes` section. */

@@ -91,6 +91,11 @@ function readKeyValues(...[spot, report]: Parameters<Shape<KeyValues>>): KeyValu
   return found;
 }
 
+/** Converts key-value pairs to a record. A missing value becomes an empty string. */
+export function toRecord(values: KeyValues | undefined): Record<string, string> {
+  return Object.fromEntries([...(values ?? [])].map(([key, value]) => [key, value ?? '']));
+}
+
 export const texts: Shape<string[]> = oneOrMore(text);
 
 /** A command: a list, or a string that is split into shell words. */

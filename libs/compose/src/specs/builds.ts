@@ -4,11 +4,10 @@ import type { DocumentPath, Report } from '../diagnostics.ts';
 import { isRemoteContext } from '../files/stack-files.ts';
 import { composeBuild, type ComposeBuild } from '../shape/build-keys.ts';
 import type { ComposeFile, ComposeService } from '../shape/compose-file.ts';
-import type { KeyValues } from '../shape/scalars.ts';
+import { toRecord, type KeyValues } from '../shape/scalars.ts';
 import { treeAt, type Tree } from '../tree/tree.ts';
 import { buildResourcesOf, type BuildResources } from './build-resources.ts';
 import { imageOf, isImageName } from './image-name.ts';
-import { toRecord } from './stack-context.ts';
 
 /** The options for building one image. */
 export interface BuildRecipe extends BuildResources {

@@ -1,7 +1,6 @@
 import { STACK_IMAGES } from '../builtin-variables.ts';
 import type { ComposeFile, ComposeService } from '../shape/compose-file.ts';
 import { imageOf, isImageName } from './image-name.ts';
-import type { StackContext } from './stack-context.ts';
 
 /** Maps the image names in a Compose file to built images: `shop-web` to `shop-web@sha256:...`. */
 export type BuiltImages = ReadonlyMap<string, string>;
@@ -43,7 +42,7 @@ export function builtImagesOf(
 export function runImageOf(
   key: string,
   service: Pick<ComposeService, 'image' | 'build'>,
-  { stackName, builtImages }: Pick<StackContext, 'stackName' | 'builtImages'>,
+  { stackName, builtImages }: { readonly stackName: string; readonly builtImages: BuiltImages },
 ): string {
   const name = imageOf(key, service, stackName);
   return builtImages.get(name) ?? name;

@@ -1,10 +1,11 @@
 import { formatBytes, sha256Hex } from '@skep/kernel';
 import { CONFIG_BYTES_MAX, SECRET_BYTES_MAX, STACK_LABEL, type FileTarget } from '@skep/model';
 
-import { normalizePath } from '../files/stack-files.ts';
 import type { ListedFile } from '../files/listing.ts';
-import type { PayloadSpec } from './payloads.ts';
-import { scopedName, type StackContext } from './stack-context.ts';
+import { normalizePath, type StackFiles } from '../files/stack-files.ts';
+import type { ComposeFile } from '../shape/compose-file.ts';
+import type { PayloadSpec } from './payload-spec.ts';
+import { scopedName } from './names.ts';
 
 /** The label of a config or secret that was created from a mounted file: `mode:uid:gid:path`. */
 export const FILE_LABEL = 'skep.file';
@@ -22,6 +23,12 @@ export interface BundledFile {
   readonly kind: PayloadKind;
   readonly name: string;
   readonly file: FileTarget;
+}
+
+interface BundleContext {
+  readonly stackName: string;
+  readonly file: ComposeFile;
+  readonly files: StackFiles;
 }
 
 interface BundleEntry {
@@ -42,7 +49,7 @@ export class BundledFiles {
   add(
     files: readonly ListedFile[],
     { root, target }: { readonly root: string; readonly target: string },
-    context: StackContext,
+    context: BundleContext,
   ): readonly BundledFile[] | string {
     const requested = files.map((file) => ({ ...file, full: normalizePath(`${root}/${file.path}`) }));
     const problem = this.#limitProblem(requested);
@@ -85,7 +92,7 @@ export class BundledFiles {
   #payloadOf(
     path: string,
     { kind, owner }: { readonly kind: PayloadKind; readonly owner: Owner },
-    context: StackContext,
+    context: BundleContext,
   ): PayloadSpec {
     const { stackName, files } = context;
     const name = this.#nameOf(path, kind, context);
@@ -96,7 +103,7 @@ export class BundledFiles {
   }
 
   /** Maps `conf.d/site.conf` to `shop_conf.d_site.conf`. Adds a hash if the name is too long or already taken. */
-  #nameOf(path: string, kind: PayloadKind, { stackName, file }: StackContext): string {
+  #nameOf(path: string, kind: PayloadKind, { stackName, file }: BundleContext): string {
     const sanitized = path.replace(/[^a-zA-Z0-9.-]+/g, '_').replace(/^[._-]+|[._-]+$/g, '');
     const taken = new Set(this.of(kind).map(({ name }) => name));
     const name = scopedName(stackName, sanitized);

@@ -10,7 +10,8 @@ import { toHostAccess } from './host-access.ts';
 import { toMounts } from './mounts.ts';
 import { payloadReferences } from './payloads.ts';
 import { toSecurity } from './security-options.ts';
-import { toRecord, type StackContext } from './stack-context.ts';
+import type { StackContext } from './stack-context.ts';
+import { toRecord } from '../shape/scalars.ts';
 import { toTuning } from './tuning.ts';
 
 export function toContainer(key: string, service: ComposeService, context: StackContext): ContainerSpec {

@@ -5,7 +5,8 @@ import { UNCHANGED } from '../stored-text.ts';
 import { readEnvFile } from '../files/env-files.ts';
 import { withLiteralBraces } from './literal-braces.ts';
 import { notSent } from './payloads.ts';
-import { toRecord, type StackContext } from './stack-context.ts';
+import type { StackContext } from './stack-context.ts';
+import { toRecord } from '../shape/scalars.ts';
 
 type EnvFileReference = NonNullable<ComposeService['env_file']>[number];
 

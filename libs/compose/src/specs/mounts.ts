@@ -15,7 +15,9 @@ import {
   targetOf,
   unknownOptions,
 } from './short-syntax.ts';
-import { declaredName, lastOfEach, toRecord, type StackContext } from './stack-context.ts';
+import { lastOfEach, type StackContext } from './stack-context.ts';
+import { toRecord } from '../shape/scalars.ts';
+import { declaredName } from './names.ts';
 
 export interface ServiceMounts {
   readonly mounts: Mount[] | undefined;

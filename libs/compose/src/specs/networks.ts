@@ -12,7 +12,9 @@ import {
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeNetwork, ComposeService } from '../shape/compose-file.ts';
 import { noEffect } from '../warnings.ts';
-import { declaredName, toRecord, scopedName, type StackContext } from './stack-context.ts';
+import type { StackContext } from './stack-context.ts';
+import { toRecord } from '../shape/scalars.ts';
+import { declaredName, scopedName } from './names.ts';
 
 const DEFAULT = 'default';
 

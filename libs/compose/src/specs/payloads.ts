@@ -12,19 +12,10 @@ import { pathFrom } from '../files/stack-files.ts';
 import type { ComposePayload, ComposeService } from '../shape/compose-file.ts';
 import { UNCHANGED } from '../stored-text.ts';
 import type { BundledFile } from './bundled-files.ts';
-import { declaredName, lastOfEach, toRecord, type StackContext } from './stack-context.ts';
-
-/** A secret or config that a stack creates or refers to. */
-export interface PayloadSpec {
-  readonly name: string;
-  readonly labels: Readonly<Record<string, string>>;
-  /** Absent for external objects, which must already exist, and for unchanged ones. */
-  readonly data?: Uint8Array;
-  /** It is rendered as a template for each task. */
-  readonly templating?: 'golang';
-  /** It exists in the cluster, and its data is unchanged. */
-  readonly isKept?: true;
-}
+import { lastOfEach, type StackContext } from './stack-context.ts';
+import { toRecord } from '../shape/scalars.ts';
+import type { PayloadSpec } from './payload-spec.ts';
+import { declaredName } from './names.ts';
 
 const DEFAULT_MODE = 0o444;
 

@@ -18,7 +18,9 @@ import { toContainer } from './container.ts';
 import { toAttachments } from './networks.ts';
 import { toPorts } from './ports.ts';
 import { toResources } from './resources.ts';
-import { STACK_IMAGE_LABEL, toRecord, scopedName, type StackContext } from './stack-context.ts';
+import type { StackContext } from './stack-context.ts';
+import { toRecord } from '../shape/scalars.ts';
+import { STACK_IMAGE_LABEL, scopedName } from './names.ts';
 
 /** Converts a Compose service to a service spec. Invalid settings are reported and omitted. */
 export function toServiceSpec(key: string, service: ComposeService, context: StackContext): ServiceSpec {

@@ -1,4 +1,5 @@
-import { keyInStack, type StackContext } from './stack-context.ts';
+import type { StackContext } from './stack-context.ts';
+import { keyInStack } from './names.ts';
 
 /** For a single-service file, rejects other services and any network, secret or config that is not external. */
 export function checkSingleService({ service, stackName, file, report }: StackContext): void {

@@ -4,8 +4,6 @@ import { FUNCTIONS, isTrue, formatValue, type TemplateFunctions } from './functi
 import { throwTemplateProblem, TemplateProblem, type Position } from './lexer.ts';
 import { parseTemplate, type Expression, type Node } from './parser.ts';
 
-export type { TemplateFunctions } from './functions.ts';
-
 /** A compiled Go template (text/template). */
 export type Template = (data: unknown) => string;
 
