@@ -28,7 +28,11 @@ const stackOf = (result: StackResult): StackSpecs | undefined => (result.ok ? re
 /** Returns the deployed specs, without the stored text and the source positions. */
 function specsOf(result: StackResult): unknown {
   const stack = stackOf(result);
-  return stack && { ...stack, stored: undefined, hostPlaces: undefined, fieldPlaces: undefined };
+  if (stack === undefined) {
+    return undefined;
+  }
+  const { stored: _stored, hostPlaces: _hostAccess, fieldPlaces: _fields, ...specs } = stack;
+  return specs;
 }
 
 const messagesOf = ({ diagnostics }: StackResult): unknown =>

@@ -342,10 +342,11 @@ describe('multiple files', () => {
 
   test('skips a service until its profile is active', () => {
     const text = `${web('')}  debug: {image: busybox, profiles: [debug, test]}\n`;
-    expect(read(text)).toMatchObject({
-      said: [expect.stringMatching(/debug is skipped because its profile is not active; add debug or test/)],
-      stack: { services: [{}] },
-    });
+    const off = read(text);
+    expect(off.said).toEqual([
+      expect.stringMatching(/debug is skipped because its profile is not active; add debug or test/),
+    ]);
+    expect(off.stack).toMatchObject({ services: [{}] });
     const on = read(text, { variables: { COMPOSE_PROFILES: 'test' } });
     expect([on.said, on.stack?.services.length, on.stack?.variables]).toEqual([[], 2, ['COMPOSE_PROFILES']]);
   });

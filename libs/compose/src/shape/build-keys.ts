@@ -1,10 +1,7 @@
 import { BUILD_NOTES, BUILD_SECRET_NOTES } from './key-notes.ts';
 import type { Shape } from './shapes.ts';
-import { byKind, list, named, settings, type Parsed } from './shapes.ts';
+import { anything, byKind, list, named, settings, type Parsed } from './shapes.ts';
 import { flag, keyValues, size, text, texts, integer, type KeyValues } from './scalars.ts';
-
-/** Accepts any value, and records only that the key is present. */
-const anything: Shape<true> = () => true;
 
 /** A list of `name=address` or `name:address`, or a mapping of names to addresses. */
 export const extraHosts: Shape<string[]> = byKind<string[]>({

@@ -36,8 +36,8 @@ import {
   integer,
 } from './scalars.ts';
 import {
+  anything,
   byKind,
-  withStructure,
   list,
   named,
   oneOf,
@@ -45,20 +45,17 @@ import {
   scalar,
   settings,
   unlessEmpty,
+  withStructure,
   withSynonyms,
+  type Cursor,
+  type Made,
   type Parsed,
   type Shape,
-  type Cursor,
 } from './shapes.ts';
 
 /**
  * The Compose specification (compose-spec.io), plus the legacy forms of `deploy` that `docker stack deploy` accepts.
  */
-
-type Made<S> = S extends Shape<infer T> ? T : never;
-
-/** Accepts any value, for keys that are ignored or parsed elsewhere; see key-notes.ts. */
-const anything: Shape<true> = () => true;
 
 const nonEmpty = unlessEmpty(text);
 

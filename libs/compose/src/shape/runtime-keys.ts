@@ -1,13 +1,19 @@
 import { environment } from './environment.ts';
 import { BLKIO_NOTES, GPU_NOTES } from './key-notes.ts';
 import { commandLine, flag, size, text, integer } from './scalars.ts';
-import { byKind, withStructure, list, oneOf, scalar, settings, type Shape } from './shapes.ts';
+import {
+  anything,
+  byKind,
+  list,
+  oneOf,
+  scalar,
+  settings,
+  withStructure,
+  type Made,
+  type Shape,
+} from './shapes.ts';
 
 /** The service keys for host access, cgroup tuning and lifecycle hooks. */
-
-type Made<S> = S extends Shape<infer T> ? T : never;
-
-const anything: Shape<true> = () => true;
 
 const longDevice = settings({ source: text, target: text, permissions: text });
 type LongDevice = Made<typeof longDevice>;

@@ -20,6 +20,9 @@ export interface Shape<T> {
   readonly inside?: Structure;
 }
 
+/** The type that a shape produces. */
+export type Made<S> = S extends Shape<infer T> ? T : never;
+
 export interface Structure {
   readonly keys?: Readonly<Record<string, Shape<unknown>>>;
   readonly notes?: Notes;
@@ -92,6 +95,9 @@ export function scalar<T>(
   };
   return withStructure(shape, { words });
 }
+
+/** Accepts any value, for keys that are ignored or parsed elsewhere; see key-notes.ts. */
+export const anything: Shape<true> = () => true;
 
 /** An enumeration. */
 export function oneOf<const W extends string>(...words: readonly W[]): Shape<W> {
@@ -188,7 +194,7 @@ export function byKind<T>(shapes: Partial<Record<Tree['kind'], Shape<T>>>): Shap
   return withStructure(chosen, { held, by: 'kind' });
 }
 
-export type Parsed<S> = { readonly [K in keyof S]?: S[K] extends Shape<infer T> ? T : never };
+export type Parsed<S> = { readonly [K in keyof S]?: Made<S[K]> };
 
 /**
  * A mapping with fixed keys. `x-` keys are always allowed, and a null value counts as absent. Reports the `notes` of

@@ -11,7 +11,7 @@ function read(text: string, options: Partial<StackInput> = {}) {
     builds: result.ok ? result.stack.builds : [],
     services: result.ok ? result.stack.services : [],
     stored: result.ok ? result.stack.stored : undefined,
-    said: result.diagnostics
+    messages: result.diagnostics
       .filter(({ path }) => !path.endsWith('.build'))
       .map(({ severity, line, path, message }) => `${severity} ${String(line)} ${path}: ${message}`),
   };
@@ -105,7 +105,7 @@ describe('build contexts, SSH agents and secrets', () => {
   });
 
   test('an undeclared or unset secret is an error at its position', () => {
-    const said = read(`${web('{secrets: [a, b]}')}\nsecrets: {b: {environment: NOT_SET}}`).said;
+    const said = read(`${web('{secrets: [a, b]}')}\nsecrets: {b: {environment: NOT_SET}}`).messages;
     expect(said).toEqual(
       expect.arrayContaining([
         expect.stringMatching(/^error 1 services\.web\.build\.secrets\[0\]: web: secret a is not declared;/),
@@ -136,7 +136,7 @@ describe('the list of builds', () => {
 
   test('is empty without isBuilding, and build sections are then not validated', () => {
     const text = web('{context: "${NOT_SET:?set it}", colour: red, secrets: [a]}');
-    expect(read(text, { isBuilding: false })).toMatchObject({ builds: [], said: [], services: [{}] });
+    expect(read(text, { isBuilding: false })).toMatchObject({ builds: [], messages: [], services: [{}] });
   });
 });
 
@@ -152,7 +152,7 @@ describe('unsupported builds are rejected with a remedy', () => {
     ['{platforms: [linux/amd64, linux/arm64]}', 'platforms', 'for multiple platforms'],
     ['{context: "git@host:a", dockerfile_inline: FROM a}', 'dockerfile_inline', 'with a remote context'],
   ])('%s', (build, key, what) => {
-    expect(read(web(build)).said).toEqual([
+    expect(read(web(build)).messages).toEqual([
       expect.stringMatching(
         `^error 1 services\\.web\\.build\\.${key}: web: stack deploy .*${what}; run "docker compose -p shop build web" on this host, then deploy with --no-build$`,
       ),

@@ -14,8 +14,19 @@ interface FakeFile {
   readonly uid?: number;
 }
 
+interface Deployed {
+  readonly result: ReturnType<typeof parseStack>;
+  readonly files: Readonly<Record<string, Uint8Array>>;
+  readonly said: readonly string[];
+  readonly stack: StackSpecs;
+}
+
 /** Acts as the client: parses repeatedly, and supplies the listings and files that the parser requests. */
-function deploy(text: string, folder: Readonly<Record<string, FakeFile>>, options: Partial<StackInput> = {}) {
+function deploy(
+  text: string,
+  folder: Readonly<Record<string, FakeFile>>,
+  options: Partial<StackInput> = {},
+): Deployed {
   const contentOf = ({ text: content = '', data = bytes(content) }: FakeFile): Uint8Array => data;
   const files: Record<string, Uint8Array> = {};
   const supply = (path: string): Uint8Array | undefined => {

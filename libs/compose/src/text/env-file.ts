@@ -39,8 +39,8 @@ export const describeUnset = (file: string, unset: readonly UnsetVariable[]): st
   `${UNSET_SUMMARY}: ${unset.map((one) => unsetSubject(file, one)).join(', ')}`;
 
 /**
- * Parses an env file as Compose does. Quoted values may span lines, and double quotes support escapes such as `\
- * `. Variables are interpolated except in single quotes: from `valueOf` first, then from earlier lines.
+ * Parses an env file as Compose does. Quoted values may span lines, and double quotes support escapes such as
+ * `\n`. Variables are interpolated except in single quotes: from `valueOf` first, then from earlier lines.
  */
 export function parseEnvFile(text: string, { valueOf, fallback, isRaw = false }: EnvFileOptions): EnvFile {
   const values = new Map<string, string>();
