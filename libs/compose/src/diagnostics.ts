@@ -64,7 +64,10 @@ export function toDiagnostic(
   return {
     severity,
     ...(text.file === undefined ? {} : { file: text.file }),
-    ...{ line: from.line, column: from.column, endLine: to.line, endColumn: to.column },
+    line: from.line,
+    column: from.column,
+    endLine: to.line,
+    endColumn: to.column,
     path: formatPath(path),
     ...(code === undefined ? {} : { code }),
     ...(isDangerous === undefined ? {} : { isDangerous }),

@@ -67,7 +67,9 @@ test(
 
 /** An export omits secret data, and mentions external objects only if they are used. */
 const withoutSecretData = ({ secrets, ...stack }: StackSpecs): unknown => ({
-  ...{ services: stack.services, networks: stack.networks, configs: stack.configs },
+  services: stack.services,
+  networks: stack.networks,
+  configs: stack.configs,
   secrets: secrets.flatMap(({ name, labels, data, isKept }) =>
     data === undefined && isKept !== true ? [] : [{ name, labels }],
   ),
@@ -82,8 +84,10 @@ test(
       const withData = <T extends { readonly data?: Uint8Array }>(payloads: readonly T[]): T[] =>
         payloads.filter(({ data }) => data !== undefined);
       const exported = exportStack({
-        ...{ name: 'shop', services: stack.services },
-        ...{ secrets: withData(stack.secrets), configs: withData(stack.configs) },
+        name: 'shop',
+        services: stack.services,
+        secrets: withData(stack.secrets),
+        configs: withData(stack.configs),
         networks: stack.networks.map(({ spec }) => spec),
       });
       const again = parse(exported);

@@ -57,17 +57,28 @@ test('rejects a malformed header without quoting it', () => {
 
 test('a cache record has Parent or Parents, depending on the API version', () => {
   const record = {
-    ...{ id: 'a', parent: 'b', description: 'RUN true', isInUse: false, isShared: true, sizeBytes: 3 },
-    ...{ kind: 'step' as const, createdAtMs: 1000, lastUsedAtMs: 2000, usageCount: 2 },
+    id: 'a',
+    parent: 'b',
+    description: 'RUN true',
+    isInUse: false,
+    isShared: true,
+    sizeBytes: 3,
+    kind: 'step' as const,
+    createdAtMs: 1000,
+    lastUsedAtMs: 2000,
+    usageCount: 2,
   };
   expect(buildCacheToDocker(record, true)).toEqual({
-    ...{ ID: 'a', Parents: ['b'], Type: 'regular', Description: 'RUN true', InUse: false, Shared: true },
-    ...{
-      Size: 3,
-      CreatedAt: '1970-01-01T00:00:01.000Z',
-      LastUsedAt: '1970-01-01T00:00:02.000Z',
-      UsageCount: 2,
-    },
+    ID: 'a',
+    Parents: ['b'],
+    Type: 'regular',
+    Description: 'RUN true',
+    InUse: false,
+    Shared: true,
+    Size: 3,
+    CreatedAt: '1970-01-01T00:00:01.000Z',
+    LastUsedAt: '1970-01-01T00:00:02.000Z',
+    UsageCount: 2,
   });
   expect(buildCacheToDocker(record, false)).toMatchObject({ Parent: 'b' });
   expect(buildCacheToDocker({ ...record, kind: 'mount' }, true)).toMatchObject({ Type: 'exec.cachemount' });

@@ -6,7 +6,10 @@ import { withKeptAddresses } from './kept-addresses.ts';
 import { serviceSpecFromDocker, serviceSpecToDocker } from './service.ts';
 
 const port = (publishedPort: number, hostIp?: string): PortConfig => ({
-  ...{ protocol: 'tcp', targetPort: 80, publishedPort, publishMode: 'host' },
+  protocol: 'tcp',
+  targetPort: 80,
+  publishedPort,
+  publishMode: 'host',
   ...(hostIp === undefined ? {} : { hostIp }),
 });
 

@@ -1,7 +1,17 @@
 /** Maps log level names and numbers to syslog(3) priorities. */
 const PRIORITIES: Readonly<Record<string, number>> = {
-  ...{ trace: 7, debug: 7, info: 6, warn: 4, error: 3, fatal: 2 },
-  ...{ 10: 7, 20: 7, 30: 6, 40: 4, 50: 3, 60: 2 },
+  trace: 7,
+  debug: 7,
+  info: 6,
+  warn: 4,
+  error: 3,
+  fatal: 2,
+  10: 7,
+  20: 7,
+  30: 6,
+  40: 4,
+  50: 3,
+  60: 2,
 };
 /** Fields that the journal records itself or that the line's prefix shows. */
 const STANDARD_FIELDS = new Set(['level', 'time', 'msg', 'pid', 'host', 'component']);

@@ -3,7 +3,12 @@ import { expect, test } from 'vitest';
 import { constraintsOf, matchesConstraint, parseConstraint } from './constraint.ts';
 
 const NODE = {
-  ...{ id: 'n1', hostname: 'h1', role: 'worker', ip: '10.0.0.7', os: 'linux', architecture: 'x86_64' },
+  id: 'n1',
+  hostname: 'h1',
+  role: 'worker',
+  ip: '10.0.0.7',
+  os: 'linux',
+  architecture: 'x86_64',
   labels: { disk: 'ssd' },
   engineLabels: { zone: 'East' },
 };

@@ -25,7 +25,10 @@ networks:
 test('host IPs, static addresses and IPAM settings survive an export', () => {
   const { name, services, networks } = read(FILE);
   const text = exportStack({
-    ...{ name, services, secrets: [], configs: [] },
+    name,
+    services,
+    secrets: [],
+    configs: [],
     networks: networks.filter(({ isExternal }) => !isExternal).map(({ spec }) => spec),
   });
   const again = read(text);

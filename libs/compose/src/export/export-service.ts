@@ -111,7 +111,11 @@ function exportHealthcheck(check: ContainerSpec['healthcheck']): object | undefi
 function exportPorts({ endpoint }: ServiceSpec): object[] | undefined {
   return endpoint?.ports?.map(({ name, targetPort, publishedPort, protocol, publishMode, hostIp }) =>
     defined({
-      ...{ name, target: targetPort, published: publishedPort, protocol, mode: publishMode },
+      name,
+      target: targetPort,
+      published: publishedPort,
+      protocol,
+      mode: publishMode,
       host_ip: hostIp,
     }),
   );

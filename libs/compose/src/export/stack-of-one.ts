@@ -12,6 +12,8 @@ export function stackOfOne(spec: ServiceSpec): ExportInput {
   return {
     name: labels[STACK_LABEL] ?? spec.name,
     services: [{ ...rest, labels: otherLabels }],
-    ...{ networks: [], secrets: [], configs: [] },
+    networks: [],
+    secrets: [],
+    configs: [],
   };
 }

@@ -94,7 +94,9 @@ export class ComposeLoader {
     }
     const trees = text.trees(this.#report).map((tree) =>
       interpolate(tree, {
-        ...{ variables, names: this.#names, report: this.#report },
+        variables,
+        names: this.#names,
+        report: this.#report,
         isBuilding: this.#isBuilding,
       }),
     );

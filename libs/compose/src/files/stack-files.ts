@@ -53,8 +53,11 @@ export class StackFiles {
     }
     this.#missing.add(listingName(root));
     const provided = [...this.#files].map(([name, { bytes }]) => ({
-      ...{ path: name, size: bytes.length },
-      ...{ mode: 0o644, uid: 0, gid: 0 },
+      path: name,
+      size: bytes.length,
+      mode: 0o644,
+      uid: 0,
+      gid: 0,
     }));
     const found = [...provided, ...this.#deployed].flatMap((file) => {
       const inner = pathInside(root, file.path);

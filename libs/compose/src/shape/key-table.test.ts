@@ -116,11 +116,24 @@ test.each([
 
 /** Sample values for the keys that do not accept an arbitrary string. */
 const VALUES: Readonly<Record<string, string>> = {
-  ...{ post_start: '[{command: x}]', pre_stop: '[{command: x}]', gpus: 'all' },
-  ...{ depends_on: '[other]', shm_size: '1m', privileged: 'true', links: '[other]', scale: '1' },
-  ...{ mem_swappiness: '10', oom_kill_disable: 'true' },
-  ...{ network_mode: 'host', restart: 'always', platform: 'linux', build: '.' },
-  ...{ volumes_from: '[other]', use_api_socket: 'true', tmpfs: '/run', security_opt: '[no-new-privileges]' },
+  post_start: '[{command: x}]',
+  pre_stop: '[{command: x}]',
+  gpus: 'all',
+  depends_on: '[other]',
+  shm_size: '1m',
+  privileged: 'true',
+  links: '[other]',
+  scale: '1',
+  mem_swappiness: '10',
+  oom_kill_disable: 'true',
+  network_mode: 'host',
+  restart: 'always',
+  platform: 'linux',
+  build: '.',
+  volumes_from: '[other]',
+  use_api_socket: 'true',
+  tmpfs: '/run',
+  security_opt: '[no-new-privileges]',
 };
 
 const EXPECTED = { changed: [['warning', 4]], quiet: [], refused: [['error', 4]] } as const;

@@ -37,8 +37,16 @@ export const fileMode: Shape<number> = scalar(({ text: digits, value }) => {
 }, 'a file mode such as 0440');
 
 const FLAGS: Readonly<Record<string, boolean>> = {
-  ...{ true: true, yes: true, on: true, y: true, 1: true },
-  ...{ false: false, no: false, off: false, n: false, 0: false },
+  true: true,
+  yes: true,
+  on: true,
+  y: true,
+  1: true,
+  false: false,
+  no: false,
+  off: false,
+  n: false,
+  0: false,
 };
 
 export const flag: Shape<boolean> = scalar(

@@ -21,8 +21,17 @@ const web = (build: string): string => `services: {web: {build: ${build}}}`;
 const recipe = (build: string, options?: Partial<StackInput>) => read(web(build), options).builds[0]?.recipe;
 
 const PLAIN = {
-  ...{ context: '.', args: {}, labels: {}, extraHosts: [], ulimits: [], cacheFrom: [] },
-  ...{ noCache: false, pull: false, contexts: {}, ssh: [], secrets: [] },
+  context: '.',
+  args: {},
+  labels: {},
+  extraHosts: [],
+  ulimits: [],
+  cacheFrom: [],
+  noCache: false,
+  pull: false,
+  contexts: {},
+  ssh: [],
+  secrets: [],
 };
 
 describe('build options', () => {

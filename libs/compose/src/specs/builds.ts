@@ -105,7 +105,9 @@ function recipeOf(
     platform: build.platforms?.[0] ?? service.platform,
     shmBytes: build.shm_size,
     ulimits: [...(build.ulimits ?? [])].map(([name, { soft, hard }]) => ({
-      ...{ name, soft: soft ?? hard ?? 0, hard: hard ?? soft ?? 0 },
+      name,
+      soft: soft ?? hard ?? 0,
+      hard: hard ?? soft ?? 0,
     })),
     cacheFrom: (build.cache_from ?? []).flatMap(imageToCacheFrom),
   });

@@ -97,6 +97,8 @@ function toUlimits({ ulimits }: ComposeService): ContainerSpec['ulimits'] {
   return ulimits === undefined
     ? undefined
     : [...ulimits].map(([name, { soft, hard }]) => ({
-        ...{ name, soft: soft ?? hard ?? 0, hard: hard ?? soft ?? 0 },
+        name,
+        soft: soft ?? hard ?? 0,
+        hard: hard ?? soft ?? 0,
       }));
 }

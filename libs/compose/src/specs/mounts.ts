@@ -185,7 +185,9 @@ function longMount(
   }
   const { bind, volume: named, tmpfs } = volume;
   return defined<Mount>({
-    ...{ type, source, target },
+    type,
+    source,
+    target,
     readOnly: volume.read_only,
     bind:
       bind === undefined

@@ -152,7 +152,10 @@ describe('a relative bind mount of a file', () => {
     expect(stack.configs).toEqual([]);
     expect(stack.secrets).toMatchObject([{ name: 'shop_key.pem' }]);
     expect(containerOf(stack)?.secrets?.[0]?.file).toEqual({
-      ...{ name: '/key.pem', uid: '999', gid: '1000', mode: 0o400 },
+      name: '/key.pem',
+      uid: '999',
+      gid: '1000',
+      mode: 0o400,
     });
   });
 

@@ -117,16 +117,26 @@ function statementAt(text: string, from: number): Statement {
     const inner = quoted.exec(text)?.[1];
     return inner === undefined
       ? {
-          ...{ name, value: text.slice(valueStart, lineEnd).trimEnd(), isLiteral: true, start, end: lineEnd },
+          name,
+          value: text.slice(valueStart, lineEnd).trimEnd(),
+          isLiteral: true,
+          start,
+          end: lineEnd,
           problem: `the value of ${name} has no closing quote`,
         }
       : {
-          ...{ name, start, end: quoted.lastIndex, isLiteral: quote === "'" },
+          name,
+          start,
+          end: quoted.lastIndex,
+          isLiteral: quote === "'",
           value: quote === "'" ? inner.replaceAll("\\'", "'") : withoutEscapes(inner),
         };
   }
   return {
-    ...{ name, start, end: lineEnd, isLiteral: false },
+    name,
+    start,
+    end: lineEnd,
+    isLiteral: false,
     value: (text.slice(valueStart, lineEnd).split(' #', 1)[0] ?? '').trimEnd(),
   };
 }
@@ -159,7 +169,13 @@ export function withoutComment(value: string): string {
 }
 
 const ESCAPES: Readonly<Record<string, string>> = {
-  ...{ a: '\u0007', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' },
+  a: '\u0007',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
   // A literal dollar sign, escaped for interpolation.
   $: '$$',
 };

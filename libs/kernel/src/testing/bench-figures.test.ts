@@ -3,7 +3,9 @@ import { expect, test } from 'vitest';
 import { figureTable, median, timesBetter, type BenchFigure } from './bench-figures.ts';
 
 const WRITES: BenchFigure = {
-  ...{ work: 'writes', unit: '/s', value: 600 },
+  work: 'writes',
+  unit: '/s',
+  value: 600,
   peer: { name: 'etcd', value: 500 },
 };
 const START: BenchFigure = { work: 'one replica', unit: 's', value: 0.1, goal: '4x' };
