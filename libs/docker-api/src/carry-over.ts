@@ -6,8 +6,8 @@ import { withKeptAddresses } from './kept-addresses.ts';
 type Tuning = ContainerSpec['tuning'];
 
 /**
- * An update by a client of Docker's API, with what its JSON has no words for as it is stored: whoever reads a service, changes
- * it and writes it back means the rest to stay.
+ * Copies the stored fields that Docker's API cannot express into an update. A client that reads, modifies and writes a
+ * service expects the other settings to stay.
  */
 export function withUnspoken(update: ServiceSpec, stored: ServiceSpec): ServiceSpec {
   const { domainname, hostAccess, hooks, imageMounts, tuning } = stored.task.container;
@@ -23,7 +23,7 @@ export function withUnspoken(update: ServiceSpec, stored: ServiceSpec): ServiceS
   return withKeptAddresses({ ...update, task: { ...update.task, container } }, stored);
 }
 
-/** Docker's JSON has a word for one of them: without it, the client wants it gone. */
+/** Docker's API has only `oomScoreAdj`, so only that field is cleared when the update omits it. */
 function tuningOf(said: Tuning, stored: Tuning): Tuning {
   const { oomScoreAdj: _spoken, ...unspoken } = stored ?? {};
   const tuning = { ...unspoken, ...said };

@@ -20,7 +20,7 @@ const spec = (...ports: PortConfig[]): ServiceSpec => ({
   endpoint: { mode: 'vip', ports },
 });
 
-/** What a client of Docker's sends after a change of what it got. */
+/** Returns the ports after a Docker client has read, modified and updated the service. */
 function sentBack(stored: ServiceSpec, change: (ports: readonly PortConfig[]) => PortConfig[]) {
   const sent = serviceSpecFromDocker(serviceSpecToDocker(stored));
   const ports = change(sent.endpoint?.ports ?? []);

@@ -1,8 +1,8 @@
 import type { PortConfig, ServiceSpec } from '@skep/model';
 
 /**
- * A spec that one of Docker's clients sends back, with the addresses that the service has: they have no field for them, and
- * a port without its address would be open to everybody.
+ * Copies the stored host IPs and static VIPs into an update from a Docker client, which has no fields for them. A port
+ * that lost its host IP would be exposed on all addresses.
  */
 export function withKeptAddresses(sent: ServiceSpec, stored: ServiceSpec): ServiceSpec {
   const ports = keptPorts(sent.endpoint?.ports ?? [], stored.endpoint?.ports ?? []);
@@ -20,7 +20,10 @@ export function withKeptAddresses(sent: ServiceSpec, stored: ServiceSpec): Servi
 const keyOf = ({ protocol, targetPort, publishedPort = 0, publishMode }: PortConfig): string =>
   `${protocol} ${String(targetPort)} ${String(publishedPort)} ${publishMode}`;
 
-/** Undefined when none has an address. Clients drop what looks twice the same, so one port may stand for several. */
+/**
+ * Returns undefined if no sent port has a stored host IP. Clients deduplicate ports that look identical, so one sent
+ * port can match several stored ones.
+ */
 function keptPorts(sent: readonly PortConfig[], stored: readonly PortConfig[]): PortConfig[] | undefined {
   const placed = Map.groupBy(
     stored.filter(({ hostIp }) => hostIp !== undefined),
