@@ -29,7 +29,7 @@ function sentBack(stored: ServiceSpec, change: (ports: readonly PortConfig[]) =>
 
 const stored = spec(port(80, '127.0.0.1'), port(80, '10.0.0.5'), port(81));
 
-test('ports keep their addresses, and nobody else gets one', () => {
+test('existing ports keep their host IPs, and new ports get none', () => {
   expect(sentBack(stored, (ports) => [...ports])).toEqual(stored.endpoint?.ports);
   expect(sentBack(stored, (ports) => [...ports, port(82)])).toEqual([
     ...(stored.endpoint?.ports ?? []),
@@ -37,11 +37,11 @@ test('ports keep their addresses, and nobody else gets one', () => {
   ]);
 });
 
-test('ports that look the same to a client, which drops one of them, both stay', () => {
+test('keeps both ports if a client drops one as a duplicate', () => {
   expect(sentBack(stored, (ports) => ports.slice(1))).toEqual(stored.endpoint?.ports);
 });
 
-test('a virtual address that a service asks for stays with its network', () => {
+test('keeps the static VIP of a network', () => {
   const joined = (...networks: NonNullable<ServiceSpec['task']['networks']>): ServiceSpec => ({
     ...stored,
     task: { container: { image: 'postgres' }, networks },
@@ -54,7 +54,7 @@ test('a virtual address that a service asks for stays with its network', () => {
   ]);
 });
 
-test('a port that is taken away, or published anew in another way, is what the client says', () => {
+test('a removed port, or one with another publish mode, loses its host IP', () => {
   expect(sentBack(stored, (ports) => ports.slice(2))).toEqual([port(81)]);
   const meshed: PortConfig = { ...port(80), publishMode: 'ingress' };
   expect(sentBack(stored, () => [meshed])).toEqual([meshed]);
