@@ -60,10 +60,10 @@ describe('settings that behave differently in a cluster are reported at their li
     ['keys left empty', 'ports:\nvolumes:\nenvironment:\ndeploy:', []],
     ['own keys', 'x-mine: {a: 1}\ndeploy: {x-mine: 1, update_config: {x-mine: 1}}', []],
   ])('%s', (_name, lines, warnings) => {
-    const { said, stack } = read(`${web(lines)}  db: {image: postgres}\n`);
+    const { said: messages, stack } = read(`${web(lines)}  db: {image: postgres}\n`);
     expect(stack?.services).toHaveLength(2);
-    expect(said).toHaveLength(warnings.length);
-    warnings.forEach((warning, index) => expect(said[index]).toMatch(`warning ${warning}`));
+    expect(messages).toHaveLength(warnings.length);
+    warnings.forEach((warning, index) => expect(messages[index]).toMatch(`warning ${warning}`));
   });
 
   test.each<[string, string, string]>([
@@ -89,8 +89,8 @@ describe('settings that behave differently in a cluster are reported at their li
     ],
   ])('rejects %s, which could never run', (_name, lines, error) => {
     const use = lines.startsWith('volumes') ? 'volumes: [a:/a]' : 'networks: [a]';
-    const { said } = read(`services:\n  web:\n    {image: nginx, ${use}}\n${lines}`);
-    expect(said).toEqual([expect.stringMatching(`error ${error}`)]);
+    const { said: messages } = read(`services:\n  web:\n    {image: nginx, ${use}}\n${lines}`);
+    expect(messages).toEqual([expect.stringMatching(`error ${error}`)]);
   });
 
   test.each<[string, string, string, string[]]>([
@@ -114,17 +114,17 @@ describe('settings that behave differently in a cluster are reported at their li
   ])('a static address: %s', (_name, address, more, expected) => {
     const ipam = '{config: [{subnet: 10.20.0.0/24, aux_addresses: {nas: 10.20.0.9}}]}';
     const networks = `networks:\n  back: {ipam: ${ipam}}\n  auto: {}\n`;
-    const { said } = read(
+    const { said: messages } = read(
       `${web(`networks:\n  auto: {}\n  back: {ipv4_address: ${address}}\n${more}`)}${networks}`,
     );
-    expect(said).toEqual(expected.map((message) => expect.stringContaining(message) as string));
+    expect(messages).toEqual(expected.map((message) => expect.stringContaining(message) as string));
   });
 
   test('a static address requires a subnet, and networks are attached by priority', () => {
-    const { said, stack } = read(
+    const { said: messages, stack } = read(
       `${web('networks: {a: {ipv4_address: 10.0.0.5}, b: {priority: 5}, c: {gw_priority: 1}}')}networks: {a: {}, b: {}, c: {}}\n`,
     );
-    expect(said).toEqual([expect.stringContaining('network a has no explicit subnet; set one under')]);
+    expect(messages).toEqual([expect.stringContaining('network a has no explicit subnet; set one under')]);
     expect(stack?.services[0]?.task.networks?.map(({ target }) => target)).toEqual([
       'shop_c',
       'shop_b',
@@ -135,16 +135,16 @@ describe('settings that behave differently in a cluster are reported at their li
   test("a network error has the network's position, with or without the default network", () => {
     const networks = `networks:\n  ok: {}\n  bad: {name: ${'a'.repeat(70)}}\n  fine: {}\n`;
     for (const service of ['web: {image: nginx}', 'web: {image: nginx, networks: [ok]}']) {
-      const { said } = read(`services:\n  ${service}\n${networks}`);
-      expect(said).toEqual([expect.stringMatching(/^error 5:8 name: /)]);
+      const { said: messages } = read(`services:\n  ${service}\n${networks}`);
+      expect(messages).toEqual([expect.stringMatching(/^error 5:8 name: /)]);
     }
   });
 
   test('reports errors of all kinds at once', () => {
-    const { said } = read(
+    const { said: messages } = read(
       web('colour: red\nports: ["x"]\nvolumes: ["nowhere:/x"]\ndeploy: {replicas: many}'),
     );
-    expect(said.map((line) => line.slice(0, 10))).toEqual([
+    expect(messages.map((line) => line.slice(0, 10))).toEqual([
       'error 4:5 ',
       'error 5:13',
       'error 6:15',
@@ -155,10 +155,10 @@ describe('settings that behave differently in a cluster are reported at their li
 
 describe('supported settings', () => {
   test('converts names, sizes and limits outside deploy', () => {
-    const { stack, said } = read(
+    const { stack, said: messages } = read(
       `${web('links: ["db:database"]\nshm_size: 256m\ntmpfs: ["/run:size=64m,mode=1777"]\ncpus: 0.5\nmem_limit: 1g\nplatform: linux/arm64\nscale: 3\nlogging: {options: {max-size: 10m}}')}  db: {image: postgres, container_name: my-db}\n`,
     );
-    expect(said).toEqual([]);
+    expect(messages).toEqual([]);
     const [first, second] = stack?.services ?? [];
     expect(first).toMatchObject({
       mode: { replicas: 3 },
@@ -179,8 +179,8 @@ describe('supported settings', () => {
 
   test('converts depends_on and links to a start order', () => {
     const text = `${web('depends_on: {init: {condition: service_completed_successfully}, db: {condition: service_healthy}, gone: {condition: service_started, required: false}}')}  db: {image: postgres}\n  init: {image: app}\n`;
-    const { stack, said } = read(text);
-    expect(said).toEqual([]);
+    const { stack, said: messages } = read(text);
+    expect(messages).toEqual([]);
     expect(stack?.services[0]?.labels?.['skep.after']).toBe('shop_db:healthy,shop_init:completed');
     expect(stack?.services.map(({ task }) => task.restart?.condition)).toEqual([
       undefined,
@@ -197,8 +197,8 @@ describe('supported settings', () => {
   });
 
   test('names a built image as docker compose does', () => {
-    const { said, stack } = read('services:\n  web:\n    build: .\n');
-    expect(said).toEqual([
+    const { said: messages, stack } = read('services:\n  web:\n    build: .\n');
+    expect(messages).toEqual([
       'warning 3:5 build: managers do not build images, so nodes pull shop-web from a registry or another node; to build it, run "swarm stack deploy" on a node',
     ]);
     expect(stack?.services[0]).toMatchObject({
@@ -210,8 +210,8 @@ describe('supported settings', () => {
   test('validates config templates', () => {
     const configs = (content: string): string =>
       `${web('configs: [site]')}configs:\n  site:\n    template_driver: golang\n    content: '${content}'\n`;
-    const { stack, said } = read(configs('{{.Task.Slot}} {{env "A"}}'));
-    expect(said).toEqual([]);
+    const { stack, said: messages } = read(configs('{{.Task.Slot}} {{env "A"}}'));
+    expect(messages).toEqual([]);
     expect(stack?.configs).toMatchObject([{ name: 'shop_site', templating: 'golang' }]);
     expect(read(configs('{{.Task.Slott}}')).said).toEqual([
       'error 8:14 site: unknown field .Slott; available fields: .ID, .Name, .Slot',
@@ -245,8 +245,8 @@ describe('supported settings', () => {
       expect.stringMatching(/^error 5:9 "\.\/site\.conf" cannot be sent with the stack: it was not found/),
       expect.stringMatching(/^error 6:9 /),
     ]);
-    const { said, stack } = read(text, { variables: { STACK_FOLDER: '/home/ann/shop' } });
-    expect(said[0]).toMatch(
+    const { said: messages, stack } = read(text, { variables: { STACK_FOLDER: '/home/ann/shop' } });
+    expect(messages[0]).toMatch(
       'warning 5:9 /home/ann/shop/site.conf is a host path on each node that runs web, and is created if it is missing: it was not found',
     );
     expect(stack?.services[0]?.task.container.mounts?.map(({ source }) => source)).toEqual([
@@ -281,8 +281,8 @@ describe('multiple files', () => {
 
   test('merges a later file into an earlier one', () => {
     const more = `services:\n  web:\n    environment: {B: 2}\n    command: [c]\n    ports: ["81:81"]\n    volumes: ["/b:/x"]\n  old: !reset null\n  db: {image: postgres}\n`;
-    const { stack, said } = read(`${base}---\n${more}`);
-    expect(said).toEqual([]);
+    const { stack, said: messages } = read(`${base}---\n${more}`);
+    expect(messages).toEqual([]);
     expect(stack?.services.map(({ name }) => name)).toEqual(['shop_web', 'shop_db']);
     expect(stack?.services[0]).toMatchObject({
       endpoint: { ports: [{ publishedPort: 80 }, { publishedPort: 81 }] },
@@ -304,8 +304,8 @@ describe('multiple files', () => {
       'common/app.env': bytes('FROM=file\n'),
     };
     const text = `services:\n  web:\n    extends: {file: common/base.yml, service: app}\n    environment: {B: 2}\n  two: {extends: web, command: [x]}\n`;
-    const { stack, said } = read(text, { files, variables: { TAG: '1', STACK_FOLDER: '/srv' } });
-    expect(said[0]).toMatch('each node that runs the service needs them: ./common/x (web');
+    const { stack, said: messages } = read(text, { files, variables: { TAG: '1', STACK_FOLDER: '/srv' } });
+    expect(messages[0]).toMatch('each node that runs the service needs them: ./common/x (web');
     expect(stack?.services.map(({ task }) => [task.container.image, task.container.env])).toEqual([
       ['app:1', ['FROM=file', 'A=1', 'B=2']],
       ['app:1', ['FROM=file', 'A=1', 'B=2']],
@@ -375,8 +375,8 @@ describe('editor and copy-paste artifacts', () => {
   });
 
   test.each(['\r', '\r\n', '\n'])('ignores %j line endings and a byte-order mark', (end) => {
-    const { said } = read(`\uFEFF${web('colour: red').replaceAll('\n', end)}`);
-    expect(said).toEqual([expect.stringMatching(/^error 4:5 unknown key colour/)]);
+    const { said: messages } = read(`\uFEFF${web('colour: red').replaceAll('\n', end)}`);
+    expect(messages).toEqual([expect.stringMatching(/^error 4:5 unknown key colour/)]);
   });
 
   test('accepts many aliases that are not an alias bomb', () => {

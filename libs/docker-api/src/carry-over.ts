@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
 import type { ContainerSpec, Mount, ServiceSpec } from '@skep/model';
 
-import { withKeptAddresses } from './kept-addresses.ts';
+import { carryOverAddresses } from './kept-addresses.ts';
 
 type Tuning = ContainerSpec['tuning'];
 
@@ -9,7 +9,7 @@ type Tuning = ContainerSpec['tuning'];
  * Copies the stored fields that Docker's API cannot express into an update. A client that reads, modifies and writes a
  * service expects the other settings to stay.
  */
-export function withUnspoken(update: ServiceSpec, stored: ServiceSpec): ServiceSpec {
+export function carryOverNativeFields(update: ServiceSpec, stored: ServiceSpec): ServiceSpec {
   const { domainname, hostAccess, hooks, imageMounts, tuning } = stored.task.container;
   const container = defined<ContainerSpec>({
     ...update.task.container,
@@ -20,13 +20,13 @@ export function withUnspoken(update: ServiceSpec, stored: ServiceSpec): ServiceS
     mounts: update.task.container.mounts?.map((mount) => withTmpfsOptions(mount, stored)),
     tuning: tuningOf(update.task.container.tuning, tuning),
   });
-  return withKeptAddresses({ ...update, task: { ...update.task, container } }, stored);
+  return carryOverAddresses({ ...update, task: { ...update.task, container } }, stored);
 }
 
 /** Docker's API has only `oomScoreAdj`, so only that field is cleared when the update omits it. */
-function tuningOf(said: Tuning, stored: Tuning): Tuning {
-  const { oomScoreAdj: _spoken, ...unspoken } = stored ?? {};
-  const tuning = { ...unspoken, ...said };
+function tuningOf(updated: Tuning, stored: Tuning): Tuning {
+  const { oomScoreAdj: _oomScoreAdj, ...nativeOnly } = stored ?? {};
+  const tuning = { ...nativeOnly, ...updated };
   return Object.keys(tuning).length === 0 ? undefined : tuning;
 }
 

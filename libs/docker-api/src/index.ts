@@ -27,7 +27,7 @@ export {
   DockerExecStart,
   DockerHostConfig,
 } from './container-create.ts';
-export { withUnspoken } from './carry-over.ts';
+export { carryOverNativeFields } from './carry-over.ts';
 export {
   CONFIG_DEFAULTS,
   HOST_CONFIG_DEFAULTS,

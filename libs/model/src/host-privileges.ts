@@ -3,7 +3,7 @@ import type { HostAccess } from './host-access.ts';
 import { truncate, type HostRequirement } from './host-requirement.ts';
 
 /** Docker's default capability set. */
-export const USUAL_CAPABILITIES: readonly string[] = [
+export const DEFAULT_CAPABILITY_NAMES: readonly string[] = [
   'CHOWN',
   'DAC_OVERRIDE',
   'FSETID',
@@ -38,7 +38,7 @@ export function privilegeRequirements(container: ContainerSpec): HostRequirement
 
 function capabilityRequirements(text: string, path: string): HostRequirement[] {
   const name = text.toUpperCase().replace(/^CAP_/, '');
-  if (USUAL_CAPABILITIES.includes(name)) {
+  if (DEFAULT_CAPABILITY_NAMES.includes(name)) {
     return [];
   }
   const isAll = name === 'ALL';

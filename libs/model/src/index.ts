@@ -86,7 +86,7 @@ export { DeviceAccess, GpuRequest, HostAccess } from './host-access.ts';
 export { staticAddressProblem } from './static-address.ts';
 export { addressesOverlap, isLoopback, specificAddress } from './host-address.ts';
 export { HostPermission, type HostRequirement } from './host-requirement.ts';
-export { USUAL_CAPABILITIES } from './host-privileges.ts';
+export { DEFAULT_CAPABILITY_NAMES } from './host-privileges.ts';
 export { PLAIN_LIMITS } from './limit-messages.ts';
 export { isHostVolume } from './host-paths.ts';
 export { addedHostRequirements, hostRequirementsOf } from './host-permissions.ts';

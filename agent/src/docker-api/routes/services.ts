@@ -10,7 +10,7 @@ import {
   serviceSpecFromDocker,
   serviceToDocker,
   withServiceDefaults,
-  withUnspoken,
+  carryOverNativeFields,
   type Filters,
 } from '@skep/docker-api';
 import { SwarmError, isSwarmError } from '@skep/kernel';
@@ -231,7 +231,7 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
     }
     const stored = await swarm.call('getService', { params: { service: ref } });
     const sent = await withNetworkIds(context, swarm, serviceSpecFromDocker(body));
-    const spec = withUnspoken(sent, stored.spec);
+    const spec = carryOverNativeFields(sent, stored.spec);
     return withCredentials(exchange, (auth) =>
       swarm.call('putService', { ...service, body: { ...spec, ...auth } }),
     );

@@ -1,4 +1,4 @@
-import { USUAL_CAPABILITIES } from '@skep/model';
+import { DEFAULT_CAPABILITY_NAMES } from '@skep/model';
 import { describe, expect, test } from 'vitest';
 
 import {
@@ -32,6 +32,8 @@ describe('capabilities', () => {
   });
 
   test('the default capabilities are those that need no extra permission', () => {
-    expect(USUAL_CAPABILITIES.map((name) => `CAP_${name}`).sort()).toEqual([...DEFAULT_CAPABILITIES].sort());
+    expect(DEFAULT_CAPABILITY_NAMES.map((name) => `CAP_${name}`).sort()).toEqual(
+      [...DEFAULT_CAPABILITIES].sort(),
+    );
   });
 });

@@ -6,16 +6,16 @@ import { flag, keyValues, size, text, texts, integer, type KeyValues } from './s
 /** A list of `name=address` or `name:address`, or a mapping of names to addresses. */
 export const extraHosts: Shape<string[]> = byKind<string[]>({
   list: list(text),
-  map: (spot, report) =>
-    [...(named(texts)(spot, report) ?? [])].flatMap(([name, addresses]) =>
+  map: (cursor, report) =>
+    [...(named(texts)(cursor, report) ?? [])].flatMap(([name, addresses]) =>
       addresses.map((address) => `${name}=${address}`),
     ),
 });
 
 /** A ulimit. A single number sets both the soft and the hard limit. */
 export const ulimit = byKind<{ readonly soft?: number; readonly hard?: number }>({
-  scalar: (spot, report) => {
-    const both = integer(spot, report);
+  scalar: (cursor, report) => {
+    const both = integer(cursor, report);
     return both === undefined ? undefined : { soft: both, hard: both };
   },
   map: settings({ soft: integer, hard: integer }),
@@ -31,8 +31,8 @@ const secretReference = byKind<string | { readonly source?: string; readonly tar
 
 /** SSH agent IDs, each with an optional socket. The default is the agent of the user who builds. */
 const sshAgents = byKind<KeyValues>({
-  scalar: (spot, report) => {
-    const id = text(spot, report);
+  scalar: (cursor, report) => {
+    const id = text(cursor, report);
     return id === undefined ? undefined : new Map([[id, null]]);
   },
   list: keyValues,
@@ -71,8 +71,8 @@ export type ComposeBuild = Parsed<typeof BUILD>;
 
 /** The `build` section. Only a client that builds parses it; managers neither read nor validate it. */
 export const composeBuild: Shape<ComposeBuild> = byKind<ComposeBuild>({
-  scalar: (spot, report) => {
-    const context = text(spot, report);
+  scalar: (cursor, report) => {
+    const context = text(cursor, report);
     return context === undefined ? undefined : { context };
   },
   map: settings(BUILD, BUILD_NOTES),

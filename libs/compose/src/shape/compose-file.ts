@@ -48,7 +48,7 @@ import {
   withStructure,
   withSynonyms,
   type Cursor,
-  type Made,
+  type Output,
   type Parsed,
   type Shape,
 } from './shapes.ts';
@@ -71,7 +71,7 @@ const port = settings(
   },
   PORT_NOTES,
 );
-export type LongPort = Made<typeof port>;
+export type LongPort = Output<typeof port>;
 
 const volume = settings(
   {
@@ -95,10 +95,10 @@ const volume = settings(
   },
   MOUNT_NOTES,
 );
-export type LongVolume = Made<typeof volume>;
+export type LongVolume = Output<typeof volume>;
 
 const payloadReference = settings({ source: text, target: text, uid: text, gid: text, mode: fileMode });
-type PayloadReference = Made<typeof payloadReference>;
+type PayloadReference = Output<typeof payloadReference>;
 
 const updateConfig = settings({
   parallelism: integer,
@@ -143,7 +143,7 @@ const deploy = settings({
     ),
   }),
 });
-export type ComposeDeploy = Made<typeof deploy>;
+export type ComposeDeploy = Output<typeof deploy>;
 
 const healthcheck = settings({
   test: byKind<string | string[]>({ scalar: text, list: list(text) }),
@@ -174,10 +174,13 @@ const networkAttachment = settings(
 const byName = <T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> => {
   const map = named(value);
   return withStructure(
-    (spot: Cursor, report: Report) =>
-      spot.tree.kind === 'list' && spot.tree.items.length === 0
+    (cursor: Cursor, report: Report) =>
+      cursor.tree.kind === 'list' && cursor.tree.items.length === 0
         ? undefined
-        : map({ ...spot, tree: spot.tree.kind === 'list' ? asMap(spot.tree, 'byName') : spot.tree }, report),
+        : map(
+            { ...cursor, tree: cursor.tree.kind === 'list' ? asMap(cursor.tree, 'byName') : cursor.tree },
+            report,
+          ),
     map.inside,
   );
 };
@@ -192,8 +195,8 @@ const dependency = settings(
 );
 
 const envFile = byKind<{ readonly path?: string; readonly required?: boolean; readonly format?: string }>({
-  scalar: (spot, report) => {
-    const path = text(spot, report);
+  scalar: (cursor, report) => {
+    const path = text(cursor, report);
     return path === undefined ? undefined : { path };
   },
   map: settings({ path: text, required: flag, format: oneOf('raw', '') }),
@@ -294,11 +297,11 @@ interface External {
 
 /** `external: true`, or the legacy `external: {name}`. */
 const external = byKind<External>({
-  scalar: withStructure((spot, report) => {
-    const isExternal = flag(spot, report);
+  scalar: withStructure((cursor, report) => {
+    const isExternal = flag(cursor, report);
     return isExternal === undefined ? undefined : { isExternal };
   }, flag.inside),
-  map: (spot, report) => ({ isExternal: true, ...settings({ name: nonEmpty })(spot, report) }),
+  map: (cursor, report) => ({ isExternal: true, ...settings({ name: nonEmpty })(cursor, report) }),
 });
 
 const network = settings(
@@ -323,13 +326,13 @@ const network = settings(
   },
   NETWORK_NOTES,
 );
-export type ComposeNetwork = Made<typeof network>;
+export type ComposeNetwork = Output<typeof network>;
 
 const topVolume = settings(
   { name: nonEmpty, driver: text, driver_opts: keyValues, external, labels: keyValues },
   VOLUME_NOTES,
 );
-export type ComposeVolume = Made<typeof topVolume>;
+export type ComposeVolume = Output<typeof topVolume>;
 
 const payload = settings(
   {
@@ -345,7 +348,7 @@ const payload = settings(
   },
   PAYLOAD_NOTES,
 );
-export type ComposePayload = Made<typeof payload>;
+export type ComposePayload = Output<typeof payload>;
 
 export const composeFile = settings(
   {
@@ -361,4 +364,4 @@ export const composeFile = settings(
   },
   FILE_NOTES,
 );
-export type ComposeFile = Made<typeof composeFile>;
+export type ComposeFile = Output<typeof composeFile>;

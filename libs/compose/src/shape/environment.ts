@@ -10,13 +10,13 @@ export interface EnvironmentValue {
 
 export type EnvironmentValues = ReadonlyMap<string, EnvironmentValue>;
 
-const readEnvironment: Shape<EnvironmentValues> = (spot, report) => {
-  const entries = asMap(spot.tree, 'byKey').entries;
-  const values = keyValues(spot, report) ?? new Map<string, string | null>();
+const readEnvironment: Shape<EnvironmentValues> = (cursor, report) => {
+  const entries = asMap(cursor.tree, 'byKey').entries;
+  const values = keyValues(cursor, report) ?? new Map<string, string | null>();
   return new Map(
     [...values].map(([name, value]) => [
       name,
-      { text: value, place: entries.get(name)?.keyPlace ?? spot.tree.place },
+      { text: value, place: entries.get(name)?.keyPlace ?? cursor.tree.place },
     ]),
   );
 };

@@ -9,14 +9,14 @@ import {
   scalar,
   settings,
   withStructure,
-  type Made,
+  type Output,
   type Shape,
 } from './shapes.ts';
 
 /** The service keys for host access, cgroup tuning and lifecycle hooks. */
 
 const longDevice = settings({ source: text, target: text, permissions: text });
-type LongDevice = Made<typeof longDevice>;
+type LongDevice = Output<typeof longDevice>;
 
 const gpuCount: Shape<number | 'all'> = scalar(
   ({ text: word }) =>
@@ -28,13 +28,13 @@ const longGpu = settings(
   { capabilities: list(text), driver: text, count: gpuCount, device_ids: list(text), options: anything },
   GPU_NOTES,
 );
-export type LongGpu = Made<typeof longGpu>;
+export type LongGpu = Output<typeof longGpu>;
 export const gpuList = list(longGpu);
 const allGpus = oneOf('all');
 
 /** A size in bytes, or -1 for unlimited. */
-const sizeOrUnlimited: Shape<number> = (spot, report) =>
-  spot.tree.kind === 'scalar' && spot.tree.text === '-1' ? -1 : size(spot, report);
+const sizeOrUnlimited: Shape<number> = (cursor, report) =>
+  cursor.tree.kind === 'scalar' && cursor.tree.text === '-1' ? -1 : size(cursor, report);
 
 const perSecond = list(settings({ path: text, rate: size }));
 
@@ -57,7 +57,7 @@ export const RUNTIME_KEYS = {
   device_cgroup_rules: list(text),
   gpus: byKind<LongGpu[]>({
     scalar: withStructure(
-      (spot, report) => (allGpus(spot, report) === undefined ? undefined : [{ count: 'all' }]),
+      (cursor, report) => (allGpus(cursor, report) === undefined ? undefined : [{ count: 'all' }]),
       allGpus.inside,
     ),
     list: gpuList,

@@ -73,8 +73,8 @@ export const size: Shape<number> = scalar((tree) => {
 /** A limit for which -1 means unlimited. */
 export const limit = (shape: Shape<number>): Shape<number> =>
   withStructure(
-    (spot, report) =>
-      spot.tree.kind === 'scalar' && spot.tree.text === '-1' ? undefined : shape(spot, report),
+    (cursor, report) =>
+      cursor.tree.kind === 'scalar' && cursor.tree.text === '-1' ? undefined : shape(cursor, report),
     shape.inside,
   );
 
@@ -83,15 +83,15 @@ export type KeyValues = ReadonlyMap<string, string | null>;
 /** A mapping or a list of `KEY=value`, as for labels and environment variables. A missing value is null. */
 export const keyValues: Shape<KeyValues> = withStructure(readKeyValues, { held: [text], by: 'name' });
 
-function readKeyValues(...[spot, report]: Parameters<Shape<KeyValues>>): KeyValues {
-  const { tree } = spot;
+function readKeyValues(...[cursor, report]: Parameters<Shape<KeyValues>>): KeyValues {
+  const { tree } = cursor;
   if (tree.kind === 'list') {
-    list(text)(spot, report);
+    list(text)(cursor, report);
   }
   const map = asMap(tree, 'byKey');
   const found = new Map<string, string | null>();
   for (const [key, { value }] of map.entries) {
-    const parsed = text({ tree: value, path: [...spot.path, key] }, report);
+    const parsed = text({ tree: value, path: [...cursor.path, key] }, report);
     if (parsed !== undefined) {
       found.set(key, value.kind === 'scalar' && value.value === null ? null : parsed);
     }
@@ -108,12 +108,12 @@ export const texts: Shape<string[]> = oneOrMore(text);
 
 /** A command: a list, or a string that is split into shell words. */
 export const commandLine: Shape<string[]> = byKind<string[]>({
-  scalar: (spot, report) => {
-    const line = text(spot, report);
+  scalar: (cursor, report) => {
+    const line = text(cursor, report);
     if (line !== undefined && hasShellSyntax(line)) {
       const message =
         'no shell runs this command, so operators such as && ; | > become arguments; wrap it in sh -c "..." or write a list';
-      report({ severity: 'warning', path: spot.path, message });
+      report({ severity: 'warning', path: cursor.path, message });
     }
     return line === undefined ? undefined : splitWords(line);
   },

@@ -21,7 +21,7 @@ export interface Shape<T> {
 }
 
 /** The type that a shape produces. */
-export type Made<S> = S extends Shape<infer T> ? T : never;
+export type Output<S> = S extends Shape<infer T> ? T : never;
 
 export interface Structure {
   readonly keys?: Readonly<Record<string, Shape<unknown>>>;
@@ -194,7 +194,7 @@ export function byKind<T>(shapes: Partial<Record<Tree['kind'], Shape<T>>>): Shap
   return withStructure(chosen, { held, by: 'kind' });
 }
 
-export type Parsed<S> = { readonly [K in keyof S]?: Made<S[K]> };
+export type Parsed<S> = { readonly [K in keyof S]?: Output<S[K]> };
 
 /**
  * A mapping with fixed keys. `x-` keys are always allowed, and a null value counts as absent. Reports the `notes` of

@@ -114,8 +114,8 @@ describe('build contexts, SSH agents and secrets', () => {
   });
 
   test('an undeclared or unset secret is an error at its position', () => {
-    const said = read(`${web('{secrets: [a, b]}')}\nsecrets: {b: {environment: NOT_SET}}`).messages;
-    expect(said).toEqual(
+    const messages = read(`${web('{secrets: [a, b]}')}\nsecrets: {b: {environment: NOT_SET}}`).messages;
+    expect(messages).toEqual(
       expect.arrayContaining([
         expect.stringMatching(/^error 1 services\.web\.build\.secrets\[0\]: web: secret a is not declared;/),
         expect.stringMatching(/^error 1 services\.web\.build\.secrets\[1\]: web: secret b has no value/),
@@ -212,10 +212,10 @@ describe('a built image', () => {
   });
 
   test('suppresses the build warning only for its own name', () => {
-    const said = (variables: Record<string, string>) =>
+    const messages = (variables: Record<string, string>) =>
       parseStack({ name: 'shop', text, variables }).diagnostics.map(({ message }) => message);
-    expect(said({ TAG: '1', STACK_IMAGES: images })).toEqual([]);
-    expect(said({ TAG: '2', STACK_IMAGES: images })).toEqual([
+    expect(messages({ TAG: '1', STACK_IMAGES: images })).toEqual([]);
+    expect(messages({ TAG: '2', STACK_IMAGES: images })).toEqual([
       expect.stringMatching(/^build: managers do not build images, so nodes pull shop:2 from/),
     ]);
   });

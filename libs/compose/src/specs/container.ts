@@ -16,7 +16,7 @@ import { toTuning } from './tuning.ts';
 
 export function toContainer(key: string, service: ComposeService, context: StackContext): ContainerSpec {
   const path: DocumentPath = ['services', key];
-  const { mounts, imageMounts, brought } = toMounts(service, path, context);
+  const { mounts, imageMounts, brought: bundled } = toMounts(service, path, context);
   const { privileges, confinement } = toSecurity(service, path, context);
   return defined({
     image: runImageOf(key, service, context),
@@ -42,7 +42,7 @@ export function toContainer(key: string, service: ComposeService, context: Stack
       (service.dns ?? service.dns_search ?? service.dns_opt)
         ? defined({ nameservers: service.dns, search: service.dns_search, options: service.dns_opt })
         : undefined,
-    ...payloadReferences(service, path, context, brought),
+    ...payloadReferences(service, path, context, bundled),
     init: service.init,
     sysctls: service.sysctls === undefined ? undefined : toRecord(service.sysctls),
     capabilityAdd: service.cap_add,

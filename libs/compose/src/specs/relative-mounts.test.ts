@@ -73,10 +73,10 @@ const containerOf = ({ services }: StackSpecs) => services[0]?.task.container;
 
 describe('a relative bind mount of a file', () => {
   test('becomes a config at the same target if it is read-only', () => {
-    const { stack, said } = deploy(web('./nginx.conf:/etc/nginx/nginx.conf:ro'), {
+    const { stack, said: messages } = deploy(web('./nginx.conf:/etc/nginx/nginx.conf:ro'), {
       'nginx.conf': { text: 'events {}' },
     });
-    expect(said).toEqual([]);
+    expect(messages).toEqual([]);
     expect(stack.configs).toMatchObject([{ name: 'shop_nginx.conf', data: bytes('events {}') }]);
     expect(containerOf(stack)).toMatchObject({
       configs: [
@@ -132,14 +132,14 @@ describe('a relative bind mount of a file', () => {
       false,
     ],
   ])('%s', (_name, volume, file, message, isBundled) => {
-    const { stack, said, files } = deploy(web(volume), { a: file });
-    expect(said).toHaveLength(message === '' ? 0 : 1);
-    expect(said.join()).toContain(message);
+    const { stack, said: messages, files } = deploy(web(volume), { a: file });
+    expect(messages).toHaveLength(message === '' ? 0 : 1);
+    expect(messages.join()).toContain(message);
     expect(stack.configs).toHaveLength(isBundled ? 1 : 0);
     // The manager receives only the used files, and must report the same diagnostics.
     const sent = Object.fromEntries(Object.entries(files).filter(([path]) => stack.files.includes(path)));
     const input = { name: 'shop', text: web(volume), variables: { STACK_FOLDER: '/home/ann' }, files: sent };
-    expect(parseStack(input).diagnostics.map(({ message }) => message)).toEqual(said);
+    expect(parseStack(input).diagnostics.map(({ message }) => message)).toEqual(messages);
     expect(containerOf(stack)?.mounts?.map(({ source }) => source)).toEqual(
       isBundled ? undefined : ['/home/ann/a'],
     );
@@ -181,8 +181,8 @@ describe('a relative bind mount of a directory', () => {
   };
 
   test('becomes configs over a tmpfs if it is read-only', () => {
-    const { stack, said } = deploy(web('./conf.d:/etc/conf.d/:ro'), folder);
-    expect(said).toEqual([]);
+    const { stack, said: messages } = deploy(web('./conf.d:/etc/conf.d/:ro'), folder);
+    expect(messages).toEqual([]);
     expect(stack.configs.map(({ name }) => name)).toEqual(['shop_conf.d_a.conf', 'shop_conf.d_more_b.conf']);
     expect(containerOf(stack)?.configs?.map(({ file }) => file.name)).toEqual([
       '/etc/conf.d/a.conf',
@@ -194,8 +194,8 @@ describe('a relative bind mount of a directory', () => {
   });
 
   test('stays a host path without :ro, and its files are not requested', () => {
-    const { files, said } = deploy(web('./conf.d:/etc/conf.d'), folder);
-    expect(said).toEqual([
+    const { files, said: messages } = deploy(web('./conf.d:/etc/conf.d'), folder);
+    expect(messages).toEqual([
       '/home/ann/conf.d is a host path that pins web to the node that has it, and is created if it is missing: it is a directory and may hold data; add :ro to copy its files into the stack',
     ]);
     expect(Object.keys(files)).toEqual(['conf.d/']);
@@ -205,8 +205,8 @@ describe('a relative bind mount of a directory', () => {
     const many = Object.fromEntries(
       Array.from({ length: 101 }, (_, index) => [`html/${String(index)}`, { text: 'x' }]),
     );
-    const { stack, said } = deploy(web('./html:/html:ro'), many);
-    expect(said[0]).toMatch(/: the stack would exceed its limit of 100 copied files or 1 MiB$/);
+    const { stack, said: messages } = deploy(web('./html:/html:ro'), many);
+    expect(messages[0]).toMatch(/: the stack would exceed its limit of 100 copied files or 1 MiB$/);
     expect(stack.configs).toEqual([]);
   });
 
