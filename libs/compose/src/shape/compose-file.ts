@@ -19,7 +19,6 @@ import {
   SERVICE_NOTES,
   VOLUME_NOTES,
 } from './key-notes.ts';
-import { restartCondition } from './restart-condition.ts';
 import { RUNTIME_KEYS, gpuList } from './runtime-keys.ts';
 import {
   commandLine,
@@ -52,6 +51,24 @@ import {
   type Parsed,
   type Shape,
 } from './shapes.ts';
+
+const condition = withSynonyms(oneOf('none', 'on-failure', 'any'), {
+  always: 'any',
+  'unless-stopped': 'any',
+  no: 'none',
+  on_failure: 'on-failure',
+});
+
+/** Reads `restart_policy.condition`. Compose also accepts the values of `restart` there. */
+const restartCondition: Shape<'none' | 'on-failure' | 'any'> = withStructure((cursor, report) => {
+  const { tree, path } = cursor;
+  const value = condition(cursor, report);
+  if (value === 'any' && tree.kind === 'scalar' && tree.text.toLowerCase() !== 'any') {
+    const message = 'always and unless-stopped are treated as any; write condition: any';
+    report({ severity: 'warning', path, message });
+  }
+  return value;
+}, condition.inside);
 
 /**
  * The Compose specification (compose-spec.io), plus the legacy forms of `deploy` that `docker stack deploy` accepts.
