@@ -1,4 +1,4 @@
-export type { Diagnostic } from './diagnostics.ts';
+export type { Diagnostic } from './diagnostics/diagnostics.ts';
 export { exportStack, type ExportInput } from './export/export-stack.ts';
 export { stackOfOne } from './export/stack-of-one.ts';
 export { isRemoteContext } from './files/stack-files.ts';
@@ -11,7 +11,7 @@ export {
 } from './files/joined-texts.ts';
 export { formatListing } from './files/listing.ts';
 export { findProject, type Project } from './files/project.ts';
-export { STACK_FOLDER, STACK_IMAGES } from './builtin-variables.ts';
+export { STACK_FOLDER, STACK_IMAGES } from './text/builtin-variables.ts';
 export {
   parseStack,
   STACK_TEXT_MAX,
@@ -19,14 +19,14 @@ export {
   type StackResult,
   type StackSpecs,
 } from './parse-stack.ts';
-export { formatBuiltImages, parseBuiltImages, type BuiltImages } from './specs/built-images.ts';
-export type { BuildRecipe, StackBuild } from './specs/builds.ts';
+export { formatBuiltImages, parseBuiltImages, type BuiltImages } from './builds/built-images.ts';
+export type { BuildRecipe, StackBuild } from './builds/builds.ts';
 export { FILE_LABEL } from './specs/bundled-files.ts';
 export type { StackNetwork } from './specs/networks.ts';
 export type { PayloadSpec } from './specs/payload-spec.ts';
 export { parseShortPort } from './specs/short-syntax.ts';
 export { STACK_IMAGE_LABEL } from './specs/names.ts';
-export { UNCHANGED, withoutSecrets, type StoredText } from './stored-text.ts';
+export { UNCHANGED, withoutSecrets, type StoredText } from './files/stored-text.ts';
 export { decodeText } from './text/decode-text.ts';
 export { describeUnset, parseEnvFile, withoutComment } from './text/env-file.ts';
-export { listNames, mergeServices } from './warnings.ts';
+export { listNames, mergeServices } from './diagnostics/warnings.ts';

@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
 import type { ContainerSpec, Mount, ServiceSpec } from '@skep/model';
 
-import { carryOverAddresses } from './kept-addresses.ts';
+import { carryOverAddresses } from './carry-over-addresses.ts';
 
 type Tuning = ContainerSpec['tuning'];
 

@@ -4,7 +4,7 @@ import { defined, escapeControls } from '@skep/kernel';
 import { STACK_LABEL, type NetworkSpec, type ServiceSpec } from '@skep/model';
 
 import { keyInStack } from '../specs/names.ts';
-import { UNCHANGED } from '../stored-text.ts';
+import { UNCHANGED } from '../files/stored-text.ts';
 import { hasUnicodeSpaces } from '../text/unicode-spaces.ts';
 import { exportService } from './export-service.ts';
 import { ObjectKeys } from './object-keys.ts';

@@ -1,4 +1,4 @@
-import type { DocumentPath, SourceLocation, Report } from '../diagnostics.ts';
+import type { DocumentPath, SourceLocation, Report } from '../diagnostics/diagnostics.ts';
 import { decodeText, withLineFeeds } from '../text/decode-text.ts';
 import { interpolate, type VariableNames, type Variables } from '../tree/interpolate.ts';
 import { mergeTrees } from '../tree/merge.ts';

@@ -1,4 +1,4 @@
-import type { Finding, Report } from '../diagnostics.ts';
+import type { Finding, Report } from '../diagnostics/diagnostics.ts';
 import { decodeText } from '../text/decode-text.ts';
 import {
   UNSET_SUMMARY,

@@ -1,5 +1,5 @@
-import type { Report } from '../diagnostics.ts';
-import { PROFILES } from '../builtin-variables.ts';
+import type { Report } from '../diagnostics/diagnostics.ts';
+import { PROFILES } from '../text/builtin-variables.ts';
 import { childOf, entriesOf, withEntries, type Tree } from '../tree/tree.ts';
 
 interface ProfileOptions {

@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 import { parseBooleanOption } from '@skep/model';
 
-import { PROJECT_NAME, STACK_FOLDER } from '../builtin-variables.ts';
+import { PROJECT_NAME, STACK_FOLDER } from '../text/builtin-variables.ts';
 import { parseEnvFile, type EnvFile } from '../text/env-file.ts';
 import type { Variables } from '../tree/interpolate.ts';
 import { pathFrom } from './stack-files.ts';

@@ -1,6 +1,6 @@
 import { BIND_RECURSIVE } from '@skep/model/bind-recursive';
 
-import type { Report } from '../diagnostics.ts';
+import type { Report } from '../diagnostics/diagnostics.ts';
 import { asMap } from '../tree/merge.ts';
 import { extraHosts, ulimit } from './build-keys.ts';
 import { environment } from './environment.ts';

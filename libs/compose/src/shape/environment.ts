@@ -1,4 +1,4 @@
-import type { SourceLocation } from '../diagnostics.ts';
+import type { SourceLocation } from '../diagnostics/diagnostics.ts';
 import { asMap } from '../tree/merge.ts';
 import { keyValues } from './scalars.ts';
 import { withStructure, type Shape } from './shapes.ts';

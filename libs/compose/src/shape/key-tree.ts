@@ -1,6 +1,6 @@
 import { closest } from '@skep/kernel/closest';
 
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import { composeFile } from './compose-file.ts';
 import type { KeyNote, Shape } from './shapes.ts';
 

@@ -1,9 +1,9 @@
 import { defined } from '@skep/kernel';
 import { STACK_LABEL, type ContainerSpec } from '@skep/model';
 
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
-import { runImageOf } from './built-images.ts';
+import { runImageOf } from '../builds/built-images.ts';
 import { toEnvironment, toLabels } from './environment.ts';
 import { toHooks } from './hooks.ts';
 import { toHostAccess } from './host-access.ts';

@@ -1,9 +1,9 @@
 import { expandTemplate, type TemplateContext } from '@skep/model';
 
-import type { DocumentPath, Finding } from '../diagnostics.ts';
+import type { DocumentPath, Finding } from '../diagnostics/diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
 import type { EnvironmentValues } from '../shape/environment.ts';
-import { UNCHANGED } from '../stored-text.ts';
+import { UNCHANGED } from '../files/stored-text.ts';
 import { readEnvFile } from '../files/env-files.ts';
 import { notSent } from './payloads.ts';
 import type { StackContext } from './stack-context.ts';

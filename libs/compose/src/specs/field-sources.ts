@@ -1,4 +1,4 @@
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 
 /** Maps the fields of a service spec to their Compose keys. The longest matching prefix wins. */
 const SOURCES: readonly (readonly [spec: string, source: string])[] = [

@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
 import type { GpuRequest } from '@skep/model';
 
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
 import type { LongGpu } from '../shape/runtime-keys.ts';
 import type { StackContext } from './stack-context.ts';

@@ -1,9 +1,9 @@
 import { defined } from '@skep/kernel';
 import type { DeviceAccess, HostAccess } from '@skep/model';
 
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
-import { noEffect } from '../warnings.ts';
+import { noEffect } from '../diagnostics/warnings.ts';
 import { cdiNameOf, toGpus } from './gpus.ts';
 import { lastOfEach, type StackContext } from './stack-context.ts';
 

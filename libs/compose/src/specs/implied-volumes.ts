@@ -1,4 +1,4 @@
-import type { DocumentPath, Report } from '../diagnostics.ts';
+import type { DocumentPath, Report } from '../diagnostics/diagnostics.ts';
 import type { ComposeFile, ComposeService, LongVolume } from '../shape/compose-file.ts';
 import { targetOf } from './short-syntax.ts';
 import { lastOfEach } from './stack-context.ts';

@@ -1,11 +1,11 @@
 import { defined, parseBytes } from '@skep/kernel';
 import { STACK_LABEL, bindRecursion, type ImageMount, type Mount, type ServiceSpec } from '@skep/model';
 
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import type { ComposeService, ComposeVolume, LongVolume } from '../shape/compose-file.ts';
 import { findDataDirectories, convertRelativeMount, type RelativeBind } from './relative-mounts.ts';
 import type { BundledFile } from './bundled-files.ts';
-import { isImageName } from './image-name.ts';
+import { isImageName } from '../builds/image-name.ts';
 import {
   accessOfShort,
   ignoredTmpfsOptions,

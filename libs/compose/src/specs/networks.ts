@@ -9,9 +9,9 @@ import {
   type TaskSpec,
 } from '@skep/model';
 
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import type { ComposeNetwork, ComposeService } from '../shape/compose-file.ts';
-import { noEffect } from '../warnings.ts';
+import { noEffect } from '../diagnostics/warnings.ts';
 import type { StackContext } from './stack-context.ts';
 import { toRecord } from '../shape/scalars.ts';
 import { declaredName, scopedName } from './names.ts';

@@ -7,10 +7,10 @@ import {
   type SecretReference,
 } from '@skep/model';
 
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import { pathFrom } from '../files/stack-files.ts';
 import type { ComposePayload, ComposeService } from '../shape/compose-file.ts';
-import { UNCHANGED } from '../stored-text.ts';
+import { UNCHANGED } from '../files/stored-text.ts';
 import type { BundledFile } from './bundled-files.ts';
 import { lastOfEach, type StackContext } from './stack-context.ts';
 import { toRecord } from '../shape/scalars.ts';

@@ -1,7 +1,7 @@
 import { defined, ok } from '@skep/kernel';
 import type { PortConfig } from '@skep/model';
 
-import type { DocumentPath, Report } from '../diagnostics.ts';
+import type { DocumentPath, Report } from '../diagnostics/diagnostics.ts';
 import type { ComposeService, LongPort } from '../shape/compose-file.ts';
 import { parseShortPort, publishingOn } from './short-syntax.ts';
 import { lastOfEach, type StackContext } from './stack-context.ts';

@@ -1,4 +1,4 @@
-import { DIAGNOSTICS_MAX } from '../diagnostics.ts';
+import { DIAGNOSTICS_MAX } from '../diagnostics/diagnostics.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
 
 /** The dependencies of each service. */

@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
 import type { ContainerSpec, HostAccess } from '@skep/model';
 
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
 import { decodeText } from '../text/decode-text.ts';
 import { notSent } from './payloads.ts';

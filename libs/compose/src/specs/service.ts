@@ -10,10 +10,10 @@ import {
   type TaskSpec,
 } from '@skep/model';
 
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import type { ComposeDeploy, ComposeService } from '../shape/compose-file.ts';
-import { noEffect } from '../warnings.ts';
-import { runImageOf } from './built-images.ts';
+import { noEffect } from '../diagnostics/warnings.ts';
+import { runImageOf } from '../builds/built-images.ts';
 import { toContainer } from './container.ts';
 import { toAttachments } from './networks.ts';
 import { toPorts } from './ports.ts';

@@ -1,4 +1,4 @@
-import type { DocumentPath, Finding, Report } from '../diagnostics.ts';
+import type { DocumentPath, Finding, Report } from '../diagnostics/diagnostics.ts';
 import { substitute, variablesIn } from '../text/substitute.ts';
 import { childOf, entriesOf, isExtension, isNull, type ScalarTree, type Tree } from './tree.ts';
 

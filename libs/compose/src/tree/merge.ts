@@ -1,4 +1,4 @@
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import {
   childOf,
   entriesOf,

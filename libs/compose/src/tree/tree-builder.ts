@@ -1,6 +1,6 @@
 import { isAlias, isMap, isPair, isScalar, isSeq, type Scalar, type YAMLMap } from 'yaml';
 
-import type { SourceLocation } from '../diagnostics.ts';
+import type { SourceLocation } from '../diagnostics/diagnostics.ts';
 import type { Entry, MergeMark, ScalarTree, Tree } from './tree.ts';
 import { isMergeKey, rangeOfNode } from './yaml-nodes.ts';
 

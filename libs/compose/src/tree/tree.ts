@@ -1,4 +1,4 @@
-import type { DocumentPath, SourceLocation } from '../diagnostics.ts';
+import type { DocumentPath, SourceLocation } from '../diagnostics/diagnostics.ts';
 
 /**
  * A document as plain data with source locations, so that diagnostics keep their position after files are merged.

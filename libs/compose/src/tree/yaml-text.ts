@@ -1,6 +1,11 @@
 import { LineCounter, parseAllDocuments, type Document, type ScalarTag } from 'yaml';
 
-import { DIAGNOSTICS_MAX, type Finding, type SourceLocation, type Report } from '../diagnostics.ts';
+import {
+  DIAGNOSTICS_MAX,
+  type Finding,
+  type SourceLocation,
+  type Report,
+} from '../diagnostics/diagnostics.ts';
 import { normalizeSpaces } from '../text/unicode-spaces.ts';
 import { adviceFor } from './syntax-advice.ts';
 import { TreeBuilder } from './tree-builder.ts';

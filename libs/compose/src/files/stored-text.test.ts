@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
-import { parseStack } from './parse-stack.ts';
+import { parseStack } from '../parse-stack.ts';
 import { UNCHANGED, withoutSecrets } from './stored-text.ts';
 
 const WEB = 'services:\n  web:\n    image: "web:${TAG}"\n    secrets: [pw]\n';

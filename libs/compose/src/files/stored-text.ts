@@ -1,10 +1,10 @@
 import { Lexer, isScalar } from 'yaml';
 
-import type { Finding } from './diagnostics.ts';
-import { HOME, IMPLICIT_VARIABLES } from './builtin-variables.ts';
-import { interpolate, type VariableNames, type Variables } from './tree/interpolate.ts';
-import { aliasTargets, valuesUnder } from './tree/yaml-nodes.ts';
-import { YamlText } from './tree/yaml-text.ts';
+import type { Finding } from '../diagnostics/diagnostics.ts';
+import { HOME, IMPLICIT_VARIABLES } from '../text/builtin-variables.ts';
+import { interpolate, type VariableNames, type Variables } from '../tree/interpolate.ts';
+import { aliasTargets, valuesUnder } from '../tree/yaml-nodes.ts';
+import { YamlText } from '../tree/yaml-text.ts';
 
 /** The placeholder for a secret or variable value that is not stored. It means "keep the value in the cluster". */
 export const UNCHANGED = '<unchanged>';

@@ -1,4 +1,4 @@
-import { STACK_IMAGES } from '../builtin-variables.ts';
+import { STACK_IMAGES } from '../text/builtin-variables.ts';
 import type { ComposeFile, ComposeService } from '../shape/compose-file.ts';
 import { imageOf, isImageName } from './image-name.ts';
 

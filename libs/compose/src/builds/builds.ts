@@ -1,6 +1,6 @@
 import { defined } from '@skep/kernel';
 
-import type { DocumentPath, Report } from '../diagnostics.ts';
+import type { DocumentPath, Report } from '../diagnostics/diagnostics.ts';
 import { isRemoteContext } from '../files/stack-files.ts';
 import { composeBuild, type ComposeBuild } from '../shape/build-keys.ts';
 import type { ComposeFile, ComposeService } from '../shape/compose-file.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { PortConfig, ServiceSpec } from '@skep/model';
 
-import { carryOverAddresses } from './kept-addresses.ts';
+import { carryOverAddresses } from './carry-over-addresses.ts';
 import { serviceSpecFromDocker, serviceSpecToDocker } from './service.ts';
 
 const port = (publishedPort: number, hostIp?: string): PortConfig => ({

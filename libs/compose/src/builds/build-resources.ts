@@ -1,4 +1,4 @@
-import type { DocumentPath, Report } from '../diagnostics.ts';
+import type { DocumentPath, Report } from '../diagnostics/diagnostics.ts';
 import type { ComposeBuild } from '../shape/build-keys.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
 
