@@ -62,7 +62,9 @@ function exportUpdate(config: UpdateConfig | undefined): object | undefined {
 function exportResources({ limits, reservations }: NonNullable<ServiceSpec['task']['resources']>): object {
   const cpus = (nanos: number | undefined): string | undefined =>
     nanos === undefined ? undefined : String(nanos / 1e9);
-  const generic = reservations?.generic?.map((resource) => ({ discrete_resource_spec: resource }));
+  const generic = reservations?.generic
+    ?.filter(({ value }) => typeof value === 'number')
+    .map((resource) => ({ discrete_resource_spec: resource }));
   return defined({
     limits:
       limits &&

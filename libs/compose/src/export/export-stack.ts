@@ -9,6 +9,7 @@ import { hasUnicodeSpaces } from '../text/unicode-spaces.ts';
 import { exportService } from './export-service.ts';
 import { ObjectKeys } from './object-keys.ts';
 import { withoutLabels } from './format.ts';
+import { omissionsOf } from './omissions.ts';
 import { VolumeDeclarations } from './volume-declarations.ts';
 
 export interface ExportedPayload {
@@ -29,7 +30,10 @@ export interface ExportInput {
   readonly configs: readonly ExportedPayload[];
 }
 
-/** Generates a Compose file that reproduces a stack. Secrets get the {@link UNCHANGED} placeholder. */
+/**
+ * Generates a Compose file that reproduces a stack. Secrets get the {@link UNCHANGED} placeholder. Comments at the top list
+ * the settings that Compose cannot express.
+ */
 export function exportStack({ name, services, networks, secrets, configs }: ExportInput): string {
   const keys = {
     networks: new ObjectKeys(name, networks),
@@ -57,9 +61,11 @@ export function exportStack({ name, services, networks, secrets, configs }: Expo
       ...keys.configs.external(),
     },
   };
-  return toYaml(
-    Object.fromEntries(Object.entries(file).filter(([, value]) => Object.keys(value).length > 0)),
+  const warnings = services.flatMap((spec) =>
+    omissionsOf(spec).map((setting) => `# Warning: this file lacks ${setting} of ${spec.name}.\n`),
   );
+  const sections = Object.entries(file).filter(([, value]) => Object.keys(value).length > 0);
+  return warnings.join('') + toYaml(Object.fromEntries(sections));
 }
 
 function exportNetwork(spec: NetworkSpec, keys: ObjectKeys): [string, object | null] {
