@@ -27,3 +27,4 @@ export { TransferController } from './volumes/transfer-controller.ts';
 export type { TransferPorts } from './volumes/transfer-work.ts';
 export type { BackupDestination } from './backups/backup-destination.ts';
 export { BackupLoop } from './backups/backup-loop.ts';
+export { toWireTask } from './dispatcher/wire-objects.ts';

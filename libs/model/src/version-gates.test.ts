@@ -19,7 +19,13 @@ test('the gates that 0.2.0 passes never change', () => {
       'hostAccess 5',
     ],
     ...['payloadTemplates 5', 'hostStreams 6', 'resumableExec 6', 'welcomeLevel 6', 'imageSharing 7'],
-    ...['endpointAliases 8', 'registryCredentials 1', 'scheduledBackups 2', 'staticAddresses 3'],
+    ...[
+      'endpointAliases 8',
+      'bindSubmounts 8',
+      'registryCredentials 1',
+      'scheduledBackups 2',
+      'staticAddresses 3',
+    ],
     ...['hostPermissions 4', 'gitSync 5', 'attachments 6'],
   ]);
 });

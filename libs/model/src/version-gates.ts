@@ -21,6 +21,7 @@ export const VERSION_GATES = {
   welcomeLevel: { session: 6 },
   imageSharing: { session: 7 },
   endpointAliases: { session: 8 },
+  bindSubmounts: { session: 8 },
   volumeInventory: { session: 9 },
   volumeTransfers: { session: 9 },
   nodeConditions: { session: 9 },

@@ -109,5 +109,8 @@ function sessionLevelFor({ spec }: Pick<Task, 'spec'>, hasHostAddress: boolean):
   ) {
     return levelOf('containerOptions');
   }
+  if (spec.container.mounts?.some(({ bind }) => bind?.submounts !== undefined) === true) {
+    return levelOf('bindSubmounts');
+  }
   return hasHostAddress ? levelOf('hostIpPorts') : 0;
 }
