@@ -17,7 +17,7 @@ import { toQuery } from './commands/filters.ts';
 import { renderPlan } from './commands/stack/plan.ts';
 import { parseHost } from './connection/target.ts';
 import { renderTable } from './terminal/output.ts';
-import { EXAMPLES } from './examples.ts';
+import { EXAMPLES } from './testing/examples.ts';
 import { createProgram } from './program.ts';
 
 describe('the command line', () => {

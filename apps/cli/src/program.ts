@@ -1,8 +1,7 @@
-import { Command } from 'commander';
-
 import { registerAccess } from './commands/access.ts';
 import { registerBuild } from './commands/build/build.ts';
 import { registerCluster } from './commands/cluster/cluster.ts';
+import { Command } from './commands/command.ts';
 import { registerCompletion } from './commands/completion.ts';
 import { registerContext } from './commands/context.ts';
 import { registerEngine } from './commands/engine/engine.ts';
@@ -24,7 +23,6 @@ import { registerTask } from './commands/task/task.ts';
 import { registerUpgrade } from './commands/upgrade/upgrade.ts';
 import { registerVolume } from './commands/volume/volume.ts';
 import { registerWhy } from './commands/why/why.ts';
-import { addExamples } from './examples.ts';
 import { GENERAL_HELP } from './usage/general-help.ts';
 import { acceptLegacyNames } from './usage/legacy-names.ts';
 import { allowBooleanValues } from './usage/boolean-flags.ts';
@@ -74,7 +72,6 @@ export function createProgram(): Command {
   registerContext(program);
   registerMachine(program);
   registerCompletion(program);
-  addExamples(program);
   for (const group of program.commands) {
     for (const command of [group, ...group.commands]) {
       const alias = command === group ? undefined : SUBCOMMAND_ALIASES[command.name()];

@@ -1,12 +1,10 @@
-import type { Command } from 'commander';
-
 import type { RequestOf, TokenView, UserView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 import type { Role, UserRole } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
 import { ago, note, print, printList, printObjects, shortId, type ListOptions } from '../terminal/output.ts';
-import { action, addFormatOption, addListOptions } from './command.ts';
+import { action, addFormatOption, addListOptions, type Command } from './command.ts';
 import { promptSecret } from '../terminal/prompts.ts';
 
 const ROLES = 'viewer|operator|deployer|admin';
@@ -23,6 +21,7 @@ export function registerAccess(program: Command): void {
   program
     .command('setup-link')
     .description('print a single-use link that creates an administrator (requires root on a manager)')
+    .examples('swarm setup-link')
     .action(
       action(async ({ connection }) => {
         print((await connection.client.call('createSetupToken', {})).url);
@@ -31,7 +30,7 @@ export function registerAccess(program: Command): void {
 }
 
 function registerUserLists(user: Command): void {
-  addListOptions(user.command('ls').description('list users'), 'names').action(
+  addListOptions(user.command('ls').description('list users').examples('swarm user ls'), 'names').action(
     action<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listUsers', {});
       const nowMs = Date.now();
@@ -52,7 +51,12 @@ function registerUserLists(user: Command): void {
       );
     }),
   );
-  addFormatOption(user.command('inspect <user...>').description('show detailed information on users')).action(
+  addFormatOption(
+    user
+      .command('inspect <user...>')
+      .description('show detailed information on users')
+      .examples('swarm user inspect ada'),
+  ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const found = args.map((name) => connection.client.call('getUser', { params: { user: name } }));
       printObjects(await Promise.all(found), options);
@@ -64,6 +68,7 @@ function registerUserChanges(user: Command): void {
   user
     .command('create <user>')
     .description('create a user (prompts for the password, or reads it from stdin)')
+    .examples('swarm user create --role deployer ada', 'swarm user create --link ada')
     .option(`--role <${ROLES}>`, `role: ${ROLE_HELP}`, 'viewer')
     .option('--link', LINK_HELP)
     .action(
@@ -81,6 +86,7 @@ function registerUserChanges(user: Command): void {
   user
     .command('update <user>')
     .description('update the role or password of a user, or disable the user')
+    .examples('swarm user update --password ada', 'swarm user update --role operator ada')
     .option(`--role <${ROLES}>`, `role: ${ROLE_HELP}`)
     .option('--password', 'set a new password (prompts for it, or reads it from stdin)')
     .option('--link', LINK_HELP)
@@ -125,6 +131,7 @@ function registerUserChanges(user: Command): void {
   user
     .command('rm <user...>')
     .description('remove users, with their sessions and API tokens')
+    .examples('swarm user rm ada')
     .action(
       action(async ({ connection, args }) => {
         for (const name of args) {
@@ -165,6 +172,7 @@ function registerTokens(token: Command): void {
   token
     .command('create <name>')
     .description('create an API token and print it once')
+    .examples('swarm token create --role deployer --days 90 ci')
     .option(`--role <metrics|${ROLES}>`, `role: metrics can read only /metrics, ${ROLE_HELP}`, 'viewer')
     .option('--days <days>', 'number of days until the token expires', '90')
     .action(
@@ -173,7 +181,12 @@ function registerTokens(token: Command): void {
         print((await connection.client.call('createToken', { body })).token);
       }),
     );
-  addListOptions(token.command('ls').description('list your API tokens (an admin sees all tokens)')).action(
+  addListOptions(
+    token
+      .command('ls')
+      .description('list your API tokens (an admin sees all tokens)')
+      .examples('swarm token ls'),
+  ).action(
     action<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listTokens', {});
       printList<TokenView>(
@@ -196,6 +209,7 @@ function registerTokens(token: Command): void {
   token
     .command('rm <token...>')
     .description('revoke API tokens')
+    .examples('swarm token rm ci')
     .action(
       action(async ({ connection, args }) => {
         for (const name of args) {

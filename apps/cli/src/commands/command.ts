@@ -1,9 +1,25 @@
-import type { Command } from 'commander';
+import { Command as BaseCommand } from 'commander';
 
 import { connect, resolveTarget, type Connection, type GlobalOptions } from '../connection/connection.ts';
 
+/** A commander command with usage examples. Its subcommands are of this class too. */
+export class Command extends BaseCommand {
+  /** Shown in `--help` and in the CLI reference. */
+  exampleLines: readonly string[] = [];
+
+  override createCommand(name?: string): Command {
+    return new Command(name);
+  }
+
+  /** Sets the example command lines. Every command that is not a group needs at least one. */
+  examples(...lines: readonly string[]): this {
+    this.exampleLines = lines;
+    return this.addHelpText('after', `\nExamples:\n${lines.map((line) => `  ${line}`).join('\n')}`);
+  }
+}
+
 /** Creates the connection that the global flags select. */
-function connectionOf(command: Command): Connection {
+function connectionOf(command: BaseCommand): Connection {
   let root = command;
   while (root.parent !== null) {
     root = root.parent;

@@ -1,13 +1,13 @@
-import type { Command } from 'commander';
-
 import { print } from '../terminal/output.ts';
 import { visibleCommands, visibleOptions } from '../usage/tree.ts';
+import type { Command } from './command.ts';
 
 /** Registers `swarm completion`. */
 export function registerCompletion(program: Command): void {
   program
     .command('completion')
     .description('print the bash completion script')
+    .examples('source <(swarm completion)')
     .action(() => {
       print(renderCompletion(program));
     });

@@ -3,7 +3,6 @@ import { hostname } from 'node:os';
 import { connect as connectTls } from 'node:tls';
 
 import { password as askPassword, confirm, isCancel } from '@clack/prompts';
-import type { Command } from 'commander';
 
 import { HttpPool } from '@skep/io/http-pool';
 import { SwarmError, defined } from '@skep/kernel';
@@ -14,7 +13,7 @@ import { DEFAULT_CONTEXT, readContexts, writeContexts } from '../connection/cont
 import { DEFAULT_SOCKET, parseHost } from '../connection/target.ts';
 import { fingerprintOf, hasFingerprint } from '../connection/fingerprint.ts';
 import { print, printList, type ListOptions } from '../terminal/output.ts';
-import { addListOptions } from './command.ts';
+import { addListOptions, type Command } from './command.ts';
 
 interface LoginOptions {
   readonly user: string;
@@ -27,26 +26,28 @@ interface LoginOptions {
 /** Registers `swarm context` and `swarm login`. */
 export function registerContext(program: Command): void {
   const context = program.command('context').description('manage contexts (saved cluster connections)');
-  addListOptions(context.command('ls').description('list contexts'), 'names').action(
-    (options: ListOptions) => {
-      const { current, contexts } = readContexts();
-      const all = { [DEFAULT_CONTEXT]: { host: `unix://${DEFAULT_SOCKET}` }, ...contexts };
-      printList(
-        {
-          // Never print the tokens.
-          items: Object.entries(all).map(([name, { host }]) => ({ name, host, current: name === current })),
-          header: ['NAME', 'HOST'],
-          row: (item) => [`${item.name}${item.current ? ' *' : ''}`, item.host],
-          id: ({ name }) => name,
-          fields: ({ name }) => ({ Name: name }),
-        },
-        options,
-      );
-    },
-  );
+  addListOptions(
+    context.command('ls').description('list contexts').examples('swarm context ls'),
+    'names',
+  ).action((options: ListOptions) => {
+    const { current, contexts } = readContexts();
+    const all = { [DEFAULT_CONTEXT]: { host: `unix://${DEFAULT_SOCKET}` }, ...contexts };
+    printList(
+      {
+        // Never print the tokens.
+        items: Object.entries(all).map(([name, { host }]) => ({ name, host, current: name === current })),
+        header: ['NAME', 'HOST'],
+        row: (item) => [`${item.name}${item.current ? ' *' : ''}`, item.host],
+        id: ({ name }) => name,
+        fields: ({ name }) => ({ Name: name }),
+      },
+      options,
+    );
+  });
   context
     .command('use <name>')
     .description('set the current context')
+    .examples('swarm context use production')
     .action((name: string) => {
       const file = readContexts();
       if (name !== DEFAULT_CONTEXT && file.contexts[name] === undefined) {
@@ -58,6 +59,7 @@ export function registerContext(program: Command): void {
   context
     .command('rm <name>')
     .description('remove a context and its stored token')
+    .examples('swarm context rm production')
     .action((name: string) => {
       const file = readContexts();
       const { [name]: removed, ...contexts } = file.contexts;
@@ -70,6 +72,7 @@ export function registerContext(program: Command): void {
   program
     .command('login <url>')
     .description('sign in to a manager and save an API token in a context')
+    .examples('swarm login --user ada https://10.0.0.1:8377')
     .requiredOption('-u, --user <name>', 'username')
     .option('--password-stdin', 'read the password from stdin')
     .option(

@@ -1,8 +1,6 @@
-import type { Command } from 'commander';
-
 import { SwarmError } from '@skep/kernel';
 
-import { collect } from './command.ts';
+import { collect, type Command } from './command.ts';
 import { splitPair } from '../flags/parse.ts';
 
 /** Adds `--filter` with the keys that {@link toQuery} accepts. */

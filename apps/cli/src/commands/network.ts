@@ -1,11 +1,9 @@
-import type { Command } from 'commander';
-
 import type { NetworkView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import type { NetworkSpec } from '@skep/model';
 
 import { print, printList, printObjects, shortId, type ListOptions } from '../terminal/output.ts';
-import { action, addFormatOption, addListOptions, collect } from './command.ts';
+import { action, addFormatOption, addListOptions, collect, type Command } from './command.ts';
 import { addFilterOption, toQuery } from './filters.ts';
 import { keyValues } from '../flags/parse.ts';
 
@@ -27,6 +25,7 @@ export function registerNetwork(program: Command): void {
   network
     .command('create <name>')
     .description('create an overlay network')
+    .examples('swarm network create front')
     .option('-d, --driver <name>', 'network driver; only overlay is supported', 'overlay')
     .option('--subnet <cidr>', 'subnet in CIDR notation (repeatable; default: the next free subnet)', collect)
     .option('--gateway <ip>', 'gateway address of the first subnet')
@@ -42,7 +41,10 @@ export function registerNetwork(program: Command): void {
         print(item.id);
       }),
     );
-  const ls = network.command('ls').description('list the networks of the cluster');
+  const ls = network
+    .command('ls')
+    .description('list the networks of the cluster')
+    .examples('swarm network ls');
   addListOptions(addFilterOption(ls, FILTERS)).action(
     action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
       const query = toQuery(options.filter, FILTERS);
@@ -65,7 +67,10 @@ export function registerNetwork(program: Command): void {
     }),
   );
   addFormatOption(
-    network.command('inspect <network...>').description('show detailed information on networks'),
+    network
+      .command('inspect <network...>')
+      .description('show detailed information on networks')
+      .examples('swarm network inspect front'),
   ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       printObjects(
@@ -79,6 +84,7 @@ export function registerNetwork(program: Command): void {
   network
     .command('rm <network...>')
     .description('remove networks that are not in use')
+    .examples('swarm network rm front')
     .action(
       action(async ({ connection, args }) => {
         for (const name of args) {

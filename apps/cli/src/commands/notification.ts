@@ -1,13 +1,11 @@
 import { readFileSync } from 'node:fs';
 
-import type { Command } from 'commander';
-
 import type { BodyOf, NotificationChannelView } from '@skep/contract';
 import { SwarmError, defined, errorMessage, parseHostPort } from '@skep/kernel';
 import { NotificationKind } from '@skep/model';
 
 import { ago, print, printList, type ListOptions } from '../terminal/output.ts';
-import { action, addListOptions, collect } from './command.ts';
+import { action, addListOptions, collect, type Command } from './command.ts';
 import { promptSecret } from '../terminal/prompts.ts';
 import { terminalLanguage } from '../terminal/locale.ts';
 
@@ -50,7 +48,10 @@ export function registerNotification(program: Command): void {
     .description('manage notification channels (webhooks and email)');
   registerSet(group);
   addListOptions(
-    group.command('ls').description('list notification channels and their delivery status'),
+    group
+      .command('ls')
+      .description('list notification channels and their delivery status')
+      .examples('swarm notification ls'),
     'names',
   ).action(
     action<ListOptions>(async ({ connection, options }) => {
@@ -83,6 +84,7 @@ export function registerNotification(program: Command): void {
   group
     .command('test <channel>')
     .description('send a test message to a notification channel')
+    .examples('swarm notification test team')
     .action(
       action(async ({ connection, args: [channel = ''] }) => {
         const { item } = await connection.client.call('testNotificationChannel', { params: { channel } });
@@ -92,6 +94,7 @@ export function registerNotification(program: Command): void {
   group
     .command('rm <channel...>')
     .description('remove notification channels')
+    .examples('swarm notification rm team')
     .action(
       action(async ({ connection, args }) => {
         for (const channel of args) {
@@ -117,6 +120,10 @@ function registerSet(group: Command): void {
     .command('set <channel>')
     .description(
       'create or replace a notification channel (prompts for the webhook URL or SMTP password, or reads it from stdin)',
+    )
+    .examples(
+      'swarm notification set --webhook slack --url-file url.txt team',
+      'swarm notification set --smtp mail.example.com --username skep --from skep@example.com --to ops@example.com --min-severity error mail',
     )
     .option(
       '--webhook <json|slack|discord>',

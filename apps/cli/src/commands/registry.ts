@@ -1,12 +1,10 @@
-import type { Command } from 'commander';
-
 import type { BodyOf, RegistryLoginView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 import { registryName } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
 import { ago, note, print, printList, shortId, type ListOptions } from '../terminal/output.ts';
-import { action, addListOptions } from './command.ts';
+import { action, addListOptions, type Command } from './command.ts';
 import { promptSecret } from '../terminal/prompts.ts';
 
 /** A registry with an optional repository prefix. */
@@ -37,7 +35,12 @@ export function registerRegistry(program: Command): void {
   const group = program.command('registry').description('manage registry credentials');
   registerLogin(group);
   registerLogout(group);
-  addListOptions(group.command('ls').description('list registry credentials, without passwords')).action(
+  addListOptions(
+    group
+      .command('ls')
+      .description('list registry credentials, without passwords')
+      .examples('swarm registry ls'),
+  ).action(
     action<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listRegistryLogins', {});
       const nowMs = Date.now();
@@ -74,6 +77,10 @@ function registerLogin(group: Command): void {
     .command('login <registry>')
     .description(
       'store cluster-wide credentials for a registry or a repository prefix (prompts for the password, or reads it from stdin)',
+    )
+    .examples(
+      'swarm registry login --username ada registry.example.com',
+      'swarm registry login --credential-helper ecr-login 123456789012.dkr.ecr.eu-west-1.amazonaws.com',
     )
     .option('-u, --username <name>', 'registry username')
     .option(
@@ -121,6 +128,7 @@ function registerLogout(group: Command): void {
   group
     .command('logout <registry...>')
     .description('remove registry credentials by registry or ID; running tasks are not affected')
+    .examples('swarm registry logout registry.example.com')
     .action(
       action(async ({ connection: { client }, args }) => {
         const { items } = await client.call('listRegistryLogins', {});

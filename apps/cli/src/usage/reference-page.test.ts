@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 
 import { ERROR_MAPPINGS } from '@skep/kernel';
 
-import { EXAMPLES } from '../examples.ts';
+import { EXAMPLES } from '../testing/examples.ts';
 import { createProgram } from '../program.ts';
 import { CONNECTION_VARIABLES, EXIT_CODES } from './general-help.ts';
 import { pathOf, visibleCommands, visibleOptions } from './tree.ts';

@@ -1,13 +1,11 @@
 import { writeFileSync } from 'node:fs';
 
-import type { Command } from 'commander';
-
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { sanitizeKeepingColors } from '../../terminal/sanitize.ts';
 import { note } from '../../terminal/output.ts';
-import { action, collect } from '../command.ts';
+import { action, collect, type Command } from '../command.ts';
 import { openContext, parsePairs, type BuildContext } from './context.ts';
 import { isRemoteSource, parseAgents, parseContexts, parseOutput, parseSecrets } from '../../flags/build.ts';
 import { openBuildSession, type BuildSession } from './session.ts';
@@ -49,6 +47,11 @@ export function registerBuild(program: Command): void {
     .command('build <context>')
     .description(
       'build an image on this host from a directory, a Git URL, or an archive or Dockerfile on stdin (-)',
+    )
+    .examples(
+      'swarm build --tag shop:2 .',
+      'swarm build --tag shop:2 --secret id=npm,src=.npmrc --ssh default .',
+      'swarm build --output dist .',
     )
     .option('-t, --tag <name>', 'image name and optional tag (repeatable)', collect)
     .option('-f, --file <path>', 'path to the Dockerfile (default: Dockerfile in the context)')

@@ -1,7 +1,5 @@
 import { readFileSync } from 'node:fs';
 
-import type { Command } from 'commander';
-
 import type { BackupScheduleView, BodyOf, ResponseOf } from '@skep/contract';
 import {
   SwarmError,
@@ -21,7 +19,7 @@ import {
   printList,
   type ListOptions,
 } from '../../terminal/output.ts';
-import { action, addListOptions } from '../command.ts';
+import { action, addListOptions, type Command } from '../command.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
 import {
   addPassphraseOption,
@@ -66,6 +64,7 @@ export function registerScheduledBackups(backup: Command): void {
   backup
     .command('unschedule')
     .description('remove the backup schedule and keep the existing backups')
+    .examples('swarm backup unschedule')
     .action(
       action(async ({ connection }) => {
         await connection.client.call('removeBackupSchedule', {});
@@ -74,7 +73,10 @@ export function registerScheduledBackups(backup: Command): void {
     );
   registerRun(backup);
   addListOptions(
-    backup.command('ls').description('list scheduled backups and the last failure'),
+    backup
+      .command('ls')
+      .description('list scheduled backups and the last failure')
+      .examples('swarm backup ls'),
     'names',
   ).action(
     action<ListOptions>(async ({ connection, options }) => {
@@ -104,7 +106,10 @@ export function registerScheduledBackups(backup: Command): void {
   );
   registerCheck(backup);
   registerRemove(backup);
-  registerVolumeRestore(backup, 'restore-volume');
+  registerVolumeRestore(backup, 'restore-volume', [
+    'swarm backup restore-volume data',
+    'swarm backup restore-volume worker-2/data --to worker-3',
+  ]);
   registerRestoreImages(backup);
 }
 
@@ -112,6 +117,7 @@ function registerRun(backup: Command): void {
   backup
     .command('run')
     .description('create a backup now, at the destination of the schedule')
+    .examples('swarm backup run')
     .option('-q, --quiet', 'suppress progress output')
     .action(
       action<{ quiet?: boolean }>(async ({ connection: { client }, options }) => {
@@ -142,6 +148,11 @@ function registerSchedule(backup: Command): void {
     .command('schedule')
     .description(
       'schedule backups to a directory or to S3-compatible storage; without options, show the schedule',
+    )
+    .examples(
+      'swarm backup schedule',
+      'swarm backup schedule --at 03:30 --directory /mnt/backups --volumes --images',
+      'swarm backup schedule --interval 6h --s3 https://s3.eu-west-1.amazonaws.com --region eu-west-1 --bucket skep --access-key AKIA...',
     )
     .option('--interval <duration>', 'time between backups, such as 6h')
     .option('--at <hh:mm>', 'back up daily at this time')
@@ -211,7 +222,8 @@ function registerSchedule(backup: Command): void {
 function registerCheck(backup: Command): void {
   const check = backup
     .command('check [name]')
-    .description('verify that a backup can be restored, and list its contents (default: the newest)');
+    .description('verify that a backup can be restored, and list its contents (default: the newest)')
+    .examples('swarm backup check');
   addPassphraseOption(check)
     .option('--json', 'print the result as JSON')
     .option('-q, --quiet', 'suppress progress output')
@@ -251,6 +263,7 @@ function registerRemove(backup: Command): void {
   backup
     .command('rm <name...>')
     .description('remove backups')
+    .examples('swarm backup rm skep-2hq5xk0v4m1n-20261129T033000Z.backup')
     .option('-f, --force', 'allow removing the newest good backup, or the newest copy of a volume')
     .action(
       action<{ force?: boolean }>(async ({ connection, options, args }) => {
@@ -269,6 +282,7 @@ function registerRestoreImages(backup: Command): void {
   const command = backup
     .command('restore-images [name]')
     .description('restore the images of a backup (default: the newest)')
+    .examples('swarm backup restore-images', 'swarm backup restore-images --node worker-2')
     .option(
       '--node <name>',
       'node that loads the images; other nodes fetch them from it (default: the leader)',

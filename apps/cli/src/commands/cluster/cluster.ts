@@ -1,12 +1,10 @@
-import type { Command } from 'commander';
-
 import { SwarmError, formatHostPort } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { fingerprintOf } from '../../connection/fingerprint.ts';
 import { hostInfo, hostInfoWithCluster, type HostInfo } from '../../connection/host-info.ts';
 import { note, print, printRaw, printObject } from '../../terminal/output.ts';
-import { action } from '../command.ts';
+import { action, type Command } from '../command.ts';
 import { confirmHostData } from '../volume/node-data.ts';
 
 interface InitOptions {
@@ -24,6 +22,7 @@ export function registerCluster(program: Command): void {
   program
     .command('init')
     .description('create a cluster with this host as its first manager')
+    .examples('swarm init --advertise-addr 10.0.0.1')
     .option('--advertise-addr <ip-or-interface>', 'address to advertise to other nodes')
     .option('--listen-addr <ip:port>', 'listen address for cluster traffic (default: 0.0.0.0:2377)')
     .option(
@@ -69,6 +68,7 @@ export function registerCluster(program: Command): void {
   program
     .command('join <address>')
     .description('join a cluster as a worker or manager')
+    .examples('swarm join --token SWMTKN-1-... 10.0.0.1:2377')
     .requiredOption('--token <token>', 'join token, as shown by "swarm join-token" on a manager')
     .option('--advertise-addr <ip-or-interface>', 'address to advertise to other nodes')
     .option(
@@ -91,6 +91,7 @@ function registerLeave(program: Command): void {
   program
     .command('leave')
     .description('leave the cluster')
+    .examples('swarm leave')
     .option('-f, --force', 'leave even if this node is a manager, which can cause a loss of quorum')
     .option('-y, --yes', 'do not prompt when services have data on this host')
     .action(
@@ -133,6 +134,7 @@ function registerTokens(program: Command): void {
   program
     .command('join-token <role>')
     .description('show or rotate the join token for the worker or manager role')
+    .examples('swarm join-token worker', 'swarm join-token --rotate manager')
     .option('-q, --quiet', 'print only the token')
     .option('--rotate', 'generate a new token and invalidate the old one')
     .action(
@@ -165,6 +167,7 @@ function registerTokens(program: Command): void {
   program
     .command('ca')
     .description('show the root CA certificate of the cluster')
+    .examples('swarm ca > ca.pem', 'swarm ca --fingerprint')
     .option('--fingerprint', 'print only the SHA-256 fingerprint')
     .action(
       action<{ fingerprint?: boolean }>(async ({ connection, options }) => {
@@ -175,6 +178,7 @@ function registerTokens(program: Command): void {
   program
     .command('info')
     .description('show the node, role and cluster state of this host')
+    .examples('swarm info')
     .option('--format <format>', "output format: text, json, or a Go template such as '{{.State}}'", 'text')
     .action(
       action<{ format: string }>(async ({ connection, options }) => {

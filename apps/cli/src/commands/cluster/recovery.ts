@@ -1,13 +1,11 @@
 import { createHash } from 'node:crypto';
 import { createReadStream, readFileSync, writeFileSync } from 'node:fs';
 
-import type { Command } from 'commander';
-
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { print } from '../../terminal/output.ts';
-import { action } from '../command.ts';
+import { action, type Command } from '../command.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
 import { describeHistory, registerScheduledBackups } from './backup.ts';
 
@@ -31,6 +29,7 @@ function registerLock(program: Command): void {
   program
     .command('unlock-key')
     .description('show or rotate the unlock key')
+    .examples('swarm unlock-key', 'swarm unlock-key --rotate')
     .option('-q, --quiet', 'print only the key')
     .option('--rotate', 'generate a new key; managers that are down still require the old key')
     .action(
@@ -47,6 +46,7 @@ function registerLock(program: Command): void {
   program
     .command('unlock')
     .description('unlock the manager on this host (prompts for the key, or reads it from stdin)')
+    .examples('swarm unlock')
     .action(
       action(async ({ connection }) => {
         await connection.local('POST', '/local/v1/unlock', { key: await promptSecret('Unlock key: ') });
@@ -76,6 +76,7 @@ function registerBackup(program: Command): void {
     .description(
       'back up the cluster state, secrets, keys and history to an encrypted file, or manage scheduled backups',
     )
+    .examples('swarm backup cluster.backup --passphrase-file passphrase.txt')
     .option('--passphrase-file <file>', 'read the passphrase from a file (default: prompt, or read stdin)')
     .action(
       action<PassphraseOptions>(async ({ connection, options, args }) => {
@@ -108,6 +109,7 @@ function registerBackup(program: Command): void {
   program
     .command('restore <file>')
     .description('restore a cluster from a backup, with this host as its only manager')
+    .examples('swarm restore --advertise-addr 10.0.0.1 --passphrase-file passphrase.txt cluster.backup')
     .option('--passphrase-file <file>', 'read the passphrase from a file (default: prompt, or read stdin)')
     .requiredOption('--advertise-addr <ip>', 'address to advertise to other nodes')
     .option('--listen-addr <ip:port>', 'listen address for cluster traffic (default: 0.0.0.0:2377)')

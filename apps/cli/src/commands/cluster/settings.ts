@@ -1,10 +1,8 @@
-import type { Command } from 'commander';
-
 import { defined, fail, ok, parseDurationMs, unwrap, type Result } from '@skep/kernel';
 import { HostPermission } from '@skep/model';
 
 import { print } from '../../terminal/output.ts';
-import { action } from '../command.ts';
+import { action, type Command } from '../command.ts';
 import { parseHostPermissions } from '../../flags/host-permissions.ts';
 import { printUnlockKey } from './recovery.ts';
 
@@ -26,6 +24,12 @@ export function registerSettings(program: Command): void {
   program
     .command('update')
     .description('update the cluster settings')
+    .examples(
+      'swarm update --dispatcher-heartbeat 5s',
+      'swarm update --autolock true',
+      'swarm update --volume-failover false',
+      'swarm update --deployer-permissions host.paths,host.network',
+    )
     .option('--autolock <true|false>', 'require the unlock key when a manager restarts')
     .option('--cert-expiry <duration>', 'validity period of node certificates (initially 90 days)')
     .option(

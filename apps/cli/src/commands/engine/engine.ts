@@ -1,9 +1,7 @@
-import type { Command } from 'commander';
-
 import { SwarmError, formatBytes } from '@skep/kernel';
 
 import { ago, note, print, printList, printObjects, type ListOptions } from '../../terminal/output.ts';
-import { action, addFormatOption, addListOptions, collect } from '../command.ts';
+import { action, addFormatOption, addListOptions, collect, type Command } from '../command.ts';
 import { selectsNodes, printHostList, type ResourceKind, type NodeOptions } from './cluster-lists.ts';
 import { shortDigest } from './image-names.ts';
 import { registerImagePush } from './image-push.ts';
@@ -12,6 +10,7 @@ import { registerImagePush } from './image-push.ts';
 interface EngineResource {
   readonly noun: ResourceKind;
   readonly description: string;
+  readonly examples: { readonly ls: readonly string[]; readonly inspect: string; readonly rm: string };
   readonly listPath: string;
   readonly header: readonly string[];
   readonly row: (item: Record<string, unknown>) => readonly string[];
@@ -35,6 +34,11 @@ const RESOURCES: readonly EngineResource[] = [
   {
     noun: 'container',
     description: 'manage the containers on this host, including those of tasks',
+    examples: {
+      ls: ['swarm container ls', 'swarm container ls --all-nodes'],
+      inspect: 'swarm container inspect scratch',
+      rm: 'swarm container rm --force scratch',
+    },
     listPath: '/containers/json?all=1',
     header: ['ID', 'NAME', 'IMAGE', 'STATUS', 'CREATED'],
     row: (item) => [
@@ -51,6 +55,11 @@ const RESOURCES: readonly EngineResource[] = [
   {
     noun: 'image',
     description: 'manage the images on this host',
+    examples: {
+      ls: ['swarm image ls', 'swarm image ls --all-nodes', 'swarm image ls shop:2'],
+      inspect: 'swarm image inspect shop:2',
+      rm: 'swarm image rm shop:2',
+    },
     listPath: '/images/json',
     header: ['ID', 'REFERENCE', 'SIZE', 'CREATED'],
     row: (item) => [
@@ -87,6 +96,7 @@ function registerResource(program: Command, resource: EngineResource): Command {
         `list the ${resource.noun}s on this host or on other nodes` +
           (resource.isFoundByName === true ? '; with a name, show which nodes have the image' : ''),
       )
+      .examples(...resource.examples.ls)
       .option('--all-nodes', `list the ${resource.noun}s on all nodes`)
       .option('--node <name>', `list the ${resource.noun}s on this node (repeatable)`, collect),
   ).action(
@@ -100,7 +110,10 @@ function registerResource(program: Command, resource: EngineResource): Command {
     }),
   );
   addFormatOption(
-    command.command('inspect <name...>').description(`show detailed information on ${resource.noun}s`),
+    command
+      .command('inspect <name...>')
+      .description(`show detailed information on ${resource.noun}s`)
+      .examples(resource.examples.inspect),
   ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const found = args.map((name) => connection.engine('GET', resource.inspectPath(name)));
@@ -110,6 +123,7 @@ function registerResource(program: Command, resource: EngineResource): Command {
   command
     .command('rm <name...>')
     .description(`remove ${resource.noun}s`)
+    .examples(resource.examples.rm)
     .option('-f, --force', `remove the ${resource.noun} even if it is in use`)
     .action(
       action<{ force?: boolean }>(async ({ connection, options, args }) => {
@@ -134,6 +148,7 @@ function registerImagePull(image: Command): void {
   image
     .command('pull <image>')
     .description('pull an image to this host (nodes pull the images of their tasks automatically)')
+    .examples('swarm image pull nginx:1.28')
     .option('--platform <platform>', 'platform to pull, such as linux/amd64')
     .option('-q, --quiet', 'suppress progress output')
     .action(

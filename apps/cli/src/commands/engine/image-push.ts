@@ -1,10 +1,8 @@
-import type { Command } from 'commander';
-
 import type { Client, ResponseOf } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
 import { note, print } from '../../terminal/output.ts';
-import { action, collect } from '../command.ts';
+import { action, collect, type Command } from '../command.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
 
 interface PushOptions {
@@ -21,6 +19,10 @@ export function registerImagePush(image: Command): void {
   image
     .command('push <image>')
     .description('copy an image from one node to other nodes (to push to a registry, use "docker push")')
+    .examples(
+      'swarm image push --all-nodes shop:2',
+      'swarm image push --from worker-1 --node worker-2 --node worker-3 shop:2',
+    )
     .option('--node <name>', 'target node (repeatable)', collect)
     .option('--all-nodes', 'copy to all nodes')
     .option(

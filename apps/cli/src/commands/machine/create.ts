@@ -1,7 +1,5 @@
 import { cpus, homedir, totalmem } from 'node:os';
 
-import type { Command } from 'commander';
-
 import { SwarmError, formatDurationMs, isSwarmError } from '@skep/kernel';
 
 import { connect, type Connection } from '../../connection/connection.ts';
@@ -21,7 +19,7 @@ import {
 import { resolveMachineSize, type SizeFlags } from '../../machine/size.ts';
 import { sharedFolders } from '../../machine/shared-folders.ts';
 import { note, print } from '../../terminal/output.ts';
-import { collect } from '../command.ts';
+import { collect, type Command } from '../command.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
 
 const INIT_ATTEMPTS = 5;
@@ -38,6 +36,7 @@ export function registerMachineCreate(machine: Command): void {
   machine
     .command('create [name]')
     .description('create and start a machine, and make it the current context of docker and swarm')
+    .examples('swarm machine create', 'swarm machine create --cpus 2 --memory 4g --disk 20g work')
     .option('--cpus <cpus>', "number of CPUs (default: half of this computer's CPUs, at most 4)")
     .option(
       '--memory <bytes>',

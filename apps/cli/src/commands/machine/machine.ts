@@ -2,7 +2,6 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { confirm, isCancel } from '@clack/prompts';
-import type { Command } from 'commander';
 
 import { spawn, waitForExit } from '@skep/io/process';
 import { SwarmError, errorMessage, formatBytes } from '@skep/kernel';
@@ -30,7 +29,7 @@ import {
   type MachineStatus,
 } from '../../machine/record.ts';
 import { note, print, printRaw, printList, type ListOptions } from '../../terminal/output.ts';
-import { addListOptions } from '../command.ts';
+import { addListOptions, type Command } from '../command.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
 import { registerMachineCreate, startAndUse } from './create.ts';
 
@@ -41,6 +40,7 @@ export function registerMachine(program: Command): void {
   machine
     .command('start [name]')
     .description('start a machine and its workloads')
+    .examples('swarm machine start')
     .option('--no-use', 'do not change the current context of docker and swarm')
     .action(async (nameArg: string | undefined, { use }: { use: boolean }) => {
       const name = resolveName(nameArg);
@@ -54,6 +54,7 @@ export function registerMachine(program: Command): void {
   machine
     .command('stop [name]')
     .description('stop a machine and keep its disk')
+    .examples('swarm machine stop work')
     .option('-f, --force', 'power off immediately, without a clean shutdown')
     .action(async (nameArg: string | undefined, { force = false }: { force?: boolean }) => {
       const name = resolveName(nameArg);
@@ -101,6 +102,7 @@ function registerSsh(machine: Command): void {
   machine
     .command('ssh [name] [command...]')
     .description('open a shell or run a command in a machine')
+    .examples('swarm machine ssh', 'swarm machine ssh work journalctl -u skep')
     .passThroughOptions()
     .action(async (first: string | undefined, rest: readonly string[]) => {
       const isNamed = first !== undefined && readRecord(first) !== undefined;
@@ -124,6 +126,7 @@ function registerEnv(machine: Command): void {
   machine
     .command('env [name]')
     .description('print the shell commands that point docker and swarm at a machine')
+    .examples('eval "$(swarm machine env work)"')
     .option(`--shell <${SHELLS.join('|')}>`, 'shell syntax (default: detected)')
     .option('-u, --unset', 'print the commands that unset the variables')
     .action((nameArg: string | undefined, options: { shell?: Shell; unset?: boolean }) => {
@@ -160,7 +163,7 @@ interface Row {
 
 function registerLs(machine: Command): void {
   addListOptions(
-    machine.command('ls').description('list machines and their published ports'),
+    machine.command('ls').description('list machines and their published ports').examples('swarm machine ls'),
     'names',
   ).action((options: ListOptions) => {
     const items = machineNames().map(rowOf);
@@ -219,6 +222,7 @@ function registerRm(machine: Command): void {
   machine
     .command('rm <name...>')
     .description('remove machines, with their containers, images and volumes')
+    .examples('swarm machine rm work')
     .option('-f, --force', 'do not prompt for confirmation')
     .action(async (names: readonly string[], { force = false }: { force?: boolean }) => {
       for (const name of names) {

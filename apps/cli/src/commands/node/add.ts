@@ -1,5 +1,3 @@
-import type { Command } from 'commander';
-
 import type { NodeView } from '@skep/contract';
 import { Mutex } from '@skep/io/concurrency';
 import { SwarmError, errorMessage } from '@skep/kernel';
@@ -12,7 +10,7 @@ import { packageFromFile, packageFromInstallation } from '../../hosts/package-so
 import { parseSshAddress, renderSshAddress, type SshAddress } from '../../hosts/ssh-address.ts';
 import type { SshHost } from '../../hosts/ssh.ts';
 import { note, printRaw, type ListOptions } from '../../terminal/output.ts';
-import { action, addListOptions, collect } from '../command.ts';
+import { action, addListOptions, collect, type Command } from '../command.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
 import { printNodes, warnOnEvenManagers } from './list.ts';
 import { splitPair } from '../../flags/parse.ts';
@@ -33,6 +31,10 @@ export function registerNodeAdd(node: Command): void {
     node
       .command('add <ssh://user@host...>')
       .description('install Skep on hosts over SSH and join them to the cluster')
+      .examples(
+        'swarm node add ssh://root@10.0.0.2',
+        'swarm node add --manager --label zone=east ssh://ada@10.0.0.3 ssh://ada@10.0.0.4:2222',
+      )
       .option('--manager', 'join as managers')
       .option('--label <key=value>', 'set a node label (repeatable)', collect)
       .option('--availability <active|pause|drain>', 'availability of the nodes (default: active)')

@@ -1,9 +1,8 @@
 import { SwarmError, defined } from '@skep/kernel';
-import type { Command } from 'commander';
 
 import type { Connection } from '../../connection/connection.ts';
 import { note, noteWarnings, print, printObjects, type ListOptions } from '../../terminal/output.ts';
-import { action, addFormatOption, addListOptions, collect } from '../command.ts';
+import { action, addFormatOption, addListOptions, collect, type Command } from '../command.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { waitForTasksToStop } from '../../wait/task-stop.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
@@ -46,7 +45,8 @@ export function registerNode(program: Command): void {
   addFormatOption(
     node
       .command('inspect <node...>')
-      .description('show detailed information on nodes ("self" is the connected manager)'),
+      .description('show detailed information on nodes ("self" is the connected manager)')
+      .examples('swarm node inspect worker-2'),
   ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const found = args.map((name) => connection.client.call('getNode', { params: { node: name } }));
@@ -54,19 +54,23 @@ export function registerNode(program: Command): void {
     }),
   );
   addTaskListOptions(
-    node.command('ps [node...]').description('list the tasks on nodes (default: self)'),
+    node
+      .command('ps [node...]')
+      .description('list the tasks on nodes (default: self)')
+      .examples('swarm node ps worker-2'),
   ).action(
     action<TaskListOptions>(({ connection, options, args }) =>
       printTasks(connection, { node: args.length === 0 ? ['self'] : [...args] }, options),
     ),
   );
-  for (const [verb, operation, description] of [
-    ['promote', 'promoteNode', 'promote workers to managers'],
-    ['demote', 'demoteNode', 'demote managers to workers'],
+  for (const [verb, operation, description, example] of [
+    ['promote', 'promoteNode', 'promote workers to managers', 'worker-2'],
+    ['demote', 'demoteNode', 'demote managers to workers', 'manager-3'],
   ] as const) {
     node
       .command(`${verb} <node...>`)
       .description(description)
+      .examples(`swarm node ${verb} ${example}`)
       .action(
         action(async ({ connection, args }) => {
           for (const name of args) {
@@ -82,7 +86,12 @@ export function registerNode(program: Command): void {
 }
 
 function registerLs(node: Command): void {
-  addListOptions(addFilterOption(node.command('ls').description('list nodes'), FILTERS)).action(
+  addListOptions(
+    addFilterOption(
+      node.command('ls').description('list nodes').examples('swarm node ls', 'swarm node ls --format json'),
+      FILTERS,
+    ),
+  ).action(
     action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
       const { role, 'node.label': nodeLabel, ...query } = toQuery(options.filter, FILTERS);
       const { items } = await connection.client.call('listNodes', {
@@ -101,6 +110,10 @@ function registerUpdate(node: Command): void {
   node
     .command('update <node>')
     .description('update the labels, availability or role of a node')
+    .examples(
+      'swarm node update --availability drain worker-2',
+      'swarm node update --label-add zone=east worker-2',
+    )
     .option(
       '--availability <active|pause|drain>',
       'availability: pause accepts no new tasks, drain also reschedules running tasks',
@@ -140,6 +153,11 @@ function registerDrain(node: Command): void {
   const drain = node
     .command('drain <node...>')
     .description('move tasks off nodes and stop scheduling new tasks on them')
+    .examples(
+      'swarm node drain worker-2',
+      'swarm node drain --timeout 5m worker-2',
+      'swarm node drain --move-volumes --to worker-3 worker-2',
+    )
     .option('--move-volumes', 'move the volumes of their services first')
     .option('--to <node>', 'with --move-volumes: target node (default: chosen by the scheduler)')
     .option('--replace', 'with --move-volumes: overwrite unused copies on the target node')
@@ -157,6 +175,7 @@ function registerDrain(node: Command): void {
   node
     .command('activate <node...>')
     .description('resume scheduling on drained or paused nodes')
+    .examples('swarm node activate worker-2')
     .action(
       action(async ({ connection, args }) => {
         for (const name of args) {

@@ -1,5 +1,3 @@
-import type { Command } from 'commander';
-
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
@@ -8,7 +6,7 @@ import { summarizeFailures, type HostFailure } from '../../hosts/host-failures.t
 import { removeHost, type RemoveTarget } from '../../hosts/remove-host.ts';
 import { isSshAddress, parseSshAddress, renderSshAddress } from '../../hosts/ssh-address.ts';
 import { note, print } from '../../terminal/output.ts';
-import { action } from '../command.ts';
+import { action, type Command } from '../command.ts';
 import { confirmNodeData } from '../volume/node-data.ts';
 
 interface RemoveOptions {
@@ -24,6 +22,11 @@ export function registerNodeRm(node: Command): void {
   node
     .command('rm <node...>')
     .description('remove nodes that are down; with --uninstall, remove any node and uninstall Skep')
+    .examples(
+      'swarm node rm worker-2',
+      'swarm node rm --uninstall worker-2',
+      'swarm node rm --uninstall --purge worker-2 ssh://root@10.0.0.2',
+    )
     .option('-f, --force', 'remove the nodes in any state')
     .option(
       '--uninstall',

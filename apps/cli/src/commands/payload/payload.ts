@@ -1,16 +1,22 @@
-import type { Command } from 'commander';
-
 import type { BodyOf } from '@skep/contract';
 import { defined, SwarmError } from '@skep/kernel';
 
 import { ago, print, printList, printObjects, shortId, type ListOptions } from '../../terminal/output.ts';
-import { action, addFormatOption, addListOptions, collect } from '../command.ts';
+import { action, addFormatOption, addListOptions, collect, type Command } from '../command.ts';
 import { addFilterOption, toQuery } from '../filters.ts';
 import { readBytes } from '../read-bytes.ts';
 import { registerRotate } from './rotate.ts';
 import { keyValues } from '../../flags/parse.ts';
 
 const FILTERS = ['name', 'id', 'label'];
+const EXAMPLE_NAMES = { secret: 'db_password', config: 'nginx_conf' };
+const CREATE_EXAMPLES = {
+  secret: [
+    'swarm secret create db_password password.txt',
+    'printf %s "$PASSWORD" | swarm secret create db_password -',
+  ],
+  config: ['swarm config create nginx_conf nginx.conf'],
+};
 
 interface PayloadItem {
   readonly id: string;
@@ -25,6 +31,7 @@ export function registerPayload(program: Command, kind: 'secret' | 'config'): vo
   group
     .command('create <name> [file]')
     .description(`create a ${kind} from a file, or from stdin if the file is - or omitted`)
+    .examples(...CREATE_EXAMPLES[kind])
     .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
     .option('--template-driver <golang|none>', 'render the content as a Go template for each task')
     .action(
@@ -44,7 +51,9 @@ export function registerPayload(program: Command, kind: 'secret' | 'config'): vo
         },
       ),
     );
-  addListOptions(addFilterOption(group.command('ls').description(`list ${kind}s`), FILTERS)).action(
+  addListOptions(
+    addFilterOption(group.command('ls').description(`list ${kind}s`).examples(`swarm ${kind} ls`), FILTERS),
+  ).action(
     action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
       const query = toQuery(options.filter, FILTERS);
       const { items } = await connection.client.call(kind === 'secret' ? 'listSecrets' : 'listConfigs', {
@@ -81,7 +90,8 @@ function registerInspectAndRm(group: Command, kind: 'secret' | 'config'): void {
       kind === 'secret'
         ? 'show detailed information on secrets, without their values'
         : 'show detailed information on configs, with their data in base64',
-    );
+    )
+    .examples(`swarm ${kind} inspect ${EXAMPLE_NAMES[kind]}`);
   addFormatOption(inspect).action(
     action<ListOptions>(async ({ connection: { client }, options, args }) => {
       printObjects(
@@ -99,6 +109,7 @@ function registerInspectAndRm(group: Command, kind: 'secret' | 'config'): void {
   group
     .command('rm <name...>')
     .description(`remove ${kind}s that are not in use`)
+    .examples(`swarm ${kind} rm ${EXAMPLE_NAMES[kind]}`)
     .action(
       action(async ({ connection: { client }, args }) => {
         for (const name of args) {
@@ -116,6 +127,10 @@ function registerCompare(group: Command): void {
   group
     .command('compare <name> [file]')
     .description('compare a secret with a file, stdin or another secret; exit with code 1 if they differ')
+    .examples(
+      'printf %s "$PASSWORD" | swarm secret compare db_password',
+      'swarm secret compare --with db_password.1 db_password',
+    )
     .option('--with <name>', 'compare with another secret, or with a previous value such as db_password.1')
     .action(
       action<{ readonly with?: string }>(async ({ connection, options, args }) => {

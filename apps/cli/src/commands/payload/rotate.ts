@@ -1,11 +1,9 @@
-import type { Command } from 'commander';
-
 import type { BodyOf, ResponseOf } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { note, print } from '../../terminal/output.ts';
-import { action, collect } from '../command.ts';
+import { action, collect, type Command } from '../command.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { readBytes } from '../read-bytes.ts';
 
@@ -16,11 +14,21 @@ interface RotateFlags extends WaitFlags {
 
 type Rotated = Pick<ResponseOf<'rotateSecret'>, 'services' | 'outdatedServices'>;
 
+const EXAMPLES = {
+  secret: [
+    'swarm secret rotate db_password password.txt',
+    'swarm secret rotate --service web db_password password.txt',
+    'swarm secret rotate --continue db_password',
+  ],
+  config: ['swarm config rotate nginx_conf nginx.conf'],
+};
+
 /** Registers `swarm secret rotate` or `swarm config rotate`. */
 export function registerRotate(group: Command, kind: 'secret' | 'config'): void {
   const command = group
     .command('rotate <name> [file]')
     .description(`replace the value of a ${kind} from a file or stdin, and update its services one at a time`)
+    .examples(...EXAMPLES[kind])
     .option('--service <name>', 'update only this service (repeatable)', collect)
     .option('--continue', 'resume a rotation: update the services that still use a previous value');
   addWaitFlags(command, 'for each service before updating the next').action(

@@ -1,10 +1,9 @@
 import { defined } from '@skep/kernel';
-import type { Command } from 'commander';
 
 import type { ServiceSpec } from '@skep/model';
 
 import { noteWarnings, print } from '../../terminal/output.ts';
-import { action, collect } from '../command.ts';
+import { action, collect, type Command } from '../command.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { parseEnvironment, parseMode } from '../../flags/parse.ts';
@@ -24,6 +23,10 @@ export function registerServiceCreate(service: Command): void {
   const command = service
     .command('create <image> [command...]')
     .description('create a service')
+    .examples(
+      'swarm service create --name web --replicas 3 --publish 8080:80 nginx:alpine',
+      "swarm service create --name clock busybox sh -c 'while date; do sleep 1; done'",
+    )
     .option('--name <name>', 'service name (default: derived from the image name)')
     .option('--replicas <count>', 'number of tasks (default: 1)')
     .option('--mode <replicated|global|replicated-job|global-job>', 'service mode (default: replicated)')

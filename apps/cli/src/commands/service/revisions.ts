@@ -1,11 +1,9 @@
-import type { Command } from 'commander';
-
 import type { ServiceRevisionView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ago, noteWarnings, print, printList, type ListOptions } from '../../terminal/output.ts';
-import { action, addListOptions } from '../command.ts';
+import { action, addListOptions, type Command } from '../command.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { parseCount } from '../../flags/parse.ts';
 
@@ -17,7 +15,8 @@ interface RollbackOptions extends WaitFlags {
 export function registerRevisions(service: Command): void {
   const history = service
     .command('history <service>')
-    .description('list the revisions of a service, newest first (requires the history database)');
+    .description('list the revisions of a service, newest first (requires the history database)')
+    .examples('swarm service history web');
   addListOptions(history, 'revision IDs').action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const { items } = await connection.client.call('listServiceRevisions', {
@@ -47,6 +46,7 @@ export function registerRevisions(service: Command): void {
   const rollback = service
     .command('rollback <service>')
     .description('roll back a service to the previous or a specified revision')
+    .examples('swarm service rollback web', 'swarm service rollback --revision 4 web')
     .option(
       '--revision <number>',
       'revision number or ID, as listed by "swarm service history" (default: the previous revision)',

@@ -1,9 +1,7 @@
-import type { Command } from 'commander';
-
 import type { ServiceView } from '@skep/contract';
 
 import { print } from '../../terminal/output.ts';
-import { action } from '../command.ts';
+import { action, type Command } from '../command.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 
 /** Registers `swarm service pause`, `resume` and `pull`. */
@@ -11,6 +9,7 @@ export function registerRollout(service: Command): void {
   service
     .command('pause <service...>')
     .description('pause the rolling updates of services; running tasks are not affected')
+    .examples('swarm service pause web')
     .action(
       action(async ({ connection, args }) => {
         for (const name of args) {
@@ -21,7 +20,8 @@ export function registerRollout(service: Command): void {
     );
   const pull = service
     .command('pull <service...>')
-    .description('update services to the image that their tag currently refers to in the registry');
+    .description('update services to the image that their tag currently refers to in the registry')
+    .examples('swarm service pull web');
   addWaitFlags(pull, 'for the update to complete').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const updated: ServiceView[] = [];
@@ -36,7 +36,8 @@ export function registerRollout(service: Command): void {
   );
   const resume = service
     .command('resume <service...>')
-    .description('resume paused updates and retry their failed tasks');
+    .description('resume paused updates and retry their failed tasks')
+    .examples('swarm service resume web');
   addWaitFlags(resume, 'for the updates to complete').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const resumed: ServiceView[] = [];

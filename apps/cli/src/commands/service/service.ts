@@ -1,5 +1,3 @@
-import type { Command } from 'commander';
-
 import { allPages, type ServiceView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import type { PortConfig, ServiceMode, Task } from '@skep/model';
@@ -14,7 +12,7 @@ import {
   shortId,
   type ListOptions,
 } from '../../terminal/output.ts';
-import { action, addFormatOption, addListOptions } from '../command.ts';
+import { action, addFormatOption, addListOptions, type Command } from '../command.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
@@ -48,7 +46,15 @@ export function registerService(program: Command): void {
 }
 
 function registerLs(service: Command): void {
-  addListOptions(addFilterOption(service.command('ls').description('list services'), FILTERS)).action(
+  addListOptions(
+    addFilterOption(
+      service
+        .command('ls')
+        .description('list services')
+        .examples('swarm service ls', "swarm service ls --format '{{.Name}} {{.Replicas}}'"),
+      FILTERS,
+    ),
+  ).action(
     action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
       const filters = toQuery(options.filter, FILTERS);
       const items = await allPages((paging) =>
@@ -140,7 +146,10 @@ function formatPort({
 
 function registerInspectAndPs(service: Command): void {
   addFormatOption(
-    service.command('inspect <service...>').description('show detailed information on services'),
+    service
+      .command('inspect <service...>')
+      .description('show detailed information on services')
+      .examples("swarm service inspect --format '{{.Spec.Task.Container.Image}}' web"),
   ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const found = args.map((name) => connection.client.call('getService', { params: { service: name } }));
@@ -152,6 +161,7 @@ function registerInspectAndPs(service: Command): void {
     .description(
       'print a service as a Compose file; deploying that file to the original stack removes the other services of the stack',
     )
+    .examples('swarm service export web > compose.yaml')
     .action(
       action(async ({ connection, args }) => {
         const { source } = await connection.client.call('exportService', {
@@ -160,13 +170,21 @@ function registerInspectAndPs(service: Command): void {
         printRaw(source);
       }),
     );
-  addTaskListOptions(service.command('ps <service...>').description('list the tasks of services')).action(
+  addTaskListOptions(
+    service
+      .command('ps <service...>')
+      .description('list the tasks of services')
+      .examples('swarm service ps web'),
+  ).action(
     action<TaskListOptions>(({ connection, options, args }) => printServiceTasks(connection, args, options)),
   );
 }
 
 function registerScale(service: Command): void {
-  const command = service.command('scale <service=replicas...>').description('scale replicated services');
+  const command = service
+    .command('scale <service=replicas...>')
+    .description('scale replicated services')
+    .examples('swarm service scale web=6 api=2');
   addWaitFlags(command, 'for the services to converge').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const targets = args.map((text) => {
@@ -198,7 +216,8 @@ function registerScale(service: Command): void {
 function registerRestartAndRm(service: Command): void {
   const restart = service
     .command('restart <service...>')
-    .description('replace all tasks of services with a rolling update');
+    .description('replace all tasks of services with a rolling update')
+    .examples('swarm service restart web');
   addWaitFlags(restart, 'for the restart to complete').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const restarted: ServiceView[] = [];
@@ -209,7 +228,10 @@ function registerRestartAndRm(service: Command): void {
       await waitForConvergence(connection, restarted, options);
     }),
   );
-  const rm = service.command('rm <service...>').description('remove services');
+  const rm = service
+    .command('rm <service...>')
+    .description('remove services')
+    .examples('swarm service rm web api');
   addWaitFlags(rm, 'for the tasks to stop').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const removed: ServiceView[] = [];

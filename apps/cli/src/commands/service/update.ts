@@ -1,12 +1,10 @@
-import type { Command } from 'commander';
-
 import type { ResponseOf } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import { nextCount, type ServiceMode, type ServiceSpec } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { noteWarnings, print } from '../../terminal/output.ts';
-import { action, collect } from '../command.ts';
+import { action, collect, type Command } from '../command.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
 import { parseCount, splitWords } from '../../flags/parse.ts';
@@ -26,6 +24,10 @@ export function registerServiceUpdate(service: Command): void {
   const command = service
     .command('update <service>')
     .description('update a service; settings that you do not specify keep their current values')
+    .examples(
+      'swarm service update --image nginx:1.28 web',
+      'swarm service update --env-add LEVEL=debug --env-rm TRACE web',
+    )
     .option('--image <image>', 'image to run')
     .option('--args <command>', 'set the command arguments')
     .option('--replicas <count>', 'number of tasks')

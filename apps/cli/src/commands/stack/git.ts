@@ -1,12 +1,10 @@
-import type { Command } from 'commander';
-
 import { describeUnset, parseEnvFile } from '@skep/compose';
 import type { BodyOf, StackGitDeployed, StackGitView } from '@skep/contract';
 import { SwarmError, defined, formatDurationMs, parseDurationMs } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ago, note, print, printJson } from '../../terminal/output.ts';
-import { action, collect } from '../command.ts';
+import { action, collect, type Command } from '../command.ts';
 import { variablesFromFlags, readText, type FileOptions } from './input.ts';
 import { renderPlan } from './plan.ts';
 
@@ -144,6 +142,7 @@ export function registerGit(stack: Command): void {
   stack
     .command('git <stack>')
     .description('show or change the Git sync of a stack')
+    .examples('swarm stack git shop', 'swarm stack git --sync shop', 'swarm stack git --stop shop')
     .option('--sync', 'check the repository now and deploy new commits')
     .option('--reset', 'sync now and revert drift')
     .option('--poll-interval <duration>', 'check for new commits at this interval, such as 5m')

@@ -1,10 +1,8 @@
-import type { Command } from 'commander';
-
 import type { Plan, ServiceView, StackRevisionView, StackView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 
 import { ago, print, printRaw, printJson, printList, type ListOptions } from '../../terminal/output.ts';
-import { action, addListOptions, collect } from '../command.ts';
+import { action, addListOptions, collect, type Command } from '../command.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { addWaitFlags, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { registerLogs } from '../task/logs.ts';
@@ -50,7 +48,10 @@ export function registerStack(program: Command): void {
   registerRevisions(stack);
   registerGit(stack);
   registerLogs(stack, 'stack');
-  const rm = stack.command('rm <stack...>').description('remove stacks and keep their volumes');
+  const rm = stack
+    .command('rm <stack...>')
+    .description('remove stacks and keep their volumes')
+    .examples('swarm stack rm shop');
   addWaitFlags(rm, 'for the tasks to stop').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const removed: ServiceView[] = [];
@@ -129,7 +130,8 @@ function registerDeployAndPlan(stack: Command): void {
             verb === 'plan'
               ? 'preview the changes of a deploy'
               : 'preview the changes of a deploy (same as "stack plan")',
-          ),
+          )
+          .examples(`swarm stack ${verb} -c compose.yaml shop`),
       ),
     ).action(
       action<PlanOptions>(async ({ connection, options, args }) => {
@@ -155,7 +157,12 @@ function registerDeployAndPlan(stack: Command): void {
       addFileOptions(
         stack
           .command('deploy <stack>')
-          .description('create or update a stack from Compose files, a Git repository or a template'),
+          .description('create or update a stack from Compose files, a Git repository or a template')
+          .examples(
+            'swarm stack deploy -c compose.yaml shop',
+            'swarm stack deploy --template gitea -e DOMAIN=git.example.com code',
+            'swarm stack deploy --git https://git.example/team/shop.git --ref main --poll-interval 5m shop',
+          ),
       ),
     ),
   ).option('-m, --message <text>', 'deploy message for the stack history');
@@ -205,6 +212,7 @@ function registerRollback(stack: Command): void {
   const rollback = stack
     .command('rollback <stack>')
     .description('roll back a stack to an earlier revision')
+    .examples('swarm stack rollback --dry-run shop', 'swarm stack rollback --revision 3 shop')
     .option(
       '--revision <number>',
       'revision, as listed by "swarm stack history" (default: the previous revision)',
@@ -258,7 +266,7 @@ function printPlan(plan: Plan, { told: warnings = [], texts }: Partial<StackInpu
 }
 
 function registerLists(stack: Command): void {
-  addListOptions(stack.command('ls').description('list stacks'), 'names').action(
+  addListOptions(stack.command('ls').description('list stacks').examples('swarm stack ls'), 'names').action(
     action<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listStacks', {});
       const nowMs = Date.now();
@@ -280,13 +288,20 @@ function registerLists(stack: Command): void {
       );
     }),
   );
-  addListOptions(stack.command('services <stack>').description('list the services of a stack')).action(
+  addListOptions(
+    stack
+      .command('services <stack>')
+      .description('list the services of a stack')
+      .examples('swarm stack services shop'),
+  ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const { items } = await connection.client.call('listServices', { query: { stack: args[0] ?? '' } });
       printServices(items, await serviceNotes(connection, items), options);
     }),
   );
-  addTaskListOptions(stack.command('ps <stack>').description('list the tasks of a stack')).action(
+  addTaskListOptions(
+    stack.command('ps <stack>').description('list the tasks of a stack').examples('swarm stack ps shop'),
+  ).action(
     action<TaskListOptions>(({ connection, options, args }) =>
       printTasks(connection, { stack: args[0] ?? '' }, options),
     ),
@@ -295,7 +310,10 @@ function registerLists(stack: Command): void {
 
 function registerRevisions(stack: Command): void {
   addListOptions(
-    stack.command('history <stack>').description('list the revisions of a stack'),
+    stack
+      .command('history <stack>')
+      .description('list the revisions of a stack')
+      .examples('swarm stack history shop'),
     'revision numbers',
   ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
@@ -323,6 +341,7 @@ function registerRevisions(stack: Command): void {
   stack
     .command('export <stack>')
     .description('print the current state of a stack as a Compose file')
+    .examples('swarm stack export shop > compose.yaml')
     .action(
       action(async ({ connection, args }) => {
         const { source } = await connection.client.call('exportStack', { params: { stack: args[0] ?? '' } });
@@ -332,6 +351,7 @@ function registerRevisions(stack: Command): void {
   stack
     .command('config <stack>')
     .description('print the Compose file that a stack was deployed from')
+    .examples('swarm stack config --revision 3 shop')
     .option('--revision <number>', 'revision to print (default: the current revision)')
     .option('--json', 'print the file and its deploy data as JSON')
     .action(

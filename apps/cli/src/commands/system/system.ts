@@ -1,7 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import type { Command } from 'commander';
-
 import type { EventView } from '@skep/contract';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { describeEvent } from '@skep/reasons';
@@ -10,7 +8,7 @@ import type { Connection } from '../../connection/connection.ts';
 import { hostInfo } from '../../connection/host-info.ts';
 import { sanitizeLine } from '../../terminal/sanitize.ts';
 import { print, printJson, printObject, type ListOptions } from '../../terminal/output.ts';
-import { action } from '../command.ts';
+import { action, type Command } from '../command.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { VERSION } from '../../version.ts';
 import { runDoctor } from '../doctor/doctor.ts';
@@ -28,18 +26,20 @@ export function registerSystem(program: Command): void {
     program
       .command('events')
       .description('show cluster events, oldest first')
+      .examples('swarm events --follow')
       .option('-f, --follow', 'follow new events')
       .option('-n, --limit <count>', 'number of most recent events to show', '50'),
     'table, json (one object per line), or a Go template',
   ).action(action<EventsOptions>(({ connection, options }) => printEvents(connection, options)));
   registerTop(program);
   addFormatFlag(
-    program.command('version').description('show the client and server versions'),
+    program.command('version').description('show the client and server versions').examples('swarm version'),
     'table, json, or a Go template',
   ).action(action<ListOptions>(({ connection, options }) => printVersions(connection, options)));
   program
     .command('doctor')
     .description('check the health of this host and the cluster; exit with code 1 if a check fails')
+    .examples('swarm doctor')
     .action(action(({ connection }) => runDoctor(connection)));
 }
 

@@ -1,7 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import type { Command } from 'commander';
-
 import type { Client, NodeUsage } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
@@ -13,7 +11,7 @@ import {
   type ListOptions,
   type Listing,
 } from '../../terminal/output.ts';
-import { action, addListOptions } from '../command.ts';
+import { action, addListOptions, type Command } from '../command.ts';
 import {
   NODE_COLUMNS,
   SERVICE_COLUMNS,
@@ -45,6 +43,13 @@ export function registerTop(program: Command): void {
     program
       .command('top [nodes|services|tasks] [name...]')
       .description('show live resource usage of nodes (default), services or tasks')
+      .examples(
+        'swarm top',
+        'swarm top tasks --sort memory',
+        'swarm top tasks web',
+        'swarm top services --no-stream',
+        'swarm top services --since 24h',
+      )
       .option('--sort <column>', 'sort by a column, such as cpu or memory')
       .option(
         '--since <duration>',

@@ -1,11 +1,9 @@
-import type { Command } from 'commander';
-
 import { execPath, type ExecClientFrame, type ExecServerFrame } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { controlOutputFlow } from '../../connection/output-flow.ts';
-import { action, collect } from '../command.ts';
+import { action, collect, type Command } from '../command.ts';
 import { findTask } from './find-task.ts';
 
 interface ExecOptions {
@@ -23,6 +21,7 @@ export function registerExec(program: Command): void {
     .description(
       'run a command or a shell in a running task on any node; a service name selects its first task',
     )
+    .examples('swarm exec -it web.1 sh', 'swarm exec web.1 cat /etc/hosts')
     .option('-i, --interactive', 'keep stdin open')
     .option('-t, --tty', 'allocate a pseudo-TTY')
     .option('-u, --user <name>', 'user name or UID, with an optional :group')

@@ -1,5 +1,3 @@
-import type { Command } from 'commander';
-
 import {
   LOGS_PATH,
   LogReader,
@@ -13,7 +11,7 @@ import type { Connection } from '../../connection/connection.ts';
 import { controlOutputFlow } from '../../connection/output-flow.ts';
 import { sanitizeLine } from '../../terminal/sanitize.ts';
 import { note } from '../../terminal/output.ts';
-import { action } from '../command.ts';
+import { action, type Command } from '../command.ts';
 import { findTask } from './find-task.ts';
 import { parseCount } from '../../flags/parse.ts';
 
@@ -25,11 +23,18 @@ interface LogsOptions {
   readonly raw?: boolean;
 }
 
+const LOGS_EXAMPLES = {
+  service: 'swarm service logs --follow web',
+  stack: 'swarm stack logs --follow shop',
+  any: 'swarm logs --follow web',
+};
+
 /** Registers `logs` for a service or a stack. The top-level command also accepts a task. */
 export function registerLogs(parent: Command, kind: 'service' | 'stack' | 'any'): void {
   parent
     .command(`logs <${kind === 'any' ? 'service-or-task' : kind}>`)
     .description(`show the logs of a ${kind === 'any' ? 'service or task' : kind}`)
+    .examples(LOGS_EXAMPLES[kind])
     .option('-f, --follow', 'follow the log output')
     .option('-n, --tail <lines>', 'number of most recent lines to show per task (default: all)')
     .option('--since <time>', 'show logs since a timestamp (2026-01-31T10:00:00Z) or for a duration (10m)')

@@ -1,12 +1,10 @@
-import type { Command } from 'commander';
-
 import { allPages } from '@skep/contract';
 import { compareTaskStates, type Node, type Task } from '@skep/model';
 import { explainFinding, taskFacts, taskProblem, type NodeLookup, type Reader } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ago, print, printList, printObjects, shortId, type ListOptions } from '../../terminal/output.ts';
-import { action, addFormatOption, addListOptions } from '../command.ts';
+import { action, addFormatOption, addListOptions, type Command } from '../command.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
 import {
@@ -154,10 +152,18 @@ function capitalize(text: string): string {
 /** Registers `swarm task` and `swarm ps`. */
 export function registerTask(program: Command): void {
   const task = program.command('task').description('list and inspect tasks');
-  addTaskListOptions(task.command('ls').description('list the tasks of the cluster')).action(
-    action<TaskListOptions>(({ connection, options }) => printTasks(connection, {}, options)),
-  );
-  addFormatOption(task.command('inspect <task...>').description('show detailed information on tasks')).action(
+  addTaskListOptions(
+    task
+      .command('ls')
+      .description('list the tasks of the cluster')
+      .examples('swarm task ls', 'swarm task ls --format json'),
+  ).action(action<TaskListOptions>(({ connection, options }) => printTasks(connection, {}, options)));
+  addFormatOption(
+    task
+      .command('inspect <task...>')
+      .description('show detailed information on tasks')
+      .examples('swarm task inspect 2hq5xk0v4m1n'),
+  ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const tasks = args.map((id) => connection.client.call('getTask', { params: { task: id } }));
       printObjects(await Promise.all(tasks), options);
@@ -166,7 +172,8 @@ export function registerTask(program: Command): void {
   addTaskListOptions(
     program
       .command('ps [service...]')
-      .description('list the tasks of services (default: all tasks whose desired state is running)'),
+      .description('list the tasks of services (default: all tasks whose desired state is running)')
+      .examples('swarm ps', 'swarm ps web'),
   ).action(
     action<TaskListOptions>(async ({ connection, options, args }) => {
       if (args.length > 0) {

@@ -1,10 +1,8 @@
-import type { Command } from 'commander';
-
 import type { BodyOf, Client, UpgradeView } from '@skep/contract';
 import { SwarmError, defined, parseDurationMs } from '@skep/kernel';
 
 import { ago, note, print, printList, type ListOptions } from '../../terminal/output.ts';
-import { action, addListOptions } from '../command.ts';
+import { action, addListOptions, type Command } from '../command.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
 import { LEGACY_STEPS, renderPlan, stepOf, describeFailure } from './describe.ts';
 import { followUpgrade } from './follow.ts';
@@ -26,6 +24,10 @@ export function registerUpgrade(program: Command): void {
     .description(
       'upgrade or downgrade all nodes from packages (.deb or tarball), with the leader last; containers keep running',
     )
+    .examples(
+      'swarm upgrade --dry-run skep_0.3.0_amd64.deb',
+      'swarm upgrade --parallel 5 skep_0.3.0_amd64.deb',
+    )
     .option('--parallel <number>', 'number of workers to upgrade at a time (default: 1)')
     .option('--monitor <duration>', 'time a node must stay healthy before the next one starts (default: 10s)')
     .option('--timeout <duration>', 'timeout for each step on a node (default: 5m)')
@@ -36,7 +38,10 @@ export function registerUpgrade(program: Command): void {
       action<UpgradeFlags>(({ connection, options, args }) => upgrade(connection.client, args, options)),
     );
   addListOptions(
-    group.command('status').description('show the progress of the last upgrade on each node'),
+    group
+      .command('status')
+      .description('show the progress of the last upgrade on each node')
+      .examples('swarm upgrade status'),
   ).action(
     action<ListOptions>(async ({ connection, options }) => {
       const { item } = await connection.client.call('getUpgrade');
@@ -49,6 +54,7 @@ export function registerUpgrade(program: Command): void {
   group
     .command('resume')
     .description('resume a stopped upgrade and retry the failed step')
+    .examples('swarm upgrade resume')
     .option('-d, --detach', 'do not wait for the upgrade to complete')
     .action(
       action<UpgradeFlags>(async ({ connection: { client }, options }) => {
@@ -59,6 +65,7 @@ export function registerUpgrade(program: Command): void {
   group
     .command('cancel')
     .description('cancel an upgrade; nodes keep their current versions')
+    .examples('swarm upgrade cancel')
     .action(
       action(async ({ connection }) => {
         const { item } = await connection.client.call('cancelUpgrade');

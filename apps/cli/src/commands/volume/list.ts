@@ -1,5 +1,3 @@
-import type { Command } from 'commander';
-
 import { SwarmError, formatBytes } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
@@ -12,7 +10,7 @@ import {
   printObjects,
   type ListOptions,
 } from '../../terminal/output.ts';
-import { action, addFormatOption, addListOptions, collect } from '../command.ts';
+import { action, addFormatOption, addListOptions, collect, type Command } from '../command.ts';
 import { selectsNodes, type NodeOptions } from '../engine/cluster-lists.ts';
 import {
   enginePath,
@@ -32,6 +30,7 @@ export function registerVolumeList(volume: Command): void {
   const ls = volume
     .command('ls')
     .description('list the volumes and data directories of the cluster (on a worker, only the local volumes)')
+    .examples('swarm volume ls', 'swarm volume ls --size --node worker-2')
     .option('--all-nodes', 'fail if the cluster cannot be listed, instead of listing this host')
     .option('--node <name>', 'list only this node; "self" is this host (repeatable)', collect)
     .option('-s, --size', 'measure current sizes, which reads every directory');
@@ -50,6 +49,7 @@ export function registerVolumeList(volume: Command): void {
   const inspect = volume
     .command('inspect <name...>')
     .description('show detailed information on volumes and their copies')
+    .examples('swarm volume inspect shop_pgdata')
     .option('--node <name>', 'show only the copy on this node');
   addFormatOption(inspect).action(
     action<ListOptions & { node?: string }>(async ({ connection, options, args }) => {

@@ -1,4 +1,4 @@
-import { Option, type Command } from 'commander';
+import { Option } from 'commander';
 
 import {
   LINEARIZABLE,
@@ -13,7 +13,7 @@ import { confirmOnTerminal } from '../../terminal/prompts.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { retryWhileNoLeader } from '../../connection/retry.ts';
 import { ago, noteWarnings, print, renderTable } from '../../terminal/output.ts';
-import { action } from '../command.ts';
+import { action, type Command } from '../command.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
 import {
   addPassphraseOption,
@@ -40,6 +40,7 @@ export function registerRecover(program: Command): void {
   const command = program
     .command('recover [node]')
     .description('restore the volumes of lost nodes from backups, and start their services on other nodes')
+    .examples('swarm recover --dry-run', 'swarm recover worker-2 --to worker-3', 'swarm recover --finish')
     .option('--to <node>', 'target node (default: a ready node of the same name, or chosen by the scheduler)')
     .option('--dry-run', 'show the plan without applying it')
     .addOption(

@@ -1,12 +1,10 @@
-import type { Command } from 'commander';
-
 import { SwarmError } from '@skep/kernel';
 import { isNodeLocal } from '@skep/model';
 
 import { confirmOnTerminal, isInteractive } from '../../terminal/prompts.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { note, noteWarnings, print } from '../../terminal/output.ts';
-import { action } from '../command.ts';
+import { action, type Command } from '../command.ts';
 import { enginePath, readInventory, type Copy, type Inventory } from './copies.ts';
 import { copyTitle, isNodeLost, readPlacements } from './placements.ts';
 
@@ -20,6 +18,7 @@ export function registerVolumeRemove(volume: Command): void {
   volume
     .command('rm <name...>')
     .description('remove volumes; for data directories and copies on lost nodes, remove only the record')
+    .examples('swarm volume rm data', 'swarm volume rm --node worker-2 shop_pgdata')
     .option('--node <name>', 'remove the copy on this node; required when there are several')
     .option('-f, --force', 'do not prompt for confirmation, and ignore a volume that does not exist')
     .action(

@@ -1,10 +1,8 @@
-import type { Command } from 'commander';
-
 import type { BodyOf, Client } from '@skep/contract';
 import { defined, formatBytes } from '@skep/kernel';
 
 import { note, noteWarnings, print } from '../../terminal/output.ts';
-import { action } from '../command.ts';
+import { action, type Command } from '../command.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
 import { addPassphraseOption, readPassphraseFile, type PassphraseFlag } from './backup-jobs.ts';
 import { followTransfers } from './follow.ts';
@@ -18,12 +16,13 @@ interface RestoreOptions extends WaitFlags, PassphraseFlag {
 }
 
 /** Registers `swarm volume restore` or its alias `swarm backup restore-volume`. */
-export function registerVolumeRestore(parent: Command, verb: string): void {
+export function registerVolumeRestore(parent: Command, verb: string, examples: readonly string[]): void {
   const command = parent
     .command(`${verb} <volume>`)
     .description(
       'restore a volume from a backup; use NODE/VOLUME if several nodes had a volume with this name',
     )
+    .examples(...examples)
     .option('--from <backup>', 'backup to restore from (default: the newest that contains the volume)')
     .option('--to <node>', 'target node (default: the original node, or another node if it is lost)')
     .option('--as <name>', 'restore under another name, without affecting services')

@@ -1,11 +1,9 @@
-import type { Command } from 'commander';
-
 import type { BodyOf, Client, VolumeTransferView } from '@skep/contract';
 import { SwarmError, defined, formatBytes } from '@skep/kernel';
 import { isTransferActive } from '@skep/model';
 
 import { ago, noteWarnings, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
-import { action, addListOptions } from '../command.ts';
+import { action, addListOptions, type Command } from '../command.ts';
 import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
 import { followTransfers, transferTitle, waitForTransfers, waitForServices } from './follow.ts';
 import { boundServices, copyTitle, requirePlacements } from './placements.ts';
@@ -28,6 +26,7 @@ export function registerVolumeMove(volume: Command): void {
   const move = volume
     .command('move <volume>')
     .description('move a volume and its services to another node')
+    .examples('swarm volume move shop_pgdata --to worker-3', 'swarm volume move --detach shop_pgdata')
     .option('--to <node>', 'target node (default: chosen by the scheduler)')
     .option('--from <node>', 'source node; required when several nodes have a current copy')
     .option('--replace', 'overwrite an unused copy on the target node');
@@ -44,6 +43,10 @@ export function registerVolumeMove(volume: Command): void {
   const use = volume
     .command('use <volume>')
     .description('bind services to the copy of a volume or data directory on a node; no data is copied')
+    .examples(
+      'swarm volume use shop_pgdata --node worker-2',
+      'swarm volume use shop_pgdata --node worker-3 --empty',
+    )
     .requiredOption('--node <name>', 'node that has the copy')
     .option('--service <name>', 'bind only this service (default: all that mount it)')
     .option('--slot <number>', 'bind only this replica')
@@ -70,7 +73,8 @@ export function registerVolumeTransfers(volume: Command): void {
   addListOptions(
     volume
       .command('transfers')
-      .description('list active volume moves and restores, and those of the last 24 hours'),
+      .description('list active volume moves and restores, and those of the last 24 hours')
+      .examples('swarm volume transfers'),
   ).action(
     action<ListOptions>(async ({ connection, options }) => {
       const header = ['ID', 'TYPE', 'VOLUMES', 'FROM', 'TO', 'PHASE', 'COPIED', 'STARTED', 'ERROR'];
@@ -80,7 +84,8 @@ export function registerVolumeTransfers(volume: Command): void {
   );
   const cancel = volume
     .command('cancel <volume-or-id...>')
-    .description('cancel volume moves or restores; services stay on their original nodes');
+    .description('cancel volume moves or restores; services stay on their original nodes')
+    .examples('swarm volume cancel shop_pgdata');
   addWaitFlags(cancel, 'for the transfers to stop').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const { client } = connection;

@@ -1,9 +1,7 @@
-import type { Command } from 'commander';
-
 import { defined } from '@skep/kernel';
 
 import { print } from '../../terminal/output.ts';
-import { action, collect } from '../command.ts';
+import { action, collect, type Command } from '../command.ts';
 import { keyValues } from '../../flags/parse.ts';
 import { registerVolumeList } from './list.ts';
 import { registerRecover } from './recover.ts';
@@ -18,7 +16,11 @@ export function registerVolume(program: Command): void {
   registerVolumeRemove(volume);
   registerVolumeCreate(volume);
   registerVolumeMove(volume);
-  registerVolumeRestore(volume, 'restore');
+  registerVolumeRestore(volume, 'restore', [
+    'swarm volume restore shop_pgdata --to worker-3',
+    'swarm volume restore worker-2/shop_pgdata --as pgdata_yesterday',
+    'swarm volume restore shop_pgdata --replace',
+  ]);
   registerVolumeTransfers(volume);
   registerRecover(program);
 }
@@ -33,6 +35,7 @@ function registerVolumeCreate(volume: Command): void {
   volume
     .command('create [name]')
     .description('create a volume on this host (default name: random)')
+    .examples('swarm volume create data')
     .option('-d, --driver <name>', 'volume driver', 'local')
     .option('-o, --opt <key=value>', 'set a driver option (repeatable)', collect)
     .option('-l, --label <key=value>', 'set a label (repeatable)', collect)

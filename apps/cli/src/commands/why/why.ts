@@ -1,5 +1,3 @@
-import type { Command } from 'commander';
-
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { Node, Service, Task } from '@skep/model';
 import {
@@ -22,7 +20,7 @@ import type { Client } from '@skep/contract';
 
 import type { Connection } from '../../connection/connection.ts';
 import { print, printObject } from '../../terminal/output.ts';
-import { action } from '../command.ts';
+import { action, type Command } from '../command.ts';
 import { terminalLanguage, terminalReader } from '../../terminal/locale.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
 import { slotName } from '../../wait/slot-problems.ts';
@@ -55,6 +53,7 @@ export function registerWhy(program: Command): void {
   program
     .command('why <name>')
     .description('diagnose a service, task or node, and suggest a fix')
+    .examples('swarm why web', 'swarm why web.1', 'swarm why --format json worker-2')
     .option(
       '--format <format>',
       "output format: text, json, or a Go template such as '{{.why.headline}}'",
