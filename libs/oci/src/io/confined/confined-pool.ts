@@ -268,7 +268,7 @@ function send(worker: Worker, message: ToWorker, transfer: ArrayBuffer[] = []): 
 function startWorker({ name, module, besideUrl, heapMb }: PoolOptions): Promise<Worker> {
   // Sources run as .ts, the shipped bundle as .mjs.
   const extension = /\.(\w+)$/.exec(besideUrl)?.[1] ?? 'mjs';
-  const worker = new Worker(new URL(`../${module}.${extension}`, besideUrl), {
+  const worker = new Worker(new URL(`./${module}.${extension}`, besideUrl), {
     name,
     resourceLimits: { maxOldGenerationSizeMb: heapMb, maxYoungGenerationSizeMb: WORKER_NEW_SPACE_MB },
   });
