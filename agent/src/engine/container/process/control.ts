@@ -1,5 +1,5 @@
+import { isErrno } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
-import { isErrno } from '@skep/oci';
 
 import type { ExitStatus } from '../../api/container-api.ts';
 import { processStartTicks, setFrozen } from '../../runtime/oci-runtime.ts';
