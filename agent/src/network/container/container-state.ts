@@ -5,7 +5,6 @@ import type { NetworkRequest, PreparedNetwork } from '../../engine/api/network-p
 import { defaultRouteLine } from './interface-setup.ts';
 import type { InterfacePlan } from './interface-setup.ts';
 import {
-  TASK_ID_LABEL,
   findNetwork,
   gatewayFor,
   gatewayNetworkOf,
